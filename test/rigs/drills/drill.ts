@@ -12,7 +12,6 @@ import { formatLogLine, type LogEntry } from "../../../operations/log";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { joinTrustedCaCertificates } from "../../../pki/bundle";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { formatUtcDay, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
 import { LabError } from "../lab/programs";
 import { build, buildLab } from "../lab/run";
 import { until } from "../lab/until";
@@ -68,9 +67,6 @@ const SUPPRESSION = {
   policy: "images-must-be-pinned-and-from-listed-registries",
   urn: "urn:pulumi:drill::palisade::kubernetes:helm.sh/v3:Release$kubernetes:apps/v1:DaemonSet::agent:kube-system/agent",
   reason: "The image is the lab's own.",
-  owner: "drill",
-  created: formatUtcDay(new Date()),
-  expires: formatUtcDay(new Date(Date.now() + 86_400_000)),
 };
 
 export async function runDrill(name: string, scenario: Scenario): Promise<number> {
@@ -115,7 +111,7 @@ async function deploy(site: Site, project: Project, settings: Settings): Promise
   if ("application:version" in settings) {
     build("helm");
     project.configure({ "applications.nodeAgents": [{ namespace: "kube-system", serviceAccount: "agent" }] });
-    writeFileSync(project.file(SUPPRESSIONS_FILE), JSON.stringify({ suppressions: [SUPPRESSION] }));
+    project.suppress(SUPPRESSION);
   }
   writeFileSync(project.file("bundle.yaml"), renderBundle(site.secrets), { mode: 0o600 });
   const commands = [

@@ -5,6 +5,7 @@ import { IAM } from "@aws-sdk/client-iam";
 import { STS } from "@aws-sdk/client-sts";
 import { parseDocument } from "yaml";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { formatUtcDay, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
 import { awsVariables } from "../aws-api/aws-api";
 import { writeCharts, writeCommands } from "../engine/lab-project";
 import { writeMockPlugins } from "../engine/mock-plugins";
@@ -97,6 +98,14 @@ export class Project {
     writeFileSync(this.file("index.ts"), `module.exports = require("./${PROGRAM}/index").deployDrill;\n`);
     this.fleet.listen();
     site.cluster.startAddOns();
+  }
+
+  /** Writes the project's only suppression, which is valid for a day. */
+  suppress(entry: Readonly<Record<"id" | "policy" | "urn" | "reason", string>>): void {
+    const created = formatUtcDay(new Date());
+    const expires = formatUtcDay(new Date(Date.now() + 86_400_000));
+    const suppressions = [{ ...entry, owner: "drill", created, expires }];
+    writeFileSync(this.file(SUPPRESSIONS_FILE), JSON.stringify({ suppressions }));
   }
 
   /** Edits the stack file. A path without a namespace is Palisade's, and `undefined` removes it. */

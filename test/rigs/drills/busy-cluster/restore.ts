@@ -12,6 +12,14 @@ import { listPools, measure } from "./setup";
 const WAIT = "--timeout=10m";
 const SHOW = /^(?:\[\d|Done|Every volume|\w+ volumes| +vol-| +\S+\/\S+: )/;
 
+/** A refresh reads the node selector with which the drill keeps the log forwarder off all nodes. */
+const OMITTED_LOG_FORWARDER = {
+  id: "MON-05",
+  policy: "audit-log-must-leave-the-node-over-tls",
+  urn: "urn:pulumi:drill::palisade::*::add-ons-logs-log-forwarder",
+  reason: "The lab has no image of the log forwarder.",
+};
+
 export async function restoreBackup(drill: Drill): Promise<void> {
   const { site, project, writer } = drill;
   const saved = writer.count;
@@ -46,6 +54,7 @@ export async function restoreBackup(drill: Drill): Promise<void> {
   await measure(drill, "replacing the workers", () => drill.execute(UP));
   await measure(drill, "restoring the backup on other workers", rebuild);
   await expectNoStaleState(drill);
+  project.suppress(OMITTED_LOG_FORWARDER);
   await measure(drill, "updating the state", () => drill.follow("lost-quorum", "--refresh"));
 }
 
