@@ -182,11 +182,14 @@ function compareDeployRole({ before, after, findCauses }: ConfigComparison): rea
   if (before.permissions === undefined || after.permissions === undefined) return [];
   const when = decideWhenToRunBootstrap(before.permissions, after.permissions);
   if (when === undefined) return [];
-  const first = `needs new IAM permissions: an administrator runs ${formatCliCommand("bootstrap")} first`;
-  const text = {
-    first,
-    afterwards: `takes IAM permissions away when an administrator runs ${formatCliCommand("bootstrap")}, which belongs after up`,
-    both: `${first}. That also takes others away, so if up needs those to delete something, split the change: add first, then remove`,
-  }[when];
-  return [{ kind: "bootstrap", causes: findCauses("permissions"), text }];
+  const effect = { kind: "bootstrap" as const, causes: findCauses("permissions") };
+  const bootstrap = formatCliCommand("bootstrap");
+  if (when === "afterwards") {
+    const text = `takes IAM permissions away when an administrator runs ${bootstrap}, which belongs after up`;
+    return [{ ...effect, text, timing: "after-up" }];
+  }
+  const gain = `needs new IAM permissions: an administrator runs ${bootstrap} first`;
+  if (when === "first") return [{ ...effect, text: gain, timing: "before-up" }];
+  const text = `${gain}. That also takes others away, so if up needs those to delete something, split the change: add first, then remove`;
+  return [{ ...effect, text }];
 }

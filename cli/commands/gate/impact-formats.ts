@@ -71,7 +71,12 @@ export function toImpactJson(
   const data = resourceEffects.flatMap(({ urn, action, inputs }) =>
     action === undefined ? [] : [{ urn, action, inputs, protected: blocked.has(urn) }],
   );
-  return { effects, nodes, data, ...rest };
+  return { effects: effects.map(toEffectJson), nodes, data, ...rest };
+}
+
+/** Returns an effect without the fields that are not part of the JSON report's format. */
+function toEffectJson({ timing: _timing, ...effect }: ChangeEffect): object {
+  return effect;
 }
 
 /** Converts an effect into entries of the JSON report's `nodes`, one for each action that it takes on nodes. */
