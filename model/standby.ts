@@ -21,7 +21,7 @@ export interface StandbyRedirections {
 
 /**
  * Returns the error message with which the program of a standby ends before a failover. The `up` command treats this
- * error as a success.
+ * error as a success. It recognizes the error by this text, because Pulumi's event log carries only messages.
  */
 export function describeIdleStandby(environment: string): string {
   return `${environment} is a standby: its cluster is deployed, and the program's own resources wait for the failover`;

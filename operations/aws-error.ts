@@ -11,7 +11,8 @@ import { formatErrorMessage } from "./step-error";
 export class AwsError extends ExpectedError {
   readonly kind: AwsFailure["kind"];
   /** The name that AWS gives the error, such as "AccessDenied". */
-  readonly code: string;
+  override readonly code: string;
+  override next: string;
   /** Whether a service control policy denied the call, in which case no IAM policy in the account can allow it. */
   readonly isDeniedByScp: boolean;
 
@@ -19,10 +20,17 @@ export class AwsError extends ExpectedError {
     const { kind, cause, next } = diagnoseAwsFailure(action, error);
     // AWS' message is cut at the first line break, or at any other character that could control a terminal.
     const detail = kind === "other" ? `: ${formatErrorMessage(error).split(/[\p{C}\p{Zl}\p{Zp}]/u)[0]}` : "";
-    super(`${cause}${detail}; ${next}`);
+    super(`${cause}${detail}`, { next });
     this.kind = kind;
     this.code = getErrorName(error);
+    this.next = next;
     this.isDeniedByScp = String(error).includes("service control policy");
+  }
+
+  /** Adds a sentence to the advice, and thus to the end of the message. */
+  appendAdvice(sentence: string): void {
+    this.next += `. ${sentence}`;
+    this.message += `. ${sentence}`;
   }
 }
 

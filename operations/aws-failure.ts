@@ -11,6 +11,10 @@ export interface AwsFailure {
   readonly next: string;
 }
 
+/**
+ * The advice for an unreachable AWS endpoint. The `diagnose` command recognizes this text in the response of the
+ * deployed reconcile Lambda function, which may be of an earlier release, so the text must not change.
+ */
 export const CHECK_CONNECTION_ADVICE = "check the network connection to AWS, and try again";
 const SIGN_IN_ADVICE = "sign in to AWS again, for example with aws sso login";
 

@@ -103,6 +103,8 @@ export function parseCheckpoint(bytes: Uint8Array, key: string): ExportedState["
     };
     return checkpoint.latest ?? {};
   } catch {
-    throw new Error(`${key}: is not a state in JSON or gzip; check it with ${STACK_EXPORT_COMMAND}`);
+    const summary = `${key}: is not a state in JSON or gzip`;
+    const next = `check it with ${STACK_EXPORT_COMMAND}`;
+    throw Object.assign(new Error(`${summary}; ${next}`), { summary, next });
   }
 }

@@ -1,4 +1,5 @@
 import { diagnoseAwsFailure } from "./aws-failure";
+import { ExpectedError } from "./expected-error";
 
 /** The names of the steps that a Lambda function or command can be in. Log entries and reported problems name one. */
 export const OPERATION_STEPS = [
@@ -74,13 +75,29 @@ export class StepError extends Error {
 
 /** Returns an error's message for the user, including the advice of a `StepError` or of a recognized AWS failure. */
 export function formatErrorMessage(error: unknown): string {
+  if (error instanceof ExpectedError) return error.message;
+  const { summary, next } = getErrorSummaryAndAdvice(error);
+  return next === undefined ? summary : `${summary}; ${next}`;
+}
+
+/** Returns what went wrong, and separately the advice for the user if the error has any. */
+export function getErrorSummaryAndAdvice(error: unknown): {
+  readonly summary: string;
+  readonly next?: string | undefined;
+} {
+  // The fields are tested instead of the class, because `ClusterTargetError` and the error of `parseCheckpoint` have
+  // them too, without being an `ExpectedError`.
+  const fields = (error ?? {}) as { readonly summary?: unknown; readonly next?: unknown };
+  if (typeof fields.summary === "string" && typeof fields.next === "string") {
+    return { summary: fields.summary, next: fields.next };
+  }
   // An AWS SDK error that no caller has converted is diagnosed here, so that the user still gets advice.
   if (error instanceof Error && ("$metadata" in error || error.name.endsWith("ProviderError"))) {
     const action = /to perform: ([\w:-]+)/.exec(error.message)?.[1] ?? "a call";
     const { kind, cause, next } = diagnoseAwsFailure(action, error);
-    if (kind !== "other" && kind !== "missing") return `${cause}; ${next}`;
+    if (kind !== "other" && kind !== "missing") return { summary: cause, next };
   }
-  if (!(error instanceof StepError)) return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof StepError)) return { summary: error instanceof Error ? error.message : String(error) };
   const nodePrefix = error.node === undefined ? "" : `control plane node ${error.node}: `;
-  return `${nodePrefix}${error.message}; ${error.next}`;
+  return { summary: `${nodePrefix}${error.message}`, next: error.next };
 }

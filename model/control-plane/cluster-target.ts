@@ -193,6 +193,16 @@ export interface ClusterStatus {
 /** Thrown for a cluster target or cluster status that can't be parsed. The message lists every problem found. */
 export class ClusterTargetError extends Error {
   override readonly name = "ClusterTargetError";
+  /** The message without the advice in `next`. */
+  readonly summary: string;
+  /** The advice that tells the user what to do next, followed by the list of problems if there is one. */
+  readonly next: string;
+
+  constructor(summary: string, next: string) {
+    super(`${summary}; ${next}`);
+    this.summary = summary;
+    this.next = next;
+  }
 }
 
 const nonEmptyStringSchema = z.string().min(1);
@@ -291,18 +301,18 @@ export function parseClusterStatus(text: string | undefined): ClusterStatus {
 }
 
 function parseWithSchema<T>(schema: z.ZodType<T>, text: string | undefined, subject: string, next: string): T {
-  if (text === undefined || text === "") throw new ClusterTargetError(`${subject} is empty; ${next}`);
+  if (text === undefined || text === "") throw new ClusterTargetError(`${subject} is empty`, next);
   const result = schema.safeParse(parseJson(text, subject, next));
   if (result.success) return result.data;
   const problems = result.error.issues.map(({ path, message }) => `  ${path.join(".") || "value"}: ${message}`);
-  throw new ClusterTargetError([`${subject} cannot be used; ${next}:`, ...problems].join("\n"));
+  throw new ClusterTargetError(`${subject} cannot be used`, [`${next}:`, ...problems].join("\n"));
 }
 
 function parseJson(text: string, subject: string, next: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new ClusterTargetError(`${subject} is not JSON; ${next}`);
+    throw new ClusterTargetError(`${subject} is not JSON`, next);
   }
 }
 

@@ -26,9 +26,9 @@ export async function findApiRoute(plan: Plan, aws: ClusterAccessLookups, author
   const direct = await findDirectEndpoint(plan, addresses, authority);
   if (direct !== undefined) return { direct };
   if (addresses.length === 0) {
-    throw new ExpectedError(
-      `the Kubernetes API has no load balancer yet; run ${formatCliCommand("up", plan.environment)}`,
-    );
+    throw new ExpectedError("the Kubernetes API has no load balancer yet", {
+      next: `run ${formatCliCommand("up", plan.environment)}`,
+    });
   }
   // The search for bastions comes last, because it can fail during a zone's outage and a direct route needs none.
   const bastions = await aws.bastions(plan);
@@ -39,7 +39,7 @@ export async function findApiRoute(plan: Plan, aws: ClusterAccessLookups, author
     };
   }
   const methods = listAccessAdvice(plan, bastions, missing).join(", or ");
-  throw new ExpectedError(`this machine cannot reach the Kubernetes API; ${methods}`);
+  throw new ExpectedError("this machine cannot reach the Kubernetes API", { next: methods });
 }
 
 /** Returns the first of the addresses at which the cluster's API server answers, or undefined if there is none. */
@@ -91,7 +91,7 @@ export function buildBastionTunnelTarget(
   port: number,
 ): BastionTunnelTarget {
   const document = plan.access.bastion?.sessionDocuments.find(({ key }) => key === "tunnel");
-  if (document === undefined) throw new ExpectedError("the environment has no bastion; set access.bastion");
+  if (document === undefined) throw new ExpectedError("the environment has no bastion", { next: "set access.bastion" });
   return { region: plan.account.region, bastions, document: document.name, host, port };
 }
 

@@ -9,7 +9,7 @@ import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { tryOrUndefined } from "../../pki/attempt";
 import { formatDocsPath } from "../../policy/spelling";
-import { ExpectedError } from "../expected-error";
+import { ErrorCode, ExpectedError } from "../expected-error";
 import type { TcpEndpoint } from "./relay";
 
 /** The parameters of a Session Manager tunnel: the bastions to try, and the host and port to forward to. */
@@ -119,9 +119,10 @@ function waitForOpenedPort(child: ChildProcess, signal: AbortSignal): Promise<nu
       clearTimeout(timer);
       const lastLine = printed.trim().split("\n").at(-1) ?? "";
       reject(
-        new ExpectedError(
-          `aws ssm start-session ${what}${lastLine === "" ? "" : `: ${lastLine}`}; check that the role may open sessions (${formatDocsPath("docs/guides/iam.md")}), and that the bastion is running`,
-        ),
+        new ExpectedError(`aws ssm start-session ${what}${lastLine === "" ? "" : `: ${lastLine}`}`, {
+          code: ErrorCode.bastionSessionFailed,
+          next: `check that the role may open sessions (${formatDocsPath("docs/guides/iam.md")}), and that the bastion is running`,
+        }),
       );
     };
     const timer = setTimeout(

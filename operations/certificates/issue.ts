@@ -23,7 +23,8 @@ import { type IdentityProof, identityProofSchema } from "./identity-proof";
 export const KUBECTL_CERTIFICATE_HOURS = 1;
 /**
  * The error message for a certificate request that doesn't match the schema. The Lambda function of an earlier release
- * also responds with this message to a newer kind of request.
+ * also responds with this message to a newer kind of request. The CLI recognizes the text in the Lambda function's
+ * response, so the text must not change.
  */
 export const UNREADABLE_REQUEST_MESSAGE = "the request cannot be read";
 

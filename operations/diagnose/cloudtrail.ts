@@ -53,9 +53,13 @@ export async function diagnoseCloudTrailErrors(context: DiagnosisContext): Promi
     .filter(({ userIdentity }) => roles.includes(userIdentity?.arn?.split("/")[1]));
   const errors = environmentEvents
     .filter(({ errorCode }) => errorCode !== undefined)
-    .map(({ eventSource = "", eventName, errorCode, errorMessage = "" }) => ({
-      message: `operation error ${eventSource.split(".")[0]}: ${eventName}, ${errorCode}: ${errorMessage}`,
-    }));
+    .map(({ eventSource = "", eventName, errorCode, errorMessage = "" }) => {
+      const [service = ""] = eventSource.split(".");
+      return {
+        message: `operation error ${service}: ${eventName}, ${errorCode}: ${errorMessage}`,
+        call: eventName === undefined ? undefined : { service, operation: eventName },
+      };
+    });
   // These findings are only warnings, because an event remains after its cause is fixed, and because the AWS provider
   // expects some errors.
   const warnings = explainRunErrors(config, errors).causes.map((finding) => ({ ...finding, status: "warn" as const }));

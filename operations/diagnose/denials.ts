@@ -18,6 +18,13 @@ export interface AwsAccessDenial {
   readonly reason: string;
 }
 
+/** The error of an AWS call, as Pulumi, the AWS CLI or CloudTrail reports it. */
+export interface FailedAwsCall {
+  readonly message: string;
+  /** The service and the API operation that were called, if the source reports them apart from the message. */
+  readonly call?: { readonly service: string; readonly operation: string } | undefined;
+}
+
 const DENIAL_PATTERN = /AccessDenied|UnauthorizedOperation|AuthorizationError|not authorized to perform/;
 const DETAILED_DENIAL_PATTERN =
   /(?:User: (\S+) )?is not authorized to perform:? ([A-Za-z0-9-]+:\w+)(?: on resource:? "?((?:[a-zA-Z ]{1,20} (?!because|with))?[^\s"]+)"?)?(?: ((?:because|with an explicit deny) [^\n]*))?/;
@@ -61,11 +68,15 @@ function toArn(config: StackConfig, action: string, resource: string): string {
  * Returns findings that explain AWS access denied messages. The denials that an entry in `account.deployPermissions`
  * would fix are merged into one finding.
  */
-export function explainAccessDenials(config: StackConfig, messages: readonly string[]): readonly DiagnosisFinding[] {
-  const explained = messages.map((message) => {
+export function explainAccessDenials(
+  config: StackConfig,
+  errors: readonly FailedAwsCall[],
+): readonly DiagnosisFinding[] {
+  const explained = errors.map(({ message, call }) => {
     const denial = parseAccessDenial(config, message);
     return {
       message,
+      call,
       denial,
       obstacle: denial === undefined ? adviseWithoutAction(message) : findObstacle(config, denial),
     };
@@ -79,7 +90,7 @@ export function explainAccessDenials(config: StackConfig, messages: readonly str
     const { message, denial, obstacle } = item;
     const evidence = [{ title: "Error", lines: [message] }];
     if (obstacle !== undefined) {
-      const summary = denial === undefined ? `AWS denied ${nameOperation(message)}` : describeDenial(denial);
+      const summary = denial === undefined ? `AWS denied ${nameOperation(item)}` : describeDenial(denial);
       return [{ status: "fail", summary, evidence, next: obstacle }];
     }
     if (item !== fixable[0] || first === undefined) return [];
@@ -93,10 +104,12 @@ function describeDenial({ action, resource }: AwsAccessDenial): string {
 }
 
 /**
- * Returns a phrase that names the failed API call, which it reads from an error in the format of the AWS SDK for Go.
+ * Returns a phrase that names the failed API call. Pulumi's errors name the call only in their message, in the format
+ * of the AWS SDK for Go.
  */
-function nameOperation(message: string): string {
-  const [, service, operation] = /operation error ([\w -]+): (\w+)/.exec(message) ?? [];
+function nameOperation({ message, call }: FailedAwsCall): string {
+  const match = /operation error ([\w -]+): (\w+)/.exec(message);
+  const { service, operation } = call ?? { service: match?.[1], operation: match?.[2] };
   return operation === undefined ? "a call" : `the call ${operation} of ${service}`;
 }
 

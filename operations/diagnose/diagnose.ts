@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { formatCliCommand } from "../../policy/spelling";
 import { isAwsErrorOfKind } from "../aws-error";
 import type { KubernetesApiConnection } from "../kubernetes/api";
-import { formatErrorMessage } from "../step-error";
+import { getErrorSummaryAndAdvice } from "../step-error";
 import { diagnoseAddOns } from "./add-ons";
 import { diagnoseCloudTrailErrors } from "./cloudtrail";
 import { DiagnosisContext } from "./context";
@@ -80,9 +80,9 @@ function addRecoveryAdvice(
   const state = results.find(({ check, status }) => check === "state" && status !== "pass");
   const first = findFirstProblem(results);
   const recover = adviseStateRecovery(environment);
-  if (state === undefined || first === undefined || first.next?.includes(recover)) return results;
+  if (state === undefined || first === undefined || first.needsStateRecovery) return results;
   const next = `${first.next ?? ""} Before any up, make sure that no run is active, and ${recover}`.trim();
-  return results.map((entry) => (entry === first ? { ...entry, next } : entry));
+  return results.map((entry) => (entry === first ? { ...entry, next, needsStateRecovery: true as const } : entry));
 }
 
 /**
@@ -131,11 +131,9 @@ export async function runDiagnosisChecks(
 
 /** Converts the error of a check that could not run to a finding with the status "unknown". */
 function explainCheckError(environment: string, error: unknown): DiagnosisFindings {
-  const [summary = "", ...advice] = formatErrorMessage(error).split("; ");
-  const next = isAwsErrorOfKind(error, "denied")
-    ? adviseDeniedCheck(environment, error.isDeniedByScp)
-    : advice.join("; ");
-  return [{ status: "unknown", summary, ...(next === "" ? {} : { next }) }];
+  const { summary, next: advice } = getErrorSummaryAndAdvice(error);
+  const next = isAwsErrorOfKind(error, "denied") ? adviseDeniedCheck(environment, error.isDeniedByScp) : advice;
+  return [{ status: "unknown", summary, ...(next ? { next } : {}) }];
 }
 
 function adviseDeniedCheck(environment: string, isDeniedByScp: boolean): string {

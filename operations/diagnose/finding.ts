@@ -33,6 +33,8 @@ export interface DiagnosisFinding {
   readonly entry?: readonly string[];
   /** Whether the cause is a limit of the AWS account, or a lack of capacity in AWS. */
   readonly isLimit?: true;
+  /** Whether `next` tells the user to recover the Pulumi state before another `up`. */
+  readonly needsStateRecovery?: true;
 }
 
 export type DiagnosisFindings = readonly DiagnosisFinding[];

@@ -3,60 +3,109 @@ import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { DiagnosisFinding } from "./finding";
 
 /**
- * A map from a regular expression to the explanation of the errors that it matches. The first match is used. An
- * explanation's first sentence becomes the finding's summary, and $1 stands for the pattern's first group.
+ * A map from a regular expression to the explanation of the errors that it matches. The first match is used. In an
+ * explanation, $1 stands for the pattern's first group.
  */
-type Explanations = Readonly<Record<string, string>>;
+type Explanations = Readonly<Record<string, { readonly summary: string; readonly next: string }>>;
 
 /** Returns a finding that explains a known AWS error, such as an exceeded quota, or undefined for an unknown error. */
 export function explainKnownAwsError(environment: string, message: string): DiagnosisFinding | undefined {
   const requestIncreaseAdvice = `Run ${formatCliCommand("doctor", environment)} with your own credentials: it prints the command that requests an increase.`;
   const limit = matchError(message, {
-    "'[Mm]emorySize' value failed to satisfy constraint:\\s+Member must have value less than or equal to (\\d+)":
-      "the account limits Lambda functions to $1 MB of memory. Set backups.memoryMiB to $1, and run up again. Service Quotas doesn't show this limit of new accounts, and only AWS Support lifts it.",
-    "does not support creating load balancers":
-      "the account may not create load balancers. Ask AWS Support to lift this limit of new accounts, which can take days. The Kubernetes API needs a load balancer. What exists costs money meanwhile.",
-    "VcpuLimitExceeded|more vCPU capacity than your current vCPU limit|MaxSpotInstanceCountExceeded|Max spot instance count exceeded": `the account's quota of vCPUs is used up. ${requestIncreaseAdvice}`,
-    "\\bAddressLimitExceeded": `the account's quota of Elastic IPs is used up. ${requestIncreaseAdvice}`,
-    "\\bVpcLimitExceeded": `the account's quota of VPCs is used up. ${requestIncreaseAdvice}`,
-    "\\bInternetGatewayLimitExceeded": `the account's quota of internet gateways is used up. ${requestIncreaseAdvice}`,
-    "not eligible for [Ff]ree [Tt]ier":
-      "the account's Free plan doesn't include the instance type. Upgrade the account to the paid plan.",
-    PendingVerification: "AWS is still verifying the account for this region. Wait for AWS' email, and run up again.",
-    "InsufficientInstanceCapacity|do not have sufficient \\S+ capacity|no Spot capacity available":
-      "EC2 has no capacity for the instance type in the zone. Try again later, or use another instance type.",
+    "'[Mm]emorySize' value failed to satisfy constraint:\\s+Member must have value less than or equal to (\\d+)": {
+      summary: "the account limits Lambda functions to $1 MB of memory",
+      next: "Set backups.memoryMiB to $1, and run up again. Service Quotas doesn't show this limit of new accounts, and only AWS Support lifts it.",
+    },
+    "does not support creating load balancers": {
+      summary: "the account may not create load balancers",
+      next: "Ask AWS Support to lift this limit of new accounts, which can take days. The Kubernetes API needs a load balancer. What exists costs money meanwhile.",
+    },
+    "VcpuLimitExceeded|more vCPU capacity than your current vCPU limit|MaxSpotInstanceCountExceeded|Max spot instance count exceeded":
+      {
+        summary: "the account's quota of vCPUs is used up",
+        next: requestIncreaseAdvice,
+      },
+    "\\bAddressLimitExceeded": {
+      summary: "the account's quota of Elastic IPs is used up",
+      next: requestIncreaseAdvice,
+    },
+    "\\bVpcLimitExceeded": {
+      summary: "the account's quota of VPCs is used up",
+      next: requestIncreaseAdvice,
+    },
+    "\\bInternetGatewayLimitExceeded": {
+      summary: "the account's quota of internet gateways is used up",
+      next: requestIncreaseAdvice,
+    },
+    "not eligible for [Ff]ree [Tt]ier": {
+      summary: "the account's Free plan doesn't include the instance type",
+      next: "Upgrade the account to the paid plan.",
+    },
+    PendingVerification: {
+      summary: "AWS is still verifying the account for this region",
+      next: "Wait for AWS' email, and run up again.",
+    },
+    "InsufficientInstanceCapacity|do not have sufficient \\S+ capacity|no Spot capacity available": {
+      summary: "EC2 has no capacity for the instance type in the zone",
+      next: "Try again later, or use another instance type.",
+    },
     // RequestLimitExceeded and TooManyRequests are excluded, because they mean throttling and not an exhausted quota.
-    "\\b((?!RequestLimit)\\w*(?:Limit|Quota)Exceeded\\w*|TooMany(?!Requests)\\w+)":
-      "a quota of the account is used up ($1). Request an increase in the Service Quotas console.",
+    "\\b((?!RequestLimit)\\w*(?:Limit|Quota)Exceeded\\w*|TooMany(?!Requests)\\w+)": {
+      summary: "a quota of the account is used up ($1)",
+      next: "Request an increase in the Service Quotas console.",
+    },
   });
   if (limit !== undefined) return { ...limit, isLimit: true };
   return matchError(message, {
-    "not authorized to use launch template": `Auto Scaling's trial launch was denied. The deploy role needs ec2:RunInstances, ec2:CreateTags and iam:PassRole, which ${formatCliCommand("bootstrap", environment)} grants. If that changes nothing, ask your organization's administrators which service control policy denies them, for example for an instance type, AMI or missing tag.`,
+    "not authorized to use launch template": {
+      summary: "Auto Scaling's trial launch was denied",
+      next: `The deploy role needs ec2:RunInstances, ec2:CreateTags and iam:PassRole, which ${formatCliCommand("bootstrap", environment)} grants. If that changes nothing, ask your organization's administrators which service control policy denies them, for example for an instance type, AMI or missing tag.`,
+    },
     // EC2 reports an invalid key state (InvalidKMSKey) also when the key policy denies the call.
-    "InvalidKMSKey|AWSServiceRoleForAutoScaling\\S+ is not authorized to perform: kms:(?!.*control policy)": `EC2 cannot use the KMS key of a volume or of the AMI. The key must be enabled, and for workers its key policy must allow the environment's service-linked role of Auto Scaling. ${formatCliCommand("up", environment, "--refresh")} restores Palisade's key policies. For another key, ask its owner.`,
-    "does not match the architecture '(\\w+)' of the specified AMI":
-      "the AMI is for $1, but the instance type is not. Set talos.image, or the pool's or bastion's own image, to an AMI of the instance type's architecture.",
-    "secret with this name is already scheduled for deletion":
-      "a deleted secret still has the name. Give the secret a namePrefix instead of a name. To keep the old one, run aws secretsmanager restore-secret, and then pulumi import.",
+    "InvalidKMSKey|AWSServiceRoleForAutoScaling\\S+ is not authorized to perform: kms:(?!.*control policy)": {
+      summary: "EC2 cannot use the KMS key of a volume or of the AMI",
+      next: `The key must be enabled, and for workers its key policy must allow the environment's service-linked role of Auto Scaling. ${formatCliCommand("up", environment, "--refresh")} restores Palisade's key policies. For another key, ask its owner.`,
+    },
+    "does not match the architecture '(\\w+)' of the specified AMI": {
+      summary: "the AMI is for $1, but the instance type is not",
+      next: "Set talos.image, or the pool's or bastion's own image, to an AMI of the instance type's architecture.",
+    },
+    "secret with this name is already scheduled for deletion": {
+      summary: "a deleted secret still has the name",
+      next: "Give the secret a namePrefix instead of a name. To keep the old one, run aws secretsmanager restore-secret, and then pulumi import.",
+    },
   });
 }
 
 /** Returns a finding that explains a known Kubernetes or Helm error, or undefined for an unknown error. */
 export function explainKnownKubernetesError(message: string): DiagnosisFinding | undefined {
   return matchError(message, {
-    "database space exceeded": `etcd is full, and rejects writes. Follow ${formatDocsPath("docs/runbooks/full-etcd.md")}.`,
-    "another operation \\(install/upgrade/rollback\\) is in progress":
-      "Helm has an unfinished revision of the release. Once no other run is active, delete that revision's Secret. kubectl get secrets -A -l owner=helm -L status shows it as pending.",
-    "failed calling webhook":
-      "an admission webhook does not answer. Find it with kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations. Check its pods, and that their network policy admits the API server. If it was uninstalled, delete its configuration.",
-    "Apply failed with \\d+ conflict":
-      "another manager owns a field of the object. If a controller sets it, remove the field from your program. To overwrite a manual change, run up once with PULUMI_K8S_ENABLE_PATCH_FORCE=true.",
+    "database space exceeded": {
+      summary: "etcd is full, and rejects writes",
+      next: `Follow ${formatDocsPath("docs/runbooks/full-etcd.md")}.`,
+    },
+    "another operation \\(install/upgrade/rollback\\) is in progress": {
+      summary: "Helm has an unfinished revision of the release",
+      next: "Once no other run is active, delete that revision's Secret. kubectl get secrets -A -l owner=helm -L status shows it as pending.",
+    },
+    "failed calling webhook": {
+      summary: "an admission webhook does not answer",
+      next: "Find it with kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations. Check its pods, and that their network policy admits the API server. If it was uninstalled, delete its configuration.",
+    },
+    "Apply failed with \\d+ conflict": {
+      summary: "another manager owns a field of the object",
+      next: "If a controller sets it, remove the field from your program. To overwrite a manual change, run up once with PULUMI_K8S_ENABLE_PATCH_FORCE=true.",
+    },
   });
 }
 
 function matchError(message: string, explanations: Explanations): DiagnosisFinding | undefined {
-  const [pattern, text = ""] = Object.entries(explanations).find(([candidate]) => message.match(candidate)) ?? [];
-  if (pattern === undefined) return undefined;
-  const [summary = "", ...advice] = text.replaceAll("$1", message.match(pattern)?.[1] ?? "").split(". ");
-  return { status: "fail", summary, evidence: [{ title: "Error", lines: [message] }], next: advice.join(". ") };
+  for (const [pattern, { summary, next }] of Object.entries(explanations)) {
+    const match = message.match(pattern);
+    if (match === null) continue;
+    const fillIn = (text: string): string => text.replaceAll("$1", match[1] ?? "");
+    const evidence = [{ title: "Error", lines: [message] }];
+    return { status: "fail", summary: fillIn(summary), evidence, next: fillIn(next) };
+  }
+  return undefined;
 }

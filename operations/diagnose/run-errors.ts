@@ -3,7 +3,7 @@
 import type { StackConfig } from "../../config/schema/schema";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { formatDocsPath } from "../../policy/spelling";
-import { explainAccessDenials, isAccessDeniedMessage } from "./denials";
+import { explainAccessDenials, type FailedAwsCall, isAccessDeniedMessage } from "./denials";
 import type { DiagnosisFinding, DiagnosisFindings } from "./finding";
 import { explainKnownAwsError, explainKnownKubernetesError } from "./known-errors";
 import { adviseStateRecovery } from "./state";
@@ -37,13 +37,17 @@ export interface ExplainedRunErrors {
 }
 
 /** Converts a failed run's errors to findings with advice, and separates the causes from the symptoms. */
-export function explainRunErrors(config: StackConfig, errors: readonly PulumiRunError[]): ExplainedRunErrors {
-  const denied: string[] = [];
+export function explainRunErrors(
+  config: StackConfig,
+  errors: readonly (PulumiRunError & FailedAwsCall)[],
+): ExplainedRunErrors {
+  const denied: FailedAwsCall[] = [];
   const unsaved: DiagnosisFinding[] = [];
   const known: DiagnosisFinding[] = [];
   const rejected: DiagnosisFinding[] = [];
   const symptoms: DiagnosisFinding[] = [];
-  for (const { urn = "", message } of errors) {
+  for (const error of errors) {
+    const { urn = "", message } = error;
     const type = getResourceTypeFromUrn(urn);
     const name = getResourceNameFromUrn(urn);
     const failure: DiagnosisFinding = {
@@ -55,13 +59,13 @@ export function explainRunErrors(config: StackConfig, errors: readonly PulumiRun
     const explained = explainKnownAwsError(config.environment, message);
     if (/failed to save snapshot/.test(message)) {
       const next = `Don't run up yet: resources may be missing from the state. Sign in to AWS again, check that you can write to the state bucket, and ${adviseStateRecovery(config.environment)}`;
-      unsaved.push({ ...failure, summary: "Pulumi could not save the state", next });
+      unsaved.push({ ...failure, summary: "Pulumi could not save the state", next, needsStateRecovery: true });
     }
     // Kubernetes errors are handled before AWS errors, because they may quote a pod's output, which must not turn into
     // advice on IAM.
     else if (type.startsWith("kubernetes:")) symptoms.push(explainKnownKubernetesError(message) ?? failure);
     else if (explained !== undefined) known.push(explained);
-    else if (isAccessDeniedMessage(message)) denied.push(message);
+    else if (isAccessDeniedMessage(message)) denied.push(error);
     else if (type.startsWith("aws:")) rejected.push(failure);
     else symptoms.push(failure);
   }

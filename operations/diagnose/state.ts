@@ -26,7 +26,8 @@ export async function diagnosePulumiState(environment: string, source: PulumiSta
     // A lock is only reported as pending, because a running update has pending operations too, and nothing in the
     // bucket distinguishes it from a killed one.
     const next = `If Pulumi still runs, here or in a pipeline, wait for it. Otherwise run pulumi cancel, and ${recover}`;
-    return [{ status: "pending", summary: "the stack is locked by a run that is active or was killed", next }];
+    const summary = "the stack is locked by a run that is active or was killed";
+    return [{ status: "pending", summary, next, needsStateRecovery: true }];
   }
   if (state === undefined) return [];
   const { pending_operations: pending = [] } = state;
@@ -35,5 +36,6 @@ export async function diagnosePulumiState(environment: string, source: PulumiSta
     ({ type, resource: { urn } }) => `${type} ${getResourceTypeFromUrn(urn)} ${getResourceNameFromUrn(urn)}`,
   );
   const evidence = [{ title: "Pending operations", lines }];
-  return [{ status: "fail", summary: "a run was interrupted", evidence, next: `Don't run up yet: ${recover}` }];
+  const next = `Don't run up yet: ${recover}`;
+  return [{ status: "fail", summary: "a run was interrupted", evidence, next, needsStateRecovery: true }];
 }

@@ -6,8 +6,7 @@ import { signOperatorCertificate } from "../access/operator";
 import type { RelayUpstream } from "../access/relay";
 import { createRelayUpstream, findApiRoute } from "../access/routes";
 import { AwsError } from "../aws-error";
-import { NOT_DEPLOYED_MESSAGE } from "../aws-identity";
-import { ExpectedError } from "../expected-error";
+import { ErrorCode, ExpectedError } from "../expected-error";
 import type { KubernetesApiConnection } from "../kubernetes/api";
 import type { DiagnosisContext } from "./context";
 import { explainAccessDenials, isAccessDeniedMessage } from "./denials";
@@ -58,9 +57,9 @@ export class SharedApiConnection {
       const how = "direct" in route ? "directly" : "through the bastion";
       if (answer !== "api") {
         const detail = typeof answer === "string" ? answer : answer.other;
-        throw new ExpectedError(
-          `the API does not answer ${how} (${detail}); check the load balancer's targets with aws elbv2 describe-target-health`,
-        );
+        throw new ExpectedError(`the API does not answer ${how} (${detail})`, {
+          next: "check the load balancer's targets with aws elbv2 describe-target-health",
+        });
       }
       const target = { server, name: serverName, authority };
       return {
@@ -69,27 +68,25 @@ export class SharedApiConnection {
       };
     } catch (error) {
       if (!(error instanceof ExpectedError) || error instanceof AwsError) throw error;
-      return { findings: await this.#explain(error.message) };
+      return { findings: await this.#explain(error) };
     }
   }
 
-  async #explain(message: string): Promise<DiagnosisFindings> {
+  async #explain({ code, message, summary, next = "" }: ExpectedError): Promise<DiagnosisFindings> {
     const context = this.#context;
-    if (message.includes(NOT_DEPLOYED_MESSAGE))
-      return [{ status: "pending", summary: "the cluster has no secrets yet" }];
-    if (message.startsWith("aws ssm start-session")) {
+    if (code === ErrorCode.notDeployed) return [{ status: "pending", summary: "the cluster has no secrets yet" }];
+    if (code === ErrorCode.bastionSessionFailed) {
       return isAccessDeniedMessage(message)
-        ? explainAccessDenials(context.config, [message])
+        ? explainAccessDenials(context.config, [{ message }])
         : [await this.#explainSession(message)];
     }
     // The reconcile Lambda function is asked whether the API is ready, because without an API server a working route
     // can't be distinguished from a broken one.
     const status = await context.readClusterStatus().catch(() => undefined);
-    const [summary = "", ...next] = message.split("; ");
     const isApiReady = status !== undefined && "apiReady" in status && status.apiReady;
     return [
       isApiReady
-        ? { status: "fail", summary, next: next.join("; ") }
+        ? { status: "fail", summary, next }
         : { status: "unknown", summary: "needs an API server that is ready" },
     ];
   }

@@ -70,11 +70,11 @@ export class S3StateBackend {
       if (!(error instanceof AwsError)) throw error;
       const { Bucket } = this.bucket;
       if (/PermanentRedirect|IllegalLocationConstraint|AuthorizationHeaderMalformed/.test(error.code)) {
-        throw new ExpectedError(
-          `the state bucket ${Bucket} is not in account.region; set account.stateBucket to another name, or use pulumi directly`,
-        );
+        throw new ExpectedError(`the state bucket ${Bucket} is not in account.region`, {
+          next: "set account.stateBucket to another name, or use pulumi directly",
+        });
       }
-      if (error.kind === "denied") error.message += `. If ${Bucket} is not your state bucket, set account.stateBucket`;
+      if (error.kind === "denied") error.appendAdvice(`If ${Bucket} is not your state bucket, set account.stateBucket`);
       return ignoreMissingResource(error);
     }
   }
@@ -108,9 +108,9 @@ export class S3StateBackend {
     // the old format before it writes the new one, and `pulumi stack rm` also leaves a backup, but no lock.
     if (state !== undefined || backup === undefined || !(await this.isLocked())) return state;
     const url = `s3://${this.bucket.Bucket}/${backup.Key}`;
-    throw new ExpectedError(
-      `the state is missing, because Pulumi was stopped while it changed the state's format; if Pulumi no longer runs, run aws s3 cp ${url} ${url.replace(/\.bak$/, "")}, and then pulumi cancel`,
-    );
+    throw new ExpectedError("the state is missing, because Pulumi was stopped while it changed the state's format", {
+      next: `if Pulumi no longer runs, run aws s3 cp ${url} ${url.replace(/\.bak$/, "")}, and then pulumi cancel`,
+    });
   }
 
   /** Downloads and parses the stack's state. Returns undefined if the stack isn't initialized. */

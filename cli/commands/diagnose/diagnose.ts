@@ -44,7 +44,7 @@ export async function runDiagnoseCommand(environment: string, options: DiagnoseO
   }
   const run = await findCurrentRun(loaded);
   if (run !== undefined) printNotice(`Including the errors of the up that failed here at ${run.ended}.`);
-  const results = await runDiagnosis(loaded, run);
+  const { results } = await runDiagnosis(loaded, run);
   const first = findFirstProblem(results);
   const report = { environment, first: first ?? null, results };
   process.stdout.write(options.json ? formatJson(report) : renderDiagnosis(results));
@@ -68,14 +68,21 @@ function describeSettings(config: LoadedEnvironment["config"]): unknown {
   }
 }
 
-/** Runs all checks with this process's AWS credentials, and returns their results with secrets removed. */
+/**
+ * Runs all checks with this process's AWS credentials. Returns their results with secrets and internal flags removed,
+ * and whether the advice for the first problem is to recover the Pulumi state before another `up`.
+ */
 export async function runDiagnosis(
   loaded: LoadedEnvironment,
   run?: FailedPulumiRun,
-): Promise<readonly DiagnosisCheckResult[]> {
+): Promise<{ readonly results: readonly DiagnosisCheckResult[]; readonly needsStateRecovery: boolean }> {
   printNotice(`Diagnosing ${loaded.config.environment}, for at most ${CHECK_TIMEOUT_SECONDS} s`);
   const state = new S3StateBackend(loaded.config);
-  return (await withProgress(diagnoseEnvironment({ ...loaded, state, cleanUpOnSignal }, run))).map(sanitizeCheckResult);
+  const results = await withProgress(diagnoseEnvironment({ ...loaded, state, cleanUpOnSignal }, run));
+  return {
+    results: results.map(sanitizeCheckResult),
+    needsStateRecovery: findFirstProblem(results)?.needsStateRecovery === true,
+  };
 }
 
 /**

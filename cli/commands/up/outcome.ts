@@ -5,7 +5,6 @@
 import type { StateResource } from "../../../model/state";
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
 import { findFirstProblem } from "../../../operations/diagnose/finding";
-import { adviseStateRecovery } from "../../../operations/diagnose/state";
 import { POD_SETTLING_SECONDS } from "../../../operations/kubernetes/add-ons";
 import { formatCliCommand } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
@@ -51,12 +50,12 @@ export async function reportUpOutcome(
   saveFailedRun(environment, run && isPreview ? { ...run, isHarmless: true } : run);
   if (session !== undefined) setProcessCredentials(await session.renew().catch(() => session.first));
   if (run === undefined) return await reportAddOns(loaded);
-  const results = await runDiagnosis(loaded, run);
+  const { results, needsStateRecovery } = await runDiagnosis(loaded, run);
   process.stderr.write(`${renderDiagnosis(results)}\n`);
   printNotice(`For a bug report: ${formatCliCommand("diagnose", environment, "--out")} diagnosis.json`);
   // Turning an optional part off leads to another `up`, which needs a complete state. So that advice is left out if the
   // state was unreadable or must be recovered first.
-  if (before === undefined || findFirstProblem(results)?.next?.includes(adviseStateRecovery(environment))) return;
+  if (before === undefined || needsStateRecovery) return;
   await reportFailedParts(environment, errors, before, new S3StateBackend(loaded.config));
 }
 

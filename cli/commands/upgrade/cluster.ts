@@ -6,7 +6,8 @@ import {
 } from "../../../model/control-plane/cluster-target";
 import type { Plan } from "../../../model/plan";
 import { isAwsErrorOfKind } from "../../../operations/aws-error";
-import { NOT_DEPLOYED_MESSAGE, requireCallerInAccount } from "../../../operations/aws-identity";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { ErrorCode } from "../../../operations/expected-error";
 import { type InstanceRefreshStatus, listInstanceRefreshes } from "../../../operations/status";
 import { ExpectedError } from "../../lib/exit";
 import { invokeEnvironmentLambda } from "../access/deployed";
@@ -50,7 +51,7 @@ export async function observeRunningCluster(plan: Plan): Promise<ClusterObservat
     return { isSignedIn: true, status, refreshes: await listInstanceRefreshes(plan) };
   } catch (error) {
     if (!(error instanceof ExpectedError || error instanceof ClusterTargetError)) throw error;
-    if (error.message.endsWith(NOT_DEPLOYED_MESSAGE)) return NO_CLUSTER_OBSERVATION;
+    if (error instanceof ExpectedError && error.code === ErrorCode.notDeployed) return NO_CLUSTER_OBSERVATION;
     throw new ExpectedError(`${error.message}\nTo start from the stack file alone, add --offline.`);
   }
 }

@@ -60,7 +60,9 @@ test("a failure is diagnosed, and its errors are kept without secrets until a ru
 test("switches of optional parts are offered only on a complete state", async () => {
   jest.mocked(reportFailedParts).mockClear();
   const next = `Don't run up yet: ${adviseStateRecovery(environment)}`;
-  jest.mocked(diagnoseEnvironment).mockResolvedValueOnce([{ check: "state", status: "fail", summary: "", next }]);
+  jest
+    .mocked(diagnoseEnvironment)
+    .mockResolvedValueOnce([{ check: "state", status: "fail", summary: "", next, needsStateRecovery: true }]);
   await end(255, [ERROR, UPDATE]);
   expect(reportFailedParts).not.toHaveBeenCalled();
   await end(255, [ERROR, UPDATE]);

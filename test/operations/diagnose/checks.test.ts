@@ -1,6 +1,7 @@
 import { analyzeConsoleOutput } from "../../../operations/diagnose/console";
 import { runDiagnosisChecks } from "../../../operations/diagnose/diagnose";
 import { type DiagnosisFindings, findFirstProblem } from "../../../operations/diagnose/finding";
+import { ExpectedError } from "../../../operations/expected-error";
 
 afterEach(() => jest.useRealTimers());
 
@@ -14,7 +15,8 @@ test("checks run at once, and one that hangs or throws is unknown", async () => 
     hangs: take(11),
     slow: take(9),
     second: take(9),
-    throws: () => Promise.reject(new Error("no; retry")),
+    throws: () => Promise.reject(new ExpectedError("no", { next: "retry" })),
+    quotes: () => Promise.reject(new Error("first; second")),
   };
   const running = runDiagnosisChecks("dev", checks, 10);
   await jest.advanceTimersByTimeAsync(10_000);
@@ -23,6 +25,7 @@ test("checks run at once, and one that hangs or throws is unknown", async () => 
     { check: "slow", status: "pass", summary: "fine" },
     { check: "second", status: "pass", summary: "fine" },
     { check: "throws", status: "unknown", summary: "no", next: "retry" },
+    { check: "quotes", status: "unknown", summary: "first; second" },
   ]);
 });
 
