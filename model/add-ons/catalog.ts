@@ -41,6 +41,12 @@ export const ADD_ONS: readonly AddOn[] = [
 /** The pinned Helm charts of all add-ons. */
 export const ADD_ON_CHARTS: readonly PinnedChart[] = ADD_ONS.flatMap(({ chart }) => chart ?? []);
 
+/**
+ * The image prefixes of the add-ons that run outside kube-system. They are sorted, so that the order of `ADD_ONS`
+ * doesn't change the admission policy that allows them.
+ */
+export const ADD_ON_IMAGE_SOURCES: readonly string[] = ADD_ONS.flatMap(({ imageSource }) => imageSource ?? []).sort();
+
 /** A workload together with the name of the add-on that runs it. */
 export interface AddOnWorkload extends WorkloadDefinition {
   readonly addOn: string;

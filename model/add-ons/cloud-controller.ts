@@ -38,6 +38,7 @@ export const CLOUD_CONTROLLER_ADD_ON = {
     },
   ],
   tuning: { resources: acceptAnyResources },
+  plan: (config) => [planCloudController(config)],
 } as const satisfies AddOn;
 
 /**
@@ -57,7 +58,7 @@ function buildRbacRule(group: string, resources: readonly string[], verbs: reado
   return { apiGroups: [group], resources, verbs };
 }
 
-export function planCloudController(config: StackConfig): HelmReleasePlan {
+function planCloudController(config: StackConfig): HelmReleasePlan {
   const image = applyImagePin(
     config,
     selectImageForKubernetesVersion(CLOUD_CONTROLLER_ADD_ON.images, config.kubernetes.version),

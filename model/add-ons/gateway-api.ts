@@ -15,9 +15,10 @@ export const GATEWAY_API_ADD_ON = {
     digest: "356c2b8e286a964dc20995435659ad1095386329974793af10bbfe3eff977fe5",
     isManifest: true,
   },
+  plan: () => [planGatewayApi()],
 } as const satisfies AddOn;
 
-export function planGatewayApi(): HelmReleasePlan {
+function planGatewayApi(): HelmReleasePlan {
   return {
     name: GATEWAY_API_ADD_ON.name,
     namespace: "kube-system",

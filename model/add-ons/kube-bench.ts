@@ -22,6 +22,7 @@ export const KUBE_BENCH_ADD_ON = {
   image:
     "public.ecr.aws/aquasecurity/kube-bench:v0.15.6@sha256:861900910eec45b54a97e4a2af81b16fae7203d768f7f8e7de3b7456807870f5",
   onChange: { enabled: [defineProtectionLossEffect("turns off the daily CIS benchmark", IF_TURNED_OFF)] },
+  plan: (config) => [planKubeBench(config)],
 } as const satisfies AddOn;
 
 const BENCHMARK = "1.12";

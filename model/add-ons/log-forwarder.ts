@@ -47,6 +47,7 @@ export const LOG_FORWARDER_ADD_ON = {
     },
   ],
   onChange: { enabled: [defineProtectionLossEffect("stops sending node and audit logs", IF_TURNED_OFF)] },
+  plan: (config) => [planLogForwarder(config)],
 } as const satisfies AddOn;
 
 /** The port of Fluent Bit's HTTP server, from which the `verify` command reads the forwarder's counters. */

@@ -42,9 +42,10 @@ export const SNAPSHOT_CONTROLLER_ADD_ON = {
       defineDataLossEffect("may delete the VolumeSnapshot CRDs, and with them every VolumeSnapshot", IF_TURNED_OFF),
     ],
   },
+  plan: (config) => [planSnapshotController(config)],
 } as const satisfies AddOn;
 
-export function planSnapshotController(config: StackConfig): HelmReleasePlan {
+function planSnapshotController(config: StackConfig): HelmReleasePlan {
   const image = applyImagePin(config, SNAPSHOT_CONTROLLER_ADD_ON.image);
   return {
     ...buildReleaseDefaults(SNAPSHOT_CONTROLLER_ADD_ON, "snapshots of volumes"),

@@ -33,6 +33,7 @@ export const CLUSTER_DNS_ADD_ON: AddOn = {
       containers: [{ defaults: { cpu: "100m", memory: "70Mi" } }],
     },
   ],
+  plan: (config) => [planClusterDns(), ...planCoreDnsSizePatches(config)],
 };
 
 const COREDNS = { name: "coredns", namespace: "kube-system" };
@@ -42,7 +43,7 @@ const NODES_PER_REPLICA = 16;
 const AWAIT_ONE_POD = { "pulumi.com/waitFor": "jsonpath={.status.readyReplicas}", "pulumi.com/timeoutSeconds": "900" };
 
 /** Plans a patch that spreads the CoreDNS pods over the nodes, and a PodDisruptionBudget for them. */
-export function planClusterDns(): KubernetesObjectGroup {
+function planClusterDns(): KubernetesObjectGroup {
   const selector = { matchLabels: { "k8s-app": "kube-dns" } };
   const onePodPerNode = {
     topologyKey: "kubernetes.io/hostname",
