@@ -112,7 +112,7 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   }
   if (steps.length > 0) {
     printSteps(steps);
-    if (iamSteps.some(({ text }) => text.startsWith("Update"))) {
+    if (iamSteps.some(({ mayRemovePermissions }) => mayRemovePermissions)) {
       printNotice("If your change removes resources, run up first: deleting them needs the old permissions.");
     }
     if (!options.yes) await confirmByEnvironmentName(environment);

@@ -117,7 +117,7 @@ async function planManagedPolicySteps(
       }
       await iam.createPolicyVersion({ PolicyArn, PolicyDocument: render(), SetAsDefault: true });
     },
-  );
+  ).map((step) => ({ ...step, mayRemovePermissions: true }));
 }
 
 /** Summarizes which allowed actions a new version of an IAM policy adds and removes. */
@@ -253,12 +253,13 @@ async function planInlinePolicySteps(
   const verb = current === undefined ? "Create" : "Update";
   if (wanted === undefined) {
     const text = `Update ${RoleName}: delete its inline policy ${target.PolicyName}`;
-    return planStepIf(current !== undefined, text, () => iam.deleteRolePolicy(target));
+    return current === undefined ? [] : [{ text, mayRemovePermissions: true, run: () => iam.deleteRolePolicy(target) }];
   }
   if (isEquivalentIamJson(parseIamPolicyJson(current), wanted)) return [];
   return [
     {
       text: `${verb} the inline policy ${target.PolicyName} of ${RoleName}`,
+      mayRemovePermissions: current !== undefined,
       // Every statement is listed, because whoever changed the stack file chose these permissions, and an administrator
       // approves them here.
       details: wanted.Statement.map(

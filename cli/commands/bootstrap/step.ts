@@ -9,6 +9,8 @@ export interface BootstrapStep {
   readonly details?: readonly string[];
   /** True if `up` works without this step, so that `doctor` reports only a warning for it. */
   readonly isOptional?: boolean;
+  /** True if the step changes or deletes an existing IAM policy, and so may take permissions away. */
+  readonly mayRemovePermissions?: boolean;
   /** Applies the change. It may be called again after it has failed. */
   readonly run: () => Promise<unknown>;
 }

@@ -192,16 +192,16 @@ function listUnfinishedRollouts(
 
 function listNextCommands({ config }: StackFileWithText, { effects }: PreparedStackEdit): readonly string[] {
   const run = (command: string): string => formatCliCommand(command, config.environment);
-  const bootstrap = (when: RegExp): readonly string[] =>
-    effects.some(({ kind, text }) => kind === "bootstrap" && when.test(text))
+  const bootstrap = (when: "before-up" | "after-up"): readonly string[] =>
+    effects.some(({ kind, timing }) => kind === "bootstrap" && timing === when)
       ? [`${run("bootstrap")}    # as an administrator`]
       : [];
   return [
     `${run("preview")} --against HEAD`,
     ...(Object.keys(config.registryMirrors ?? {}).length > 0 ? [`${run("images")}    # what your mirrors need`] : []),
-    ...bootstrap(/first$/),
+    ...bootstrap("before-up"),
     run("up"),
-    ...bootstrap(/after up$/),
+    ...bootstrap("after-up"),
     run("status"),
   ];
 }
