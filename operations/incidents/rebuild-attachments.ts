@@ -42,8 +42,8 @@ export type AttachmentMismatch =
    * touches those instances.
    */
   | { readonly kind: "held"; readonly instance: string }
-  /** Kubernetes and the EBS driver are still attaching or detaching the volume. */
-  | { readonly kind: "pending"; readonly reason: string };
+  /** Kubernetes and the EBS driver are still attaching or detaching the volume. `clauses` says what is not done yet. */
+  | { readonly kind: "pending"; readonly clauses: readonly string[] };
 
 /**
  * Lists the attachment mismatches of one volume. The list is empty if Kubernetes and EC2 agree, and the volume is
@@ -90,7 +90,7 @@ function findStaleAttachments(volume: ClusterVolume, hosts: readonly Host[]): re
     const instance = findInstanceId(attachment, hosts);
     if (metadata.deletionTimestamp !== undefined) {
       const reason = `is not yet detached from ${spec.nodeName}${formatErrorSuffix(status?.detachError)}`;
-      mismatches.push({ kind: "pending", reason });
+      mismatches.push({ kind: "pending", clauses: [reason] });
     } else if (status?.attached === true && !volume.instances.includes(instance)) {
       const host = hosts.find(({ id }) => id === instance);
       // If the node is gone, the repair waits until Kubernetes has garbage-collected its pods. Kubernetes would
@@ -108,8 +108,11 @@ function findPendingAttachments(volume: ClusterVolume, hosts: readonly Host[]): 
   for (const { metadata, spec } of volume.pods) {
     const { status } = volume.attachments.find((candidate) => candidate.spec.nodeName === spec.nodeName) ?? {};
     if (status?.attached === true && volume.instances.includes(findHost(hosts, spec.nodeName)?.id ?? "")) continue;
-    const reason = `is not yet attached to ${spec.nodeName}, the node of the pod ${metadata.name}`;
-    mismatches.push({ kind: "pending", reason: reason + formatErrorSuffix(status?.attachError) });
+    const clauses = [
+      `is not yet attached to ${spec.nodeName}`,
+      `the node of the pod ${metadata.name}${formatErrorSuffix(status?.attachError)}`,
+    ];
+    mismatches.push({ kind: "pending", clauses });
   }
   return mismatches;
 }

@@ -28,8 +28,11 @@ const RUNBOOK = formatDocsPath("docs/runbooks/lost-quorum.md#volumes");
 
 /** The reason why a volume isn't attached where it belongs, and the command that helps the user with it. */
 interface Obstacle {
-  /** The rest of a sentence whose subject is the volume, such as "is attached to ...". */
-  readonly reason: string;
+  /**
+   * The reason, as the clauses that complete a sentence whose subject is the volume, such as "is attached to ...". They
+   * are printed with commas between them.
+   */
+  readonly clauses: readonly string[];
   readonly command: string;
   /** Whether the obstacle is permanent, so that waiting doesn't help. */
   readonly isFinal?: true;
@@ -56,7 +59,8 @@ export async function repairVolumeAttachments(
     const obstacle = obstacles.get(volume.id);
     if (obstacle === undefined) return [];
     // Each clause of the reason gets its own line, because indented lines aren't wrapped.
-    const details = [...obstacle.reason.split(/(?<=,) (?=and |which |the node of )/), obstacle.command];
+    const { clauses, command } = obstacle;
+    const details = [...clauses.slice(0, -1).map((clause) => `${clause},`), ...clauses.slice(-1), command];
     return [formatVolumeLine(volume), ...details.map((line) => `    ${line}`)];
   });
   const missing = volumes.filter(({ kind }) => kind === "missing" || kind === "foreign");
@@ -133,7 +137,7 @@ async function repairInRounds(
       const [obstacle] = volumeObstacles;
       if (obstacle === undefined) continue;
       obstacles.set(volume.id, obstacle);
-      const what = `${volume.pvc ?? volume.id}: ${obstacle.reason}`;
+      const what = `${volume.pvc ?? volume.id}: ${obstacle.clauses.join(", ")}`;
       if (!loggedMessages.has(what)) deployed.dependencies.log({ step: "look", what });
       loggedMessages.add(what);
     }
@@ -198,10 +202,10 @@ async function repairMismatch(
   isConfirmed: boolean,
 ): Promise<Obstacle> {
   const readLogs = "kubectl -n kube-system logs deployment/ebs-csi-controller -c csi-attacher";
-  if (mismatch.kind === "pending") return { reason: mismatch.reason, command: readLogs };
+  if (mismatch.kind === "pending") return { clauses: mismatch.clauses, command: readLogs };
   if (mismatch.kind === "held") {
     return {
-      reason: `is attached to ${mismatch.instance}, which is isolated or not a node of this cluster`,
+      clauses: [`is attached to ${mismatch.instance}`, "which is isolated or not a node of this cluster"],
       command: `aws ec2 detach-volume --volume-id ${volume.id}  # as an administrator, once it is unmounted`,
       isFinal: true,
     };
@@ -211,7 +215,7 @@ async function repairMismatch(
     mismatch.kind === "stale"
       ? `has a stale VolumeAttachment for ${mismatch.attachment.spec.nodeName}`
       : `is attached to ${formatNodeTitle(mismatch.host)} without a pod`;
-  if (!isConfirmed) return { reason: state, command: readLogs };
+  if (!isConfirmed) return { clauses: [state], command: readLogs };
   if (host !== undefined) {
     const use = await inspect(host.address).then(
       (usage) => explainVolumeInUse(volume, usage, storage),
@@ -220,18 +224,18 @@ async function repairMismatch(
     // The advice is to terminate the instance, because a stopped instance releases no volume. Its Auto Scaling group
     // then replaces it.
     const command = `aws ec2 terminate-instances --instance-ids ${host.id}`;
-    if (use !== undefined) return { reason: `${state}, and ${use}`, command };
+    if (use !== undefined) return { clauses: [state, `and ${use}`], command };
     if (attachment === undefined && host.node === undefined)
-      return { reason: `${state}, and the node has not registered`, command };
+      return { clauses: [state, "and the node has not registered"], command };
   }
   try {
     const api = await (await deployed.session()).readyKubernetes();
     if (api === undefined) throw new Error("no API server is ready");
     if (attachment !== undefined) await deleteVolumeAttachment(api, attachment);
     else if (host?.node !== undefined) await detachVolume(api, volume.id, host.node, host.id);
-    return { reason: state, command: readLogs };
+    return { clauses: [state], command: readLogs };
   } catch (error) {
     const command = "kubectl get validatingwebhookconfigurations,validatingadmissionpolicies";
-    return { reason: `${state}, and ${formatErrorMessage(error)}`, command };
+    return { clauses: [state, `and ${formatErrorMessage(error)}`], command };
   }
 }
