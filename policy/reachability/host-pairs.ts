@@ -28,6 +28,7 @@ import {
   NON_TCP_TRAFFIC,
   type ReachableTraffic,
   type TrafficFilter,
+  type TrafficFilterKind,
   type TrafficFilterRule,
   type TrafficSet,
   trafficContains,
@@ -193,10 +194,11 @@ function listForwardedFlows(
 /** The effect of one filter on a network path, such as a security group or a route table, on the ports in question. */
 export interface NetworkPathStep {
   /**
-   * The kind of filter, such as "egress rules of security group". A kind appears again for the path from a load
-   * balancer to its target.
+   * The filter's name in messages, such as "egress rules of security group". A name appears again for the path from a
+   * load balancer to its target.
    */
   readonly what: string;
+  readonly kind: TrafficFilterKind | undefined;
   /** The resource that has the rules, routes or listeners, such as a security group or a subnet. */
   readonly on: ResourceView | undefined;
   /** The rule, route or listener that allows or blocks the traffic at this step. */
@@ -261,6 +263,7 @@ function describeStep(
   };
   return {
     what: trafficFilter.what,
+    kind: trafficFilter.kind,
     on: trafficFilter.resource,
     by: trafficFilter.openers.find(decides)?.resource,
     answers,
@@ -321,13 +324,13 @@ export function listStepsThatOpenPath(steps: readonly NetworkPathStep[]): readon
     seen.add(by);
     opened.push(candidate);
   }
-  const narrow = opened.filter(({ what }) => !what.endsWith("network ACL"));
+  const narrow = opened.filter(({ kind }) => kind !== "network-acl");
   return narrow.length > 0 ? narrow : opened;
 }
 
 /** Returns the step that a user should change to close a path: the last security group rule, or else the last step. */
 export function pickStepToChange(opened: readonly NetworkPathStep[]): NetworkPathStep | undefined {
-  return opened.findLast(({ what }) => what.endsWith("security group")) ?? opened.at(-1);
+  return opened.findLast(({ kind }) => kind === "security-group") ?? opened.at(-1);
 }
 
 /** Returns the step that blocks a path, or else the first step that is undecided. */

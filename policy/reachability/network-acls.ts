@@ -127,7 +127,12 @@ export class NetworkAclIndex {
     far: AddressClassIndex,
   ): TrafficFilter {
     const key = `${direction} ${far} ${subnet?.urn}`;
-    return getOrCompute(this.gates, key, () => this.buildFilter(subnet, direction, addresses, far));
+    const build = (): TrafficFilter => ({
+      ...this.buildFilter(subnet, direction, addresses, far),
+      kind: "network-acl",
+      direction,
+    });
+    return getOrCompute(this.gates, key, build);
   }
 
   private buildFilter(

@@ -347,12 +347,15 @@ function buildRouteFilter(
     return {
       ...buildAllOrNothingFilter(what, subnet, false, isBlackhole ? "the route is a blackhole" : "none leads there"),
       far,
+      ...(isBlackhole ? { routeTarget: "blackhole" } : {}),
     };
   const assumedPart = hop.exit === "network" ? "network behind the transit gateway of subnet" : what;
-  const trafficFilter =
+  const natTarget: Pick<TrafficFilter, "routeTarget"> = hop.exit === "nat" ? { routeTarget: "nat-gateway" } : {};
+  const reason = `the route leads to ${describeGateway(hop)}`;
+  const trafficFilter: TrafficFilter =
     hop.isAssumed && isOpen === true
       ? buildAssumedOpenFilter(assumedPart, subnet)
-      : { ...buildAllOrNothingFilter(what, subnet, isOpen, `the route leads to ${describeGateway(hop)}`), far };
+      : { ...buildAllOrNothingFilter(what, subnet, isOpen, reason), far, ...natTarget };
   return hop.route === undefined
     ? trafficFilter
     : { ...trafficFilter, openers: [{ resource: hop.route, passes: trafficFilter.passes }] };
@@ -379,11 +382,15 @@ function listNatFilters(
 ): Pick<NetworkPath, "requests" | "answers"> {
   const { acls, addresses, routes, stack } = network;
   const [subnet] = gateway === undefined ? [] : stack.refer(gateway, ["subnetId"], SUBNET).resources;
-  if (gateway === undefined || subnet === undefined)
-    return {
-      requests: [buildAllOrNothingFilter("NAT gateway", gateway, UNKNOWN, "the stack does not show its subnet")],
-      answers: [],
-    };
+  if (gateway === undefined || subnet === undefined) {
+    const undecidedFilter = buildAllOrNothingFilter(
+      "NAT gateway",
+      gateway,
+      UNKNOWN,
+      "the stack does not show its subnet",
+    );
+    return { requests: [{ ...undecidedFilter, kind: "nat-gateway" }], answers: [] };
+  }
   const isOpen = gateway.props["connectivityType"] !== "private";
   const hops = routes.from(subnet, addresses, to.address);
   const [own = from.address] = readResourceCidrBlocks(subnet).flatMap((block) => addresses.in(block));
@@ -406,6 +413,7 @@ function listNatFilters(
           onward,
           "none leads there from the NAT gateway",
         ),
+        kind: "nat-gateway",
         far: to.address,
       },
       acls.gate(subnet, "egress", addresses, to.address),

@@ -158,7 +158,8 @@ export class SecurityGroupIndex {
   /** Returns the filter that an interface's security groups apply to traffic from or to a remote host. */
   gate(near: AttachedSecurityGroups, direction: TrafficDirection, far: RemoteHost): TrafficFilter {
     const known = getOrCompute(this.gates[direction], near, () => new Map());
-    return getOrCompute(known, far, () => this.buildFilter(near, direction, far));
+    const build = (): TrafficFilter => ({ ...this.buildFilter(near, direction, far), kind: "security-group" });
+    return getOrCompute(known, far, build);
   }
 
   private buildFilter(

@@ -220,13 +220,22 @@ export interface TrafficFilterRule {
   readonly denies?: true;
 }
 
+/** The kinds of filter that code treats specially. "nat-gateway" includes the routes of the NAT gateway's subnet. */
+export type TrafficFilterKind = "security-group" | "network-acl" | "nat-gateway";
+
 /**
  * Something on a network path that lets only some traffic through, such as a security group, a network ACL or a route
  * table.
  */
 export interface TrafficFilter {
-  /** The kind of filter as messages name it, such as "egress rules of security group". */
+  /** The filter's name in messages, such as "egress rules of security group". */
   readonly what: string;
+  /** The kind of filter, or undefined if no code needs to tell it from others. */
+  readonly kind?: TrafficFilterKind;
+  /** The direction of a network ACL's rules. Other filters don't set it. */
+  readonly direction?: "ingress" | "egress";
+  /** The target of a subnet's route, if it is a NAT gateway or a blackhole. Other filters don't set it. */
+  readonly routeTarget?: "nat-gateway" | "blackhole";
   /** The resource that the filter belongs to, or undefined if the stack shows none. */
   readonly resource: ResourceView | undefined;
   readonly passes: AllowedTraffic;

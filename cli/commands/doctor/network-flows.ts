@@ -39,12 +39,22 @@ interface Obstacle {
   /** The protocols and ports of the flow that the obstacle affects. */
   readonly traffic: TrafficSet;
   /**
-   * The advice that removes the obstacle. Obstacles with the same `status`, `where` and `fix` are reported together.
+   * The change that removes the obstacle, which a warning doesn't have. Obstacles with the same `status`, `where` and
+   * `fix` are reported together.
    */
-  readonly fix: string;
-  /** The values for the placeholders PORTS and CIDRS in `fix`. */
+  readonly fix?: ObstacleFix;
+  /** The ports and the CIDR block that the missing route or network ACL rule must cover. */
   readonly entry?: { readonly ports: TrafficSet; readonly cidr: string };
 }
+
+/**
+ * The change that removes an obstacle: complete advice, or a route or network ACL rule to request. `remark` follows the
+ * CIDR blocks in the request.
+ */
+type ObstacleFix =
+  | { readonly kind: "advice"; readonly text: string }
+  | { readonly kind: "route"; readonly remark: string }
+  | { readonly kind: "acl-rule"; readonly isInbound: boolean; readonly remark: string };
 
 /** The rule number of the entry that ends every network ACL, and denies all remaining traffic. */
 const DEFAULT_DENY_RULE_NUMBER = 32767;
@@ -64,7 +74,7 @@ export function checkPortMatrixFlows({ stack, withoutS3Endpoint }: ExistingVpcVi
     return isTrafficEmpty(traffic) || !isCheckedHost(pair.from) || !isCheckedHost(pair.to) ? [] : { pair, traffic };
   });
   const obstacles = needed.flatMap(({ pair, traffic }) => findObstacles(network, pair, traffic));
-  const obstacleGroups = groupByKey(obstacles, ({ status, where, fix }) => [status, where, fix].join("\n"));
+  const obstacleGroups = groupByKey(obstacles, ({ status, where, fix }) => JSON.stringify([status, where, fix]));
   const tablesWithoutS3Endpoint = needed
     .flatMap(({ pair: { from, to } }) =>
       "place" in from && getHostDisplayName(to) === "s3" ? [from.place.subnet] : [],
@@ -122,7 +132,7 @@ function findObstacles(network: NetworkModel, pair: HostPair, expected: TrafficS
   const found = [...requestFilters, ...replyFilters].flatMap(({ gate, ports, isReply }): readonly Obstacle[] => {
     // Security groups and listeners are skipped, because they belong to the stack, and the `gate` command evaluates
     // them.
-    if (gate.resource?.isExisting !== true && !gate.what.includes("NAT gateway")) return [];
+    if (gate.resource?.isExisting !== true && gate.kind !== "nat-gateway") return [];
     const stopped = subtractTraffic(ports, gate.passes.maybe);
     const traffic = isReply ? tcp : stopped;
     if (!isTrafficEmpty(stopped) && trafficOverlaps(blocked, traffic))
@@ -130,27 +140,29 @@ function findObstacles(network: NetworkModel, pair: HostPair, expected: TrafficS
     if (!isTrafficEmpty(stopped)) return [];
     const isKnownToPass = trafficContains(gate.passes.sure, ports) && !gate.isAssumed;
     if (isKnownToPass) return [];
-    return [{ status: "warn", pair, traffic: expected, where: describeUncheckedPart(network.stack, gate), fix: "" }];
+    return [{ status: "warn", pair, traffic: expected, where: describeUncheckedPart(network.stack, gate) }];
   });
   if (found.length > 0 || paths.length === 1 || trafficContains(works.sure, expected)) return found;
-  return [{ status: "warn", pair, traffic: expected, where: "a route whose prefix list can't be read", fix: "" }];
+  return [{ status: "warn", pair, traffic: expected, where: "a route whose prefix list can't be read" }];
 }
 
 /** Returns the name of the network ACL or route table that blocks a flow, and what to request from the VPC's owner. */
 function proposeFix(
   network: NetworkModel,
   { from, to }: HostPair,
-  { what, resource, openers, far, reason }: TrafficFilter,
+  trafficFilter: TrafficFilter,
   ports: TrafficSet,
   isReply: boolean,
 ): Pick<Obstacle, "where" | "fix" | "entry"> {
   const { stack, addresses } = network;
+  const { what, kind, direction, resource, openers, far, reason } = trafficFilter;
   const name = resource?.name ?? "";
   if (far === undefined) {
-    if (getHostDisplayName(to) !== "s3") return { where: `${what} of ${name}`, fix: reason ?? "" };
+    if (getHostDisplayName(to) !== "s3")
+      return { where: `${what} of ${name}`, fix: { kind: "advice", text: reason ?? "" } };
     return {
       where: `route table ${findRouteTableId(stack, resource)}`,
-      fix: "request a route to an S3 gateway endpoint",
+      fix: { kind: "advice", text: "request a route to an S3 gateway endpoint" },
     };
   }
   const entry = { ports, cidr: findCidrForEntry(network, far) };
@@ -158,19 +170,24 @@ function proposeFix(
     const denying = openers.find(({ denies: refuses, passes }) => refuses && trafficOverlaps(passes.maybe, ports));
     const number = Number(denying?.resource.props["ruleNumber"] ?? DEFAULT_DENY_RULE_NUMBER);
     const order = number >= DEFAULT_DENY_RULE_NUMBER ? "" : `, before the deny rule ${number}`;
-    const rule = what.startsWith("ingress") ? "an inbound rule for PORTS from" : "an outbound rule for PORTS to";
-    return { where: `network ACL ${name}`, fix: `request ${rule} CIDRS${isReply ? " (replies)" : ""}${order}`, entry };
+    const remark = `${isReply ? " (replies)" : ""}${order}`;
+    return {
+      where: `network ACL ${name}`,
+      fix: { kind: "acl-rule", isInbound: direction === "ingress", remark },
+      entry,
+    };
   }
   // Traffic to a private network must not take the default route to a NAT gateway, so the missing route belongs in the
   // route table of the source's subnet.
-  const isBeforeNat = what.includes("NAT gateway") && !addresses.isPublic(far) && "place" in from;
+  const isBeforeNat = kind === "nat-gateway" && !addresses.isPublic(far) && "place" in from;
   const table = findRouteTableId(stack, isBeforeNat ? from.place.subnet : resource);
-  return { where: `route table ${table}`, fix: `request a route to CIDRS${describeRoute(reason, isBeforeNat)}`, entry };
+  return { where: `route table ${table}`, fix: { kind: "route", remark: describeRoute(trafficFilter) }, entry };
 }
 
-function describeRoute(reason: string | undefined, isBeforeNat: boolean): string {
-  if (isBeforeNat || reason?.endsWith("NAT gateway") === true) return " that doesn't end at a NAT gateway";
-  return reason?.includes("blackhole") === true ? " in place of the blackhole" : "";
+/** Returns the words that say how the requested route differs from the route that blocks the flow, if there is one. */
+function describeRoute({ kind, routeTarget }: TrafficFilter): string {
+  if (kind === "nat-gateway" || routeTarget === "nat-gateway") return " that doesn't end at a NAT gateway";
+  return routeTarget === "blackhole" ? " in place of the blackhole" : "";
 }
 
 /**
@@ -211,18 +228,26 @@ function describeObstacles(obstacles: readonly [Obstacle, ...Obstacle[]]): reado
   const flows = [...obstaclesByHosts]
     .map(([hosts, group]) => `${hosts} (${describeCombinedTraffic(group.map(({ traffic }) => traffic))})`)
     .join(", ");
-  if (first.status === "warn") return toDoctorResults("warn", `not checked: ${flows}, beyond ${first.where}`);
+  if (first.fix === undefined) return toDoctorResults("warn", `not checked: ${flows}, beyond ${first.where}`);
+  return toDoctorResults("fail", `${first.where} blocks ${flows}; ${describeFix(first.fix, obstacles)}`);
+}
+
+/** Returns the advice that removes a group of obstacles, with the ports and CIDR blocks of all of them. */
+function describeFix(fix: ObstacleFix, obstacles: readonly Obstacle[]): string {
+  if (fix.kind === "advice") return fix.text;
   const missingEntries = obstacles.flatMap(({ entry }) => entry ?? []);
   const portsOfEachCidr = [...groupByKey(missingEntries, ({ cidr }) => cidr)].map(([cidr, group]) => ({
     cidr,
-    ports: first.fix.includes("PORTS") ? describeCombinedTraffic(group.map(({ ports }) => ports)) : "",
+    ports: fix.kind === "acl-rule" ? describeCombinedTraffic(group.map(({ ports }) => ports)) : "",
   }));
   // CIDR blocks that need the same ports share one request.
-  const fixes = [...groupByKey(portsOfEachCidr, ({ ports }) => ports)].map(([ports, group]) => {
+  const requests = [...groupByKey(portsOfEachCidr, ({ ports }) => ports)].map(([ports, group]) => {
     const cidrs = mergeCidrs(group.map(({ cidr }) => cidr)).join(", ");
-    return first.fix.replace("PORTS", ports).replace("CIDRS", cidrs);
+    if (fix.kind === "route") return `request a route to ${cidrs}${fix.remark}`;
+    const rule = fix.isInbound ? `an inbound rule for ${ports} from` : `an outbound rule for ${ports} to`;
+    return `request ${rule} ${cidrs}${fix.remark}`;
   });
-  return toDoctorResults("fail", `${first.where} blocks ${flows}; ${fixes.join("; ") || first.fix}`);
+  return requests.join("; ");
 }
 
 function describeCombinedTraffic(parts: readonly TrafficSet[]): string {
