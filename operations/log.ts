@@ -4,11 +4,14 @@
  */
 import type { OperationStep } from "./step-error";
 
+/** The `what` of the log entry that announces a change. The incident commands don't print such entries. */
+export const STEP_BEGINS = "begins";
+
 /** One entry of an operation's log: the step, the node that it concerns, what happened, and any further details. */
 export interface LogEntry {
   readonly step: OperationStep;
   readonly node?: string | undefined;
-  /** What happened in the step. "begins" is logged before a change, and "done" after it. */
+  /** What happened in the step. `STEP_BEGINS` is logged before a change, and "done" after it. */
   readonly what: string;
   readonly [detail: string]: unknown;
 }

@@ -10,7 +10,7 @@ import { signBackupManifest } from "../../pki/backup-signature";
 import { retireAcceptedKeySet, type SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { formatCliCommand } from "../../policy/spelling";
-import type { OperationLogger } from "../log";
+import { type OperationLogger, STEP_BEGINS } from "../log";
 import { digestClusterId } from "../reconcile/cluster-identity";
 import { StepError } from "../step-error";
 import { describeTalosError } from "../talos/client";
@@ -53,7 +53,7 @@ export async function saveBackup(context: BackupContext, now: Date): Promise<Sav
   const { store, log, bundle } = context;
   const backup = await chooseBackupName(store, now);
   const { bytes, sha256, raftIndex } = await saveSnapshot(context, backup);
-  log({ step: "secrets", what: "begins" });
+  log({ step: "secrets", what: STEP_BEGINS });
   const secrets = await buffer(
     encryptAgeStream(new Blob([renderBundle(retireAcceptedKeySet(bundle))]).stream(), context.secretsRecipients),
   );
@@ -66,7 +66,7 @@ export async function saveBackup(context: BackupContext, now: Date): Promise<Sav
     snapshot: { bytes, raftIndex, sha256, recipients: [...context.recipients] },
     secrets: { sha256: createHash("sha256").update(secrets).digest("hex"), recipients: [...context.secretsRecipients] },
   };
-  log({ step: "manifest", what: "begins" });
+  log({ step: "manifest", what: STEP_BEGINS });
   const text = JSON.stringify(manifest, null, 2);
   const { signer, signature } = signBackupManifest(text, bundle);
   await store.write(backup, "signature", JSON.stringify({ signer, signature }));
@@ -100,7 +100,7 @@ async function saveSnapshot(
 ): Promise<Omit<BackupManifest["snapshot"], "recipients">> {
   const reasons: string[] = [];
   for (const node of context.controlPlanes) {
-    context.log({ step: "snapshot", node, what: "begins" });
+    context.log({ step: "snapshot", node, what: STEP_BEGINS });
     const check = new SnapshotChecksumVerifier();
     try {
       const raftIndex = await context.raftIndexOf(node);

@@ -4,6 +4,7 @@
  */
 import { status } from "@grpc/grpc-js";
 import { deleteFormerNodes } from "../kubernetes/api";
+import { STEP_BEGINS } from "../log";
 import { type OperationStep, StepError } from "../step-error";
 import { buildEtcdDebugAdvice } from "../talos/advice";
 import { describeTalosError, getGrpcStatusCode, type TalosClient } from "../talos/client";
@@ -117,7 +118,7 @@ export class ReconcileActionRunner {
     if (instance === undefined) return;
     const { records, log } = this.#session;
     const begun = Date.now();
-    log({ step: "record-start", node: target.identity, what: "begins", attempt });
+    log({ step: "record-start", node: target.identity, what: STEP_BEGINS, attempt });
     const isPermitted = await records.permit(attempt, instance);
     log({ step: "record-start", node: target.identity, what: isPermitted ? "done" : "done by another call", attempt });
     // The elapsed time is checked because Lambda may have suspended the process, so that another invocation could have
@@ -140,7 +141,7 @@ export class ReconcileActionRunner {
 
   async #recordCluster(): Promise<void> {
     const { members = [] } = this.#observation;
-    this.#session.log({ step: "record-cluster", what: "begins" });
+    this.#session.log({ step: "record-cluster", what: STEP_BEGINS });
     await this.#session.records.recordFirstMember(members.map(({ hostname }) => hostname));
     this.#session.log({ step: "record-cluster", what: "done" });
   }
@@ -179,7 +180,7 @@ export class ReconcileActionRunner {
     change: () => Promise<void>,
   ): Promise<void> {
     const { log } = this.#session;
-    log({ step, node, what: "begins" });
+    log({ step, node, what: STEP_BEGINS });
     try {
       await change();
     } catch (error) {

@@ -8,6 +8,7 @@ import { parseAllDocuments } from "yaml";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { readImmutableNodeSettings, type SingleNodeReport } from "../../model/control-plane/single-node";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { STEP_BEGINS } from "../log";
 import { StepError } from "../step-error";
 import { describeTalosError, getGrpcStatusCode, type TalosClient } from "../talos/client";
 import { createEc2RepairActions } from "./healing";
@@ -57,7 +58,7 @@ export async function runSingleNodeStep(
     // The configuration is staged and the node rebooted. Talos accepts most changes live, but etcd reads its arguments
     // only at its start and has no restart call. After a reboot all settings are in effect, and until then the node is
     // reported as outdated, so an interrupted run resumes.
-    session.log({ step: "configure", node: identity, what: "begins" });
+    session.log({ step: "configure", node: identity, what: STEP_BEGINS });
     await session
       .withTalos(address, (talos) => talos.stageConfiguration(stored))
       .catch((error: unknown) => {

@@ -9,7 +9,7 @@ import { getErrorName } from "../../../operations/aws-call";
 import { createClient } from "../../../operations/aws-client";
 import { identifyCaller } from "../../../operations/aws-identity";
 import type { IncidentProcedure } from "../../../operations/incidents/procedure";
-import { formatLogLine, type OperationLogger } from "../../../operations/log";
+import { formatLogLine, type OperationLogger, STEP_BEGINS } from "../../../operations/log";
 import type { RunningEnvironment } from "../../../operations/running-environment";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { loadEnvironmentLeniently } from "../../lib/environment";
@@ -69,7 +69,7 @@ export async function confirmAndRunProcedure(
 export function createDeduplicatingLog(): OperationLogger {
   let last = "";
   return (entry) => {
-    if (entry.what === "begins" || formatLogLine(entry) === last) return;
+    if (entry.what === STEP_BEGINS || formatLogLine(entry) === last) return;
     last = formatLogLine(entry);
     printNotice(entry.step === "look" || entry.step === "connect" ? entry.what : last, INDENT);
   };
