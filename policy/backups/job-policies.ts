@@ -17,6 +17,7 @@ import type { ResourceView, StackView } from "../stack/stack";
 import { isUnknownOrSecret } from "../stack/value";
 import { checkBucketUsesCustomerKey, findBackupBuckets, listJobTargetBuckets } from "./buckets";
 import {
+  checkBestJob,
   checkJobRaisesAlarm,
   evaluateBestJob,
   evaluateJobSchedule,
@@ -212,8 +213,6 @@ export const caExpiryMonitoredPolicy = defineStackPolicy({
 /** Matches one SHA-256 fingerprint in hexadecimal, with or without colons. */
 const SHA_256 = /^(?:[0-9a-f]{2}:?){31}[0-9a-f]{2}$/i;
 
-const NOT_EXPORTED = "the stack must have the fingerprint as an output";
-
 export const caFingerprintPinnedPolicy = defineStackPolicy({
   id: "CRT-08",
   name: "authority-must-be-pinned",
@@ -223,21 +222,27 @@ export const caFingerprintPinnedPolicy = defineStackPolicy({
   remediation: "Export caFingerprints from index.ts; set them as CA_FINGERPRINTS of a monitor of your own.",
   evaluate: (stack) => {
     const areFingerprints = (text: string) => text.split(",").every((part) => SHA_256.test(part.trim()));
-    const results = evaluateBestJob(stack, "certificate-monitor", ({ targets }) => [
+    const outputCheck = checkFingerprintOutput(stack);
+    const monitors = checkBestJob(stack, "certificate-monitor", ({ targets }) => [
       // A stack output for the fingerprint isn't required while the fingerprint is hidden, because the engine leaves
       // out an output that isn't known yet.
-      targets.some((target) => isUnknownOrSecret(findJobVariable(target, /FINGERPRINT/i)?.[1]))
-        ? PASS
-        : checkFingerprintOutput(stack),
+      targets.some((target) => isUnknownOrSecret(findJobVariable(target, /FINGERPRINT/i)?.[1])) ? PASS : outputCheck,
       ...targets.map((target) =>
         checkMonitorVariable(target, /FINGERPRINT/i, "CA_FINGERPRINTS", areFingerprints, "list SHA-256 fingerprints"),
       ),
     ]);
     // A missing stack output is reported on the environment, because suppressions that were written for commit 27aa7bf
     // expect it there.
-    const urn = findEnvironmentComponent(stack)?.urn;
-    if (urn === undefined) return results;
-    return results.map((result) => (result.message === NOT_EXPORTED ? { ...result, urn } : result));
+    const environment = findEnvironmentComponent(stack);
+    return monitors.flatMap(({ urn, checks }) => {
+      const lacksOutput = outputCheck.outcome !== "pass" && checks.includes(outputCheck);
+      if (!lacksOutput || environment === undefined) return toPolicyResults(urn, checks);
+      const otherFindings = checks.filter((check) => check !== outputCheck && check.outcome !== "pass");
+      return [
+        ...toPolicyResults(environment.urn, [outputCheck]),
+        ...(otherFindings.length === 0 ? [] : toPolicyResults(urn, otherFindings)),
+      ];
+    });
   },
 });
 
@@ -245,7 +250,7 @@ function checkFingerprintOutput(stack: StackView): CheckResult {
   const outputs = stack.ofType("pulumi:pulumi:Stack").flatMap(({ props }) => Object.keys(props));
   return requireThat(
     outputs.some((name) => /FINGERPRINT/i.test(name)),
-    NOT_EXPORTED,
+    "the stack must have the fingerprint as an output",
   );
 }
 

@@ -204,9 +204,18 @@ export function evaluateBestJob(
   purpose: ScheduledJobPurpose,
   check: (job: ScheduledJob) => readonly CheckResult[],
 ) {
+  return checkBestJob(stack, purpose, check).flatMap(({ urn, checks }) => toPolicyResults(urn, checks));
+}
+
+/** Checks each job with a purpose, and returns the URN and checks of the best job. The list is empty without a job. */
+export function checkBestJob(
+  stack: StackView,
+  purpose: ScheduledJobPurpose,
+  check: (job: ScheduledJob) => readonly CheckResult[],
+): readonly { readonly urn: string; readonly checks: readonly CheckResult[] }[] {
   const jobs = listJobsWithPurpose(stack, purpose).map((job) => ({ urn: job.resource.urn, checks: check(job) }));
   const bestChecks = pickBestChecks(jobs.map(({ checks }) => checks));
-  return jobs.filter(({ checks }) => checks === bestChecks).flatMap(({ urn, checks }) => toPolicyResults(urn, checks));
+  return jobs.filter(({ checks }) => checks === bestChecks);
 }
 
 /**

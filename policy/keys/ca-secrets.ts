@@ -24,6 +24,7 @@ import {
 } from "../identity/iam";
 import { statementRequiresMfa } from "../identity/role-trust";
 import {
+  type AlarmCheckResult,
   checkEventRaisesAlarm,
   listMatchingEventRules,
   pickWorstCheck,
@@ -113,7 +114,7 @@ function checkAlarmOnReads(
   stack: StackView,
   { props }: ResourceView,
   rules: ReturnType<typeof listMatchingEventRules>,
-): CheckResult {
+): AlarmCheckResult {
   const text = findSampleName(props);
   const arn = getAtPath(props, "arn");
   if (text === undefined) return undecided("its name is not known");

@@ -173,6 +173,13 @@ export const noPrivateKeyInOutputsPolicy = defineStackPolicy({
   evaluate: (stack) => evaluateEach(stack.resources, checkNoPrivateKeys),
 });
 
+/** The messages for a widely readable text that can't be searched. Each follows the text's path. */
+const HIDDEN_TEXT_MESSAGES = {
+  unknown: "is not known, but everybody who may describe the resource can read it",
+  secret:
+    "is a hidden secret, but everybody who may describe the resource can read it; pulumi stack export --show-secrets shows it",
+} as const;
+
 function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | undefined {
   if (KEY_HOLDING_TYPES.test(resource.type)) return undefined;
   const checks: CheckResult[] = [];
@@ -183,8 +190,8 @@ function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | un
       // data.
       const isComputed =
         resource.props["key"] === "openid/v1/jwks" || /\.env\.\d+\.value$/.test(path) || isComputedData(resource, path);
-      const isLater = isComputed && hidden.startsWith("is not known");
-      if (!isLater) checks.push(undecided(`${path} ${hidden}`));
+      const isLater = isComputed && hidden === "unknown";
+      if (!isLater) checks.push(undecided(`${path} ${HIDDEN_TEXT_MESSAGES[hidden]}`));
       continue;
     }
     const found = detectSecretsInText(text);
@@ -282,8 +289,8 @@ interface PropertyText {
   readonly text: string;
   /** The name that goes with the text in a name-value pair, such as `{ name: "DB_PASSWORD", value: "…" }`. */
   readonly name?: string;
-  /** The message for a text that is unknown or a hidden secret, although its property is widely readable. */
-  readonly hidden?: string;
+  /** The reason why the text can't be searched, although its property is widely readable. */
+  readonly hidden?: "unknown" | "secret";
 }
 
 /** Returns all strings in a resource's properties, except the value of a Secrets Manager secret. */
@@ -305,11 +312,7 @@ function collectPropertyTexts(
   if (typeof value === "string") found.push({ path, text: value, ...(typeof name === "string" ? { name } : {}) });
   else if (isUnknownOrSecret(value)) {
     if (!READABLE_PROPERTIES.has(property) || (value === UNKNOWN && KNOWN_LATER_PROPERTIES.has(property))) return;
-    const hidden =
-      value === UNKNOWN
-        ? "is not known, but everybody who may describe the resource can read it"
-        : "is a hidden secret, but everybody who may describe the resource can read it; pulumi stack export --show-secrets shows it";
-    found.push({ path, text: "", hidden });
+    found.push({ path, text: "", hidden: value === UNKNOWN ? "unknown" : "secret" });
   } else if (typeof value === "object" && value !== null)
     for (const [key, child] of Object.entries(value)) {
       // A map key that is a secret itself is replaced in the path, so that it doesn't appear in a message.

@@ -162,24 +162,35 @@ interface DangerousPermission {
   readonly verbs?: readonly string[];
 }
 
+const CREATE_TOKENS: DangerousPermission = {
+  what: "make tokens of service accounts",
+  group: "",
+  resources: /^serviceaccounts\/token$/,
+  verbs: ["create"],
+};
+
+const APPROVE_CERTIFICATES: DangerousPermission = {
+  what: "approve certificates",
+  group: "certificates.k8s.io",
+  resources: /^certificatesigningrequests\/approval$/,
+  verbs: WRITE_VERBS,
+};
+
+const CHANGE_ADMISSION: DangerousPermission = {
+  what: "change webhooks or policies of admission",
+  group: "admissionregistration.k8s.io",
+  resources: /^(?:mutating|validating)/,
+  verbs: WRITE_VERBS,
+};
+
 const DANGEROUS_PERMISSIONS: readonly DangerousPermission[] = [
   { what: "reach kubelets through nodes/proxy", group: "", resources: /^nodes\/proxy$/ },
   // The verb "get" counts too, because running a command in a pod over a WebSocket is a GET request.
   { what: "run commands in pods", group: "", resources: /^pods\/(?:exec|attach)$/, verbs: ["create", "get"] },
   { what: "run containers in pods of others", group: "", resources: /^pods\/ephemeralcontainers$/, verbs: WRITE_VERBS },
-  { what: "make tokens of service accounts", group: "", resources: /^serviceaccounts\/token$/, verbs: ["create"] },
-  {
-    what: "approve certificates",
-    group: "certificates.k8s.io",
-    resources: /^certificatesigningrequests\/approval$/,
-    verbs: WRITE_VERBS,
-  },
-  {
-    what: "change webhooks or policies of admission",
-    group: "admissionregistration.k8s.io",
-    resources: /^(?:mutating|validating)/,
-    verbs: WRITE_VERBS,
-  },
+  CREATE_TOKENS,
+  APPROVE_CERTIFICATES,
+  CHANGE_ADMISSION,
 ];
 
 /** RBAC's special verbs, with their descriptions for messages. Each verb leads to the permissions of other roles. */
@@ -190,13 +201,13 @@ const DANGEROUS_VERBS: readonly (readonly [verb: RegExp, what: string])[] = [
 ];
 
 /** The one dangerous permission that a role may have because its component needs it, by the exact name of the role. */
-const EXCEPTIONS: ReadonlyMap<string, string> = new Map([
+const EXCEPTIONS: ReadonlyMap<string, DangerousPermission> = new Map([
   // Kubelets request their serving certificates (K8S-15), and nothing built into Kubernetes approves the requests.
-  ["kubelet-csr-approver", "approve certificates"],
+  ["kubelet-csr-approver", APPROVE_CERTIFICATES],
   // The CA injector writes the CA's certificate into webhooks whose certificates cert-manager renews.
-  ["cert-manager-cainjector", "change webhooks or policies of admission"],
+  ["cert-manager-cainjector", CHANGE_ADMISSION],
   // cert-manager signs in to issuers with tokens of its own service account.
-  ["cert-manager-tokenrequest", "make tokens of service accounts"],
+  ["cert-manager-tokenrequest", CREATE_TOKENS],
 ]);
 
 export const noRbacEscalationPolicy = defineStackPolicy({
@@ -239,7 +250,7 @@ function checkWhereBound(stack: StackView, role: KubernetesObject): readonly Che
 }
 
 /** Checks that an RBAC rule has no wildcard and grants no dangerous permission other than the `excepted` one. */
-function checkRule(rule: NamedField, excepted: string | undefined): readonly CheckResult[] {
+function checkRule(rule: NamedField, excepted: DangerousPermission | undefined): readonly CheckResult[] {
   const parts = ["apiGroups", "resources", "verbs", "nonResourceURLs"].map((name) => getNestedField(rule, name));
   const hidden = parts
     .filter(({ value }) => toValueList(value).some(isUnknownOrSecret))
@@ -254,15 +265,13 @@ function checkRule(rule: NamedField, excepted: string | undefined): readonly Che
     ...DANGEROUS_VERBS.filter(([pattern]) => verbs.some((verb) => pattern.test(verb))).map(([, what]) => what),
     ...DANGEROUS_PERMISSIONS.filter(
       (permission) =>
+        permission !== excepted &&
         groups.includes(permission.group) &&
         resources.some((resource) => permission.resources.test(resource)) &&
         (permission.verbs === undefined || permission.verbs.some((verb) => verbs.includes(verb))),
     ).map(({ what }) => what),
   ];
-  return [
-    ...hidden,
-    ...permissions.filter((what) => what !== excepted).map((what) => fail(`${rule.field} must not allow to ${what}`)),
-  ];
+  return [...hidden, ...permissions.map((what) => fail(`${rule.field} must not allow to ${what}`))];
 }
 
 const DEFAULT_ACCOUNT = "default";

@@ -63,15 +63,24 @@ export function isPrivilegedNamespace(object: KubernetesObject): boolean {
   return isNamespace(object) && level === "privileged" && typeof object.name === "string";
 }
 
+/** The result of checking one field of a pod, with the field's path. */
+export interface PodFieldCheck extends CheckResult {
+  readonly field: string;
+}
+
+/** Runs a check on a field, and adds the field's path to the result. */
+function checkPodField(section: NamedField, check: (section: NamedField) => CheckResult): PodFieldCheck {
+  return { ...check(section), field: section.field };
+}
+
 /**
  * Merges the findings of a pod in a privileged namespace into one. The namespace's label shows that the privileges are
  * intended, so there is one decision to review instead of one for each field.
  */
-function summarizeFindings({ object }: WorkloadPodSpec, checks: readonly CheckResult[]): readonly CheckResult[] {
+function summarizeFindings({ object }: WorkloadPodSpec, checks: readonly PodFieldCheck[]): readonly CheckResult[] {
   const findings = checks.filter(({ outcome }) => outcome !== "pass");
   if (!findings.some(({ outcome }) => outcome === "fail")) return checks;
-  // Each finding's message begins with the path of its field, of which the last key is kept.
-  const fieldNames = findings.map(({ message }) => message.split(" ")[0]?.split(".").at(-1));
+  const fieldNames = findings.map(({ field }) => field.split(".").at(-1));
   const fields = [...new Set(fieldNames)].join(", ");
   return [fail(`${object.field || object.kind} is in a privileged namespace, and needs an exception for ${fields}`)];
 }
@@ -118,17 +127,20 @@ const mustBeOneOf = (section: NamedField, allowed: readonly string[]) =>
   checkFieldIs(section, allowed.join(" or "), (value) => allowed.some((item) => item === value));
 
 const checkIfSet = (section: NamedField, check: (section: NamedField) => CheckResult) =>
-  section.value === undefined ? PASS : check(section);
+  checkPodField(section, section.value === undefined ? () => PASS : check);
+
+const checkPodFieldIs = (section: NamedField, wanted: string, isValid: (value: ResourceValue | undefined) => boolean) =>
+  checkPodField(section, () => checkFieldIs(section, wanted, isValid));
 
 /** Checks a pod against the Pod Security level "baseline", which forbids access to the host and its kernel. */
-export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadPodSpec): readonly CheckResult[] {
+export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadPodSpec): readonly PodFieldCheck[] {
   const contexts = [spec, ...containers].map((section) => getNestedField(section, "securityContext"));
   return [
     ...["hostNetwork", "hostPID", "hostIPC"]
       .filter((name) => !isAllowedHostAccess(object, name))
-      .map((name) => checkFieldIsFalseOrUnset(getNestedField(spec, name))),
+      .map((name) => checkPodField(getNestedField(spec, name), checkFieldIsFalseOrUnset)),
     ...listElementFields(getNestedField(spec, "volumes")).map((volume) =>
-      checkFieldIs(
+      checkPodFieldIs(
         getNestedField(volume, "hostPath"),
         "absent",
         (value) => value === undefined || isAllowedHostAccess(object, getAtPath(value, "path")),
@@ -142,7 +154,7 @@ export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadP
     ...containers.flatMap((container) => {
       const context = getNestedField(container, "securityContext");
       return [
-        checkFieldIsFalseOrUnset(getNestedField(context, "privileged")),
+        checkPodField(getNestedField(context, "privileged"), checkFieldIsFalseOrUnset),
         checkList(getNestedField(context, "capabilities", "add"), ADDED_CAPABILITIES_REQUIREMENT, (list) =>
           list.every((item) => DEFAULT_CAPABILITIES.test(String(item))),
         ),
@@ -151,7 +163,7 @@ export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadP
           ? []
           : listElementFields(getNestedField(container, "ports"))
         ).map((port) =>
-          checkFieldIs(
+          checkPodFieldIs(
             getNestedField(port, "hostPort"),
             "absent",
             (value) => value === undefined || parseIntegerValue(value) === 0,
@@ -163,19 +175,20 @@ export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadP
 }
 
 /** Checks a pod against the Pod Security level "restricted", which includes "baseline". */
-export function checkRestrictedPodSecurity(pod: WorkloadPodSpec): readonly CheckResult[] {
+export function checkRestrictedPodSecurity(pod: WorkloadPodSpec): readonly PodFieldCheck[] {
   const { object, spec, containers } = pod;
   // A patch leaves the fields that it doesn't set unchanged, so only the fields that it sets are checked.
   const unlessPatch = (section: NamedField, check: (section: NamedField) => CheckResult) =>
-    object.partial ? checkIfSet(section, check) : check(section);
+    object.partial ? checkIfSet(section, check) : checkPodField(section, check);
   return [
     ...checkBaselinePodSecurity(pod),
     ...listElementFields(getNestedField(spec, "volumes")).map(({ field, value }) => {
       const kinds = Object.keys(isObjectValue(value) ? value : {}).filter((key) => !["name", "hostPath"].includes(key));
-      return requireThat(
+      const check = requireThat(
         kinds.every((key) => RESTRICTED_VOLUME_TYPES.includes(key)),
         `${field} must be one of ${RESTRICTED_VOLUME_TYPES.join(", ")}`,
       );
+      return { ...check, field };
     }),
     ...containers.flatMap((container) => {
       const context = getNestedField(container, "securityContext");
@@ -198,11 +211,11 @@ export function checkRestrictedPodSecurity(pod: WorkloadPodSpec): readonly Check
   ];
 }
 
-function checkNonRootUser(pod: WorkloadPodSpec): readonly CheckResult[] {
+function checkNonRootUser(pod: WorkloadPodSpec): readonly PodFieldCheck[] {
   return [
     ...checkInheritedField(pod, ["runAsNonRoot"], (section) => checkFieldIsTrue(section)),
     ...[pod.spec, ...pod.containers].map((section) =>
-      checkFieldIs(
+      checkPodFieldIs(
         getNestedField(section, "securityContext", "runAsUser"),
         "more than 0",
         (value) => value === undefined || parseIntegerValue(value) > 0,
@@ -216,11 +229,12 @@ function checkList(
   { field, value }: NamedField,
   wanted: string,
   isValid: (list: readonly ResourceValue[]) => boolean,
-): CheckResult {
+): PodFieldCheck {
   const list = toListOrHidden(value);
-  if (isUnknownOrSecret(list)) return undecided(`${field} is not known`);
-  if (isValid(list)) return PASS;
-  return list.some(isUnknownOrSecret) ? undecided(`${field} is not known`) : fail(`${field} must ${wanted}`);
+  if (!isUnknownOrSecret(list) && isValid(list)) return { ...PASS, field };
+  const isHidden = isUnknownOrSecret(list) || list.some(isUnknownOrSecret);
+  const check = isHidden ? undecided(`${field} is not known`) : fail(`${field} must ${wanted}`);
+  return { ...check, field };
 }
 
 /**
@@ -231,9 +245,10 @@ function checkInheritedField(
   { object, spec, containers }: WorkloadPodSpec,
   path: readonly string[],
   check: (section: NamedField) => CheckResult,
-): readonly CheckResult[] {
+): readonly PodFieldCheck[] {
   const podField = getNestedField(spec, "securityContext", ...path);
   const own = containers.map((section) => getNestedField(section, "securityContext", ...path));
   const isSetForPod = podField.value !== undefined || object.partial;
-  return [checkIfSet(podField, check), ...own.filter(({ value }) => value !== undefined || !isSetForPod).map(check)];
+  const deciding = own.filter(({ value }) => value !== undefined || !isSetForPod);
+  return [checkIfSet(podField, check), ...deciding.map((section) => checkPodField(section, check))];
 }

@@ -63,8 +63,16 @@ export const securityEventsRaiseAlarmPolicy = defineStackPolicy({
   },
 });
 
+/** The result of checking that an event raises an alarm. */
+export interface AlarmCheckResult extends CheckResult {
+  /** True if no EventBridge rule comes close to raising the alarm, so that a finding has no reason to add. */
+  readonly hasNoRule?: true;
+}
+
+const NO_RULE_FOR_EVENT: AlarmCheckResult = { ...fail("no event rule handles the event"), hasNoRule: true };
+
 /** Returns the worst of several check results: a failure, else an undecided result, else a pass. */
-export function pickWorstCheck(checks: readonly CheckResult[]): CheckResult {
+export function pickWorstCheck(checks: readonly AlarmCheckResult[]): AlarmCheckResult {
   const order = ["fail", "inconclusive", "pass"];
   return checks.toSorted((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome))[0] ?? PASS;
 }
@@ -74,14 +82,14 @@ export function pickWorstCheck(checks: readonly CheckResult[]): CheckResult {
  * event with that reason, after the introductory words in `when`.
  */
 export function summarizeMissingAlarms(
-  checks: readonly { readonly what: string; readonly check: CheckResult }[],
+  checks: readonly { readonly what: string; readonly check: AlarmCheckResult }[],
   when: string,
 ) {
   const reasons = new Set(checks.map(({ check }) => `${check.outcome} ${check.message}`));
   return [...reasons].flatMap((reason): readonly CheckResult[] => {
     const same = checks.filter(({ check }) => `${check.outcome} ${check.message}` === reason);
-    const { outcome = "pass", message = "" } = same[0]?.check ?? {};
-    const what = `${when} ${same.map((entry) => entry.what).join(", ")}${message === "" ? "" : `: ${message}`}`;
+    const { outcome = "pass", message = "", hasNoRule = false } = same[0]?.check ?? {};
+    const what = `${when} ${same.map((entry) => entry.what).join(", ")}${hasNoRule ? "" : `: ${message}`}`;
     if (outcome === "pass") return [PASS];
     return [
       outcome === "fail"
@@ -117,19 +125,19 @@ export function listMatchingEventRules(stack: StackView, event: SampleEvent): re
 
 /**
  * Checks that an event raises an alarm through at least one EventBridge rule. If none does, it returns the result of
- * the rule that comes closest, or a failure with an empty message if no rule gives a result.
+ * the rule that comes closest, or a failure with `hasNoRule` if no rule gives a result.
  */
 export function checkEventRaisesAlarm(
   stack: StackView,
   event: SampleEvent,
   rules = listDefaultBusRules(stack),
-): CheckResult {
+): AlarmCheckResult {
   const checks: CheckResult[] = [];
   for (const eventRule of rules) {
     checks.push(...checkRuleRaisesAlarm(stack, eventRule, event));
     if (checks.some(({ outcome }) => outcome === "pass")) return PASS;
   }
-  return pickCheckClosestToPass(checks, fail(""));
+  return pickCheckClosestToPass(checks, NO_RULE_FOR_EVENT);
 }
 
 /**
