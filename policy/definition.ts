@@ -25,6 +25,21 @@ export interface PolicyResult {
   readonly digest?: string | undefined;
 }
 
+/**
+ * Prefixes a message with the part of the resource that it is about, as in "control-plane-a: ...". The part has no
+ * field of its own, because the policy SDK and stored reports carry only the message. `splitMessagePrefix` reads it
+ * back, so change the two together.
+ */
+export function prefixMessageWithPart(part: string, message: string): string {
+  return `${part}: ${message}`;
+}
+
+/** Splits a message into the part that `prefixMessageWithPart` added, if it has one, and the rest. */
+export function splitMessagePrefix(message: string): { readonly part: string | undefined; readonly what: string } {
+  const [, part, what = message] = /^([\w.-]+): (.+)$/s.exec(message) ?? [];
+  return { part, what };
+}
+
 /** A value that a remediation writes to one property of a resource. */
 export interface PropertyChange {
   /** The keys and indexes that lead to the property. Missing objects along the path are created. */

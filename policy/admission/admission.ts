@@ -15,6 +15,7 @@ import {
   type AdmissionUser,
   markUndecided,
   type ObjectionsByObject,
+  repeatsObjection,
   toServiceAccountUser,
 } from "./objection";
 import { checkResourceQuotas, type QuotaConsumer } from "./quotas";
@@ -38,10 +39,8 @@ export function evaluateAdmission(
   const context = new AdmissionContext(cluster);
   const objectionsByObject = new Map(newObjects.map((one): [KubernetesObject, AdmissionObjection[]] => [one, []]));
   const addObjection = (origin: KubernetesObject, objection: AdmissionObjection): void => {
-    // A workload and its pod often get the same objection. Messages are compared by their start, because the pod's
-    // message may end with a reason why it is undecided.
-    const isRepeated = ({ source, message }: AdmissionObjection): boolean =>
-      source === objection.source && objection.message.startsWith(message);
+    // A workload and its pod often get the same objection.
+    const isRepeated = (earlier: AdmissionObjection): boolean => repeatsObjection(objection, earlier);
     const recorded = objectionsByObject.get(origin);
     if (recorded !== undefined && !recorded.some(isRepeated)) recorded.push(objection);
   };

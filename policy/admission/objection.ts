@@ -31,6 +31,15 @@ export function markUndecided(objection: AdmissionObjection, reason: string | un
   return { ...objection, action: "undecided", message: `${objection.message} (${reason})` };
 }
 
+/**
+ * Returns whether an objection repeats an earlier one, possibly with the reason that `markUndecided` appends. Only the
+ * start of the message is compared, and not its wording. The reason has no field of its own, because objections are
+ * printed as JSON.
+ */
+export function repeatsObjection(objection: AdmissionObjection, earlier: AdmissionObjection): boolean {
+  return objection.source === earlier.source && objection.message.startsWith(earlier.message);
+}
+
 /** The objections of admission control to each evaluated object. An empty list means that the object is admitted. */
 export type ObjectionsByObject = ReadonlyMap<KubernetesObject, readonly AdmissionObjection[]>;
 

@@ -5,6 +5,7 @@ import {
   defineStackPolicy,
   type PolicyMetadataArgs,
   type PolicyResult,
+  prefixMessageWithPart,
   type StackScopedPolicy,
   toPolicyResults,
   undecided,
@@ -216,7 +217,7 @@ export function evaluateMachineConfigs(
       "config" in embedded
         ? checkOnce(embedded.config).map(({ outcome, message }) => ({
             outcome,
-            message: `${embedded.name}: ${message}`,
+            message: prefixMessageWithPart(embedded.name, message),
           }))
         : [undecided(`${embedded.name} ${embedded.problem}`)],
     );

@@ -2,6 +2,7 @@
 
 import { groupByKey } from "../../../model/grouping";
 import { getResourceNameFromUrn } from "../../../model/state";
+import { splitMessagePrefix } from "../../../policy/definition";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { EvaluationFinding } from "../../evaluate/evaluation";
 
@@ -40,8 +41,9 @@ export function groupIdenticalFindings<GroupedFinding extends EvaluationFinding>
  * launch template for each zone, but users know it by its nodes, so it is named "control plane nodes" or "pool
  * general".
  */
-function nameAffectedResource(urn: string, part: string): string {
-  const name = `${getResourceNameFromUrn(urn)}${part}`;
+function nameAffectedResource(urn: string, part: string | undefined): string {
+  const resourceName = getResourceNameFromUrn(urn);
+  const name = part === undefined ? resourceName : `${resourceName}: ${part}`;
   if (!isFromStackFile(urn)) return name;
   if (/^(?:node-secrets-machine-config-.: secretString|machine-configs: control-plane-.)$/.test(name)) {
     return "control plane nodes";
@@ -50,15 +52,6 @@ function nameAffectedResource(urn: string, part: string): string {
     /^(?:workers-(.+)-[^-]+: userData|machine-configs: worker-(.+))$/.exec(name) ?? [];
   const pool = configPool ?? templatePool;
   return pool === undefined ? name : `pool ${pool}`;
-}
-
-/**
- * Splits a finding's message into the prefix that names a part of the resource, if there is one, and the rest. For
- * example, "control-plane-a: ..." names one of several machine configurations.
- */
-function splitMessagePrefix(message: string): { readonly part: string; readonly what: string } {
-  const [, part, what] = /^([\w.-]+): (.+)$/s.exec(message) ?? [];
-  return part === undefined || what === undefined ? { part: "", what: message } : { part: `: ${part}`, what };
 }
 
 /** Joins the first few names and counts the rest, as in "a, b, c and 158 more". */
