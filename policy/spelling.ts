@@ -15,10 +15,15 @@ const IS_PACKAGE: boolean = typeof PALISADE_IS_PACKAGE !== "undefined";
  * up prod` or `npm run up -- prod`. A part may have several words.
  */
 export function formatCliCommand(...parts: readonly string[]): string {
+  return formatCommandWith("npm run", parts);
+}
+
+/** Formats a command. `npmRun` is the start of the command line if the command is one of a checkout's npm scripts. */
+function formatCommandWith(npmRun: string, parts: readonly string[]): string {
   const [name, ...args] = parts.join(" ").split(" ");
   // `init` is always run with npx, because only the package has that command.
   if (IS_PACKAGE || name === "init") return ["npx palisade", name, ...args].join(" ");
-  return ["npm run", name, ...(args.length === 0 ? [] : ["--", ...args])].join(" ");
+  return [npmRun, name, ...(args.length === 0 ? [] : ["--", ...args])].join(" ");
 }
 
 /**
@@ -26,7 +31,7 @@ export function formatCliCommand(...parts: readonly string[]): string {
  * print its banner first.
  */
 export function formatPipedCliCommand(...parts: readonly string[]): string {
-  return formatCliCommand(...parts).replace(/^npm run/, "$& --silent");
+  return formatCommandWith("npm run --silent", parts);
 }
 
 /** Returns the path of a manual page from the user's project folder. `page` is the path from Palisade's root. */

@@ -251,10 +251,15 @@ function checkAwsRegionKey({ values, isSecret }: ConfigValues, region: string | 
 /**
  * Removes duplicate problems. If a path has a secret in plain text, the other problems of that path are dropped too.
  */
-function removeDuplicateProblems(problems: readonly Problem[], secret: ReadonlySet<string>): readonly Problem[] {
+function removeDuplicateProblems(
+  problems: readonly Problem[],
+  plainTextSecrets: readonly Problem[],
+): readonly Problem[] {
+  const secretProblems = new Set(plainTextSecrets);
+  const secretPaths = new Set(plainTextSecrets.map(({ path }) => path));
   const seen = new Map<string, Problem>();
   for (const problem of problems) {
-    if (secret.has(problem.path) && problem.message !== "is a secret in plain text") continue;
+    if (secretPaths.has(problem.path) && !secretProblems.has(problem)) continue;
     const id = `${problem.path}\n${problem.message}`;
     if (!seen.has(id)) seen.set(id, problem);
   }
@@ -288,7 +293,7 @@ export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () =
       ...findPasswordProblems(sections.registryLogins ?? [], source.values[`${CONFIG_NAMESPACE}:registryPasswords`]),
       ...checkAwsRegionKey(source, sections.account?.region),
     ],
-    new Set(plainText.map((problem) => problem.path)),
+    plainText,
   );
   const { problems: patchProblems, ...patches } = readTalosPatches(sections, source.directory);
   if (problems.length > 0 || !result.success) throw new ConfigError(subject, [...problems, ...patchProblems]);

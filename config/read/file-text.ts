@@ -8,12 +8,19 @@ import type { ValidationFault } from "../schema/key-declaration";
 
 const MAX_FILE_BYTES = 1024 * 1024;
 
-function describeReadError(error: unknown, noun: string): ValidationFault {
+/** The reason why a file can't be read as text. */
+export interface UnreadableFile {
+  readonly fault: ValidationFault;
+  /** True if the file doesn't exist. */
+  readonly isMissing?: true;
+}
+
+function describeReadError(error: unknown, noun: string): UnreadableFile {
   const code = typeof error === "object" && error !== null && "code" in error ? String(error.code) : "unknown error";
   const wrong = `cannot be read (${code})`;
-  if (code === "ENOENT") return { wrong, fix: `name an existing ${noun}` };
+  if (code === "ENOENT") return { fault: { wrong, fix: `name an existing ${noun}` }, isMissing: true };
   const isDenied = code === "EACCES" || code === "EPERM";
-  return { wrong, fix: isDenied ? "get permission to read it" : `put a ${noun} there, or name another` };
+  return { fault: { wrong, fix: isDenied ? "get permission to read it" : `put a ${noun} there, or name another` } };
 }
 
 /**
@@ -25,7 +32,7 @@ export function readFileText(
   file: string,
   noun = "stack file",
   directory = "",
-): { readonly text: string } | { readonly fault: ValidationFault } {
+): { readonly text: string } | UnreadableFile {
   const path = resolve(directory, file);
   let bytes: Buffer;
   try {
@@ -36,7 +43,7 @@ export function readFileText(
       return { fault: { wrong: "is larger than 1 MiB", fix: `use a ${noun}, which has a few kilobytes` } };
     bytes = readFileSync(path);
   } catch (error) {
-    return { fault: describeReadError(error, noun) };
+    return describeReadError(error, noun);
   }
   try {
     return { text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };

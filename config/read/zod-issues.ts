@@ -11,7 +11,7 @@ import {
   listUnionOptions,
   unwrapSchema,
 } from "./schema-walk";
-import { suggestFixForUnknownKey } from "./suggestion";
+import { findClosestName, suggestFixForUnknownKey } from "./suggestion";
 
 type Issue = z.core.$ZodIssue;
 type Path = readonly PropertyKey[];
@@ -218,8 +218,8 @@ function getFirstIssueMessage(schema: z.ZodType, value: unknown): string | undef
 }
 
 function suggestAllowedValue(value: string, names: readonly string[]): string {
-  const fix = suggestFixForUnknownKey(value, names);
-  return fix.startsWith("did you mean") ? fix : "use one of them";
+  const near = findClosestName(value, names);
+  return near === undefined ? "use one of them" : `did you mean "${near}"?`;
 }
 
 function listKnownKeys(schema: z.ZodType | undefined, value: unknown): readonly string[] {

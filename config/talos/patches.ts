@@ -118,7 +118,7 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
   const read = readFileText(file, "patch file", directory);
   if ("text" in read) return parseTextCached(read.text, minor, locate);
   const { wrong, fix } = read.fault;
-  return reject(locate(), wrong, wrong.includes("ENOENT") ? `${fix}, relative to the folder of Pulumi.yaml` : fix);
+  return reject(locate(), wrong, read.isMissing ? `${fix}, relative to the folder of Pulumi.yaml` : fix);
 }
 
 /**

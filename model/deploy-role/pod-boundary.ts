@@ -41,11 +41,14 @@ export function selectPodBoundary(config: StackConfig): PodBoundary {
 }
 
 /**
- * Lists what an IAM policy allows and the boundary doesn't, as "ACTION on RESOURCE". Conditions, NotAction and
+ * Lists the pairs of action and resource that an IAM policy allows and the boundary doesn't. Conditions, NotAction and
  * NotResource are not compared. A statement may pair actions with resources that they don't apply to (s3:ListBucket
  * with objects), so each action and each resource needs only one covered pair.
  */
-export function findPermissionsOutsideBoundary(iamPolicy: unknown, { document }: NamedIamPolicy): readonly string[] {
+export function findPermissionsOutsideBoundary(
+  iamPolicy: unknown,
+  { document }: NamedIamPolicy,
+): readonly { readonly action: string; readonly resource: string }[] {
   const covers = (action: string, resource: string): boolean =>
     document.Statement.some(
       ({ Action, Resource }) => matchesIamPattern(Action, action, "i") && matchesIamPattern(Resource, resource, ""),
@@ -58,7 +61,7 @@ export function findPermissionsOutsideBoundary(iamPolicy: unknown, { document }:
     return resources.flatMap((resource) => {
       const isResourceCovered = actions.some((action) => covers(action, resource));
       const uncoveredActions = isResourceCovered ? denied : actions;
-      return uncoveredActions.map((action) => `${action} on ${resource}`);
+      return uncoveredActions.map((action) => ({ action, resource }));
     });
   });
 }

@@ -56,14 +56,12 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
   const { knownBoundary } = limits;
   const blocked = findBlockedPermissions(policy, limits).filter((permission) => !isOnlyWarning(permission, limits));
   const listBlocked = (isWanted: (action: string, resource: string) => boolean): readonly string[] =>
-    blocked
-      .filter(({ action, resource }) => isWanted(action, resource))
-      .map((permission) => `${permission.action} on ${permission.resource}`);
+    blocked.filter(({ action, resource }) => isWanted(action, resource)).map(formatPermission);
   const isS3 = (action: string): boolean => /^s3:/i.test(action);
   return [
     ...describe(
       `the boundary ${knownBoundary?.name}`,
-      knownBoundary === undefined ? [] : findPermissionsOutsideBoundary(policy, knownBoundary),
+      knownBoundary === undefined ? [] : findPermissionsOutsideBoundary(policy, knownBoundary).map(formatPermission),
       `${knownBoundary?.isShared ? "set account.podBoundaryArn, " : ""}add that to account.podPermissions and run bootstrap (${formatDocsPath("docs/guides/iam.md")})`,
     ),
     ...describe(
@@ -92,7 +90,7 @@ export function findPodRoleWarnings(text: string, isSecret: boolean, limits: Pod
   const doubtful = findBlockedPermissions(parsePolicy(text), limits).filter((permission) =>
     isOnlyWarning(permission, limits),
   );
-  const denied = doubtful.map(({ action, resource }) => `${action} on ${resource}`).join(", ");
+  const denied = doubtful.map(formatPermission).join(", ");
   const deniedText = isSecret ? "all of its secret policy" : denied;
   const blocked = `the policy of the VPC's S3 endpoint does not allow ${deniedText}, so calls work only for a bucket outside ${limits.region}; add the bucket's name to network.workloadBuckets`;
   const undeployable = (isSecret ? [] : listUndeployableBuckets(parsePolicy(text), limits)).map(
@@ -115,7 +113,8 @@ export function describeMissingStackFileEntries(text: string, limits: PodRoleRes
   const needsNewBoundary = boundary?.isShared === true && uncovered.length > 0;
   const permissions = listPermissions(policy);
   const missing = permissions.filter(
-    ({ action, resource }) => needsNewBoundary || uncovered.includes(`${action} on ${resource}`),
+    ({ action, resource }) =>
+      needsNewBoundary || uncovered.some((other) => other.action === action && other.resource === resource),
   );
   const blocked = findBlockedPermissions(policy, limits).map(({ resource }) => resource);
 
@@ -211,6 +210,10 @@ interface Permission {
    * the caller's VPC.
    */
   readonly isIndirect?: boolean;
+}
+
+function formatPermission({ action, resource }: Permission): string {
+  return `${action} on ${resource}`;
 }
 
 /**

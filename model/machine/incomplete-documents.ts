@@ -9,22 +9,25 @@ import { formatTalosFieldPath, type TalosPatchStep } from "../../config/talos/pa
 import type { TalosVersionContract } from "./contract";
 import { getDocumentId } from "./strategic-merge";
 
+/** The paths of the fields of which a document must set at least one. */
+type AlternativeFields = readonly string[];
+
 const DISK_SELECTOR_FIELD = "provisioning.diskSelector.match";
-const PARTITION_FIELDS = [DISK_SELECTOR_FIELD, "provisioning.minSize or provisioning.maxSize"];
+const PARTITION_FIELDS = [[DISK_SELECTOR_FIELD], ["provisioning.minSize", "provisioning.maxSize"]];
 
 /** The fields that Talos requires in a document, keyed by the document's kind, or by its kind and `volumeType`. */
-const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
-  EventSinkConfig: ["endpoint"],
-  ExistingVolumeConfig: ["discovery.volumeSelector.match"],
-  ExtensionServiceConfig: ["configFiles or environment"],
-  KmsgLogConfig: ["url"],
+const REQUIRED_FIELDS: Readonly<Record<string, readonly AlternativeFields[]>> = {
+  EventSinkConfig: [["endpoint"]],
+  ExistingVolumeConfig: [["discovery.volumeSelector.match"]],
+  ExtensionServiceConfig: [["configFiles", "environment"]],
+  KmsgLogConfig: [["url"]],
   RawVolumeConfig: PARTITION_FIELDS,
-  StaticHostConfig: ["hostnames"],
+  StaticHostConfig: [["hostnames"]],
   SwapVolumeConfig: PARTITION_FIELDS,
   UserVolumeConfig: PARTITION_FIELDS,
-  "UserVolumeConfig disk": [DISK_SELECTOR_FIELD],
+  "UserVolumeConfig disk": [[DISK_SELECTOR_FIELD]],
   "UserVolumeConfig partition": PARTITION_FIELDS,
-  WatchdogTimerConfig: ["device"],
+  WatchdogTimerConfig: [["device"]],
 };
 
 const VOLUMES_OF_1_13 = ["STATE", "EPHEMERAL", "IMAGECACHE"];
@@ -62,7 +65,7 @@ export function findIncompleteDocuments(
     };
     const kindAndVolumeType = [step.kind, getOwnProperty(document, "volumeType")].join(" ").trim();
     return (REQUIRED_FIELDS[kindAndVolumeType] ?? [])
-      .filter((fields) => !fields.split(" or ").some(isSet))
-      .map((fields) => report(`has no ${fields}`, "add it: Talos rejects the document without it"));
+      .filter((fields) => !fields.some(isSet))
+      .map((fields) => report(`has no ${fields.join(" or ")}`, "add it: Talos rejects the document without it"));
   });
 }

@@ -31,6 +31,7 @@ test.each([
 test("a file that can't be read is reported with what to do", () => {
   expect(readFileText(join(directory, "nowhere"))).toEqual({
     fault: { wrong: "cannot be read (ENOENT)", fix: "name an existing stack file" },
+    isMissing: true,
   });
   expect(readFileText(join(written("file", ""), "below"))).toEqual({
     fault: { wrong: "cannot be read (ENOTDIR)", fix: "put a stack file there, or name another" },
