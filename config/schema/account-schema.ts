@@ -22,10 +22,9 @@ import {
   MAY_DELETE_LOAD_BALANCER,
   MAY_DELETE_PROTECTED_DATA,
   MAY_NEED_BOOTSTRAP,
+  MAY_REPLACE_BASTION,
+  MAY_REPLACE_CONTROL_PLANE,
   MAY_TERMINATE_WORKERS,
-  REPLACES_BASTION,
-  REPLACES_CONTROL_PLANE,
-  toPossibleEffect,
 } from "./effects";
 import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
 import { bucketNameSchema, managesInternetEgress } from "./network-schema";
@@ -159,8 +158,8 @@ export const accountSchema = z.strictObject({
       limits: "1 to 8, in alphabetical order, all in `account.region`; at least 2 unless `protection.disposable`",
       example: ["eu-central-1a", "eu-central-1b", "eu-central-1c"],
       onChange: [
-        toPossibleEffect(REPLACES_CONTROL_PLANE),
-        toPossibleEffect(REPLACES_BASTION),
+        MAY_REPLACE_CONTROL_PLANE,
+        MAY_REPLACE_BASTION,
         MAY_TERMINATE_WORKERS,
         MAY_DELETE_LOAD_BALANCER,
         MOVES_NAT_GATEWAY,

@@ -28,10 +28,10 @@ import {
   type KeyChangeEffect,
   MAY_DELETE_LOAD_BALANCER,
   MAY_NEED_BOOTSTRAP,
+  MAY_REPLACE_CONTROL_PLANE,
+  MAY_REPLACE_WORKERS,
   REPLACES_ALL_NODES,
-  REPLACES_CONTROL_PLANE,
   REPLACES_WORKERS,
-  toPossibleEffect,
 } from "./effects";
 import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
 import {
@@ -129,8 +129,8 @@ const scraperSchema = z.strictObject({
     example: [...METRICS_SCRAPE_COMPONENTS],
     onChange: [
       defineAccessEffect("changes whose metrics the scraper reads"),
-      toPossibleEffect(REPLACES_CONTROL_PLANE),
-      toPossibleEffect(REPLACES_WORKERS),
+      MAY_REPLACE_CONTROL_PLANE,
+      MAY_REPLACE_WORKERS,
     ],
   }),
 });
@@ -311,7 +311,7 @@ export const applicationsSchema = z.strictObject({
     onChange: [
       defineAccessEffect("changes who reaches applications"),
       defineDataLossEffect("deletes the gateway's namespace, with its TLS Secrets", ifChangedTo("none")),
-      toPossibleEffect(REPLACES_WORKERS),
+      MAY_REPLACE_WORKERS,
       MAY_DELETE_LOAD_BALANCER,
     ],
   }),
@@ -334,7 +334,7 @@ export const applicationsSchema = z.strictObject({
         isMet: removesImageSource,
       }),
       defineCapacityLossEffect("rejects new pods with images from other sources", IF_NEWLY_SET),
-      toPossibleEffect(REPLACES_WORKERS),
+      MAY_REPLACE_WORKERS,
       MAY_NEED_BOOTSTRAP,
     ],
   }),
@@ -344,7 +344,7 @@ export const applicationsSchema = z.strictObject({
     absent: "as `true`, with a warning for a custom AMI",
     example: true,
     onChange: [
-      toPossibleEffect(REPLACES_WORKERS),
+      MAY_REPLACE_WORKERS,
       defineCapacityLossEffect("stops pulls from ECR without a pull secret", IF_TURNED_OFF),
       MAY_NEED_BOOTSTRAP,
     ],
@@ -356,7 +356,7 @@ export const applicationsSchema = z.strictObject({
     absent: "no pool",
     example: "ingress",
     onChange: [
-      toPossibleEffect(REPLACES_WORKERS),
+      MAY_REPLACE_WORKERS,
       defineCapacityLossEffect(
         "fails every request until a new node of the pool has joined",
         restrictToExposedApplications(IF_SET_BEFORE_AND_AFTER),

@@ -51,7 +51,7 @@ export const defineDataLossEffect = (text: string, condition: ChangeCondition): 
 export const defineCapacityLossEffect = (text: string, condition = ON_ANY_CHANGE): KeyChangeEffect =>
   defineEffect("capacity", text, condition);
 
-export const NEW_ENVIRONMENT_ADVICE = "restore the value, or create a new environment";
+const NEW_ENVIRONMENT_ADVICE = "restore the value, or create a new environment";
 
 /**
  * Creates the effects of a key that cannot be changed after the environment is deployed.
@@ -76,16 +76,17 @@ export const REPLACES_ALL_NODES = [REPLACES_CONTROL_PLANE, REPLACES_WORKERS].map
   ...effect,
   summary: "replaces all nodes",
 }));
-/**
- * Returns a copy of an effect whose summary is reworded as a possibility: "replaces workers" becomes "may replace
- * workers".
- */
-export const toPossibleEffect = (effect: KeyChangeEffect): KeyChangeEffect => ({
+export const MAY_REPLACE_CONTROL_PLANE: KeyChangeEffect = {
+  ...REPLACES_CONTROL_PLANE,
+  summary: "may replace control plane nodes",
+};
+export const MAY_REPLACE_WORKERS: KeyChangeEffect = { ...REPLACES_WORKERS, summary: "may replace workers" };
+export const MAY_REPLACE_ALL_NODES: readonly KeyChangeEffect[] = REPLACES_ALL_NODES.map((effect) => ({
   ...effect,
-  summary: effect.summary.replace(/^(\w+)s /, "may $1 "),
-});
-export const MAY_REPLACE_ALL_NODES = REPLACES_ALL_NODES.map(toPossibleEffect);
+  summary: "may replace all nodes",
+}));
 export const REPLACES_BASTION: KeyChangeEffect = { kind: "nodes", subject: "bastion", summary: "replaces the bastion" };
+export const MAY_REPLACE_BASTION: KeyChangeEffect = { ...REPLACES_BASTION, summary: "may replace the bastion" };
 export const MAY_TERMINATE_WORKERS: KeyChangeEffect = {
   kind: "capacity",
   subject: "groups",

@@ -10,10 +10,10 @@ import {
   defineProtectionLossEffect,
   type KeyChangeEffect,
   MAY_NEED_BOOTSTRAP,
+  MAY_REPLACE_WORKERS,
   MAY_TERMINATE_WORKERS,
   REPLACES_CONTROL_PLANE,
   REPLACES_WORKERS,
-  toPossibleEffect,
   UPDATES_IN_PLACE,
 } from "./effects";
 import { isWithinDomain } from "./host-schema";
@@ -306,7 +306,7 @@ export const workerPoolSchema = withConstraint(
         limits: "at most 19, with the architecture and size of `instanceType`",
         absent: "only `instanceType`",
         example: ["m6i.xlarge", "m6a.xlarge"],
-        onChange: [toPossibleEffect(REPLACES_WORKERS)],
+        onChange: [MAY_REPLACE_WORKERS],
       },
     ),
     architecture: defineKey(z.enum(["amd64", "arm64"]).optional(), {
@@ -328,7 +328,7 @@ export const workerPoolSchema = withConstraint(
       limits: "0 to 100",
       example: 50,
       onChange: [
-        toPossibleEffect(REPLACES_WORKERS),
+        MAY_REPLACE_WORKERS,
         defineCapacityLossEffect("lets AWS take back more nodes at any time", IF_RAISED),
       ],
     }),

@@ -19,12 +19,11 @@ import {
   defineProtectionLossEffect,
   MAY_DELETE_PROTECTED_DATA,
   MAY_NEED_BOOTSTRAP,
+  MAY_REPLACE_WORKERS,
   MAY_TERMINATE_WORKERS,
   REJECTED_ON_SINGLE_NODE,
   REPLACES_ALL_NODES,
   REPLACES_CONTROL_PLANE,
-  REPLACES_WORKERS,
-  toPossibleEffect,
   UPDATES_IN_PLACE,
 } from "./effects";
 import { gitOpsSchema } from "./git-ops-schema";
@@ -187,7 +186,7 @@ export const stackConfigSchema = z.strictObject({
     absent: "nodes pull anonymously, except from ECR",
     onChange: [
       REPLACES_CONTROL_PLANE,
-      toPossibleEffect(REPLACES_WORKERS),
+      MAY_REPLACE_WORKERS,
       defineAccessEffect("changes the nodes' logins"),
     ],
   }),
