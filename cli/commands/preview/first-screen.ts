@@ -215,9 +215,11 @@ function summarizeReachability({
   const exposed = verdict.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
   const names = [...new Set(exposed.map(({ urn }) => getResourceNameFromUrn(urn)))];
   const isPublic = names.length > 0 || callers.some(([from]) => ["internet", "web-public-client"].includes(from));
+  const differenceCount = formatCountWithNoun(differences.length, "difference");
+  const pronoun = differences.length === 1 ? "it" : "them";
   return [
     ...(matrix !== undefined && differences.length > 0
-      ? [terminalColors.red(`${differences.length} differences from the port matrix: --full names them`)]
+      ? [terminalColors.red(`${differenceCount} from the port matrix: --full names ${pronoun}`)]
       : []),
     ...(names.length === 0 ? [] : [`public (INF-23): ${formatFirstNames(names)}`]),
     ...(isPublic ? [] : ["from the internet: nothing"]),
@@ -288,7 +290,7 @@ function summarizeSuppressions({ findings }: StackEvaluation): readonly string[]
   if (open.length === 0) return [];
   const first = open.toSorted()[0];
   const duration = first === undefined ? "permanently" : `the first until ${first}`;
-  return [`${open.length} findings, ${duration}, as policy/suppressions.yaml says`];
+  return [`${formatCountWithNoun(open.length, "finding")}, ${duration}, as policy/suppressions.yaml says`];
 }
 
 /** Renders as many failures as fit, the worst first. */

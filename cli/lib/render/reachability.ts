@@ -10,6 +10,7 @@ import type { ReachabilityAnalysis } from "../../../policy/reachability/port-mat
 import { describeTrafficSet } from "../../../policy/reachability/traffic";
 import type { ReachableFlow } from "../../evaluate/flows";
 import { formatHeading, OUTPUT_COLUMNS, renderGroupedTable, terminalColors, wrapText } from "../terminal";
+import { formatCountWithNoun } from "./findings";
 
 /** Formats the preview's section that says whether the network matches the port matrix, and lists each difference. */
 export function renderPortMatrixComparison({ network, matrix, differences, pairs }: ReachabilityAnalysis): string {
@@ -18,7 +19,7 @@ export function renderPortMatrixComparison({ network, matrix, differences, pairs
     return `${formatHeading("Reachability")}\nnot compared with a port matrix, because the stack has none`;
   let summary: string;
   if (differences.length > 0) {
-    summary = terminalColors.red(`${differences.length} differences from the port matrix`);
+    summary = terminalColors.red(`${formatCountWithNoun(differences.length, "difference")} from the port matrix`);
   } else if (listNetworkAssumptions(network.stack).length > 0) {
     summary = terminalColors.yellow("assumed to match the port matrix");
   } else {
