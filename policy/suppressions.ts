@@ -440,3 +440,12 @@ export function createSuppressionsFilePolicy(suppressions: Suppressions): StackS
     appliesToEveryStack: true,
   });
 }
+
+/**
+ * Returns the line of the suppressions file that a message of `createSuppressionsFilePolicy` names, or undefined for any
+ * other message. The message has to be parsed, because a finding in the released report format has no field for it.
+ */
+export function findSuppressionProblemLine(message: string): number | undefined {
+  const [, file, line] = /^([^:]+):(\d+): /.exec(message) ?? [];
+  return file === SUPPRESSIONS_FILE ? Number(line) : undefined;
+}

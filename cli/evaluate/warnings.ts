@@ -6,9 +6,17 @@ import { listSuppressionWarnings, type Suppressions } from "../../policy/suppres
 import type { EvaluationFinding } from "./evaluation";
 
 /** The prefix of each warning about what a failover to the standby would lack. */
-export const STANDBY_WARNING_PREFIX = "Standby: ";
+const STANDBY_WARNING_PREFIX = "Standby: ";
 
-/** Separates a standby's warnings, without their prefix, so that they can be shown as one block. */
+/** Marks a warning as one about what a failover to the standby would lack. */
+export function formatStandbyWarning(text: string): string {
+  return STANDBY_WARNING_PREFIX + text;
+}
+
+/**
+ * Separates a standby's warnings, without their prefix, so that they can be shown as one block. The prefix has to be
+ * parsed, because the JSON reports' released format has all warnings in one list of texts.
+ */
 export function separateStandbyWarnings(
   warnings: readonly string[],
 ): Readonly<Record<"standby" | "others", readonly string[]>> {

@@ -3,7 +3,7 @@
  * offline preview can't perform these reads, so each gets its result from the project's mock file, or is unknown.
  */
 import { isDeepStrictEqual } from "node:util";
-import { getMockFileName, type OfflineMock } from "../../config/read/mock-file";
+import { formatMockedReadName, getMockFileName, type OfflineMock } from "../../config/read/mock-file";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { PropertyMap } from "../../model/state";
 import { listFunctionResultFields } from "./declared-outputs";
@@ -53,7 +53,8 @@ export class ExternalReads {
     const mock = this.#mocks.find(
       ({ read, args = {} }) => read === name && Object.entries(args).every(matchesArgument),
     );
-    if (mock !== undefined || !hasBuiltInResult) this.#names.add(mock === undefined ? name : `${name} (mocked)`);
+    if (mock !== undefined || !hasBuiltInResult)
+      this.#names.add(mock === undefined ? name : formatMockedReadName(name));
     return mock?.outputs;
   }
 

@@ -27,6 +27,14 @@ export function getMockFileName(environment: string): string {
 }
 
 /**
+ * Returns the name under which an evaluation lists a read that a mock answered. Released gate reports store this name,
+ * and the gate looks it up in a baseline, so its wording must not change.
+ */
+export function formatMockedReadName(read: string): string {
+  return `${read} (mocked)`;
+}
+
+/**
  * Returns the mocks of an environment, or an empty list if it has no mock file. Throws a `ConfigError` if the file is
  * invalid. Schema errors quote no value, because another stack's outputs may contain secrets.
  */

@@ -6,7 +6,7 @@ import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { GATEWAY_LOAD_BALANCER_SUFFIXES } from "../control-plane/cluster-target";
 import { groupByKey } from "../grouping";
 import { type ConfigComparison, createConfigComparison } from "./comparison";
-import { type ConfigSnapshot, GENERATED_CLUSTER_KEYS_LABEL, SIGNING_KEY_LABEL } from "./config-snapshot";
+import { type ConfigSnapshot, findKeyOfLabeledStore } from "./config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
 import { compareBastions, compareControlPlane } from "./instance-effects";
 import { describeUnchangedAmis, listNodeImages } from "./kept-images";
@@ -129,12 +129,10 @@ function compareLoadBalancers({ before, after, findChange }: ConfigComparison): 
  * store exists.
  */
 const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
-  [new RegExp(`^${GENERATED_CLUSTER_KEYS_LABEL}$`), "secretsBundle"],
-  [new RegExp(`^${SIGNING_KEY_LABEL}$`), "disabledParts"],
   [/\/trail$|-audit-\d{12}-/, "logs.trail.mode"],
   [/\/sessions$/, "access.bastion"],
   [/\/client-vpn$/, "access.clientVpn"],
-  [/-backups-\d{12}-|^the KMS key of the backups /, "account.backupRegions"],
+  [/-backups-\d{12}-/, "account.backupRegions"],
 ];
 
 /** Returns the effects of data stores that the change deletes. Deleting a store that Pulumi protects is rejected. */
@@ -147,7 +145,9 @@ function compareStores({ before, after, findChange }: ConfigComparison): readonl
   const parts: readonly OptionalPart[] = Object.values(OPTIONAL_AWS_PARTS);
   const isOptional = (name: string): boolean => parts.some(({ keys }) => keys?.test(name.replace(/.*\//, "")));
   const findKey = ({ name }: { readonly name: string }): string =>
-    STORE_KEYS.find(([pattern]) => pattern.test(name))?.[1] ?? (isOptional(name) ? "disabledParts" : otherKey);
+    findKeyOfLabeledStore(name) ??
+    STORE_KEYS.find(([pattern]) => pattern.test(name))?.[1] ??
+    (isOptional(name) ? "disabledParts" : otherKey);
   return [...groupByKey(lost, findKey)].flatMap(([key, group]): readonly ChangeEffect[] => {
     const steps = group.map(({ name }): ResourceAction => ({ target: "store", name, action: "removed" }));
     const text = `deletes ${joinWithAnd(group.map(({ name }) => name))}`;

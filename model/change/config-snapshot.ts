@@ -82,6 +82,17 @@ export function formatRegionalKmsKeyLabel(copies: ReplicatedDataKind, region: st
   return `the KMS key of the ${copies} in ${region}`;
 }
 
+/**
+ * Returns the stack file key that decides whether a store with one of the labels above exists. Returns undefined for
+ * other names, and for the KMS keys of volume snapshots, which depend on two keys. Released reports identify these
+ * stores only by their labels, so the labels have to be parsed, and their wording must not change.
+ */
+export function findKeyOfLabeledStore(name: string): string | undefined {
+  if (name === GENERATED_CLUSTER_KEYS_LABEL) return "secretsBundle";
+  if (name === SIGNING_KEY_LABEL) return "disabledParts";
+  return name.startsWith(formatRegionalKmsKeyLabel("backups", "")) ? "account.backupRegions" : undefined;
+}
+
 /** What a snapshot needs besides the configuration and the plan. */
 export interface ConfigSnapshotInputs {
   /** A digest of the ciphertext of each secret key, by the key's name. */

@@ -8,6 +8,7 @@ import type { SettingValue } from "../../config/schema/change-conditions";
 import { getInstanceArchitecture } from "../../config/schema/instance-type";
 import { CONFIGURATION_DIGEST_TAG } from "../control-plane/cluster-target";
 import { readImmutableNodeSettings } from "../control-plane/single-node";
+import { parseDeclaredSubnet } from "../network/existing-vpc";
 import { omitUndefined } from "../optional-properties";
 import { getResourceNameFromUrn, type StateResource } from "../state";
 import {
@@ -189,7 +190,7 @@ function readExistingVpc({ outputs }: DeployedResource): DeployedVpc {
   const account = getOwnProperty(outputs, "account");
   const subnets = readList(outputs, "subnets").map(String);
   return {
-    zones: new Map(subnets.map((subnet) => subnet.split(" ")).map(([, zone, id]) => [id, zone])),
+    zones: new Map(subnets.map(parseDeclaredSubnet).map(({ id, zone }) => [id, zone])),
     settings:
       account === undefined
         ? {}

@@ -30,6 +30,32 @@ export function computeJsonDigest(value: unknown): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
 }
 
+/** Returns the setting that stands for a secret key, from the digest of the key's ciphertext. */
+function toSecretSettingValue(digest: string): string {
+  return `secret ${digest}`;
+}
+
+/**
+ * Checks whether `toSecretSettingValue` wrote a setting. Released reports store secrets in that form, so it has to be
+ * parsed.
+ */
+export function isSecretSettingValue(value: SettingValue): boolean {
+  return String(value).startsWith("secret ");
+}
+
+/** Returns the label that stands for a patch or a certificate, such as "@patches/sysctls.yaml (0a1b2c3d)". */
+function addDigestToLabel(name: string, digest: string): string {
+  return `${name} (${digest})`;
+}
+
+/**
+ * Returns the name in a label that `addDigestToLabel` wrote, and any other text unchanged. Released reports store these
+ * labels, so they have to be parsed.
+ */
+export function removeDigestFromLabel(label: string): string {
+  return label.replace(/ \([0-9a-f]{8,16}\)$/, "");
+}
+
 /** Returns an image's AMI ID, or else its name and owner. */
 export function formatImageName(image: StackConfig["talos"]["image"]): string {
   return "id" in image ? image.id : `${image.name} of ${image.owner}`;
@@ -64,7 +90,10 @@ export function buildComparableSettings(
     settings[key] = hasChildKeysWithEffects(key) ? value !== undefined || null : normalize(key, value);
     if (/^addOns\..*\.enabled$/.test(key)) settings[key] ??= true;
   }
-  for (const key of SECRET_CONFIG_KEYS) settings[key] = secrets[key] === undefined ? null : `secret ${secrets[key]}`;
+  for (const key of SECRET_CONFIG_KEYS) {
+    const digest = secrets[key];
+    settings[key] = digest === undefined ? null : toSecretSettingValue(digest);
+  }
   return settings;
 }
 
@@ -95,7 +124,9 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
       ...talos,
       image: formatImageName(talos.image),
       discovery: plan.machines.cluster.discovery,
-      trustedRoots: talos.trustedRoots.map(({ name, certificates }) => `${name} (${computeJsonDigest(certificates)})`),
+      trustedRoots: talos.trustedRoots.map(({ name, certificates }) =>
+        addDigestToLabel(name, computeJsonDigest(certificates)),
+      ),
       patches: labelPatches("talos.patches", talos.patches, steps),
       workerPatches: labelPatches("talos.workerPatches", talos.workerPatches, steps),
     },
@@ -150,7 +181,7 @@ function labelPatches(
     const own = [...new Set(steps.filter(({ where }) => where.startsWith(`palisade:${key}[${index}]`)))];
     const isFile = typeof entry === "string" && !/[\n ]|^[[{]/.test(entry);
     const name = isFile ? entry : [...new Set(own.map(({ kind }) => kind || "v1alpha1"))].join(", ");
-    return `${name} (${computeJsonDigest(own.map(({ where: _, ...step }) => step)).slice(0, 8)})`;
+    return addDigestToLabel(name, computeJsonDigest(own.map(({ where: _, ...step }) => step)).slice(0, 8));
   });
 }
 

@@ -1,6 +1,7 @@
 /** Finds the changes of an existing VPC's subnets that a running cluster can't follow. */
 
 import type { SettingValue } from "../../config/schema/change-conditions";
+import { parseDeclaredSubnet } from "../network/existing-vpc";
 import type { ConfigComparison } from "./comparison";
 import { type ChangeEffect, joinWithAnd } from "./effect";
 
@@ -22,10 +23,8 @@ export function compareSubnets({ before, after, findChange }: ConfigComparison):
   const usedZones = [before, after].flatMap(({ settings }) => toStrings(settings["account.zones"]));
   const changed = [...old.filter((subnet) => !now.includes(subnet)), ...now.filter((subnet) => !old.includes(subnet))];
   const zones = changed
-    .map((entry) => entry.split(" "))
-    .flatMap(([tier, zone = ""]) =>
-      tier !== "public" && tier !== "database" && usedZones.includes(zone) ? [zone] : [],
-    );
+    .map(parseDeclaredSubnet)
+    .flatMap(({ tier, zone }) => (tier !== "public" && tier !== "database" && usedZones.includes(zone) ? [zone] : []));
   if (zones.length === 0) return [];
   return [
     {

@@ -52,3 +52,12 @@ export function planExistingProvisioningSubnets(config: StackConfig): Provisioni
 export function formatDeclaredSubnets({ network }: StackConfig): readonly string[] {
   return (network.subnets ?? []).map(({ tier, zone, id, cidr }) => `${tier} ${zone} ${id} ${cidr}`).sort();
 }
+
+/**
+ * Parses a line that `formatDeclaredSubnets` wrote. The states and gate reports of released versions have the subnets
+ * only in that form.
+ */
+export function parseDeclaredSubnet(line: string): Readonly<Record<"tier" | "zone" | "id", string>> {
+  const [tier = "", zone = "", id = ""] = line.split(" ");
+  return { tier, zone, id };
+}

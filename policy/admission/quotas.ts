@@ -92,6 +92,14 @@ function checkHardLimit(consumers: readonly MeasuredConsumer[], name: string, ha
   ];
 }
 
+/**
+ * Removes the amount that objects need from a message about an exceeded quota, as the function above writes it. The
+ * gate has to parse the message, because a baseline of a released version stores the amount nowhere else.
+ */
+export function removeNeededQuotaAmount(message: string): string {
+  return message.replace(/(?<= needs? )[\d.]+\w*(?= of \S+, above the quota)/, "");
+}
+
 /** Returns the paths of the container requests or limits that a quota requires and that a Pod doesn't set. */
 function listUnsetFields(object: KubernetesObject, quotaName: string): readonly string[] {
   const [, kind = "requests", name] = COMPUTE_QUOTA_NAME.exec(quotaName) ?? [];

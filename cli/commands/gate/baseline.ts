@@ -6,6 +6,7 @@ import { configSnapshotSchema } from "../../../model/change/config-snapshot";
 import { groupByKey } from "../../../model/grouping";
 import { omitUndefined } from "../../../model/optional-properties";
 import { tryOrUndefined } from "../../../pki/attempt";
+import { removeNeededQuotaAmount } from "../../../policy/admission/quotas";
 import { formatCliCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { listBlockingFindings } from "../../evaluate/evaluation";
@@ -246,6 +247,9 @@ function applyAliasesToBaseline(baseline: BaselineReport, currentLifecycles: Res
  * Returns the advisory findings that the baseline doesn't have. Findings about Palisade's own resources are compared
  * without the resource, because many resources repeat the advice about one stack file key. A new worker pool or zone
  * therefore brings no new advice.
+ *
+ * For the same reason, a leading "NAME: " is cut from their messages, such as the name of a machine configuration that
+ * policy/machine-config/machine-config-evaluation.ts puts there. Released baselines have it only in the message.
  */
 function listNewAdvice(report: GateReport, baseline: BaselineReport): readonly ReportedFinding[] {
   const identify = ({ policy, urn, message }: BaselineReport["findings"][number]): string =>
@@ -364,19 +368,13 @@ function rankWorstFinding(findings: readonly Pick<ReportedFinding, "severity" | 
 }
 
 /**
- * Matches the amount that objects need in a message about an exceeded quota. It is ignored, so that a known excess may
- * shrink.
- */
-const QUOTA_AMOUNT_PATTERN = /(?<= needs? )[\d.]+\w*(?= of \S+, above the quota)/;
-
-/**
- * Checks whether a message occurs more often than in the baseline. Apart from quota amounts, messages contain no
- * values, so a new message means a new mistake even if the number of findings is the same.
+ * Checks whether a message occurs more often than in the baseline. Quota amounts are ignored, so that a known excess may
+ * shrink. Messages contain no other values, so a new message means a new mistake even if the number of findings is the
+ * same.
  */
 function hasNewMessage(findings: readonly ReportedFinding[], old: BaselineReport["findings"]): boolean {
   const tally = (of: readonly { readonly message: string }[], text: string) =>
-    of.filter(({ message }) => message.replace(QUOTA_AMOUNT_PATTERN, "") === text.replace(QUOTA_AMOUNT_PATTERN, ""))
-      .length;
+    of.filter(({ message }) => removeNeededQuotaAmount(message) === removeNeededQuotaAmount(text)).length;
   return findings.some(({ message }) => tally(findings, message) > tally(old, message));
 }
 

@@ -16,12 +16,14 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { PULUMI_SECRET_SIGNATURE, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
 import { type ChartDigestsByUrn, collectResourceLifecycles } from "./lifecycle";
 import type { ReportedResources } from "./replacements";
-import { computeShortDigest, digestEachInput, listDifferingKeys } from "./resource-changes";
+import { computeShortDigest, digestEachInput, listDifferingKeys, toOptionDigestKey } from "./resource-changes";
 import { normalizeInputsForDigest } from "./stable-inputs";
 import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
 
 type ChartEntry = ChartDigestsByUrn[string];
 type RenderedObjectEntry = NonNullable<ChartEntry["objects"]>[string];
+
+const RETAIN_ON_DELETE_KEY = toOptionDigestKey("retainOnDelete");
 
 /** Matches the texts of the secrets in the JSON of a resource's inputs. */
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${PULUMI_SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
@@ -94,7 +96,7 @@ function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean):
   for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
   const asResource = { urn, type, custom: true, inputs, outputs: {} };
   const { guards, grants, nested, mayHoldData } = collectResourceLifecycles([asResource])[urn] ?? {};
-  const options = readHelmAnnotation(object, "resource-policy") === "keep" ? { "option retainOnDelete": true } : {};
+  const options = readHelmAnnotation(object, "resource-policy") === "keep" ? { [RETAIN_ON_DELETE_KEY]: true } : {};
   const hidden = Object.fromEntries(Object.keys(inputs).map((input) => [input, HIDDEN_VALUE_PLACEHOLDER]));
   const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards, ...(!hasSecret && { grants }) };
   return { properties: digestEachInput({ ...inputs, ...options }), lifecycle };
@@ -118,7 +120,7 @@ export function addChartObjectsAsResources<Report extends ReportedResources>(
     const secrets = listDifferingKeys(lifecycles[urn]?.secretInputs, other.lifecycles?.[urn]?.secretInputs);
     const isSame = files === otherChart?.files && resources[urn] === other.resources[urn] && secrets.length === 0;
     if (isSame || (urn in other.resources && otherChart?.objects === undefined)) continue;
-    if (!(urn in other.resources) && "option retainOnDelete" in properties[urn]) continue;
+    if (!(urn in other.resources) && RETAIN_ON_DELETE_KEY in properties[urn]) continue;
     for (const [key, object] of Object.entries(objects)) {
       const child = `${urn.split("::", 3).join("::")}$${key.replace("::", () => `::${getResourceNameFromUrn(urn)}:`)}`;
       resources[child] = computeShortDigest(object.properties, 8);

@@ -11,12 +11,13 @@ import { buildStackView } from "../../../policy/stack/existing-vpc";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { ResourceView } from "../../../policy/stack/stack";
 import type { EvaluatedState } from "../../evaluate/evaluator";
-import { listReachableFlows, type ReachableFlow } from "../../evaluate/flows";
+import { listReachableFlows } from "../../evaluate/flows";
 import { toResourceOutputsView } from "../../evaluate/state-view";
 import { estimateMonthlyCost, type PricedResource } from "../../lib/cost/cost";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { readPalisadeVersion } from "../../lib/project";
 import { collectChartDigests } from "./charts";
+import { formatFlow } from "./flow-text";
 import { collectResourceLifecycles } from "./lifecycle";
 import { digestMachineConfigFields } from "./machine-fields";
 import { digestProgramAndMocks } from "./mocks";
@@ -107,17 +108,4 @@ function listFlows(resources: readonly ResourceView[]): readonly string[] {
   );
   const flows = listReachableFlows(buildStackView(traced)).map(formatFlow);
   return typeof id === "string" ? flows.map((text) => text.replace(PREFIX_LIST_PLACEHOLDER_CIDR, () => id)) : flows;
-}
-
-/**
- * Formats a flow as text, such as "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for
- * 10.200.10.0/24".
- */
-function formatFlow({ from, to, protocol, ports, via, addresses, certain }: ReachableFlow): string {
-  const what = [
-    ports === "" ? protocol : `${protocol} ${ports}`,
-    ...(via.length === 0 ? [] : [`by ${via.join(", ")}`]),
-    ...(addresses.length === 0 ? [] : [`for ${addresses.join(", ")}`]),
-  ];
-  return `${from} to ${to}: ${what.join(" ")}${certain ? "" : ", perhaps"}`;
 }

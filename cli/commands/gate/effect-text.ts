@@ -2,6 +2,7 @@
 import { isObject } from "../../../config/read/schema-walk";
 import type { SettingChange, SettingValue } from "../../../config/schema/change-conditions";
 import type { ChangeEffect } from "../../../model/change/effect";
+import { isSecretSettingValue, removeDigestFromLabel } from "../../../model/change/settings";
 import { groupByKey } from "../../../model/grouping";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
 import { toShortTypeName } from "./resource-changes";
@@ -60,7 +61,7 @@ function describeSecretChange(before: SettingValue, after: SettingValue): string
 export function describeSettingChange({ key, before, after }: SettingChange, style: TextFormatter): string {
   const show = (value: string): string => styleValue(value, style);
   const name = PRODUCT_NAME_BY_KEY[key] ?? style.code(key);
-  if (String(before ?? after).startsWith("secret ")) {
+  if (isSecretSettingValue(before ?? after)) {
     return `${name} (a secret) ${describeSecretChange(before, after)}`;
   }
   if (after === null && isObject(before)) return `${name} removed`;
@@ -82,12 +83,12 @@ export function describeSettingChange({ key, before, after }: SettingChange, sty
 /** Describes the entries that a change of a list edits, adds and drops, such as "adds a, b; drops c". */
 function describeEntryChanges(added: readonly string[], removed: readonly string[], style: TextFormatter): string {
   // Patches and certificates appear as a name with a digest, so an edited one has the same name on both sides.
-  const strip = (entry: string): string => entry.replace(/ \([0-9a-f]{8,16}\)$/, "");
-  const edited = added.map(strip).filter((entry) => removed.some((other) => strip(other) === entry));
+  const removedNames = removed.map(removeDigestFromLabel);
+  const edited = added.map(removeDigestFromLabel).filter((entry) => removedNames.includes(entry));
   const list = (verb: string, entries: readonly string[]): readonly string[] =>
     entries.length === 0 ? [] : [`${verb} ${formatTruncatedList(entries.map((entry) => styleValue(entry, style)))}`];
   const others = (entries: readonly string[]): readonly string[] =>
-    entries.map(strip).filter((entry) => !edited.includes(entry));
+    entries.map(removeDigestFromLabel).filter((entry) => !edited.includes(entry));
   const parts = [...list("edits", edited), ...list("adds", others(added)), ...list("drops", others(removed))];
   return parts.join("; ");
 }
@@ -133,23 +134,30 @@ export function describeEffects(
     effects.filter((effect) => !isAboutResource(effect)),
     (effect) => formatTruncatedList(describeCauses(effect)),
   );
-  const resourceEffectsByText = groupByKey(effects.filter(isAboutResource), (effect) => {
-    const others = effect.inputs.filter((input) => !effect.causes.some(({ key }) => isPathWithin(key, input)));
+  const describeResourceEffect = (effect: ResourceEffect): string => {
+    // The inputs of an effect with `deletedWith` are left out, because the end of the line names those resources.
+    const inputs = effect.deletedWith === undefined ? effect.inputs : [];
+    const others = inputs.filter((input) => !effect.causes.some(({ key }) => isPathWithin(key, input)));
     const causes = [...describeCauses(effect), ...others.map(style.code)];
     return `${causes.length === 0 ? "" : ` (${formatTruncatedList(causes)})`}: ${withFix(effect)}`;
-  });
+  };
+  const equalResourceEffects = groupByKey(effects.filter(isAboutResource), (effect) =>
+    JSON.stringify([describeResourceEffect(effect), effect.deletedWith]),
+  );
   return [
     ...[...effectsByKeys].map(([causes, same]) => {
       const text = [...new Set(same.map(withFix))].join("; ");
       if (causes === "") return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
       return text === "" ? causes : `${causes}: ${text}`;
     }),
-    ...[...resourceEffectsByText].map(([rest, same]) => {
+    ...[...equalResourceEffects.values()].map((same) => {
+      const [first] = same;
       const names = new Map(same.map(({ urn, name }) => [urn, name]));
-      return (
-        formatResourceNamesByType([...names.keys()], style, (urn) => names.get(urn) ?? getResourceNameFromUrn(urn)) +
-        rest
-      );
+      const findName = (urn: string): string => names.get(urn) ?? getResourceNameFromUrn(urn);
+      const line = formatResourceNamesByType([...names.keys()], style, findName) + describeResourceEffect(first);
+      if (first.deletedWith === undefined) return line;
+      const sources = formatResourceNamesByType(first.deletedWith, style);
+      return `${line}, because ${names.size === 1 ? "it uses" : "they use"} an output of ${sources}`;
     }),
   ];
 }

@@ -6,6 +6,7 @@ import type { ChangeImpact } from "./impact";
 import type { MachineConfigDifference } from "./machine-fields";
 import type { GateReport, ReportedFinding } from "./report";
 import { computeShortDigest } from "./resource-changes";
+import type { ResourceEffect } from "./resource-effects";
 
 const DEPLOYABLE_CHANGE_POLICY = { id: "CMP-09", policy: "change-must-be-deployable", level: "mandatory" } as const;
 
@@ -71,21 +72,34 @@ export function toImpactJson(
   const data = resourceEffects.flatMap(({ urn, action, inputs }) =>
     action === undefined ? [] : [{ urn, action, inputs, protected: blocked.has(urn) }],
   );
-  return { effects: effects.map(toEffectJson), nodes, data, ...rest };
+  return {
+    effects: effects.map(toEffectJson),
+    nodes,
+    data,
+    ...rest,
+    irreversible: rest.irreversible.map(toEffectJson),
+    rejected: rest.rejected.map(toEffectJson),
+    accepted: rest.accepted.map(({ effect, reason }) => ({ effect: toEffectJson(effect), reason })),
+  };
 }
 
 /** Returns an effect without the fields that are not part of the JSON report's format. */
-function toEffectJson({ timing: _timing, ...effect }: ChangeEffect): object {
+function toEffectJson({
+  timing: _timing,
+  isSingleNodeRejection: _isSingleNodeRejection,
+  deletedWith: _deletedWith,
+  ...effect
+}: ChangeEffect & Pick<ResourceEffect, "deletedWith">): object {
   return effect;
 }
 
 /** Converts an effect into entries of the JSON report's `nodes`, one for each action that it takes on nodes. */
 function toNodeEntries(
-  { causes, kind, text, steps = [] }: ChangeEffect,
+  { causes, isSingleNodeRejection, steps = [] }: ChangeEffect,
   machines: MachineConfigDifference | undefined,
 ): readonly object[] {
   const inputs = causes.map((cause) => cause.key);
-  if (kind === "rejected" && text.includes("the only control plane node")) {
+  if (isSingleNodeRejection) {
     return [{ names: ["control-plane-a"], action: "rejected", inputs, fields: [] }];
   }
   const nodeSteps = steps.filter(({ target }) => target === "control-plane" || target === "workers");

@@ -2,6 +2,7 @@
  * Assesses what a change does to a running environment: the effects of its keys and resources, the opened ports and the
  * cost.
  */
+import { formatMockedReadName } from "../../../config/read/mock-file";
 import { isObject } from "../../../config/read/schema-walk";
 import { SECRET_CONFIG_KEYS, SECRET_KEY_DECLARATIONS } from "../../../config/schema/schema";
 import { WORKLOAD_NAMES } from "../../../model/add-ons/workload-names";
@@ -22,7 +23,7 @@ import {
   type ReportedResources,
   type ResourceComparison,
 } from "./replacements";
-import { listDifferingKeys } from "./resource-changes";
+import { isOptionDigestKey, listDifferingKeys } from "./resource-changes";
 import { findResourceEffects, type ResourceEffect } from "./resource-effects";
 
 /** What deploying a change would do to a running environment. */
@@ -119,7 +120,7 @@ export function assessChangeImpact(now: ComparedReport, before: ComparedReport, 
   );
   const { added, changed, removed, properties } = changes.resources;
   const changedBeyondTags = changed.filter(
-    (urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true,
+    (urn) => properties[urn]?.every((input) => input === "tags" || isOptionDigestKey(input)) !== true,
   );
   const areMocksUnaffected =
     isSameProgram && changedMocks.length === 0 && [...added, ...changed, ...removed].every(isFromStackFile);
@@ -191,7 +192,7 @@ function compareReleases({ release, configuration }: ComparedReport, before: Com
   if (release === before.release || configuration === undefined) return [];
   const step = `moves Palisade from ${before.release ?? "an earlier release"} to ${release}`;
   const text = `${step}: read its changelog, and have an administrator run ${formatCliCommand("bootstrap")} first`;
-  return [{ kind: "bootstrap", causes: [], text }];
+  return [{ kind: "bootstrap", causes: [], text, timing: "before-up" }];
 }
 
 /**
@@ -215,7 +216,7 @@ function findAddOnRestarts(comparison: ResourceComparison): readonly ChangeEffec
 /** Returns what either side could not evaluate offline, without the mocked reads that the change can't affect. */
 function listUnknownReads(now: ComparedReport, before: ComparedReport, areMocksUnaffected: boolean): readonly string[] {
   const reads = new Set([before, now].flatMap(({ notEvaluated }) => notEvaluated?.values ?? []));
-  const mocked = areMocksUnaffected ? Object.keys(now.mocked?.mocks ?? {}).map((name) => `${name} (mocked)`) : [];
+  const mocked = areMocksUnaffected ? Object.keys(now.mocked?.mocks ?? {}).map(formatMockedReadName) : [];
   return [...reads].filter((read) => !mocked.includes(read));
 }
 

@@ -4,6 +4,7 @@ import { join, posix, relative } from "node:path";
 import { isMap, isScalar, LineCounter, parseDocument } from "yaml";
 import { readFileText } from "../../../config/read/file-text";
 import { isFromStackFile } from "../../../policy/stack/origin";
+import { findSuppressionProblemLine, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
 import type { FindingSourceLocation } from "../../evaluate/evaluation";
 import { resolveProgramPath } from "../../lib/project";
 import { getPathInRepository } from "../../lib/repository";
@@ -24,8 +25,8 @@ export function createFindingLocator(
   const stackFile = `Pulumi.${stack}.yaml`;
   const keys = existsSync(join(folder, stackFile)) ? readKeyLines(join(folder, stackFile)) : undefined;
   const locate = ({ message, remediation, source, urn }: ReportedFinding): FindingSourceLocation => {
-    const [, file, line] = /^(policy\/[\w./-]+\.yaml):(\d+): /.exec(message) ?? [];
-    if (file !== undefined) return { file, line: Number(line) };
+    const line = findSuppressionProblemLine(message);
+    if (line !== undefined) return { file: SUPPRESSIONS_FILE, line };
     if (source !== undefined || keys === undefined) return source ?? program;
     const keyLine = findKeyLine(keys, remediation);
     return keyLine !== undefined || isFromStackFile(urn) ? { file: stackFile, line: keyLine ?? 1 } : program;

@@ -6,6 +6,7 @@ import { countPolicyOutcomes, formatPolicyOutcomeCounts } from "../../evaluate/e
 import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
 import { type BaselineDifference, formatResourceChangeCounts } from "./baseline";
 import { formatTruncatedList, type TextFormatter } from "./effect-text";
+import { splitFlowText } from "./flow-text";
 import type { GateReport } from "./report";
 import { describeFindings, type SummarySection, summarizeGateReport } from "./summary";
 
@@ -57,9 +58,9 @@ function renderHeading(stack: string, result: string, commit: string | undefined
   return `### Palisade: ${text(stack)} ${result}${commit === undefined ? "" : ` (${commit})`}`;
 }
 
-function renderSection({ title, lines }: SummarySection, most: number): readonly string[] {
+function renderSection({ title, lines, isInline }: SummarySection, most: number): readonly string[] {
   if (lines.length === 0) return [];
-  if (title === "Cost") return [`**${title}:** ${lines.join("; ")}`, ""];
+  if (isInline) return [`**${title}:** ${lines.join("; ")}`, ""];
   const rest = lines.length > most ? [`and ${lines.length - most} more`] : [];
   return [`**${title}**`, ...[...lines.slice(0, most), ...rest].map((line) => `- ${line}`), ""];
 }
@@ -93,12 +94,6 @@ function describeFlowChanges({ added, removed }: NonNullable<BaselineDifference[
     }),
     ...removed.filter((flow) => !isMoved(flow)).map((flow) => `gone ${code(flow)}`),
   ];
-}
-
-/** Splits the text of a flow into its route and its addresses outside the VPC. */
-function splitFlowText(flow: string): { readonly way: string; readonly addresses: string } {
-  const [, way = flow, addresses = ""] = /^(.+) for (.+)$/.exec(flow) ?? [];
-  return { way, addresses };
 }
 
 function describeMachineConfigChanges({

@@ -3,26 +3,9 @@
  * because their names can change.
  */
 import { groupByKey } from "../../../model/grouping";
-import { ALL_IPV4_ADDRESSES, type CidrBlock, parseCidrBlock } from "../../../policy/network/cidr-block";
+import { ALL_IPV4_ADDRESSES } from "../../../policy/network/cidr-block";
 import { type AddressClassIndex, AddressClassifier } from "../../../policy/reachability/addresses";
-
-interface ParsedFlow {
-  readonly text: string;
-  readonly from: string;
-  readonly to: string;
-  /** The flow's protocol, and the gateways and load balancers that it passes through. */
-  readonly route: string;
-  readonly ports: readonly [first: number, last: number];
-  /**
-   * The CIDR blocks of the end outside the VPC. The narrowest block that contains an address decides whether it is
-   * included.
-   */
-  readonly blocks: readonly { readonly block: CidrBlock; readonly isExcluded: boolean }[];
-  /**
-   * The ID of a prefix list, whose addresses are not known. It covers only itself, and may contain any public address.
-   */
-  readonly prefixList: string | undefined;
-}
+import { type ParsedFlow, parseFlow } from "./flow-text";
 
 /** The baseline's flows, prepared for checking whether they cover an added flow. */
 interface BaselineFlows {
@@ -51,11 +34,11 @@ export function findNewlyOpenedFlows(added: readonly string[], before: readonly 
     flowsByRoute: groupByKey(former, (flow) => toRouteKey(flow, insideNames)),
     outsideFlows: former.filter((flow) => findOutsideEnd(flow, insideNames) !== undefined),
   };
-  const rankInternetFirst = (text: string): number => (text.includes("internet gateway") ? 0 : 1);
+  const rankInternetFirst = (flow: ParsedFlow): number => (flow.passesInternetGateway ? 0 : 1);
   return flows
     .filter((flow) => !wasPossibleBefore(flow, baseline))
-    .map(({ text }) => text)
-    .toSorted((a, b) => rankInternetFirst(a) - rankInternetFirst(b));
+    .toSorted((a, b) => rankInternetFirst(a) - rankInternetFirst(b))
+    .map(({ text }) => text);
 }
 
 /** Checks whether the baseline's flows on the same route already allow all ports and addresses of a flow. */
@@ -125,26 +108,4 @@ function findOutsideEnd(flow: ParsedFlow, insideNames: ReadonlySet<string>): "fr
 
 function hasOutsideEnd({ blocks, prefixList }: ParsedFlow): boolean {
   return blocks.length > 0 || prefixList !== undefined;
-}
-
-/** Parses a flow from the text that `formatFlow` writes. The reports of all releases store flows in this format. */
-function parseFlow(text: string): ParsedFlow {
-  const uncertainSuffix = text.endsWith(", perhaps") ? ", perhaps" : "";
-  const certain = text.slice(0, text.length - uncertainSuffix.length);
-  const [, path = certain, listed = ""] = /^(.+) for (.+)$/.exec(certain) ?? [];
-  const [, from = path, to = "", way = ""] = /^(.+?) to (.+?): (.+)$/.exec(path) ?? [];
-  const [range = "", first = "0", last = first] = /(?<=^(?:tcp|udp)) (\d+)(?:-(\d+))?/.exec(way) ?? [];
-  const entries = listed.split(", ");
-  return {
-    text,
-    from,
-    to,
-    route: way.replace(range, "") + uncertainSuffix,
-    ports: [Number(first), Number(last)],
-    blocks: entries.flatMap((entry) => {
-      const block = parseCidrBlock(entry.replace(/^not /, ""));
-      return block === undefined ? [] : { block, isExcluded: entry.startsWith("not ") };
-    }),
-    prefixList: entries.find((entry) => entry.startsWith("pl-")),
-  };
 }

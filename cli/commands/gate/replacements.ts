@@ -11,10 +11,16 @@ import {
   type ResourceLifecyclesByUrn,
 } from "./lifecycle";
 import type { MachineConfigDifference } from "./machine-fields";
-import { digestEachInput, listDifferingKeys, type ResourceDifference, type ResourceDigests } from "./resource-changes";
+import {
+  digestEachInput,
+  isOptionDigestKey,
+  listDifferingKeys,
+  type ResourceDifference,
+  type ResourceDigests,
+} from "./resource-changes";
 import { findReplacingInputs } from "./resource-types";
 import { isReplacedByValueChange } from "./value-changes";
-import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin } from "./values";
+import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin, parseStoredPermissions } from "./values";
 
 /** The resource data of one of the two compared reports. An older baseline lacks some of the fields. */
 export interface ReportedResources extends ResourceDigests {
@@ -37,21 +43,29 @@ export interface ResourceComparison {
 export interface ReplacementPrediction {
   /** How sure the replacement is. `possible` means that the change may replace the resource or delete data in place. */
   readonly is: "certain" | "possible" | "none";
+  /** The causes as they are shown: input paths, and phrases such as "the provider's region". */
   readonly inputs: readonly string[];
+  /** Whether the region of the resource or of its provider is among the causes. */
+  readonly changesRegion: boolean;
+  /** The URNs of the resources whose outputs this resource uses, if they are the only causes. */
+  readonly onlyFollows?: readonly string[];
   /** True for a Kubernetes object that keeps its name, which is deleted before it is created again. */
   readonly isDeletedFirst?: boolean;
 }
 
+/** The name that stands for a resource's changed inputs if it is not known which ones they are. */
+const UNIDENTIFIED_INPUTS = "inputs";
+
 /**
  * Returns the names of a resource's changed inputs, without options and ignored inputs. If the baseline has no digests
- * of individual inputs, a changed resource yields the single name "inputs".
+ * of individual inputs, a changed resource yields only `UNIDENTIFIED_INPUTS`.
  */
 export function listChangedInputs({ now, before, resources }: ResourceComparison, urn: string): readonly string[] {
   const secrets = listDifferingKeys(now.lifecycles?.[urn]?.secretInputs, before.lifecycles?.[urn]?.secretInputs);
   const named = [...new Set([...(resources.properties[urn] ?? []), ...secrets])].filter(
-    (input) => !input.startsWith("option "),
+    (input) => !isOptionDigestKey(input),
   );
-  if (named.length === 0) return now.resources[urn] === before.resources[urn] ? [] : ["inputs"];
+  if (named.length === 0) return now.resources[urn] === before.resources[urn] ? [] : [UNIDENTIFIED_INPUTS];
   return named.filter((input) => !isIgnored(now, urn, input));
 }
 
@@ -77,9 +91,7 @@ function readStoredValue(
   path: string,
 ): SettingValue | undefined {
   const value = lifecycles?.[urn]?.guards?.[path];
-  // The permissions of an IAM policy are stored as lines, and compared as a list.
-  if (typeof value === "string" && value.endsWith("\n")) return value.trim().split("\n");
-  if (value !== undefined) return value;
+  if (value !== undefined) return parseStoredPermissions(value) ?? value;
   const topLevelInput = path.replace(/\..*/, "");
   return release === undefined && properties?.[urn]?.[topLevelInput] ? undefined : null;
 }
@@ -182,21 +194,25 @@ export function predictReplacement(
   const isPlain = (path: string): boolean => /^[\w.]+$/.test(path);
   const toComparablePath = (path: string): string => (isPlain(path) ? path : (/^\w+/.exec(path)?.[0] ?? ""));
 
+  const isRegionPath = (path: string): boolean => path.endsWith("region");
+
+  const forcedPaths = forced.filter((path) => isPlain(path) && compare(path) === "differs");
+  const replacingPaths = risky.filter(isReplacing);
+  const followsProviderRegion = hasChangedProvider(comparison, urn, "region") && usesProviderRegion(comparison, urn);
   const certain = [
-    ...forced
-      .filter((path) => isPlain(path) && compare(path) === "differs")
-      .map((path) => `${path}, by replaceOnChanges`),
+    ...forcedPaths.map((path) => `${path}, by replaceOnChanges`),
     ...(hasChangedTrigger(comparison, urn) ? ["replacementTrigger"] : []),
-    ...risky.filter(isReplacing),
-    ...(hasChangedProvider(comparison, urn, "region") && usesProviderRegion(comparison, urn)
-      ? ["the provider's region"]
-      : []),
+    ...replacingPaths,
+    ...(followsProviderRegion ? ["the provider's region"] : []),
   ];
   const isObject = getResourceTypeFromUrn(urn).startsWith("kubernetes:");
   if (certain.length > 0) {
     const isNamed = current?.guards?.["metadata.name"] !== undefined;
-    const isDeletedFirst = isObject && isNamed && !certain.some((path) => path.startsWith("metadata.name"));
-    return { is: "certain", inputs: certain, ...(isDeletedFirst && { isDeletedFirst }) };
+    // The prefix matches `metadata.namespace` too.
+    const isRenamed = [...forcedPaths, ...replacingPaths].some((path) => path.startsWith("metadata.name"));
+    const isDeletedFirst = isObject && isNamed && !isRenamed;
+    const changesRegion = followsProviderRegion || replacingPaths.some(isRegionPath);
+    return { is: "certain", inputs: certain, changesRegion, ...(isDeletedFirst && { isDeletedFirst }) };
   }
 
   const sources = (current?.sources ?? []).filter((source) =>
@@ -204,17 +220,25 @@ export function predictReplacement(
   );
   const mayUseChangedSecret =
     current?.hasHiddenInput && (!isObject || mayHoldData(urn, current)) && now.secrets !== before.secrets;
-  const possible = [
-    ...(risky.includes("*") || changed.includes("inputs")
+  const possiblePaths = [
+    ...(risky.includes("*") || changed.includes(UNIDENTIFIED_INPUTS)
       ? changed
       : risky.filter((path) => isReplacing(path) !== false)),
     ...forced.filter((path) => compare(toComparablePath(path)) !== "same"),
+  ];
+  const possible = [
+    ...possiblePaths,
     ...(hasChangedProvider(comparison, urn, "target") ? ["the provider"] : []),
     ...listNoLongerIgnoredInputs(comparison, urn).map((path) => `${path} (no longer ignored)`),
     ...sources.map((source) => `an output of ${getResourceNameFromUrn(source)}`),
     ...(mayUseChangedSecret ? ["a secret"] : []),
   ];
-  return { is: possible.length > 0 ? "possible" : "none", inputs: possible };
+  return {
+    is: possible.length > 0 ? "possible" : "none",
+    inputs: possible,
+    changesRegion: possiblePaths.some(isRegionPath),
+    ...(sources.length > 0 && sources.length === possible.length && { onlyFollows: sources }),
+  };
 }
 
 /**

@@ -12,7 +12,7 @@ import type { TypeCheckResult } from "../../evaluate/type-check";
 import type { ChartDigestsByUrn, ResourceLifecyclesByUrn } from "./lifecycle";
 import type { MachineConfigFieldDigests } from "./machine-fields";
 import type { MockDigests } from "./mocks";
-import { computeShortDigest, digestEachInput, type InputDigestsByUrn } from "./resource-changes";
+import { computeShortDigest, digestEachInput, type InputDigestsByUrn, toOptionDigestKey } from "./resource-changes";
 import { normalizeInputsForDigest } from "./stable-inputs";
 
 /** The version of the JSON report's format. Increase it when the format changes. */
@@ -134,6 +134,6 @@ function readProtectingOptions(resource: object): Readonly<Record<string, unknow
   const options = resource as Readonly<Partial<Record<(typeof PROTECTING_OPTIONS)[number], unknown>>>;
   const isSet = (value: unknown) => value === true || (Array.isArray(value) && value.length > 0);
   return Object.fromEntries(
-    PROTECTING_OPTIONS.flatMap((name) => (isSet(options[name]) ? [[`option ${name}`, options[name]]] : [])),
+    PROTECTING_OPTIONS.flatMap((name) => (isSet(options[name]) ? [[toOptionDigestKey(name), options[name]]] : [])),
   );
 }

@@ -41,6 +41,21 @@ export function digestEachInput(inputs: Readonly<Record<string, unknown>>): Read
   );
 }
 
+const OPTION_KEY_PREFIX = "option ";
+
+/** Returns the key under which a report stores the digest of a resource option, among those of the inputs. */
+export function toOptionDigestKey(option: string): string {
+  return OPTION_KEY_PREFIX + option;
+}
+
+/**
+ * Checks whether `toOptionDigestKey` wrote a key. In released reports only the prefix distinguishes an option from an
+ * input, so the key has to be parsed.
+ */
+export function isOptionDigestKey(key: string): boolean {
+  return key.startsWith(OPTION_KEY_PREFIX);
+}
+
 /** The digests that a report has of its resources, by URN: of all inputs together, and of each input. */
 export interface ResourceDigests {
   readonly resources: Readonly<Record<string, string>>;

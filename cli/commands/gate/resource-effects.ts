@@ -14,7 +14,7 @@ import { APPLICATION_NAMESPACE_TYPE, findOwningApplicationNamespace } from "./gr
 import { mayHoldData } from "./lifecycle";
 import type { ReplacementPrediction, ReportedResources, ResourceComparison } from "./replacements";
 import { compareInputAtPath, listChangedInputs, listChangedInputValues, predictReplacement } from "./replacements";
-import { toShortTypeName } from "./resource-changes";
+import { toOptionDigestKey, toShortTypeName } from "./resource-changes";
 import { DATA_EXPIRY_TYPE_PATTERN, isDataStore } from "./resource-types";
 import { findDeletionProtectionInput, listValueChangeEffects } from "./value-changes";
 import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin } from "./values";
@@ -29,6 +29,11 @@ export interface ResourceEffect extends ChangeEffect {
   readonly isWarning?: true;
   /** The resource's name in the cluster, if it is a Kubernetes Namespace. */
   readonly name?: string;
+  /**
+   * The URNs of the replaced resources with which this Kubernetes object may be deleted, because it uses their outputs.
+   * The JSON report leaves this field out.
+   */
+  readonly deletedWith?: readonly string[];
 }
 
 const NAMESPACE_TYPE = "kubernetes:core/v1:Namespace";
@@ -139,7 +144,7 @@ function createEffect(
 }
 
 function hasOption(side: ReportedResources, urn: string, option: string): boolean {
-  return side.properties?.[urn]?.[`option ${option}`] !== undefined;
+  return side.properties?.[urn]?.[toOptionDigestKey(option)] !== undefined;
 }
 
 /**
@@ -245,7 +250,8 @@ function describeDisruption(
   hasData: boolean,
 ): readonly ResourceEffect[] {
   const { now, before } = comparison;
-  const { is, inputs } = replacement;
+  const { is, inputs, changesRegion, isDeletedFirst, onlyFollows } = replacement;
+  const type = getResourceTypeFromUrn(urn);
   // `protect` must be set in both reports, because the engine replaces a resource whose protection is removed in the
   // same run.
   const isProtected = hasOption(before, urn, "protect") && hasOption(now, urn, "protect");
@@ -256,28 +262,17 @@ function describeDisruption(
   if (blocker !== undefined) {
     return [createWarning(urn, `up fails if this needs a replacement, which ${blocker} prevents`, inputs)];
   }
-  const hasFixedName =
-    /^aws:(?!route53\/)/.test(getResourceTypeFromUrn(urn)) &&
-    keepsName(comparison, urn) &&
-    !inputs.some((input) => input.endsWith("region"));
+  const hasFixedName = /^aws:(?!route53\/)/.test(type) && keepsName(comparison, urn) && !changesRegion;
   if (hasFixedName && (is === "certain" || !hasData)) {
     const text = `${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`;
     return [createWarning(urn, text, inputs)];
   }
-  if (hasData || DATA_EXPIRY_TYPE_PATTERN.test(getResourceTypeFromUrn(urn))) return [];
-  return [
-    createEffect(urn, toEffectKind(getResourceTypeFromUrn(urn)), verb + describeDeletionOrder(urn, replacement), {
-      inputs,
-    }),
-  ];
-}
-
-/** Returns the words that say that a Kubernetes object is deleted before it is created again, or "" if it is not. */
-function describeDeletionOrder(urn: string, { isDeletedFirst, inputs }: ReplacementPrediction): string {
-  if (isDeletedFirst) return ", and deleted first";
-  const followsSource =
-    getResourceTypeFromUrn(urn).startsWith("kubernetes:") && inputs.every((input) => input.startsWith("an output of "));
-  return followsSource ? ", and deleted first with that" : "";
+  if (hasData || DATA_EXPIRY_TYPE_PATTERN.test(type)) return [];
+  const kind = toEffectKind(type);
+  if (onlyFollows !== undefined && type.startsWith("kubernetes:")) {
+    return [createEffect(urn, kind, "may be deleted and created again", { inputs, deletedWith: onlyFollows })];
+  }
+  return [createEffect(urn, kind, isDeletedFirst ? `${verb}, and deleted first` : verb, { inputs })];
 }
 
 /** Returns what a certain or possible replacement does to the data of a resource. */

@@ -21,6 +21,8 @@ import type { GateReport, ReportedFinding } from "./report";
 export interface SummarySection {
   readonly title: string;
   readonly lines: readonly string[];
+  /** True if the pull request comment shows the section on one line with its title, instead of as a list. */
+  readonly isInline?: boolean;
 }
 
 export interface GateSummary {
@@ -82,7 +84,7 @@ export function summarizeGateReport(
       ? [
           { title: "Nodes and capacity", lines: select("nodes", "capacity") },
           { title: "Ports opened", lines: impact.opened?.map(style.code) ?? [] },
-          { title: "Cost", lines: describeCost(impact, style) },
+          { title: "Cost", lines: describeCost(impact, style), isInline: true },
           { title: "Other changes", lines: describeOtherChanges(difference, style) },
         ]
       : []),

@@ -45,13 +45,14 @@ export function renderChangeSummary(
   against: string,
 ): string {
   const summary = summarizeGateReport(report, difference, TERMINAL_FORMATTER);
+  const result = passed ? "PASSED" : "FAILED";
+  const color = passed ? terminalColors.green : terminalColors.red;
+  // The result is colored after wrapping, because the escape codes take up no columns.
   const [first = "", ...rest] = wrapText(
-    `${passed ? "PASSED" : "FAILED"} ${report.stack} against ${escapeControlCharacters(against)}${summary.remarks}`,
+    `${result} ${report.stack} against ${escapeControlCharacters(against)}${summary.remarks}`,
     OUTPUT_COLUMNS,
   );
-  const headline = first.replace(/^\w+/, (word) =>
-    terminalColors.bold((passed ? terminalColors.green : terminalColors.red)(word)),
-  );
+  const headline = terminalColors.bold(color(result)) + first.slice(result.length);
   return `${[headline, ...rest, ...renderSummary(summary)].join("\n")}\n`;
 }
 
@@ -76,10 +77,14 @@ function renderBaselineDifference(report: GateReport, difference: BaselineDiffer
     ...fixed.map(({ policy, urn }) => `  fixed  ${policy}: ${getResourceNameFromUrn(urn)}`),
     `resources: ${formatResourceChangeCounts(difference)}`,
     ...summarizeResourceChanges(difference.resources).map((name) => `  ${name}`),
-    ...(flows === undefined ? [] : [`reachability: ${flows.added.length} flows new, ${flows.removed.length} gone`]),
+    ...(flows === undefined
+      ? []
+      : [`reachability: ${formatCountWithNoun(flows.added.length, "flow")} new, ${flows.removed.length} gone`]),
     ...(flows?.added ?? []).map((flow) => `  new    ${flow}`),
     ...(flows?.removed ?? []).map((flow) => `  gone   ${flow}`),
-    ...(machines === undefined ? [] : [`machine configurations: ${machines.fields.length} fields differ`]),
+    ...(machines === undefined
+      ? []
+      : [`machine configurations: ${formatCountWithNoun(machines.fields.length, "field differs", "fields differ")}`]),
     ...(machines?.added ?? []).map((node) => `  new    ${node}`),
     ...(machines?.removed ?? []).map((node) => `  gone   ${node}`),
     ...(machines?.fields ?? []).map(({ path, nodes }) => `  ${path} (${nodes.join(", ")})`),

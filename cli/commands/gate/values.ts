@@ -38,6 +38,14 @@ function listPermissions(statements: unknown): string {
   return [...new Set(lines)].sort().join("");
 }
 
+/**
+ * Returns the permissions in a value that `listPermissions` wrote, or undefined for any other value. In released
+ * reports only the final newline marks such a value, so it has to be parsed.
+ */
+export function parseStoredPermissions(value: unknown): string[] | undefined {
+  return typeof value === "string" && value.endsWith("\n") ? value.trim().split("\n") : undefined;
+}
+
 /** Returns one line for each combination of an IAM statement's actions, resources and principals. */
 function listStatementPermissions(statement: Readonly<Record<string, unknown>>): readonly string[] {
   const read = (key: string, prefix: string): readonly string[] => {

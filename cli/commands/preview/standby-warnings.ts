@@ -25,7 +25,7 @@ import { getAtPath, isNonEmptyValue } from "../../../policy/stack/value";
 import type { StackEvaluation } from "../../evaluate/evaluation";
 import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
 import { toResourceInputsView } from "../../evaluate/state-view";
-import { STANDBY_WARNING_PREFIX } from "../../evaluate/warnings";
+import { formatStandbyWarning } from "../../evaluate/warnings";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../lib/environment";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { describeMissingBackupCopies } from "../../lib/standby-copies";
@@ -111,7 +111,7 @@ export function addStandbyWarnings(
     stage === "active" ? REGION_DEPENDENCY_CHECKS : [...REGION_DEPENDENCY_CHECKS, ...FAILOVER_READINESS_CHECKS];
   const warnings = checks
     .flatMap((check) => check(standby))
-    .map((text) => escapeControlCharacters(STANDBY_WARNING_PREFIX + text));
+    .map((text) => escapeControlCharacters(formatStandbyWarning(text)));
   return { ...evaluation, warnings: [...evaluation.warnings, ...warnings] };
 }
 

@@ -70,7 +70,9 @@ it("a team's change shows who gets what, what is deleted first, and what the dep
     "- RoleBinding `team` (`access` (adds `Group sso:shop gets edit (reads Secrets) in shop`; drops `Group sso:shop gets view in shop`)): replaced, and deleted first",
   ]);
   expect(shown).toContain("ConfigMap `web` (`data`): replaced, and deleted first");
-  expect(shown).toContain("Deployment `web` (`an output of web`): may be replaced, and deleted first with that");
+  expect(shown).toContain(
+    "Deployment `web`: may be deleted and created again, because it uses an output of ConfigMap `web`",
+  );
   expect(section("Warnings")).toContain("no IAM permissions for your aws:sqs/queue:Queue");
 });
 

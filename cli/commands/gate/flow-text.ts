@@ -1,0 +1,68 @@
+/**
+ * Writes and parses the text of a network flow. The reports of all releases store flows as this text, so a comparison
+ * with a baseline has to parse it, and its wording must not change.
+ */
+import { type CidrBlock, parseCidrBlock } from "../../../policy/network/cidr-block";
+import type { ReachableFlow } from "../../evaluate/flows";
+
+/** A network flow, as read from its text in a report. */
+export interface ParsedFlow {
+  readonly text: string;
+  readonly from: string;
+  readonly to: string;
+  /** The flow's protocol, and the gateways and load balancers that it passes through. */
+  readonly route: string;
+  readonly passesInternetGateway: boolean;
+  readonly ports: readonly [first: number, last: number];
+  /**
+   * The CIDR blocks of the end outside the VPC. The narrowest block that contains an address decides whether it is
+   * included.
+   */
+  readonly blocks: readonly { readonly block: CidrBlock; readonly isExcluded: boolean }[];
+  /**
+   * The ID of a prefix list, whose addresses are not known. It covers only itself, and may contain any public address.
+   */
+  readonly prefixList: string | undefined;
+}
+
+/**
+ * Formats a flow as text, such as "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for
+ * 10.200.10.0/24".
+ */
+export function formatFlow({ from, to, protocol, ports, via, addresses, certain }: ReachableFlow): string {
+  const what = [
+    ports === "" ? protocol : `${protocol} ${ports}`,
+    ...(via.length === 0 ? [] : [`by ${via.join(", ")}`]),
+    ...(addresses.length === 0 ? [] : [`for ${addresses.join(", ")}`]),
+  ];
+  return `${from} to ${to}: ${what.join(" ")}${certain ? "" : ", perhaps"}`;
+}
+
+/** Splits the text of a flow into its route and its addresses outside the VPC. */
+export function splitFlowText(flow: string): { readonly way: string; readonly addresses: string } {
+  const [, way = flow, addresses = ""] = /^(.+) for (.+)$/.exec(flow) ?? [];
+  return { way, addresses };
+}
+
+/** Parses a flow from the text that `formatFlow` writes. */
+export function parseFlow(text: string): ParsedFlow {
+  const uncertainSuffix = text.endsWith(", perhaps") ? ", perhaps" : "";
+  const certain = text.slice(0, text.length - uncertainSuffix.length);
+  const { way: path, addresses } = splitFlowText(certain);
+  const [, from = path, to = "", way = ""] = /^(.+?) to (.+?): (.+)$/.exec(path) ?? [];
+  const [range = "", first = "0", last = first] = /(?<=^(?:tcp|udp)) (\d+)(?:-(\d+))?/.exec(way) ?? [];
+  const entries = addresses.split(", ");
+  return {
+    text,
+    from,
+    to,
+    route: way.replace(range, "") + uncertainSuffix,
+    passesInternetGateway: text.includes("internet gateway"),
+    ports: [Number(first), Number(last)],
+    blocks: entries.flatMap((entry) => {
+      const block = parseCidrBlock(entry.replace(/^not /, ""));
+      return block === undefined ? [] : { block, isExcluded: entry.startsWith("not ") };
+    }),
+    prefixList: entries.find((entry) => entry.startsWith("pl-")),
+  };
+}
