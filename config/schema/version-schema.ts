@@ -45,7 +45,8 @@ const talosVersionSchema = withConstraint(z.string(), (value) => {
     : undefined;
 });
 
-function parseMinorVersion(release: unknown): number {
+/** Returns the minor version of a release, such as 14 for "v1.14.2". */
+export function parseMinorVersion(release: unknown): number {
   return Number(String(release).split(".")[1]);
 }
 
