@@ -5,10 +5,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { listLocalChartFiles, type PinnedChart } from "../../../model/add-ons/release";
+import { computeSha256Hex, fileMatchesDigest } from "../../../operations/downloads";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { PROJECT_FOLDER } from "../../lib/root";
 import type { S3StateBackend } from "../bootstrap/backend";
-import { computeSha256Hex, fileMatchesDigest, saveDownloadAtomically } from "../charts/charts";
+import { saveDownloadAtomically } from "../charts/charts";
 import { printWarningWithCiAnnotation } from "./warning";
 
 /**
