@@ -6,6 +6,7 @@
 import { getAtDottedPath } from "../../config/read/schema-walk";
 import { getInstanceArchitecture } from "../../config/schema/instance-type";
 import { formatCliCommand } from "../../policy/spelling";
+import { CLOUD_CONTROLLER_ADD_ON } from "../add-ons/cloud-controller";
 import type { AddOnsPlan } from "../add-ons/plan";
 import type { DeployedEnvironment } from "../change/deployed";
 import { computeControlPlaneConfigDigests } from "../machine/digests";
@@ -101,7 +102,7 @@ export function listReasonsToRejectRun(
   const isHeld = roll.reason !== undefined && deployed !== undefined;
   // If no API server reports its version, the cloud controller's version in the stack's state still reveals a
   // downgrade.
-  const deployedMinor = getMinorVersion(deployed?.cloudController ?? plan.versions.kubernetes);
+  const deployedMinor = getDeployedMinorVersion(deployed, plan.versions);
   const known =
     deployedMinor > getMinorVersion(plan.versions.kubernetes)
       ? { kubernetes: `v1.${deployedMinor}.0`, ...status }
@@ -121,6 +122,11 @@ export function listReasonsToRejectRun(
   ];
 }
 
+/** Returns the minor version of the deployed cloud controller, or the planned minor version if the state has none. */
+function getDeployedMinorVersion(deployed: DeployedEnvironment | undefined, versions: Plan["versions"]): number {
+  return getMinorVersion(deployed?.cloudController ?? versions.kubernetes);
+}
+
 /**
  * Returns the oldest Kubernetes version that an API server may run. During an upgrade, a node that the run leaves
  * unchanged and that doesn't report its version can come back with the previous minor version. The cloud controller has
@@ -132,10 +138,10 @@ export function findOldestApiServerVersion(
   status: ClusterStatus | undefined,
   deployed: DeployedEnvironment | undefined,
 ): string | undefined {
-  const deployedMinor = getMinorVersion(deployed?.cloudController ?? versions.kubernetes);
+  const deployedMinor = getDeployedMinorVersion(deployed, versions);
   const isAsPlanned = addOns.parts.some(
     (part) =>
-      part.name === "aws-cloud-controller-manager" &&
+      part.name === CLOUD_CONTROLLER_ADD_ON.name &&
       getAtDottedPath(part, "values.image.tag") === deployed?.cloudController,
   );
   const mayReturn = [...heldConfigurations]
