@@ -6,6 +6,7 @@
 import { getAtDottedPath, getOwnProperty, isObject } from "../../config/read/schema-walk";
 import type { SettingValue } from "../../config/schema/change-conditions";
 import { getInstanceArchitecture } from "../../config/schema/instance-type";
+import { CLOUD_CONTROLLER_ADD_ON } from "../add-ons/cloud-controller";
 import { CONFIGURATION_DIGEST_TAG } from "../control-plane/cluster-target";
 import { readImmutableNodeSettings } from "../control-plane/single-node";
 import { parseDeclaredSubnet } from "../network/existing-vpc";
@@ -121,7 +122,7 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
       true,
   }));
   const controller = select(":Release").find(
-    ({ inputs }) => readString(inputs, "name") === "aws-cloud-controller-manager",
+    ({ inputs }) => readString(inputs, "name") === CLOUD_CONTROLLER_ADD_ON.name,
   );
   return {
     cloudController: readString(getAtDottedPath(controller?.inputs, "values.image"), "tag"),
