@@ -64,7 +64,7 @@ export async function measureEngineTimes(runs: number): Promise<EngineBenchmarkT
         processor: used.map(({ processor }) => processor),
       });
       if (environment === "staging") {
-        showProgressLine("rehearsal of staging: up, no change ...");
+        showProgressLine("lifecycle test of staging: up, no change ...");
         lifecycle = [requireDuration(await stack.up()), requireDuration(await stack.preview())];
       }
     } finally {

@@ -47,7 +47,7 @@ function measureInProcess(state: EvaluatedState, rounds: number): string {
   const text = JSON.stringify(state);
   const milliseconds: number[] = [];
   for (let round = 0; round <= rounds; round++) {
-    showProgressLine(`judging staging, round ${round} of ${rounds} ...`);
+    showProgressLine(`evaluating staging, round ${round} of ${rounds} ...`);
     const fresh = JSON.parse(text) as EvaluatedState;
     const start = performance.now();
     evaluateState(fresh);
@@ -68,7 +68,7 @@ const SIZES = [4_000, 8_000, 40_000];
 
 function measureGrowth(state: EvaluatedState): string {
   const rows = SIZES.map((size) => {
-    showProgressLine(`judging ${size} resources ...`);
+    showProgressLine(`evaluating ${size} resources ...`);
     const large = enlargeStateWithCopies(state, size);
     const start = performance.now();
     evaluateState(large);

@@ -59,7 +59,7 @@ describe("messages", () => {
   it("advise only commands that the package has", () => {
     const advised = readdirSync(dist, { recursive: true, encoding: "utf8" })
       .filter((file) => file.endsWith(".js"))
-      .flatMap((file) => readFileSync(join(dist, file), "utf8").match(/(?<=spell\w*Command\(")[a-z-]+/g) ?? []);
+      .flatMap((file) => readFileSync(join(dist, file), "utf8").match(/(?<=format\w*CliCommand\(")[a-z-]+/g) ?? []);
     expect(advised.length).toBeGreaterThan(50);
     expect(advised.filter((name) => !commands.includes(name))).toEqual([]);
     expect(done(run(team, ["npx", "palisade", "up", "--help"]))).toContain("npx palisade up ");
