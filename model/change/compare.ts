@@ -191,5 +191,5 @@ function compareDeployRole({ before, after, findCauses }: ConfigComparison): rea
   const gain = `needs new IAM permissions: an administrator runs ${bootstrap} first`;
   if (when === "first") return [{ ...effect, text: gain, timing: "before-up" }];
   const text = `${gain}. That also takes others away, so if up needs those to delete something, split the change: add first, then remove`;
-  return [{ ...effect, text }];
+  return [{ ...effect, text, timing: "before-up" }];
 }
