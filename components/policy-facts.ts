@@ -3,13 +3,13 @@ import { listAllMachinePlans } from "../model/machine/plan";
 import { hasCentralEgress } from "../model/network/central-egress";
 import { toPortMatrixPeer } from "../model/network/destinations";
 import type { Plan } from "../model/plan";
-import type { EnvironmentPolicyFacts } from "../policy/stack/environment";
+import type { EnvironmentSettingsForPolicies } from "../policy/stack/environment";
 
 /**
  * Returns the values from the plan that the CrossGuard policies need. `Environment` registers them as outputs, because
  * a stack policy sees a component's outputs but never its arguments.
  */
-export function policyFacts(plan: Plan): EnvironmentPolicyFacts {
+export function policyFacts(plan: Plan): EnvironmentSettingsForPolicies {
   const { disabledParts, networks, pins, scraper, segments, ...unchanged } = plan.facts;
   return {
     ...unchanged,
@@ -35,7 +35,7 @@ export function policyFacts(plan: Plan): EnvironmentPolicyFacts {
 
 function describeExistingVpc({
   network: { vpcId, segments, provisioning },
-}: Plan): EnvironmentPolicyFacts["existingVpc"] {
+}: Plan): EnvironmentSettingsForPolicies["existingVpc"] {
   if (vpcId === undefined) return undefined;
   const entries = [
     ...segments.flatMap(({ name, subnets }) => subnets.map((subnet) => ({ ...subnet, tier: name }))),
@@ -54,20 +54,20 @@ function describeExistingVpc({
 function describePins({
   images = [],
   charts = [],
-}: NonNullable<Plan["facts"]["pins"]>): EnvironmentPolicyFacts["pins"] {
+}: NonNullable<Plan["facts"]["pins"]>): EnvironmentSettingsForPolicies["pins"] {
   return Object.fromEntries([
     ...images.map((image, index) => [`pins.images[${index}]`, image]),
     ...charts.filter(({ name }) => name === "etcd").map(({ digest }) => ["pins.charts[etcd]", digest]),
   ]);
 }
 
-function describeComponentScraper({ facts: { scraper } }: Plan): EnvironmentPolicyFacts["componentScraper"] {
+function describeComponentScraper({ facts: { scraper } }: Plan): EnvironmentSettingsForPolicies["componentScraper"] {
   const components = scraper?.components ?? [];
   return scraper === undefined || components.length === 0 ? undefined : { ...scraper, components };
 }
 
 /** Returns the port matrix in a compact form, because every saved state of the stack contains it. */
-function describePortMatrix({ flows, facts }: Plan): EnvironmentPolicyFacts["portMatrix"] {
+function describePortMatrix({ flows, facts }: Plan): EnvironmentSettingsForPolicies["portMatrix"] {
   const destinations = [...new Set(flows.flatMap(({ destination }) => destination ?? []))];
   const networks = destinations.filter(({ segment, cidrs }) => segment === undefined && cidrs.length > 0);
   const segments = destinations.flatMap((entry) =>

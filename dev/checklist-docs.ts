@@ -4,9 +4,9 @@
  */
 import {
   EXPECTED_KUBE_BENCH_RESULTS,
-  EXPECTED_RESULT_HEADINGS,
   type ExpectedKubeBenchResult,
   KUBE_BENCH_BENCHMARK_VERSIONS,
+  KUBE_BENCH_RESULT_HEADINGS,
 } from "../model/add-ons/kube-bench-results";
 import { formatFieldLocation, HARDENING_MEASURES, type HardeningMeasure } from "../model/machine/hardening";
 import { POLICIES } from "../policy/catalogue";
@@ -77,7 +77,7 @@ export function renderChecklistPage(): string {
       ),
     ),
     KUBE_BENCH_RESULTS,
-    ...Object.entries(EXPECTED_RESULT_HEADINGS).map(([kind, title]) =>
+    ...Object.entries(KUBE_BENCH_RESULT_HEADINGS).map(([kind, title]) =>
       renderTable(
         title,
         ["Controls", "Result", "Benchmarks", "Contract", "Why"],

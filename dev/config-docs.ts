@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
 import { getObjectShape, isObject, listChildSchemas, listUnionOptions, unwrapSchema } from "../config/read/schema-walk";
-import { SHARED_ACL_LIMIT_TEXT } from "../config/schema/access-schema";
+import { NETWORK_ACL_CIDR_LIMIT_DOC_TEXT } from "../config/schema/access-schema";
 import { getKeyDocumentation, type KeyDocumentation } from "../config/schema/key-declaration";
 import { SECRET_CONFIG_KEYS, SECRET_KEY_DECLARATIONS, stackConfigSchema } from "../config/schema/schema";
 import { hasChildKeysWithEffects, summarizeKeyEffects } from "../model/change/key-effects";
@@ -93,7 +93,7 @@ const READING_GUIDE = `## How to read this page
 - Write account IDs and versions in quotes.
 - The CIDR blocks of \`network.vpcCidr\`, \`network.podCidr\`, \`network.serviceCidr\`, \`access.adminCidrs\` and
   \`access.clientVpn.clientCidr\` must not overlap. No block may have bits set beyond its prefix.
-- Lists of CIDR blocks have a shared limit: ${SHARED_ACL_LIMIT_TEXT}.
+- Lists of CIDR blocks have a shared limit: ${NETWORK_ACL_CIDR_LIMIT_DOC_TEXT}.
 - Anything that looks like a private key, an access key, a token, a webhook or a URL with a password is rejected, also in
   other namespaces and in comments. A plain password in a comment is not found.
 - So is the value of a key whose name ends with \`password\`, \`secret\`, \`token\`, \`api-key\`, \`access-key\` or similar,
@@ -207,7 +207,7 @@ function listDetails({ path, type, doc }: DocumentedConfigKey): readonly string[
   // repeats them at each key for error messages.
   const limits = doc?.limits
     ?.replace(", no bits beyond the prefix", "")
-    .replace(SHARED_ACL_LIMIT_TEXT, "the [shared limit](#rules-for-the-whole-file)");
+    .replace(NETWORK_ACL_CIDR_LIMIT_DOC_TEXT, "the [shared limit](#rules-for-the-whole-file)");
   return [...(limits === undefined ? [] : [`Limits: ${limits}.`]), ...(change ? [`${when}: ${change}.`] : [])];
 }
 

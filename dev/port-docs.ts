@@ -1,7 +1,7 @@
 /** Generates docs/reference/port-matrix.md from the port matrix. */
 import {
-  listRowConditions,
-  POD_TO_OWN_NODE_ROWS,
+  listPortMatrixRowConditions,
+  POD_TO_OWN_NODE_FIREWALL_RULES,
   PORT_CONDITIONS,
   PORT_MATRIX,
   type PortMatrixRow,
@@ -17,7 +17,7 @@ export function renderPortMatrixPage(): string {
     describeConditions(row),
     row.reason,
   ]);
-  const podRows = POD_TO_OWN_NODE_ROWS.map(({ to, service, ports, protocol, reason, when }) => [
+  const podRows = POD_TO_OWN_NODE_FIREWALL_RULES.map(({ to, service, ports, protocol, reason, when }) => [
     "pod on the same node",
     to,
     service,
@@ -96,7 +96,7 @@ const NOTES: readonly string[] = [
 ];
 
 function describeConditions(row: PortMatrixRow): string {
-  return listRowConditions(row).join(" and ") || "always";
+  return listPortMatrixRowConditions(row).join(" and ") || "always";
 }
 
 function describePorts(ports: PortMatrixRow["ports"], protocol: string): string {

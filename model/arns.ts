@@ -5,7 +5,7 @@
 
 import { getArnPartition } from "../config/schema/regions";
 import type { StackConfig } from "../config/schema/schema";
-import { buildArn, buildRoleArn, getBucketName, getEnvironmentPathName, getPhysicalName } from "./names";
+import { buildArn, buildRoleArn, getBucketName, getLogGroupOrSecretName, getPhysicalName } from "./names";
 import type { TalosRole } from "./talos-roles";
 
 /**
@@ -71,7 +71,7 @@ export type EventRuleKey =
   | "key-change-forwarding";
 
 /** The prefix of the objects in the backups bucket that record, once for each cluster, that its etcd was started. */
-export const CLUSTER_MARKERS_S3_PREFIX = "cluster/";
+export const ETCD_STARTED_MARKERS_S3_PREFIX = "cluster/";
 /**
  * The prefix of the etcd backups in the backups bucket. Each generation has a folder below it, with a lifecycle rule.
  */
@@ -97,7 +97,7 @@ export function listScheduledLambdas(config: StackConfig): readonly ScheduledLam
  * no trail of its own and so no audit bucket.
  */
 export function getIncidentsBucketName(config: StackConfig): string {
-  return getBucketName(config, hasOwnTrail(config) ? "audit" : "backups");
+  return getBucketName(config, hasOwnCloudTrail(config) ? "audit" : "backups");
 }
 
 /**
@@ -140,7 +140,7 @@ export function listDeployRoleArns(config: StackConfig): readonly string[] {
  * adds its own suffix to every ARN.
  */
 export function getSecretArnPattern(config: StackConfig, name: string): string {
-  return buildArn(config, "secretsmanager", `secret:${getEnvironmentPathName(config, name)}*`);
+  return buildArn(config, "secretsmanager", `secret:${getLogGroupOrSecretName(config, name)}*`);
 }
 
 /**
@@ -161,7 +161,7 @@ export function getAutoScalingRoleArn(config: StackConfig): string {
 }
 
 export function getLogGroupName(config: StackConfig, key: LogGroupKey): string {
-  return getEnvironmentPathName(config, key);
+  return getLogGroupOrSecretName(config, key);
 }
 
 /** Returns the ARN of a log group itself, without the ":*" that matches its streams. */
@@ -222,7 +222,7 @@ export function listCloudTrailEventRegions(config: StackConfig): readonly string
   return [config.account.region, ...(forwardsGlobalEvents(config) ? [GLOBAL_EVENTS_REGION] : [])];
 }
 
-export function hasOwnTrail(config: StackConfig): boolean {
+export function hasOwnCloudTrail(config: StackConfig): boolean {
   return config.logs.trail.mode === "own";
 }
 

@@ -14,7 +14,7 @@ import { getKubeletImage } from "./machine/kubelet";
 import { DISCOVERY_SERVICE_URL } from "./machine/network";
 import { getDiscoveryMode } from "./machine/plan";
 import { planEndpoints } from "./network/endpoints";
-import { chooseImageName } from "./registries";
+import { chooseImageReferenceToPull } from "./registries";
 
 /** An image, chart or endpoint that the environment depends on. */
 export interface ImageReference {
@@ -88,8 +88,8 @@ function listAddOnImages(
   const { image, purpose } = addOns.certificateApprover;
   return [
     [image, purpose],
-    [chooseImageName(config, LOG_FORWARDER_ADD_ON.image), "logs of nodes"],
-    [chooseImageName(config, KUBE_BENCH_ADD_ON.image), "CIS benchmark, and the command verify"],
+    [chooseImageReferenceToPull(config, LOG_FORWARDER_ADD_ON.image), "logs of nodes"],
+    [chooseImageReferenceToPull(config, KUBE_BENCH_ADD_ON.image), "CIS benchmark, and the command verify"],
     ...listHelmReleases(addOns).flatMap((release) => release.images.map((name) => [name, release.purpose] as const)),
   ];
 }

@@ -60,7 +60,7 @@ function planKey(
 }
 
 /** Plans the KMS key for the copies of volume snapshots in a backup region. */
-export function planVolumeCopyKey(config: StackConfig, region: string): KmsKeyPlan {
+export function planSnapshotCopyKmsKey(config: StackConfig, region: string): KmsKeyPlan {
   const description = `palisade ${config.environment}: Copies of volume snapshots in ${region}`;
   // The key policy lets IAM decide who restores the copies, so that a restore needs none of the old environment's
   // roles.

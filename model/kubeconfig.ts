@@ -59,7 +59,7 @@ const CLOSED_PORT = 1;
  * unknown kubeconfig, the properties of all Kubernetes objects would be missing from the preview and from the policies'
  * input.
  */
-export function renderUnreachableKubeconfig(cluster: string): string {
+export function renderPlaceholderKubeconfig(cluster: string): string {
   return renderKubeconfig(cluster, { server: `https://127.0.0.1:${CLOSED_PORT}` }, USER, {});
 }
 

@@ -14,7 +14,7 @@ export function getPhysicalName(config: Pick<StackConfig, "environment">, ...par
 }
 
 /** Returns the name of a CloudWatch log group or a Secrets Manager secret: "/palisade/<environment>/<name>". */
-export function getEnvironmentPathName(config: StackConfig, name: string): string {
+export function getLogGroupOrSecretName(config: StackConfig, name: string): string {
   return `/${PROJECT_NAME}/${config.environment}/${name}`;
 }
 

@@ -3,7 +3,7 @@
  * zone.
  */
 
-import { isAddOnOrPartEnabled } from "../config/schema/add-ons-schema";
+import { isAddOnOrOptionalPartEnabled } from "../config/schema/add-ons-schema";
 import { DEFAULT_ETCD_QUOTA_GIB } from "../config/schema/node-schema";
 import type { AmiSelector, NodeVolumeConfig, StackConfig, WorkerPool } from "../config/schema/schema";
 import { getPoolNodeLabels } from "./applications";
@@ -169,7 +169,7 @@ function computeZoneShare(total: number, parts: number, index: number): number {
 
 /** Returns whether the cluster autoscaler is enabled and may resize at least one worker pool. */
 export function hasAutoscaledPool(config: StackConfig): boolean {
-  return isAddOnOrPartEnabled(config, "cluster-autoscaler") && config.workers.some(({ min, max }) => min < max);
+  return isAddOnOrOptionalPartEnabled(config, "cluster-autoscaler") && config.workers.some(({ min, max }) => min < max);
 }
 
 export function getEtcdQuotaGiB({ controlPlane }: StackConfig): number {

@@ -3,7 +3,7 @@
  */
 
 import type { Problem } from "../config/error";
-import { isAddOnOrPartEnabled } from "../config/schema/add-ons-schema";
+import { isAddOnOrOptionalPartEnabled } from "../config/schema/add-ons-schema";
 import { getTalosSchematicId } from "../config/schema/image-contents";
 import { parseKeyRotation } from "../config/schema/keys-schema";
 import { OPTIONAL_PART_NAMES, OPTIONAL_PARTS, type OptionalPartName } from "../config/schema/optional-parts";
@@ -64,7 +64,7 @@ import { planStorage, type StoragePlan } from "./storage";
 import { planTalosAccess, type TalosAccessPlan } from "./talos-access";
 import { listUnknownInstanceTypes, type UnknownInstanceType } from "./unknown-names";
 import { checkHostReachability } from "./unreachable-hosts";
-import { findUserDataProblems, SECRETS_RESERVE_BYTES } from "./user-data";
+import { BYTES_RESERVED_FOR_SECRETS, findUserDataProblems } from "./user-data";
 import { findStackFileWarnings } from "./warnings";
 
 /**
@@ -191,7 +191,7 @@ export function planProblems(config: StackConfig): readonly Problem[] {
       if (isDuplicate) return [];
       const documents = buildMachineConfigDocuments(machines.cluster, node, PLACEHOLDER_SECRETS_BUNDLE);
       const isRotatingKeys = parseKeyRotation(config.keys?.rotation).accepted !== undefined;
-      const reservedBytes = SECRETS_RESERVE_BYTES * (isRotatingKeys ? 2 : 1);
+      const reservedBytes = BYTES_RESERVED_FOR_SECRETS * (isRotatingKeys ? 2 : 1);
       return findUserDataProblems(`palisade:workers[${index}]`, documents, reservedBytes);
     }),
   ];
@@ -255,7 +255,7 @@ export function planOnDemand(config: StackConfig): Plan {
     addOns: () => planAddOns(config, plan.network),
     addOnsBeforeUpgrade: () =>
       planAddOns({ ...config, kubernetes: { ...config.kubernetes, version: getPreviousVersion() } }, plan.network),
-    disabledParts: () => OPTIONAL_PART_NAMES.filter((name) => !isAddOnOrPartEnabled(config, name)),
+    disabledParts: () => OPTIONAL_PART_NAMES.filter((name) => !isAddOnOrOptionalPartEnabled(config, name)),
     images: () => planImages(config, plan.addOns),
     warnings: () => findStackFileWarnings(config, plan.machines),
     unknownTypes: () => listUnknownInstanceTypes(config),

@@ -74,7 +74,7 @@ const DOCKER_HUB_NAMES: Readonly<Record<string, string>> = {
  * Hub name if the stack file has a mirror or a signature rule for Docker Hub, because the mirror may be the only
  * source, and another name would fall under another signature rule.
  */
-export function chooseImageName(config: StackConfig, pinned: string): string {
+export function chooseImageReferenceToPull(config: StackConfig, pinned: string): string {
   const { registryMirrors, talos } = config;
   const image = applyImagePin(config, pinned);
   const isMirrored = registryMirrors.some(({ registry }) => registry === "docker.io");

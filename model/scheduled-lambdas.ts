@@ -1,5 +1,5 @@
 /** Plans the Lambda functions that run on a schedule. Each has a role, a log group and an alarm of the same name. */
-import { NEW_ACCOUNT_LAMBDA_MEMORY_MIB } from "../config/schema/backups-schema";
+import { NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB } from "../config/schema/backups-schema";
 import type { StackConfig } from "../config/schema/schema";
 import { getLambdaFunctionName, getLogGroupName, type ScheduledLambdaKey } from "./arns";
 import { buildArn } from "./names";
@@ -37,7 +37,7 @@ export function planScheduledLambda(
   const text = `${settings.alarm.text}. The log group ${getLogGroupName(config, key)} has the reason.`;
   const ruleArn = buildArn(config, "events", `rule/${name}`);
   return {
-    memoryMiB: NEW_ACCOUNT_LAMBDA_MEMORY_MIB,
+    memoryMiB: NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB,
     ...settings,
     key,
     name,

@@ -5,7 +5,7 @@
 import type { StackConfig } from "../config/schema/schema";
 import { getRoleArn, type KmsKeyPurpose, listDeployRoleArns } from "./arns";
 import { buildPolicyDocument, denyAllPrincipals, type PolicyDocument } from "./iam/iam-document";
-import { getEnvironmentPathName } from "./names";
+import { getLogGroupOrSecretName } from "./names";
 import { planNetwork } from "./network/network";
 import { planControlPlane } from "./nodes";
 
@@ -94,7 +94,7 @@ function planSecret(
   readers: readonly string[],
 ): SecretPlan {
   return {
-    namePrefix: `${getEnvironmentPathName(config, name)}-`,
+    namePrefix: `${getLogGroupOrSecretName(config, name)}-`,
     description,
     keyPurpose,
     policy: buildSecretPolicy(config, readers),

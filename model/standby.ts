@@ -7,28 +7,28 @@ import type { StackConfig } from "../config/schema/schema";
 import { buildRoleArn, getPhysicalName } from "./names";
 
 /** A replacement of the prefix `from` with `to` in a value, such as an image reference. */
-export interface PrefixRedirection {
+export interface PrefixReplacement {
   readonly from: string;
   readonly to: string;
 }
 
 /** The replacements that point a pod's images and environment variables at the standby instead of the primary. */
-export interface StandbyRedirections {
-  readonly images: readonly PrefixRedirection[];
+export interface StandbyPodValueRewrites {
+  readonly images: readonly PrefixReplacement[];
   /** The replacements in the values of the environment variables that `names` lists. */
-  readonly variables: readonly (PrefixRedirection & { readonly names: readonly string[] })[];
+  readonly variables: readonly (PrefixReplacement & { readonly names: readonly string[] })[];
 }
 
 /**
  * Returns the error message with which the program of a standby ends before a failover. The `up` command treats this
  * error as a success. It recognizes the error by this text, because Pulumi's event log carries only messages.
  */
-export function describeIdleStandby(environment: string): string {
+export function formatStandbyAwaitsFailover(environment: string): string {
   return `${environment} is a standby: its cluster is deployed, and the program's own resources wait for the failover`;
 }
 
 /** Plans the replacements for the primary's ECR registries, pod roles and region, which pods may refer to. */
-export function planStandbyRedirections(config: StackConfig): StandbyRedirections {
+export function planStandbyPodValueRewrites(config: StackConfig): StandbyPodValueRewrites {
   const { account, standby } = config;
   const region = standby?.region === account.region ? undefined : standby?.region;
   const namePodRoles = (environment: string): string => buildRoleArn(config, getPhysicalName({ environment }, "pod-"));
@@ -47,7 +47,7 @@ export function planStandbyRedirections(config: StackConfig): StandbyRedirection
  * too. Admission would reject any other replica, although the original image may work. The replica is in the source's
  * own account, or in the standby's account if the primary is in another account.
  */
-function planImageRedirections(config: StackConfig, oldRegion: string): readonly PrefixRedirection[] {
+function planImageRedirections(config: StackConfig, oldRegion: string): readonly PrefixReplacement[] {
   const { account, applications, registryMirrors } = config;
   const sources = listEcrImageSources(applications.images, registryMirrors);
   return sources

@@ -3,9 +3,9 @@
  * in each backup region.
  */
 
-import { isAddOnOrPartEnabled } from "../config/schema/add-ons-schema";
+import { isAddOnOrOptionalPartEnabled } from "../config/schema/add-ons-schema";
 import type { StackConfig } from "../config/schema/schema";
-import { BACKUPS_S3_PREFIX, hasOwnTrail } from "./arns";
+import { BACKUPS_S3_PREFIX, hasOwnCloudTrail } from "./arns";
 import { planSecondAccount, type SecondAccountPlan } from "./backups/second-account";
 import { buildAuditBucketPolicy, buildBackupsBucketPolicy, buildIssuerBucketPolicy } from "./iam/bucket-policies";
 import type { PolicyDocument } from "./iam/iam-document";
@@ -121,7 +121,7 @@ function planIssuerBucket(config: StackConfig): BucketPlan {
     ...planBucketBasics(config, ISSUER, config.account.region, buildIssuerBucketPolicy),
     // Without IRSA the bucket is private but still exists, so that nobody else can take the name that tokens have as
     // their issuer.
-    ...(isAddOnOrPartEnabled(config, "irsa") && { isPublic: true }),
+    ...(isAddOnOrOptionalPartEnabled(config, "irsa") && { isPublic: true }),
     bucketKey: false,
     lifecycle: { noncurrentExpireDays: NONCURRENT_DAYS, abortMultipartDays: ABORT_MULTIPART_DAYS },
   };
@@ -138,7 +138,7 @@ export function getTokenIssuerUrl(config: StackConfig): string {
 export function planStorage(config: StackConfig): StoragePlan {
   return {
     buckets: [
-      ...(hasOwnTrail(config) ? [planAuditBucket(config)] : []),
+      ...(hasOwnCloudTrail(config) ? [planAuditBucket(config)] : []),
       planBackupsBucket(config, config.account.region),
       planIssuerBucket(config),
     ],

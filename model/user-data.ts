@@ -90,7 +90,7 @@ export function encodeUserData(text: string, where: string): string {
  * The bytes of user data reserved for a worker's secrets, which compression can't reduce. They fit two certificates,
  * even with RSA keys, and four short strings.
  */
-export const SECRETS_RESERVE_BYTES = 4096;
+export const BYTES_RESERVED_FOR_SECRETS = 4096;
 
 /**
  * Reports user data that EC2 would reject at launch for its size. `path` is the nodes' key in the stack file, and

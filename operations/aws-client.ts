@@ -18,7 +18,7 @@ export interface TemporaryCredentials {
  * The region and identity that an AWS client uses. The SDK takes omitted values from the environment, as it does in a
  * Lambda function.
  */
-export interface AwsClientTarget {
+export interface AwsRegionAndCredentials {
   readonly region?: string | undefined;
   readonly credentials?: TemporaryCredentials | undefined;
   readonly profile?: string | undefined;
@@ -85,7 +85,7 @@ export function withCredentials<T>(provider: (() => Promise<TemporaryCredentials
  */
 export function createClient<T extends AwsSdkClient>(
   Service: new (settings: object) => T,
-  { region, credentials, profile }: AwsClientTarget = {},
+  { region, credentials, profile }: AwsRegionAndCredentials = {},
   { attempts = 2, idleSeconds = 5, isAnonymous, explain }: AwsClientOptions = {},
 ): T {
   const client = new Service({

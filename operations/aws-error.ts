@@ -61,7 +61,7 @@ export function toAwsError(action: string, error: unknown): AwsError {
 }
 
 /** Awaits an AWS call and converts a failure to an `AwsError`, regardless of how the call's client was configured. */
-export function withAwsErrors<T>(action: string, call: Promise<T>): Promise<T> {
+export function rethrowAsAwsError<T>(action: string, call: Promise<T>): Promise<T> {
   return call.catch((error: unknown) => Promise.reject(toAwsError(action, error)));
 }
 

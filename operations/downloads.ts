@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import {
-  buildManifestWrapperFiles,
+  buildChartFilesForManifest,
   getLocalChartPath,
   listLocalChartFiles,
   type PinnedChart,
@@ -35,7 +35,7 @@ export function isChartIntact(chart: PinnedChart, root = "."): boolean {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => !entry.isDirectory());
   return (
     files.length === listLocalChartFiles(chart).length &&
-    Object.entries(buildManifestWrapperFiles(chart)).every(([name, text]) =>
+    Object.entries(buildChartFilesForManifest(chart)).every(([name, text]) =>
       fileMatchesDigest(join(folder, name), { digest: computeSha256Hex(text) }),
     )
   );

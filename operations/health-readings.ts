@@ -8,13 +8,13 @@ import { omitUndefined } from "../model/optional-properties";
 import type { NodeHealthSummary } from "./kubernetes/agents";
 
 /** The readings of one health check, by metric name. */
-export type HealthReadings = Readonly<Partial<Record<HealthMetric, HealthMetricReading>>>;
+export type HealthMetricReadings = Readonly<Partial<Record<HealthMetric, HealthMetricReading>>>;
 
 /**
  * Returns a reading whose value is the number of problems, or undefined if the problems couldn't be read. `none` is the
  * description to use when there are no problems.
  */
-export function toProblemCountReading(
+export function toProblemCountMetric(
   problems: readonly string[] | undefined,
   none: string,
 ): HealthMetricReading | undefined {
@@ -25,17 +25,17 @@ export function toProblemCountReading(
  * Computes the readings for etcd's quota, missing node agents and broken add-ons. The `status` command can also compute
  * these from the response of an earlier release's Lambda function, which contains no readings.
  */
-export function computeBasicReadings(
+export function computeBasicHealthMetrics(
   nodes: NodeHealthSummary | undefined,
   addOnOutages: readonly string[] | undefined,
   quotaPercent: number | undefined,
-): HealthReadings {
+): HealthMetricReadings {
   const lacking = nodes?.missingAgents.map(({ node, agents }) => `${node} lacks ${agents.join(" and ")}`);
   return omitUndefined({
     EtcdQuotaPercent:
       quotaPercent === undefined ? undefined : { value: quotaPercent, detail: `${quotaPercent}% of its quota` },
-    NodesWithoutAgent: toProblemCountReading(lacking, "none missing"),
-    BrokenAddOns: toProblemCountReading(addOnOutages, "none down"),
+    NodesWithoutAgent: toProblemCountMetric(lacking, "none missing"),
+    BrokenAddOns: toProblemCountMetric(addOnOutages, "none down"),
   });
 }
 

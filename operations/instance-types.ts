@@ -2,7 +2,7 @@
 import { type EC2, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
 import type { UnknownInstanceType } from "../model/unknown-names";
 import { collectPageItems } from "./aws-call";
-import { withAwsErrors } from "./aws-error";
+import { rethrowAsAwsError } from "./aws-error";
 
 /**
  * Returns one message for each instance type on which no node could run, because the region doesn't offer it, it isn't
@@ -20,7 +20,7 @@ export async function findInstanceTypeProblems(
     paginateDescribeInstanceTypes({ client }, { Filters }),
     (page) => page.InstanceTypes,
   );
-  const offered = await withAwsErrors("ec2:DescribeInstanceTypes", listing);
+  const offered = await rethrowAsAwsError("ec2:DescribeInstanceTypes", listing);
   return wanted.flatMap(({ key, instanceType, architecture }) => {
     const reject = (reason: string): string => `${key}: ${instanceType} ${reason}; use another type`;
     const type = offered.find(({ InstanceType }) => InstanceType === instanceType);

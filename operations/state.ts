@@ -11,7 +11,7 @@ import { ExpectedError } from "./expected-error";
 
 export const STACK_EXPORT_COMMAND = "pulumi stack export";
 /** The advice that the user gets for a file that isn't an exported Pulumi state. */
-export const EXPORT_AGAIN_ADVICE = "use a file that pulumi stack export --file wrote";
+export const INVALID_STATE_FILE_ADVICE = "use a file that pulumi stack export --file wrote";
 const TIMEOUT_MILLISECONDS = 120_000;
 
 /** The options for running `pulumi stack export`. */
@@ -79,16 +79,17 @@ export async function exportState(request: StateExportOptions): Promise<Exported
 export function parseExportedState(text: string, name: string): ExportedState {
   if (text.trim() === "") {
     throw new ExpectedError(
-      `${name}: is empty, so the command that should have written it failed; ${EXPORT_AGAIN_ADVICE}`,
+      `${name}: is empty, so the command that should have written it failed; ${INVALID_STATE_FILE_ADVICE}`,
     );
   }
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    throw new ExpectedError(`${name}: is not JSON; ${EXPORT_AGAIN_ADVICE}`);
+    throw new ExpectedError(`${name}: is not JSON; ${INVALID_STATE_FILE_ADVICE}`);
   }
-  if (!isExportedState(value)) throw new ExpectedError(`${name}: is not an exported state; ${EXPORT_AGAIN_ADVICE}`);
+  if (!isExportedState(value))
+    throw new ExpectedError(`${name}: is not an exported state; ${INVALID_STATE_FILE_ADVICE}`);
   return value;
 }
 

@@ -25,7 +25,7 @@ import { toAwsError } from "./aws-error";
 import { formatBackupAge } from "./backup/source";
 import type { Backup, RestoreTestRecord } from "./backup/store";
 import { checkGatewayTargets } from "./gateways";
-import { abbreviateList, computeBasicReadings } from "./health-readings";
+import { abbreviateList, computeBasicHealthMetrics } from "./health-readings";
 import type { HealthCheckResult } from "./reconcile/health";
 import { checkSnapshotAges, describeSnapshotCopies, type SnapshotAges } from "./snapshot-ages";
 import { formatErrorMessage } from "./step-error";
@@ -75,7 +75,7 @@ export async function readStatusRows(plan: Plan, sources: StatusDataSources): Pr
     ...replicas.map(({ region }) => describeBackups(plan, sources, `backup ${region}`, region)),
     describeVolumes(plan, sources),
     plan.backups === undefined ? [] : sources.restoreTest().then(describeRestoreTest, reportAsUnknown("restore test")),
-    sources.refreshes().then(buildRolloutsRow, reportAsUnknown("rollouts")),
+    sources.refreshes().then(buildInstanceRefreshStatusRow, reportAsUnknown("rollouts")),
     sources.alarms().then((alarms) => describeAlarms(plan, alarms), reportAsUnknown("alarms")),
   ]);
   return rows.flat();
@@ -122,7 +122,7 @@ const OUTDATED_LAMBDA_ERRORS = [`the reconcile function has no health check; run
 /** Converts the result of the health check to status rows. Whatever the check couldn't read gets an unknown row. */
 export function buildHealthRows(health: Partial<HealthCheckResult>, now = new Date()): readonly StatusRow[] {
   const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED_LAMBDA_ERRORS } = health;
-  const readings = health.readings ?? computeBasicReadings(nodes, addOnOutages, metrics.EtcdQuotaPercent);
+  const readings = health.readings ?? computeBasicHealthMetrics(nodes, addOnOutages, metrics.EtcdQuotaPercent);
   const unread =
     status !== undefined && health.readings === undefined ? `run ${formatCliCommand("up")} to add this check` : "";
   const results = {
@@ -315,7 +315,7 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
  * Returns the "rollouts" status row, which fails if a worker group's latest instance refresh has neither succeeded nor
  * is still under way.
  */
-export function buildRolloutsRow(refreshes: readonly InstanceRefreshStatus[]): StatusRow {
+export function buildInstanceRefreshStatusRow(refreshes: readonly InstanceRefreshStatus[]): StatusRow {
   const open = refreshes.filter(({ status }) => status !== "Successful");
   const stopped = open.filter(({ status }) => !["Pending", "InProgress", "Baking"].includes(status));
   const shown = (stopped.length > 0 ? stopped : open).map(({ group, status }) => `${group} ${status}`);

@@ -4,7 +4,7 @@
  */
 import { bech32 } from "@scure/base";
 import { tryOrUndefined } from "./attempt";
-import type { PkiFault } from "./bundle-problem";
+import type { BundleProblemWithoutPath } from "./bundle-problem";
 
 /** The error for an invalid age recipient, identity or file. It indicates wrong input, and not a bug in the program. */
 export class AgeError extends Error {
@@ -166,7 +166,7 @@ export function createAgeEncrypter(recipients: readonly string[]): AgeEncrypter 
 }
 
 /** Adds a recipient to an encrypter. Returns a fault if the recipient cannot be added. */
-function addRecipient(encrypter: AgeEncrypter, text: string): PkiFault | undefined {
+function addRecipient(encrypter: AgeEncrypter, text: string): BundleProblemWithoutPath | undefined {
   if (/^AGE-(?:SECRET-KEY|PLUGIN)-/i.test(text)) {
     return {
       message: "is an identity: a secret, which is now in the history of your shell",

@@ -8,9 +8,9 @@ import type { SecretsBundle } from "./bundle";
 
 type SigningSecrets = Pick<SecretsBundle, "secretboxEncryptionSecret">;
 
-export const BACKUP_SIGNER_PATTERN = /^ed25519-[0-9a-f]{64}$/;
+export const BACKUP_SIGNER_PUBLIC_KEY_PATTERN = /^ed25519-[0-9a-f]{64}$/;
 export const backupSignatureSchema = z.object({
-  signer: z.string().regex(BACKUP_SIGNER_PATTERN),
+  signer: z.string().regex(BACKUP_SIGNER_PUBLIC_KEY_PATTERN),
   signature: z.base64(),
 });
 export type BackupSignature = z.infer<typeof backupSignatureSchema>;
@@ -31,14 +31,14 @@ function deriveSigningKey({ secretboxEncryptionSecret }: SigningSecrets): KeyObj
 }
 
 /** Returns the public key of a cluster's backup signatures, in the form that `backups.signers` lists. */
-export function deriveBackupSigner(secrets: SigningSecrets): string {
+export function deriveBackupSignerPublicKey(secrets: SigningSecrets): string {
   const der = createPublicKey(deriveSigningKey(secrets)).export({ format: "der", type: "spki" });
   return der.toString("hex").replace(SPKI_PREFIX_HEX, SIGNER_PREFIX);
 }
 
 export function signBackupManifest(text: string, secrets: SigningSecrets): BackupSignature {
   const signature = sign(null, Buffer.from(text), deriveSigningKey(secrets)).toString("base64");
-  return { signer: deriveBackupSigner(secrets), signature };
+  return { signer: deriveBackupSignerPublicKey(secrets), signature };
 }
 
 /**
@@ -60,6 +60,7 @@ export function verifyBackupManifest(text: string, { signer, signature }: Backup
  */
 export function parseTrustedSigner(entry: string): { readonly signer: string; readonly until: number } | undefined {
   const [, signer = "", time] = /^(\S+)(?: until (\S+))?$/.exec(entry) ?? [];
-  if (!BACKUP_SIGNER_PATTERN.test(signer) || !z.iso.datetime().optional().safeParse(time).success) return undefined;
+  if (!BACKUP_SIGNER_PUBLIC_KEY_PATTERN.test(signer) || !z.iso.datetime().optional().safeParse(time).success)
+    return undefined;
   return { signer, until: time === undefined ? Infinity : Date.parse(time) };
 }

@@ -5,11 +5,11 @@
 import type { KeyObject } from "node:crypto";
 import { decodeBase64 } from "./base64";
 import type { BundleFieldPath } from "./bundle-fields";
-import { type BundleProblem, type PkiFault, toBundleProblem } from "./bundle-problem";
+import { type BundleProblem, type BundleProblemWithoutPath, toBundleProblem } from "./bundle-problem";
 import {
   type CertificateSummary,
   type ExtendedKeyUsage,
-  findCaCertificateFaults,
+  findCaCertificateProblems,
   listCaExpiryWarnings,
   parseCertificateBlock,
   summarizeCertificate,
@@ -102,7 +102,7 @@ class KeyPairValidator {
     const details = certificate && summarizeCertificate(certificate, this.#now);
     this.facts.push({ place: pairPath, algorithm: algorithm.name, ...(details && { certificate: details }) });
     if (certificate) {
-      for (const fault of findCaCertificateFaults(certificate, uses, this.#now)) this.#report(reportedField, fault);
+      for (const fault of findCaCertificateProblems(certificate, uses, this.#now)) this.#report(reportedField, fault);
     }
     if (details)
       this.warnings.push(...listCaExpiryWarnings(details).map((fault) => toBundleProblem(reportedField, fault)));
@@ -125,7 +125,7 @@ class KeyPairValidator {
   /** Decodes and parses a field of the bundle. Returns undefined if it is missing, or after reporting its fault. */
   #parseField<T extends object>(
     field: BundleFieldPath,
-    parse: (block: PemBlock) => T | { readonly fault: PkiFault },
+    parse: (block: PemBlock) => T | { readonly fault: BundleProblemWithoutPath },
   ): T | undefined {
     const text = this.#texts.get(field);
     if (text === undefined) return undefined;
@@ -151,7 +151,7 @@ class KeyPairValidator {
     if (owner !== pairPath) this.#report(field, { message, fix: "give each a key of its own" });
   }
 
-  #report(field: BundleFieldPath, fault: PkiFault): undefined {
+  #report(field: BundleFieldPath, fault: BundleProblemWithoutPath): undefined {
     this.problems.push(toBundleProblem(field, fault));
     return undefined;
   }
@@ -160,17 +160,17 @@ class KeyPairValidator {
 /** The placeholder that talosctl writes for a redacted key. */
 const REDACTED = "******";
 
-const REDACTED_FAULT: PkiFault = {
+const REDACTED_FAULT: BundleProblemWithoutPath = {
   message: "is redacted (******)",
   fix: "copy it from a configuration that is not",
 };
 
-const INVALID_BASE64_FAULT: PkiFault = {
+const INVALID_BASE64_FAULT: BundleProblemWithoutPath = {
   message: "must be base64 in one line, with its padding",
   fix: "use the base64 of the PEM text, as base64 -w0 writes it",
 };
 
-const DAMAGED_KEY_FAULT: PkiFault = {
+const DAMAGED_KEY_FAULT: BundleProblemWithoutPath = {
   message: "does not verify what it signs: its public and private halves differ",
   fix: "copy it again from the original",
 };

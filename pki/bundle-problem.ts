@@ -14,9 +14,9 @@ export interface BundleProblem {
 }
 
 /** A problem in a key, certificate or other value, without the path, which the caller adds. */
-export type PkiFault = Omit<BundleProblem, "path">;
+export type BundleProblemWithoutPath = Omit<BundleProblem, "path">;
 
-export function toBundleProblem(path: string, fault: PkiFault): BundleProblem {
+export function toBundleProblem(path: string, fault: BundleProblemWithoutPath): BundleProblem {
   return { path, ...fault };
 }
 

@@ -80,7 +80,7 @@ export function listSecretboxKeys({
  * Returns the bundle without its accepted set of keys, whose secretbox key becomes a retired key. A new cluster needs
  * the bundle in this form to read this cluster's data.
  */
-export function retireAcceptedKeySet(bundle: SecretsBundle): SecretsBundle {
+export function retireSecondaryRotationKeys(bundle: SecretsBundle): SecretsBundle {
   const { accepted, ...issuing } = bundle;
   return accepted === undefined ? bundle : { ...issuing, retired: listSecretboxKeys(bundle).slice(1) };
 }

@@ -1,7 +1,7 @@
 /** Checks whether Talos and Kubernetes can issue certificates with a CA's certificate, and when it expires. */
 import type { X509Certificate } from "node:crypto";
 import { tryOrUndefined } from "./attempt";
-import { formatUtcDate, type PkiFault } from "./bundle-problem";
+import { type BundleProblemWithoutPath, formatUtcDate } from "./bundle-problem";
 import { isSingleDerElement, readSignatureAlgorithmOid } from "./der";
 import { identifyKeyAlgorithm } from "./key-algorithm";
 import { type PemBlock, parseCertificate } from "./pem";
@@ -24,7 +24,10 @@ export interface CertificateSummary {
 export type ExtendedKeyUsage = "serverAuth" | "clientAuth";
 
 /** Parses a PEM block as an X.509 certificate, or returns the fault that prevents it. */
-export function parseCertificateBlock({ label, der }: PemBlock): X509Certificate | { readonly fault: PkiFault } {
+export function parseCertificateBlock({
+  label,
+  der,
+}: PemBlock): X509Certificate | { readonly fault: BundleProblemWithoutPath } {
   if (label !== "CERTIFICATE") {
     return {
       fault: { message: "must be a certificate", got: `"${label}"`, fix: "use the base64 of the certificate's PEM" },
@@ -86,11 +89,11 @@ const UNSUPPORTED_SIGNATURES: ReadonlyMap<string, string> = new Map([
 export const CERTIFICATE_EXPIRED_MESSAGE = "has expired";
 
 /** Yields every fault that prevents a certificate from being a CA of the cluster. */
-export function* findCaCertificateFaults(
+export function* findCaCertificateProblems(
   certificate: X509Certificate,
   uses: readonly ExtendedKeyUsage[],
   now: Date,
-): Iterable<PkiFault> {
+): Iterable<BundleProblemWithoutPath> {
   // The `ca` property is OpenSSL's result, which covers both the CA flag and, if the certificate has a key usage,
   // certSign.
   if (!certificate.ca) {
@@ -105,7 +108,10 @@ export function* findCaCertificateFaults(
   yield* findValidityFaults(certificate, now);
 }
 
-function* findKeyUsageFaults(certificate: X509Certificate, uses: readonly ExtendedKeyUsage[]): Iterable<PkiFault> {
+function* findKeyUsageFaults(
+  certificate: X509Certificate,
+  uses: readonly ExtendedKeyUsage[],
+): Iterable<BundleProblemWithoutPath> {
   // If a certificate in a chain lists extended key usages, Go requires the usage that it needs to be among them. This
   // also applies to the certificate of a CA.
   const listedUsages = (certificate.keyUsage as string[] | undefined) ?? [];
@@ -119,7 +125,7 @@ function* findKeyUsageFaults(certificate: X509Certificate, uses: readonly Extend
   }
 }
 
-function* findSignatureFaults(certificate: X509Certificate): Iterable<PkiFault> {
+function* findSignatureFaults(certificate: X509Certificate): Iterable<BundleProblemWithoutPath> {
   // The CA's own signature algorithm matters, because Talos signs each new certificate with that same algorithm.
   const oid = readSignatureAlgorithmOid(certificate.raw) ?? "";
   const signature = SUPPORTED_SIGNATURES.get(oid);
@@ -139,7 +145,7 @@ function* findSignatureFaults(certificate: X509Certificate): Iterable<PkiFault> 
   }
 }
 
-function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<PkiFault> {
+function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<BundleProblemWithoutPath> {
   const { notBefore, notAfter } = summarizeCertificate(certificate, now);
   // A start date that can't be parsed counts as not started, because every comparison with an invalid date is false.
   const hasStarted = now >= notBefore;
@@ -161,7 +167,7 @@ function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<
 const EXPIRY_WARNING_DAYS = 365;
 
 /** Returns a warning if a CA's certificate is still valid, but expires within a year. */
-export function listCaExpiryWarnings({ daysLeft, notAfter }: CertificateSummary): readonly PkiFault[] {
+export function listCaExpiryWarnings({ daysLeft, notAfter }: CertificateSummary): readonly BundleProblemWithoutPath[] {
   if (daysLeft < 0 || daysLeft >= EXPIRY_WARNING_DAYS) return [];
   return [
     {

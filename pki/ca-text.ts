@@ -9,7 +9,7 @@ import { parsePrivateKeyBlock } from "./private-key";
  * Parses a CA's certificate and private key from one text. Returns undefined unless the certificate is a CA's and the
  * key belongs to it.
  */
-export function parseCaText(text: string): CertificateAndKey | undefined {
+export function parseCaCertificateAndKey(text: string): CertificateAndKey | undefined {
   const blocks = text.replaceAll("\r", "").match(/-----BEGIN [A-Z0-9 ]+-----[^-]+-----END [A-Z0-9 ]+-----/g) ?? [];
   const [crt = "", key = ""] = blocks.map((block) => `${block}\n`);
   const pem = parsePemBlock(key);
@@ -23,11 +23,11 @@ export function parseCaText(text: string): CertificateAndKey | undefined {
  * Returns the line of a CA's text that records the key generation in which `revoke` replaced the CA, or "" for
  * generation 0. A later key rotation supersedes that CA.
  */
-export function formatKeyGenerationLine(generation: number): string {
+export function formatKeyGenerationNumberLine(generation: number): string {
   return generation === 0 ? "" : `generation: ${generation}\n`;
 }
 
 /** Returns the key generation that a CA's text records, or 0 if the text has no such line. */
-export function parseKeyGenerationLine(text: string): number {
+export function parseKeyGenerationNumber(text: string): number {
   return Number(/^generation: (\d+)/m.exec(text)?.[1] ?? 0);
 }

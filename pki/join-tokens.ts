@@ -66,7 +66,7 @@ export function renderConfigWithControlPlaneToken(
  * Reads the bootstrap tokens of the accepted set of keys from a control plane node's configuration. Returns undefined
  * if no rotation is in progress.
  */
-export function readAcceptedJoinTokens(
+export function readSecondaryRotationJoinTokens(
   configuration: string,
 ): Readonly<Record<"controlPlane" | "worker", string>> | undefined {
   const [, controlPlane, worker] = ACCEPTED_COMMENT.exec(configuration) ?? [];

@@ -6,7 +6,7 @@
 import { X509Certificate } from "node:crypto";
 import { tryOrUndefined } from "./attempt";
 import { decodeBase64 } from "./base64";
-import type { PkiFault } from "./bundle-problem";
+import type { BundleProblemWithoutPath } from "./bundle-problem";
 
 export interface PemBlock {
   /** The label in the block's BEGIN line, such as "CERTIFICATE" or "EC PRIVATE KEY". */
@@ -18,7 +18,7 @@ const SINGLE_BLOCK_PATTERN =
   /^-----BEGIN ([A-Z0-9 ]{1,40})-----\n((?:[A-Za-z0-9+/=]{1,200}\n)+)-----END ([A-Z0-9 ]{1,40})-----\n$/;
 
 /** Parses a text that is exactly one PEM block, or returns the fault that prevents it. */
-export function parsePemBlock(text: string): PemBlock | { readonly fault: PkiFault } {
+export function parsePemBlock(text: string): PemBlock | { readonly fault: BundleProblemWithoutPath } {
   const [, label, lines, end] = SINGLE_BLOCK_PATTERN.exec(text) ?? [];
   if (label === undefined || lines === undefined || label !== end) return { fault: describePemFault(text) };
   const der = decodeBase64(lines.replaceAll("\n", ""));
@@ -31,10 +31,13 @@ export function encodePemBlock(label: string, der: Buffer): string {
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ""].join("\n");
 }
 
-const DAMAGED_PEM_FAULT: PkiFault = { message: "is PEM with damaged base64", fix: "copy it again from the original" };
+const DAMAGED_PEM_FAULT: BundleProblemWithoutPath = {
+  message: "is PEM with damaged base64",
+  fix: "copy it again from the original",
+};
 
 /** Explains why a text is not exactly one well-formed PEM block. */
-function describePemFault(text: string): PkiFault {
+function describePemFault(text: string): BundleProblemWithoutPath {
   const blocks = text.split("-----BEGIN ").length - 1;
   if (blocks === 0) return { message: "is not PEM", fix: "use the base64 of a PEM text" };
   if (text.includes("\r")) {

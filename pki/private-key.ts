@@ -4,7 +4,7 @@
  */
 import { createPrivateKey, type KeyObject } from "node:crypto";
 import { tryOrUndefined } from "./attempt";
-import type { PkiFault } from "./bundle-problem";
+import type { BundleProblemWithoutPath } from "./bundle-problem";
 import { isSingleDerElement } from "./der";
 import type { PemBlock } from "./pem";
 
@@ -26,7 +26,10 @@ const KEY_FORMATS_BY_HEADER: ReadonlyMap<string, KeyFormat> = new Map<string, Ke
 ]);
 
 /** Parses a PEM block as a private key, or returns the fault that prevents it. */
-export function parsePrivateKeyBlock({ label, der }: PemBlock): KeyObject | { readonly fault: PkiFault } {
+export function parsePrivateKeyBlock({
+  label,
+  der,
+}: PemBlock): KeyObject | { readonly fault: BundleProblemWithoutPath } {
   const header = KEY_FORMATS_BY_HEADER.get(label);
   if (header === undefined) return { fault: describeUnsupportedHeader(label) };
   const key = isSingleDerElement(der) ? parseKeyInFormat(der, header) : undefined;
@@ -39,7 +42,7 @@ export function parsePrivateKeyBlock({ label, der }: PemBlock): KeyObject | { re
   };
 }
 
-function describeUnsupportedHeader(label: string): PkiFault {
+function describeUnsupportedHeader(label: string): BundleProblemWithoutPath {
   if (label === "ENCRYPTED PRIVATE KEY") {
     return { message: "is encrypted with a passphrase", fix: "use the key without one: Talos can't ask for it" };
   }

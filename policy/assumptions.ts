@@ -4,7 +4,7 @@
  */
 
 import { formatCliCommand } from "./spelling";
-import { type EnvironmentPolicyFacts, readPolicyFacts } from "./stack/environment";
+import { type EnvironmentSettingsForPolicies, readSettingsForPolicies } from "./stack/environment";
 import type { StackView } from "./stack/stack";
 
 /** A statement about an externally managed network that policies rely on, but cannot check in the stack. */
@@ -25,7 +25,7 @@ const ENDPOINTS_POLICY = "services-must-be-reached-by-endpoints";
  * none.
  */
 export function listNetworkAssumptions(stack: StackView): readonly NetworkAssumption[] {
-  const { existingVpc, hasCentralEgress, portMatrix } = readPolicyFacts(stack);
+  const { existingVpc, hasCentralEgress, portMatrix } = readSettingsForPolicies(stack);
   if (existingVpc !== undefined) return listForExistingVpc(existingVpc);
   if (hasCentralEgress !== true) return [];
   const hasEndpoints = portMatrix?.flows.some(([, to]) => to === "endpoint") === true;
@@ -41,7 +41,7 @@ export function listNetworkAssumptions(stack: StackView): readonly NetworkAssump
 function listForExistingVpc({
   id,
   subnets,
-}: NonNullable<EnvironmentPolicyFacts["existingVpc"]>): readonly NetworkAssumption[] {
+}: NonNullable<EnvironmentSettingsForPolicies["existingVpc"]>): readonly NetworkAssumption[] {
   const hasSharedSubnets = subnets.some(({ tiers }) => tiers.length > 1);
   const assumptions: NetworkAssumption[] = [
     {

@@ -134,7 +134,7 @@ export function defineResourcePolicy({
   check,
   ...metadata
 }: Omit<PerResourcePolicyArgs<[]>, "types"> & Partial<PerResourcePolicyArgs<[]>>): ResourceScopedPolicy {
-  const evaluate = (resource: ResourceView) => toResultsIfApplicable(resource, check(resource));
+  const evaluate = (resource: ResourceView) => toPolicyResultsIfApplicable(resource, check(resource));
   return { level: "mandatory", references: [], ...metadata, scope: "resource", ...(types && { types }), evaluate };
 }
 
@@ -150,12 +150,14 @@ export function defineStackPolicyForEach({
   const evaluate = (stack: StackView) =>
     stack
       .ofType(...types)
-      .flatMap((resource) => (resource.isExisting ? [] : toResultsIfApplicable(resource, check(resource, stack))));
+      .flatMap((resource) =>
+        resource.isExisting ? [] : toPolicyResultsIfApplicable(resource, check(resource, stack)),
+      );
   return defineStackPolicy({ ...metadata, evaluate });
 }
 
 /** Converts checks to the results of a resource. Returns no results if the resource or the checks are undefined. */
-export function toResultsIfApplicable(
+export function toPolicyResultsIfApplicable(
   resource: ResourceView | undefined,
   checks: readonly CheckResult[] | undefined,
 ): readonly PolicyResult[] {
@@ -163,11 +165,11 @@ export function toResultsIfApplicable(
 }
 
 /** Checks each resource, and returns all results. A resource for which `check` returns undefined gets no result. */
-export function evaluateEach(
+export function evaluateEachResource(
   resources: readonly ResourceView[],
   check: PerResourcePolicyArgs<[]>["check"],
 ): readonly PolicyResult[] {
-  return resources.flatMap((resource) => toResultsIfApplicable(resource, check(resource)));
+  return resources.flatMap((resource) => toPolicyResultsIfApplicable(resource, check(resource)));
 }
 
 /** The outcome and message of one check, before it is attributed to a resource. */
@@ -192,7 +194,7 @@ export function toPolicyResults(urn: string, checks: readonly CheckResult[]): re
  * Returns the checks of the best candidate, for requirements that one good candidate is enough to meet. A candidate
  * that passes is better than an undecided one, which is better than one that fails.
  */
-export function pickBestChecks(candidates: readonly (readonly CheckResult[])[]): readonly CheckResult[] {
+export function pickChecksOfBestCandidate(candidates: readonly (readonly CheckResult[])[]): readonly CheckResult[] {
   return [...candidates].sort((a, b) => rankWorstOutcome(a) - rankWorstOutcome(b))[0] ?? [];
 }
 

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { PolicyDefinition, PolicyMetadata } from "./definition";
-import { DEFAULT_REQUIREMENTS_PIN, isEnforcedUnderPin, type RequirementsVersion } from "./requirements";
+import { DEFAULT_REQUIREMENTS_PIN, isEnforcedUnderRequirementsPin, type RequirementsVersion } from "./requirements";
 import { formatDocsPath } from "./spelling";
 import { isObjectValue, tryParseJson } from "./stack/value";
 import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "./suppressions";
@@ -54,12 +54,12 @@ export function isLevelLowered(
  * Returns whether a policy only warns because it is newer than the stack's requirements pin. A policy that the levels
  * name or lower is not deferred. A stricter level for `all` doesn't end the deferral.
  */
-export function isDeferredByPin(
+export function isDeferredByRequirementsPin(
   definition: PolicyMetadata,
   pin: RequirementsVersion,
   levels: EnforcementLevels,
 ): boolean {
-  if (isEnforcedUnderPin(definition.since, pin) || levels.policies.has(definition.name)) return false;
+  if (isEnforcedUnderRequirementsPin(definition.since, pin) || levels.policies.has(definition.name)) return false;
   return !isLevelLowered(definition, getEnforcementLevel(levels, definition));
 }
 
@@ -137,7 +137,7 @@ export function parseEnforcementLevels(
   const levels: EnforcementLevels = { policies, ...(all === undefined ? {} : { all }) };
   const lowered = [...definitionsByName.values()].filter(
     (definition) =>
-      isEnforcedUnderPin(definition.since, pin) &&
+      isEnforcedUnderRequirementsPin(definition.since, pin) &&
       !policies.has(definition.name) &&
       definition.severity === "critical" &&
       isLevelLowered(definition, getEnforcementLevel(levels, definition)),

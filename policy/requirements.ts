@@ -12,6 +12,6 @@ export const DEFAULT_REQUIREMENTS_PIN: RequirementsVersion = "0.2.0";
 export const NEWEST_REQUIREMENTS_PIN: RequirementsVersion = "0.5.0";
 
 /** Returns whether a requirement that was added in `since` is enforced under the pin. */
-export function isEnforcedUnderPin(since: RequirementsVersion, pin: RequirementsVersion): boolean {
+export function isEnforcedUnderRequirementsPin(since: RequirementsVersion, pin: RequirementsVersion): boolean {
   return REQUIREMENTS_VERSIONS.indexOf(since) <= REQUIREMENTS_VERSIONS.indexOf(pin);
 }

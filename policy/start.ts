@@ -8,7 +8,7 @@ import { toCrossGuardPolicies } from "./pack";
 import {
   addInheritedSuppressions,
   DEPLOYED_FINDINGS_ENV_VAR,
-  type DeployedFinding,
+  type FindingInDeployedStack,
   formatUtcDay,
   parseSuppressions,
 } from "./suppressions";
@@ -57,7 +57,7 @@ export function startPolicyPack(folder: string): void {
 }
 
 /** Reads the findings of the deployed stack from the file that `up` provides. Returns undefined in other runs. */
-function readDeployedFindings(): readonly DeployedFinding[] | undefined {
+function readDeployedFindings(): readonly FindingInDeployedStack[] | undefined {
   const file = process.env[DEPLOYED_FINDINGS_ENV_VAR];
-  return file ? (JSON.parse(readFileSync(file, "utf8")) as readonly DeployedFinding[]) : undefined;
+  return file ? (JSON.parse(readFileSync(file, "utf8")) as readonly FindingInDeployedStack[]) : undefined;
 }

@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
 import { defineStackPolicy, fail, type PolicyMetadata, type StackScopedPolicy, toPolicyResults } from "./definition";
-import { explainWhyNotDeclarablePublic, validatePublicDeclaration } from "./exposure/declared-public";
+import { explainWhyCannotBeDeclaredPublic, validatePublicAccessSuppression } from "./exposure/declared-public";
 import { type FindingIdentity, findLegacyChartFinding } from "./kubernetes/earlier-chart-findings";
 import { DEFAULT_REQUIREMENTS_PIN } from "./requirements";
 import { formatDocsPath } from "./spelling";
-import { noUndeclaredAdditionsPolicy } from "./stack/additions";
+import { noRulesAddedOutsidePulumiPolicy } from "./stack/additions";
 import type { StackView } from "./stack/stack";
 import { matchesStarPattern } from "./stack/wildcard";
 import { listInheritedSuppressions } from "./standby-suppressions";
@@ -44,14 +44,14 @@ export interface Suppression {
   /** Set on the copy of an entry that a standby stack inherits from its primary. */
   readonly inherited?: true;
   /** The only findings that an expired entry still suppresses. It is set only during `up`. */
-  readonly deployed?: readonly DeployedFinding[];
+  readonly deployed?: readonly FindingInDeployedStack[];
 }
 
 /**
  * A finding in the state of the deployed stack. A lost node that awaits its replacement is listed with only its `urn`,
  * which then covers all findings of that node.
  */
-export interface DeployedFinding {
+export interface FindingInDeployedStack {
   readonly urn: string;
   readonly policy?: string;
   readonly message?: string;
@@ -139,7 +139,7 @@ export function readProjectSuppressions(
   folder: string,
   policies: readonly PolicyMetadata[],
   now: Date = new Date(),
-  deployed?: readonly DeployedFinding[],
+  deployed?: readonly FindingInDeployedStack[],
 ): Suppressions {
   const file = join(folder, SUPPRESSIONS_FILE);
   const text = existsSync(file) ? readFileSync(file, "utf8") : "";
@@ -166,7 +166,7 @@ export function parseSuppressions(
   text: string,
   policies: readonly PolicyMetadata[],
   today: string,
-  deployed?: readonly DeployedFinding[],
+  deployed?: readonly FindingInDeployedStack[],
 ): Suppressions {
   const lines = new LineCounter();
   // A UTF-16 file that is read as UTF-8 has a NUL as every second character.
@@ -196,7 +196,7 @@ export function parseSuppressions(
     const isDeclaration = isMap(item) && item.has("public");
     const parsed = (isDeclaration ? publicDeclarationSchema : suppressionSchema).safeParse(given);
     const entryProblems = parsed.success
-      ? findEntryProblems(parsed.data, [...policies, noUndeclaredAdditionsPolicy], today)
+      ? findEntryProblems(parsed.data, [...policies, noRulesAddedOutsidePulumiPolicy], today)
       : parsed.error.issues.map(
           (issue) => `${issue.path.join(".") || "the entry"}: ${describeSchemaIssue(issue, given)}`,
         );
@@ -277,7 +277,8 @@ function findEntryProblems(
   if (namesCriticalPolicy) problems.push(`id: ${item.id} is critical and cannot be suppressed`);
   const isCreatedInFuture = (toDayNumber(item.created) ?? 0) > (toDayNumber(today) ?? 0);
   if (isCreatedInFuture) problems.push(`created: ${item.created} is not yet`);
-  const kindProblems = "public" in item ? validatePublicDeclaration(item.policy, item.urn) : findExpiryProblems(item);
+  const kindProblems =
+    "public" in item ? validatePublicAccessSuppression(item.policy, item.urn) : findExpiryProblems(item);
   return [...problems, ...kindProblems];
 }
 
@@ -341,7 +342,9 @@ function findPublicEntryObstacle(
   { policy, urn }: SuppressibleFinding,
   stack: StackView | undefined,
 ): string | undefined {
-  return entry.public === true && stack !== undefined ? explainWhyNotDeclarablePublic(stack, policy, urn) : undefined;
+  return entry.public === true && stack !== undefined
+    ? explainWhyCannotBeDeclaredPublic(stack, policy, urn)
+    : undefined;
 }
 
 function listMatchingEntries({ entries }: Suppressions, finding: SuppressibleFinding): readonly Suppression[] {
@@ -370,9 +373,9 @@ export function listUnusedSuppressions(
     const name = getStackName(item.urn);
     // An inherited entry is never reported as unused, because the primary may still need it.
     if (item.inherited === true) return false;
-    // An entry for `noUndeclaredAdditionsPolicy` is never reported as unused, because only a refreshed state has that
+    // An entry for `noRulesAddedOutsidePulumiPolicy` is never reported as unused, because only a refreshed state has that
     // policy's findings.
-    if (item.id === noUndeclaredAdditionsPolicy.id || !matchesStarPattern(name, stack)) return false;
+    if (item.id === noRulesAddedOutsidePulumiPolicy.id || !matchesStarPattern(name, stack)) return false;
     if (name.includes("*") && !urns.some((urn) => matchesStarPattern(item.urn, urn))) return false;
     return !findings.some((finding) => findSuppression({ entries: [item], problems: [] }, finding) !== undefined);
   });

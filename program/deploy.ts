@@ -9,7 +9,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { DestroyGuard } from "../components/destroy-guard";
 import { Environment, type EnvironmentArgs } from "../components/environment";
 import type { ApplicationClusterContext } from "../components/kubernetes/application-home";
-import { recordChartOutputs } from "../components/kubernetes/chart-outputs";
+import { recordOutputsUsedInHelmValues } from "../components/kubernetes/chart-outputs";
 import type { LogGroupsByKey } from "../components/monitoring/log-groups";
 import type { GatewayLoadBalancerOutputs } from "../components/network/web-load-balancer";
 import { PalisadeError } from "../components/palisade-error";
@@ -166,9 +166,9 @@ async function createCluster(): Promise<Cluster> {
     { providers: { aws: provider } },
   );
 
-  // `recordChartOutputs` is registered after the environment is created, because the policies compute no digest of
+  // `recordOutputsUsedInHelmValues` is registered after the environment is created, because the policies compute no digest of
   // Palisade's own charts.
-  pulumi.runtime.registerStackTransformation(recordChartOutputs);
+  pulumi.runtime.registerStackTransformation(recordOutputsUsedInHelmValues);
 
   const guard = new DestroyGuard("destroy-guard", { protect: plan.storage.protect, guards: environment });
   // `ReadyCluster` is protected like the destroy guard. Otherwise a rejected destroy would delete it, and the next run

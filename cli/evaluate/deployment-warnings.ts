@@ -1,13 +1,13 @@
 /** Warns of problems that would stop `up` although every policy passes, as far as they can be detected offline. */
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { StackConfig } from "../../config/schema/schema";
-import { findSampleRecipientsProblem } from "../../model/backups/sample-recipients";
+import { findSampleAgeRecipientProblem } from "../../model/backups/sample-recipients";
 import { findTypesWithoutDeployPermission } from "../../model/deploy-role/team-permissions";
 import { formatDocsPath } from "../../policy/spelling";
 import { describeConflictingBackend } from "../lib/backend-settings";
 import type { LoadedEnvironment } from "../lib/environment";
 import type { StackEvaluation } from "./evaluation";
-import type { EvaluatedState } from "./evaluator";
+import type { PulumiStateForPolicies } from "./evaluator";
 
 /**
  * Adds warnings about missing deploy permissions, another state backend, and sample backup recipients. These don't fail
@@ -16,9 +16,9 @@ import type { EvaluatedState } from "./evaluator";
 export function addDeploymentWarnings(
   evaluation: StackEvaluation,
   { config, plan }: LoadedEnvironment,
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
 ): StackEvaluation {
-  const recipients = findSampleRecipientsProblem(plan);
+  const recipients = findSampleAgeRecipientProblem(plan);
   const warnings = [
     ...describeMissingPermissions(config, state),
     ...[describeConflictingBackend(config) ?? []].flat().map(escapeControlCharacters),
@@ -31,7 +31,10 @@ export function addDeploymentWarnings(
  * Returns a warning for each resource type for which the deploy role has no IAM permissions. Each type gets its own
  * warning, so that a comparison with a baseline can tell new types from known ones.
  */
-export function describeMissingPermissions(config: StackConfig, { deployment }: EvaluatedState): readonly string[] {
+export function describeMissingPermissions(
+  config: StackConfig,
+  { deployment }: PulumiStateForPolicies,
+): readonly string[] {
   const managed = deployment.resources.filter(
     (resource) => resource.custom === true && !("external" in resource && resource.external === true),
   );

@@ -2,7 +2,7 @@
 import type { NetworkAssumption } from "../../policy/assumptions";
 import type { PolicyMetadata, PolicyOutcome } from "../../policy/definition";
 import type { RequirementsVersion } from "../../policy/requirements";
-import type { UnevaluatedItems } from "./not-evaluated";
+import type { PolicyAndCostCoverageGaps } from "./not-evaluated";
 
 /** A failed or undecided result of one policy for one resource. */
 export interface EvaluationFinding {
@@ -96,7 +96,7 @@ export interface StackEvaluation {
   readonly counts: Readonly<Record<PolicySummary["outcome"] | "advice" | "lowered" | "deferred" | "rules", number>>;
   readonly rules: readonly PolicySummary[];
   readonly findings: readonly EvaluationFinding[];
-  readonly notEvaluated: UnevaluatedItems;
+  readonly notEvaluated: PolicyAndCostCoverageGaps;
   readonly assumptions: readonly NetworkAssumption[];
   /** Warnings about the stack file, the program and the suppressions, as plain text. They never fail the evaluation. */
   readonly warnings: readonly string[];

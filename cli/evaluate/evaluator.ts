@@ -11,7 +11,7 @@ import {
   DEFAULT_ENFORCEMENT_LEVELS,
   type EnforcementLevels,
   getEnforcementLevel,
-  isDeferredByPin,
+  isDeferredByRequirementsPin,
   isLevelLowered,
   type PolicyEnforcementLevel,
 } from "../../policy/levels";
@@ -29,12 +29,12 @@ import {
 } from "../../policy/suppressions";
 import type { PricedResource } from "../lib/cost/cost";
 import { type EvaluationFinding, hasAdvisoryFindings, type PolicySummary, type StackEvaluation } from "./evaluation";
-import { findUnevaluatedItems } from "./not-evaluated";
+import { findPolicyAndCostCoverageGaps } from "./not-evaluated";
 import { toResourceInputsView, toResourceOutputsView, type UntypedStateResource } from "./state-view";
 import { collectStackWarnings } from "./warnings";
 
 /** The part of a state (`pulumi stack export` or state.json) that policies read. */
-export interface EvaluatedState {
+export interface PulumiStateForPolicies {
   readonly reads?: readonly string[] | undefined;
   readonly deployment: { readonly resources: readonly UntypedStateResource[] };
 }
@@ -45,8 +45,8 @@ export interface EvaluatedState {
  * @param suppressions The suppressions to apply. The problems of their file are reported as findings too.
  * @param levels The enforcement level of each policy in the environment.
  */
-export function evaluateState(
-  state: EvaluatedState,
+export function evaluatePoliciesOnState(
+  state: PulumiStateForPolicies,
   definitions: readonly PolicyDefinition[] = POLICIES,
   suppressions: Suppressions = NO_SUPPRESSIONS,
   levels: EnforcementLevels = DEFAULT_ENFORCEMENT_LEVELS,
@@ -66,7 +66,7 @@ export function evaluateState(
   return combineResults(
     pin,
     evaluated,
-    findUnevaluatedItems(stack, state.deployment.resources as readonly PricedResource[], state.reads),
+    findPolicyAndCostCoverageGaps(stack, state.deployment.resources as readonly PricedResource[], state.reads),
     assumptions,
     [
       ...collectStackWarnings(stack, currentSuppressions, allFindings),
@@ -98,7 +98,7 @@ function evaluateOnePolicy(definition: PolicyDefinition, context: EvaluationCont
     findings,
     result: remedied.length === 0 ? result : { ...result, remedied },
   };
-  return isDeferredByPin(definition, pin, levels) ? markDeferred(evaluation, definition) : evaluation;
+  return isDeferredByRequirementsPin(definition, pin, levels) ? markDeferred(evaluation, definition) : evaluation;
 }
 
 /** The views of a state that policies evaluate: `inputs` for resource policies, and `stack` for stack policies. */
@@ -108,9 +108,9 @@ interface StateViews {
   readonly stack: StackView;
 }
 
-const viewCache = new WeakMap<EvaluatedState, StateViews>();
+const viewCache = new WeakMap<PulumiStateForPolicies, StateViews>();
 
-function getCachedViews(state: EvaluatedState): StateViews {
+function getCachedViews(state: PulumiStateForPolicies): StateViews {
   const known = viewCache.get(state) ?? buildRemediatedViews(state, [], NO_SUPPRESSIONS);
   viewCache.set(state, known);
   return known;
@@ -120,13 +120,13 @@ function getCachedViews(state: EvaluatedState): StateViews {
  * Returns the stack view of a state. It is built only once, because policies cache results for each view and share
  * them.
  */
-export function getStackViewOfState(state: EvaluatedState): StackView {
+export function getPolicyStackViewFromState(state: PulumiStateForPolicies): StackView {
   return getCachedViews(state).stack;
 }
 
 /** Builds the views of a state, with the changes of the remediating policies applied. */
 function buildRemediatedViews(
-  { deployment: { resources } }: EvaluatedState,
+  { deployment: { resources } }: PulumiStateForPolicies,
   remediating: readonly PolicyDefinition[],
   suppressions: Suppressions,
 ): StateViews {

@@ -1,6 +1,6 @@
 /** Lists the possible connections in a stack's network, for tables and for comparing two stacks. */
 import { blockContains } from "../../policy/network/cidr-block";
-import type { AddressClassIndex, AddressClassifier } from "../../policy/reachability/addresses";
+import type { IpAddressPartition, IpEquivalenceClassIndex } from "../../policy/reachability/addresses";
 import { getHostDisplayName, type HostPair, listPathsBetweenHosts } from "../../policy/reachability/host-pairs";
 import type { ExternalHost, NetworkModel } from "../../policy/reachability/network";
 import { analyzeReachability } from "../../policy/reachability/port-matrix-comparison";
@@ -168,15 +168,15 @@ function compare(a: string, b: string): number {
  * order.
  */
 export function summarizeCidrBlocks(
-  addresses: AddressClassifier,
-  selected: ReadonlySet<AddressClassIndex>,
-  all: readonly AddressClassIndex[],
+  addresses: IpAddressPartition,
+  selected: ReadonlySet<IpEquivalenceClassIndex>,
+  all: readonly IpEquivalenceClassIndex[],
 ): readonly string[] {
   // This stack has the blocks that enclose the current one, with the narrowest last.
-  const enclosing: AddressClassIndex[] = [];
+  const enclosing: IpEquivalenceClassIndex[] = [];
   return all.flatMap((kind) => {
     const block = addresses.blockOf(kind);
-    const contains = (outer: AddressClassIndex) => {
+    const contains = (outer: IpEquivalenceClassIndex) => {
       const around = addresses.blockOf(outer);
       return around !== undefined && block !== undefined && blockContains(around, block);
     };

@@ -11,7 +11,7 @@ import { AWS_PROVIDER } from "../../policy/stack/aws-types";
 import type { StackView } from "../../policy/stack/stack";
 import { estimateMonthlyCost, type PricedResource } from "../lib/cost/cost";
 
-export interface UnevaluatedItems extends TypesWithoutPolicies {
+export interface PolicyAndCostCoverageGaps extends TypesWithoutPolicies {
   /** The items that may have a fixed fee which the cost estimate leaves out. */
   readonly costs: readonly string[];
   /**
@@ -21,18 +21,18 @@ export interface UnevaluatedItems extends TypesWithoutPolicies {
   readonly values?: readonly string[];
 }
 
-export function findUnevaluatedItems(
+export function findPolicyAndCostCoverageGaps(
   stack: StackView,
   resources: readonly PricedResource[],
   values?: readonly string[],
-): UnevaluatedItems {
+): PolicyAndCostCoverageGaps {
   const region = stack.ofType(AWS_PROVIDER)[0]?.props["region"];
   const costs = estimateMonthlyCost(resources, typeof region === "string" ? region : "").unpriced;
   return { ...findTypesWithoutPolicies(stack), costs, ...(values && { values }) };
 }
 
 /** Returns a sentence that lists the outside values which were not read offline, or nothing if there are none. */
-export function describeValuesNotReadOffline({ values }: UnevaluatedItems): readonly string[] {
+export function describeValuesNotReadOffline({ values }: PolicyAndCostCoverageGaps): readonly string[] {
   return values ? [`Not read offline, so resources may differ or be missing: ${values.join(", ")}`] : [];
 }
 
@@ -40,7 +40,7 @@ export function describeValuesNotReadOffline({ values }: UnevaluatedItems): read
  * Describes what the evaluation left out, in plain-text sentences without a full stop. Returns none if nothing was left
  * out.
  */
-export function describeUnevaluatedItems(notEvaluated: UnevaluatedItems): readonly string[] {
+export function describePolicyAndCostCoverageGaps(notEvaluated: PolicyAndCostCoverageGaps): readonly string[] {
   const prices = notEvaluated.costs.length === 0 ? [] : [`No price for ${notEvaluated.costs.join(", ")}`];
   return [...describeValuesNotReadOffline(notEvaluated), ...describeTypesWithoutPolicies(notEvaluated), ...prices];
 }

@@ -13,7 +13,7 @@ import { requireHoistedPulumiSdk } from "../lib/package-manager";
 import { readProjectName } from "../lib/project";
 import { PROJECT_FOLDER } from "../lib/root";
 import type { StackExport } from "../offline/deployment";
-import { loadSdk } from "../offline/lazy-sdk";
+import { loadPulumiSdkLazily } from "../offline/lazy-sdk";
 import type { RecordedStack, RecordingOptions } from "../offline/recorder";
 import { unwrapSecrets } from "../offline/secret-marks";
 import type { ThrowAwayKeys } from "../offline/throw-away-keys";
@@ -28,7 +28,7 @@ const BUNDLE_IDENTITY_KEY = "palisade:secretsBundleIdentity";
  * Runs the project's program offline, and returns the resources that it registers. This works only once in a process,
  * because Node runs a module only when it is first loaded.
  */
-export async function recordProgram(
+export async function recordProgramResourcesOffline(
   stackFile: StackFile,
   ids: RecordingOptions["ids"] = "recorded",
   keys?: ThrowAwayKeys,
@@ -37,7 +37,7 @@ export async function recordProgram(
   requireHoistedPulumiSdk(PROJECT_FOLDER);
   // Pulumi's SDK is loaded only here, because loading it takes longer than running the policies, and a command that
   // reads a state doesn't need it.
-  loadSdk();
+  loadPulumiSdkLazily();
   const { recordResources } = require("../offline/recorder") as typeof import("../offline/recorder");
   const mode = readProgramLoadSettings(PROJECT_FOLDER);
   const { values, secretKeys } = await replaceImportedSecretsBundle(stackFile);
@@ -61,8 +61,8 @@ const recordingsWithoutIds = new WeakMap<StackFile, Promise<RecordedStack>>();
  * Records the program with unknown resource IDs, without creating keys. All parts of a command that need no IDs share
  * this one recording.
  */
-export function recordProgramWithUnknownIds(stackFile: StackFile): Promise<RecordedStack> {
-  const recording = recordingsWithoutIds.get(stackFile) ?? recordProgram(stackFile, "unknown");
+export function recordResourcesWithUnknownIds(stackFile: StackFile): Promise<RecordedStack> {
+  const recording = recordingsWithoutIds.get(stackFile) ?? recordProgramResourcesOffline(stackFile, "unknown");
   recordingsWithoutIds.set(stackFile, recording);
   return recording;
 }

@@ -5,7 +5,7 @@
 import { PROJECT_FILE_NAME, readProjectFile } from "../../config/read/project-file";
 import type { StackConfig } from "../../config/schema/schema";
 import { getStateBucketName } from "../../model/names";
-import { isEnforcedUnderPin } from "../../policy/requirements";
+import { isEnforcedUnderRequirementsPin } from "../../policy/requirements";
 import { formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "./exit";
 import { PROJECT_FOLDER } from "./root";
@@ -44,7 +44,7 @@ export function warnOfConflictingBackend(config: StackConfig): void {
  */
 export function rejectConflictingBackend(config: StackConfig): void {
   const problem = describeConflictingBackend(config);
-  if (problem !== undefined && isEnforcedUnderPin("0.4.0", config.requirements.version))
+  if (problem !== undefined && isEnforcedUnderRequirementsPin("0.4.0", config.requirements.version))
     throw new ExpectedError(problem);
   warnOfConflictingBackend(config);
 }

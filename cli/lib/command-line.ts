@@ -15,9 +15,9 @@ const PULUMI_COMMANDS = ["cancel", "config", "import", "refresh", "stack", "stat
  * A commander command that also accepts its environment as `--stack`, and that explains how to run a Pulumi command,
  * such as `refresh`, that was typed as a Palisade command.
  */
-export class StackAwareCommand extends Command {
+export class CliCommandWithStackOption extends Command {
   override createCommand(name?: string): Command {
-    return new StackAwareCommand(name);
+    return new CliCommandWithStackOption(name);
   }
 
   override action(run: Parameters<Command["action"]>[0]): this {

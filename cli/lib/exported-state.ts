@@ -1,22 +1,22 @@
 /** Reads the output of `pulumi stack export` from the file that a command-line option names. */
 import type { ExportedState } from "../../model/state";
-import { EXPORT_AGAIN_ADVICE, parseExportedState } from "../../operations/state";
-import type { EvaluatedState } from "../evaluate/evaluator";
-import { formatInputName, readFileOrStandardInput } from "./input-text";
+import { INVALID_STATE_FILE_ADVICE, parseExportedState } from "../../operations/state";
+import type { PulumiStateForPolicies } from "../evaluate/evaluator";
+import { formatFileNameOrStdin, readFileOrStandardInput } from "./input-text";
 
 /**
  * Reads an exported Pulumi state from a file, or from standard input if `file` is "-". Throws `ExpectedError` if the
  * input can't be read or parsed.
  */
 export function readExportedStateFile(file: string): ExportedState {
-  return parseExportedState(readFileOrStandardInput(file, EXPORT_AGAIN_ADVICE), formatInputName(file));
+  return parseExportedState(readFileOrStandardInput(file, INVALID_STATE_FILE_ADVICE), formatFileNameOrStdin(file));
 }
 
 /**
  * Reads an exported Pulumi state from a file, or from standard input if `file` is "-", and keeps only the resources
  * that policies evaluate. Throws `ExpectedError` if the input can't be read or parsed.
  */
-export function readStateForPolicies(file: string): EvaluatedState {
+export function readStateForPolicies(file: string): PulumiStateForPolicies {
   const state = readExportedStateFile(file);
   // Only a state file that the offline preview wrote has the field `reads`.
   const reads: unknown = Reflect.get(state, "reads");
@@ -28,7 +28,7 @@ export function readStateForPolicies(file: string): EvaluatedState {
  * and resources that were read with `.get()`, which Pulumi's engine sends to no policy. Stack references are kept, as
  * in an offline preview.
  */
-export function selectResourcesForPolicies({ deployment: { resources = [] } }: ExportedState): EvaluatedState {
+export function selectResourcesForPolicies({ deployment: { resources = [] } }: ExportedState): PulumiStateForPolicies {
   const present = resources
     .filter((resource) => resource.delete !== true && resource.pendingReplacement !== true)
     .filter((resource) => resource.external !== true || resource.type === "pulumi:pulumi:StackReference");

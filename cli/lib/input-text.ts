@@ -14,7 +14,7 @@ const CHUNK_BYTES = 64 * 1024;
 const PIPE_RETRY_MILLISECONDS = 10;
 
 /** Returns the name by which messages refer to an input: the file's name, or "standard input". */
-export function formatInputName(file: string): string {
+export function formatFileNameOrStdin(file: string): string {
   return file === STANDARD_INPUT_ARGUMENT ? "standard input" : escapeControlCharacters(file);
 }
 
@@ -31,7 +31,7 @@ function decodeText(bytes: Buffer): string {
  * `ExpectedError` that ends with the advice in `fix`.
  */
 export function readFileOrStandardInput(file: string, fix: string): string {
-  const name = formatInputName(file);
+  const name = formatFileNameOrStdin(file);
   if (file === STANDARD_INPUT_ARGUMENT && isatty(0)) {
     throw new ExpectedError(`${name}: is a terminal; pipe something into the command, or name its file`);
   }

@@ -50,16 +50,16 @@ export const STATE_FILE_OPTION = [
   parseNonEmptyValue,
 ] as const;
 
-export interface ConfigOption {
+export interface ConfigFileOption {
   readonly config?: string | undefined;
 }
 
 /** Returns the environment and the stack file that a command's argument and `--config` select. */
-export function toEnvironmentSelection(environment: string, { config }: ConfigOption): EnvironmentSelection {
+export function toEnvironmentSelection(environment: string, { config }: ConfigFileOption): EnvironmentSelection {
   return { environment, ...omitUndefined({ file: config }) };
 }
 
-export interface StackSourceOptions extends ConfigOption {
+export interface StackSourceOptions extends ConfigFileOption {
   readonly state?: string;
 }
 

@@ -29,7 +29,7 @@ import {
   isProcessRunning,
   PRIVATE_FILE_MODE,
   PRIVATE_FOLDER_MODE,
-  WRITE_FIXES_BY_ERROR_CODE,
+  WRITE_ERROR_ADVICE_BY_CODE,
 } from "./system";
 
 const PREVIEW_FOLDER = ".palisade";
@@ -154,7 +154,7 @@ function toWriteError(name: string, error: unknown, defaultFix: string): unknown
 }
 
 const FIXES_BY_ERROR_CODE: Readonly<Record<string, string>> = {
-  ...WRITE_FIXES_BY_ERROR_CODE,
+  ...WRITE_ERROR_ADVICE_BY_CODE,
   EEXIST: "remove the file that is in the folder's place",
   ENOTDIR: "remove the file that is in the folder's place",
   ENXIO: "first start the program that reads the pipe",

@@ -6,13 +6,13 @@ import { ExpectedError } from "./exit";
 import { resolveFromUserFolder } from "./root";
 import { rememberWrittenPath } from "./run-command";
 import {
+  DISK_LACKS_FILE_MODES_ADVICE,
+  DISK_LACKS_FILE_MODES_MESSAGE,
   formatFileMode,
   getSystemErrorCode,
   isAccessibleToOtherUsers,
-  NO_FILE_PERMISSIONS_FIX,
-  NO_FILE_PERMISSIONS_PROBLEM,
   PRIVATE_FILE_MODE,
-  WRITE_FIXES_BY_ERROR_CODE,
+  WRITE_ERROR_ADVICE_BY_CODE,
 } from "./system";
 
 /**
@@ -31,7 +31,7 @@ export function writePrivateFolder(folder: string, files: Readonly<Record<string
     // `mkdtempSync` creates the folder with mode 0700. A disk that stores no permissions reports another mode, and
     // chmod would fail or do nothing there.
     if (isAccessibleToOtherUsers(statSync(fresh)))
-      throw createFolderError(folder, NO_FILE_PERMISSIONS_PROBLEM, NO_FILE_PERMISSIONS_FIX);
+      throw createFolderError(folder, DISK_LACKS_FILE_MODES_MESSAGE, DISK_LACKS_FILE_MODES_ADVICE);
     for (const [name, text] of Object.entries(files)) {
       writeFileSync(join(fresh, name), text, { mode: PRIVATE_FILE_MODE, flag: "wx" });
     }
@@ -89,7 +89,7 @@ function createFolderError(folder: string, what: string, fix: string): ExpectedE
 }
 
 const FIXES_BY_ERROR_CODE: Readonly<Record<string, string>> = {
-  ...WRITE_FIXES_BY_ERROR_CODE,
+  ...WRITE_ERROR_ADVICE_BY_CODE,
   // A mount point on the same disk as its parent is only detected when the rename fails with EBUSY.
   EBUSY: MOUNT_POINT_FIX,
   ENOTDIR: "use another path: a part of this one is a file",

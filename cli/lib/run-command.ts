@@ -152,7 +152,7 @@ export function rememberWrittenPath(path: string): void {
  * Records that the command's result exists only on standard output. A pipe whose reader stops early is then an error,
  * because the result is lost.
  */
-export function markStdoutAsOnlyCopy(): void {
+export function treatClosedStdoutPipeAsError(): void {
   outputIsOnlyCopy = true;
 }
 

@@ -23,15 +23,15 @@ export function formatFileMode({ mode }: { readonly mode: number }): string {
 }
 
 /** The problem to report for a disk that gives all files the same permissions. */
-export const NO_FILE_PERMISSIONS_PROBLEM =
+export const DISK_LACKS_FILE_MODES_MESSAGE =
   "could be read by others, because its disk stores no file permissions (FAT, exFAT)";
-export const NO_FILE_PERMISSIONS_FIX = "use another disk, or mount this one with umask=077";
+export const DISK_LACKS_FILE_MODES_ADVICE = "use another disk, or mount this one with umask=077";
 
 const PERMISSION_FIX = "get permission to write to its parent folder";
 const DISK_SPACE_FIX = "free some space on the disk";
 
 /** The advice for a file or folder that can't be written, by the operating system's error code. */
-export const WRITE_FIXES_BY_ERROR_CODE: Readonly<Record<string, string>> = {
+export const WRITE_ERROR_ADVICE_BY_CODE: Readonly<Record<string, string>> = {
   EACCES: PERMISSION_FIX,
   EDQUOT: DISK_SPACE_FIX,
   ENAMETOOLONG: "give it a shorter name",

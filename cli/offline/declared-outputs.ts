@@ -12,7 +12,7 @@ import { isObject } from "../../config/read/schema-walk";
 import { getResourceNameFromUrn, type PropertyMap } from "../../model/state";
 
 /** The data from which the mock outputs of a resource are derived. */
-export interface MockOutputSource {
+export interface MockResourceOutputContext {
   readonly urn: string;
   readonly inputs: PropertyMap;
   /** The SHA-256 digest of the URN, in hexadecimal. */
@@ -74,7 +74,7 @@ const CREDENTIAL_OUTPUT = /secret|password|token|privateKey/i;
  * Returns mock outputs for a resource whose type has no model. For some AWS types they include an `id`. A Kubernetes
  * object gets only its metadata with a generated name, and the types of other providers get no outputs.
  */
-export function mockDeclaredOutputs(type: string, resource: MockOutputSource): PropertyMap {
+export function mockDeclaredOutputs(type: string, resource: MockResourceOutputContext): PropertyMap {
   const [, service, kind] = /^aws:([a-z0-9]+)\/(\w+):/.exec(type) ?? [];
   const { urn, inputs, hex, partition, region, account } = resource;
   const { metadata = {} } = inputs;
@@ -101,28 +101,29 @@ export function mockDeclaredOutputs(type: string, resource: MockOutputSource): P
  * Builds realistic mock outputs, by AWS resource type, where the format matters to IAM policies, image references and
  * connection strings.
  */
-const REALISTIC_OUTPUTS: Readonly<Record<string, (resource: MockOutputSource, name: string) => PropertyMap>> = {
-  "ec2/networkAclAssociation": ({ hex }) => ({ id: `aclassoc-${hex.slice(0, 17)}` }),
-  "ecr/repository": ({ account, region }, name) => ({
-    registryId: account,
-    repositoryUrl: `${account}.dkr.ecr.${region}.amazonaws.com/${name}`,
-  }),
-  "sqs/queue": ({ partition, region, account }, name) => {
-    const url = `https://sqs.${region}.amazonaws.com/${account}/${name}`;
-    return { id: url, url, arn: `arn:${partition}:sqs:${region}:${account}:${name}` };
-  },
-  "rds/instance": (resource, name) => {
-    const { host, port, outputs } = mockDatabase(resource, name, "db");
-    return { ...outputs, identifier: name, address: host, endpoint: `${host}:${port}` };
-  },
-  "rds/cluster": (resource, name) => {
-    const { host, outputs } = mockDatabase(resource, name, "cluster");
-    return { ...outputs, clusterIdentifier: name, endpoint: host };
-  },
-};
+const REALISTIC_OUTPUTS: Readonly<Record<string, (resource: MockResourceOutputContext, name: string) => PropertyMap>> =
+  {
+    "ec2/networkAclAssociation": ({ hex }) => ({ id: `aclassoc-${hex.slice(0, 17)}` }),
+    "ecr/repository": ({ account, region }, name) => ({
+      registryId: account,
+      repositoryUrl: `${account}.dkr.ecr.${region}.amazonaws.com/${name}`,
+    }),
+    "sqs/queue": ({ partition, region, account }, name) => {
+      const url = `https://sqs.${region}.amazonaws.com/${account}/${name}`;
+      return { id: url, url, arn: `arn:${partition}:sqs:${region}:${account}:${name}` };
+    },
+    "rds/instance": (resource, name) => {
+      const { host, port, outputs } = mockDatabase(resource, name, "db");
+      return { ...outputs, identifier: name, address: host, endpoint: `${host}:${port}` };
+    },
+    "rds/cluster": (resource, name) => {
+      const { host, outputs } = mockDatabase(resource, name, "cluster");
+      return { ...outputs, clusterIdentifier: name, endpoint: host };
+    },
+  };
 
 function mockDatabase(
-  { inputs, hex, partition, region, account }: MockOutputSource,
+  { inputs, hex, partition, region, account }: MockResourceOutputContext,
   name: string,
   kind: "db" | "cluster",
 ): { readonly host: string; readonly port: number | undefined; readonly outputs: PropertyMap } {

@@ -13,7 +13,7 @@ const DEFERRED_MODULES = [
 ];
 
 /** Loads `@pulumi/pulumi`, and defers each of `DEFERRED_MODULES` that isn't loaded yet until its first use. */
-export function loadSdk(): void {
+export function loadPulumiSdkLazily(): void {
   const fromSdk = Module.createRequire(require.resolve("@pulumi/pulumi"));
   const files = DEFERRED_MODULES.map((name) => fromSdk.resolve(name)).filter(
     (file) => require.cache[file] === undefined,

@@ -14,7 +14,7 @@ import { unwrapSecrets } from "./secret-marks";
 const UNKNOWN_AS_TEXT = /\[object Object\]|__pulumiUnknown/;
 
 /** Looks up the mocks for a program's reads from outside its stack, and keeps a list of those reads. */
-export class ExternalReads {
+export class ExternalReadMocker {
   /**
    * The names of the reads so far. Their arguments aren't kept, because the SDK passes secret arguments in plain text.
    */

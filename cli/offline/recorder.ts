@@ -27,7 +27,7 @@ import {
 } from "./aws-resource-model";
 import { type RecordedResource, type StackExport, UNKNOWN_VALUE_MARKER } from "./deployment";
 import { mockKeyResourceOutputs } from "./key-resource-model";
-import { ExternalReads } from "./reads";
+import { ExternalReadMocker } from "./reads";
 import { runWithPatchedSdk } from "./sdk-bookkeeping";
 import { markSecretOutputs, redactSecretProperties, unwrapSecrets } from "./secret-marks";
 import { ThrowAwayKeys } from "./throw-away-keys";
@@ -184,7 +184,7 @@ class RecordingMonitor {
   private readonly transforms = new Map<string, readonly Transform[]>();
   private readonly stackTransforms: Transform[] = [];
   private readonly invokeTransforms: Transform[] = [];
-  readonly reads: ExternalReads;
+  readonly reads: ExternalReadMocker;
   /**
    * The first error of the recording. The request that caused it still gets a normal response, because a rejected
    * registration would reject every output of the resource, and the SDK doesn't handle those promises.
@@ -193,7 +193,7 @@ class RecordingMonitor {
 
   constructor(options: RecordingOptions) {
     this.options = options;
-    this.reads = new ExternalReads(options.mocks);
+    this.reads = new ExternalReadMocker(options.mocks);
     this.keys = options.keys ?? new ThrowAwayKeys();
   }
 

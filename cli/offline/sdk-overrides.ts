@@ -73,7 +73,7 @@ const { invoke } = pulumi.runtime;
 
 /**
  * Replaces `pulumi.runtime.invoke`, because the SDK returns `{}` for an awaited function that has an unknown argument.
- * The replacement converts unknown arguments to text, so that the call reaches the monitor. `ExternalReads` later marks
+ * The replacement converts unknown arguments to text, so that the call reaches the monitor. `ExternalReadMocker` later marks
  * such text as unknown again.
  */
 const UNKNOWN_ARGUMENTS: SdkOverride = {

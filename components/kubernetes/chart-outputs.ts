@@ -21,7 +21,12 @@ class ChartOutputs extends Component {
  * A stack transformation that records which values of each Helm chart are Pulumi outputs. It creates a separate
  * component beside the chart, because an additional input on the chart would upgrade the release.
  */
-export function recordChartOutputs({ type, name, props, opts }: pulumi.ResourceTransformationArgs): undefined {
+export function recordOutputsUsedInHelmValues({
+  type,
+  name,
+  props,
+  opts,
+}: pulumi.ResourceTransformationArgs): undefined {
   if (!HELM_TYPES.includes(type) || opts.id !== undefined || opts.urn !== undefined) return;
   // The provider merges `valueYamlFiles` into the values. So if one of the files is an output, any value may be a
   // secret, and the root path is recorded.

@@ -1,7 +1,7 @@
 import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
 import type { KubernetesAccessPlan } from "../../model/access";
-import { buildCredentialCommand, renderExecKubeconfig, renderUnreachableKubeconfig } from "../../model/kubeconfig";
+import { buildCredentialCommand, renderExecKubeconfig, renderPlaceholderKubeconfig } from "../../model/kubeconfig";
 import { omitUndefined } from "../../model/optional-properties";
 import type { Bastion } from "../access/bastion";
 import { Component } from "../component";
@@ -59,7 +59,7 @@ export class KubernetesProvider extends Component {
       .unsecret(args.authority)
       .apply((caCertificate) => renderExecKubeconfig({ cluster, access, caCertificate, credential }));
     this.kubeconfig = pulumi.runtime.isDryRun()
-      ? withFallbackIfUnknown(clusterKubeconfig, renderUnreachableKubeconfig(cluster), args.vpcId)
+      ? withFallbackIfUnknown(clusterKubeconfig, renderPlaceholderKubeconfig(cluster), args.vpcId)
       : clusterKubeconfig.apply(async (text) => {
           await Promise.all(args.ready.map(waitForOutput));
           await args.reach?.();

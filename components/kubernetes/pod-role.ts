@@ -2,7 +2,7 @@ import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
 import { IAM_LIMITS } from "../../model/iam/iam-document";
 import {
-  describeMissingStackFileEntries,
+  adviseStackFileYamlForPodRole,
   findPodRoleProblems,
   findPodRoleWarnings,
 } from "../../model/iam/pod-role-problems";
@@ -11,7 +11,7 @@ import { buildPodAwsIdentity, type PodAwsIdentity } from "../../model/kubernetes
 import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
 import { omitUndefined } from "../../model/optional-properties";
 import { Component, tagged } from "../component";
-import { createRunError } from "../nodes/imported-secrets";
+import { createPulumiRunError } from "../nodes/imported-secrets";
 import { PalisadeError } from "../palisade-error";
 import { reportWarnings } from "../warnings";
 import { createKubernetesObjects } from "./add-ons";
@@ -73,8 +73,8 @@ export class PodRole extends Component {
       const text = toText(resolvedPolicy);
       const problems = findPodRoleProblems(text, isSecret, cluster.applications);
       if (problems.length === 0) return text;
-      const entries = isSecret ? [] : describeMissingStackFileEntries(text, cluster.applications);
-      throw createRunError([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
+      const entries = isSecret ? [] : adviseStackFileYamlForPodRole(text, cluster.applications);
+      throw createPulumiRunError([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
     };
     // An IAM policy that contains no output is validated at once, before the role is registered.
     if (isFreeOfOutputs(policy)) validatePolicy(policy, false);

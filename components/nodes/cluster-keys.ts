@@ -8,7 +8,7 @@ import { parseKeyRotation } from "../../model/control-plane/key-rotation";
 import type { ClusterPlan } from "../../model/machine/plan";
 import { joinTrustedCaCertificates, listSecretboxKeys, listTrustedKeySets, type SecretsBundle } from "../../pki/bundle";
 import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
-import { parseCaText, parseKeyGenerationLine } from "../../pki/ca-text";
+import { parseCaCertificateAndKey, parseKeyGenerationNumber } from "../../pki/ca-text";
 import { parseJoinTokens } from "../../pki/join-tokens";
 import { listChangedSecretPaths, type SecretDigestsByPath } from "../../pki/key-digests";
 import { renewBundleCas } from "../../pki/renewal";
@@ -16,7 +16,7 @@ import { formatDocsPath } from "../../policy/spelling";
 import { planned } from "../component";
 import { withFallbackIfUnknown } from "../when-resolved";
 import {
-  createRunError,
+  createPulumiRunError,
   type ImportedSecretsBundle,
   readImportedSecretsBundle,
   requireValidSecretsBundle,
@@ -103,14 +103,14 @@ export async function buildActiveSecretsBundle(
   const { cluster } = planned(generations[0], "first keys");
   const buildGeneration = async (generation: number): Promise<SecretsBundle> => {
     const { retired: _, ...generationKeys } = planned(generations[generation], `keys of generation ${generation}`);
-    const replaced = parseKeyGenerationLine(revoked) === generation ? revoked : "";
+    const replaced = parseKeyGenerationNumber(revoked) === generation ? revoked : "";
     const bundle = {
       ...generationKeys,
       ...parseJoinTokens(replaced),
       // With KubeSpan, the cluster keeps its original discovery secret. Nodes with different discovery secrets don't
       // see each other, which would split the mesh.
       cluster: kubeSpan ? cluster : { ...generationKeys.cluster, id: cluster.id },
-      certs: { ...generationKeys.certs, os: parseCaText(replaced) ?? generationKeys.certs.os },
+      certs: { ...generationKeys.certs, os: parseCaCertificateAndKey(replaced) ?? generationKeys.certs.os },
     };
     return keys?.renewedOn === undefined ? bundle : await renewBundleCas(bundle, keys.renewedOn);
   };
@@ -141,7 +141,7 @@ export function assertKeysMatchRunningCluster(
   );
   const changed = listChanges(closest);
   if (changed.some((path) => !REVOKED_PATHS.includes(path))) {
-    throw createRunError(
+    throw createPulumiRunError(
       `palisade:secretsBundle: differs from the running cluster in ${changed.join(", ")}, so no node was changed; restore the previous value, or create a new environment for these secrets`,
     );
   }
@@ -150,12 +150,12 @@ export function assertKeysMatchRunningCluster(
       ? changed.includes("certs.os.key")
       : fingerprint !== undefined && new X509Certificate(closest.certs.os.crt).fingerprint256 !== fingerprint;
   if (hasOtherCa) {
-    throw createRunError(
+    throw createPulumiRunError(
       `palisade:talosAuthority: the cluster has another Talos CA than this stack, so no node was changed; after the command revoke, set what revoke --print-authority prints (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
     );
   }
   if (changed.length > 0) {
-    throw createRunError(
+    throw createPulumiRunError(
       "palisade:talosAuthority: the cluster has other join tokens than this stack, so no node was changed; set all that revoke --print-authority prints. Only the command revoke can rotate them",
     );
   }

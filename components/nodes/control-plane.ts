@@ -6,7 +6,7 @@ import type { ControlPlaneNodePlan, ControlPlanePlan } from "../../model/nodes";
 import { omitUndefined } from "../../model/optional-properties";
 import { encodeUserData, renderCanonicalDocuments } from "../../model/user-data";
 import { Component, planned, tagged } from "../component";
-import { describeHeldBackChanges, pairDeployedAndPlannedVolume } from "./held-changes";
+import { describeDeferredPropertyChanges, pairDeployedAndPlannedVolume } from "./held-changes";
 import { getSubnetId, INSTANCE_METADATA_OPTIONS, resolveAmiId, type SubnetIdsByTierAndZone } from "./instance";
 
 export interface ControlPlaneArgs {
@@ -261,7 +261,7 @@ function describeHeldNodeChanges(
 ): pulumi.Output<string[]> {
   const { instanceType, nodes, volume } = args.controlPlane;
   const running = args.turns?.running?.(identity) ?? instance.tags.apply((tags) => tags?.[CONFIGURATION_DIGEST_TAG]);
-  return describeHeldBackChanges(`control plane node ${identity}`, {
+  return describeDeferredPropertyChanges(`control plane node ${identity}`, {
     "machine configuration": [running, args.digests?.[identity]],
     "instance type": [instance.instanceType, instanceType],
     ...pairDeployedAndPlannedVolume(instance.rootBlockDevice, volume),

@@ -7,7 +7,7 @@ type Volume = Partial<Record<"volumeSize" | "iops" | "throughput", number | unde
 
 /**
  * Returns the deployed and the planned size, IOPS and throughput of an EBS volume, as pairs for
- * `describeHeldBackChanges`.
+ * `describeDeferredPropertyChanges`.
  */
 export function pairDeployedAndPlannedVolume(
   deployed: pulumi.Output<Volume | undefined>,
@@ -25,7 +25,7 @@ export function pairDeployedAndPlannedVolume(
  * sentence, or an empty list. The deployed values are the resource's outputs, which `ignoreChanges` leaves as they are.
  * Unlike the exported state, the outputs include secrets, such as the user data of workers.
  */
-export function describeHeldBackChanges(
+export function describeDeferredPropertyChanges(
   resourceLabel: string,
   properties: Readonly<Record<string, readonly [deployed: Value, planned: Value]>>,
 ): pulumi.Output<string[]> {

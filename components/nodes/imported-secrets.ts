@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { AgeError, decryptAgeFile, isAgeFile } from "../../pki/age";
-import { retireAcceptedKeySet, type SecretsBundle } from "../../pki/bundle";
+import { retireSecondaryRotationKeys, type SecretsBundle } from "../../pki/bundle";
 import type { BundleProblem } from "../../pki/bundle-problem";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { PalisadeError } from "../palisade-error";
@@ -26,7 +26,7 @@ export function readImportedSecretsBundle(
     pulumi.all([text, identity ?? pulumi.output("")]).apply(async ([file, key]) => {
       const yaml = await decryptIfEncrypted(file, key);
       const bundle = await requireValidSecretsBundle("secretsBundle", parseSecretsBundle(yaml, now, mayBeExpired));
-      return retireAcceptedKeySet(bundle);
+      return retireSecondaryRotationKeys(bundle);
     }),
   );
 }
@@ -43,7 +43,7 @@ export async function requireValidSecretsBundle(
     for (const warning of parsed.warnings) await pulumi.log.warn(`palisade:${key}: ${formatBundleProblem(warning)}`);
     return parsed.bundle;
   }
-  throw createRunError(
+  throw createPulumiRunError(
     [`palisade:${key} has problems:`, ...parsed.problems.map((problem) => `  ${formatBundleProblem(problem)}`)].join(
       "\n",
     ),
@@ -62,7 +62,7 @@ async function decryptIfEncrypted(file: string, identity: string): Promise<strin
   } catch (error) {
     if (!(error instanceof AgeError)) throw error;
     const key = error.about === "identity" ? "palisade:secretsBundleIdentity" : "palisade:secretsBundle";
-    throw createRunError(`${key}: ${error.message}; ${error.fix}`);
+    throw createPulumiRunError(`${key}: ${error.message}; ${error.fix}`);
   }
 }
 
@@ -70,7 +70,7 @@ async function decryptIfEncrypted(file: string, identity: string): Promise<strin
  * Creates an error that fails the run with exactly this message. The message is read-only, because the Pulumi SDK would
  * otherwise prefix it with the names of all properties that the error passes through, a dozen of them.
  */
-export function createRunError(message: string): pulumi.RunError {
+export function createPulumiRunError(message: string): pulumi.RunError {
   const error = new PalisadeError(message);
   return Object.defineProperty(error, "message", { get: () => message, set: () => {} });
 }

@@ -8,7 +8,7 @@ import {
   type MachineNodePlan,
   type MachinePlan,
 } from "../../model/machine/plan";
-import { mapSecrets, PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
+import { mapSecretsBundleValues, PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { insertRegistryPasswords } from "../../model/machine/registries";
 import { encodeUserData, renderCanonicalDocuments } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
@@ -76,7 +76,7 @@ export class MachineConfigs extends Component {
     // anything about a value from its digest.
     this.redacted = pulumi.unsecret(
       pulumi.all([bundle, key]).apply(([secrets, digestKey]) => {
-        const digests = mapSecrets(secrets, (path, text) => toRedactedDigest(path, text, digestKey));
+        const digests = mapSecretsBundleValues(secrets, (path, text) => toRedactedDigest(path, text, digestKey));
         return renderAllConfigurations(machines, (node) => renderMachineConfig(cluster, node, digests));
       }),
     );

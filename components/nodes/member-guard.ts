@@ -3,7 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { Component } from "../component";
 import type { ControlPlane } from "./control-plane";
 
-export interface EtcdMemberGuardArgs {
+export interface EtcdMemberRemovalHookArgs {
   readonly controlPlane: ControlPlane;
   readonly reconcile: pulumi.Resource;
   /**
@@ -21,8 +21,8 @@ export interface EtcdMemberGuardArgs {
  *
  * Never change a guard's name or triggers, because deleting the old guard would remove a member that is meant to stay.
  */
-export class EtcdMemberGuard extends Component {
-  constructor(name: string, args: EtcdMemberGuardArgs, opts?: pulumi.ComponentResourceOptions) {
+export class EtcdMemberRemovalHook extends Component {
+  constructor(name: string, args: EtcdMemberRemovalHookArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:MemberGuard", name, opts);
     let previous = args.reconcile;
     for (const [identity, instanceId] of Object.entries(args.controlPlane.instanceIds)) {

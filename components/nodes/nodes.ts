@@ -17,7 +17,7 @@ import { whenResolved } from "../when-resolved";
 import { ControlPlane, type NodeUpdateDependency, type RollingUpdateControls } from "./control-plane";
 import { computeControlPlaneConfigDigests } from "./machine-configs";
 import type { Machines } from "./machines";
-import { EtcdMemberGuard } from "./member-guard";
+import { EtcdMemberRemovalHook } from "./member-guard";
 import { Workers } from "./workers";
 
 export interface NodeComponentsArgs {
@@ -106,7 +106,7 @@ export function createNodeComponents(args: NodeComponentsArgs, opts: pulumi.Comp
   );
   if (reconcile !== undefined) {
     const functionName = plan.reconcile.name;
-    new EtcdMemberGuard("member-guard", { controlPlane, reconcile: reconcile.function, functionName }, opts);
+    new EtcdMemberRemovalHook("member-guard", { controlPlane, reconcile: reconcile.function, functionName }, opts);
   }
   const workerDependencies = watch && reconcile ? [watch.turnOfWorkers(controlPlane.changed, reconcile.function)] : [];
   const workers = new Workers(

@@ -34,20 +34,20 @@ import {
 import {
   type ClusterStatusResponse,
   changesControlPlaneInstanceType,
-  type ExistingNodesKind,
+  type ExistingNodeManagement,
   findOldestApiServerVersion,
   listPlannedControlPlaneNodes,
-  listReasonsToRejectRun,
+  listReasonsToRejectDeployment,
   planRollingUpdateAtStart,
-  planRunWithoutClusterCheck,
+  planUpdateWithoutClusterStatus,
   selectAddOnsForApiServerVersion,
 } from "../../model/control-plane/run-start";
 import type { Plan } from "../../model/plan";
 import { listDifferingDigestPaths } from "../../pki/key-digests";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { NodeUpdateDependency } from "../nodes/control-plane";
-import { createRunError } from "../nodes/imported-secrets";
-import type { SingleNodeUpdater } from "./single-node";
+import { createPulumiRunError } from "../nodes/imported-secrets";
+import type { SoleControlPlaneNodeUpdater } from "./single-node";
 import { failAtEnd } from "./unfinished";
 
 type ReconcileRequest =
@@ -104,7 +104,7 @@ interface InitialState {
    * checked later.
    */
   readonly needsRecheck?: boolean;
-  readonly single?: SingleNodeUpdater | undefined;
+  readonly single?: SoleControlPlaneNodeUpdater | undefined;
   readonly deployed?: DeployedEnvironment | undefined;
 }
 
@@ -116,7 +116,7 @@ interface WatchOptions {
    * cluster.
    */
   listUndeployable?(clusterExists: boolean): Promise<readonly string[]>;
-  openSingle?(status: ClusterStatus): Promise<SingleNodeUpdater | undefined>;
+  openSingle?(status: ClusterStatus): Promise<SoleControlPlaneNodeUpdater | undefined>;
 }
 
 /** Polls the cluster during `pulumi up`, and provides the dependencies that make nodes change one at a time. */
@@ -128,7 +128,7 @@ export class ClusterWatch {
   readonly running: ClusterStatus | undefined | Promise<ClusterStatus | undefined>;
   private resolveRunning: ((status: ClusterStatus | undefined) => void) | undefined;
   readonly roll: RollingUpdatePlan;
-  readonly single: SingleNodeUpdater | undefined;
+  readonly single: SoleControlPlaneNodeUpdater | undefined;
   /** What the stack's state recorded before this run, if the state could be read. */
   readonly deployed: DeployedEnvironment | undefined;
   private readonly plan: Plan;
@@ -174,12 +174,12 @@ export class ClusterWatch {
     opts: pulumi.InvokeOptions,
     { deployed, skipCheck = false, listUndeployable, openSingle }: WatchOptions = {},
   ): Promise<ClusterWatch> {
-    if (pulumi.runtime.isDryRun() || skipCheck) throwIfRejected((await listUndeployable?.(false)) ?? []);
+    if (pulumi.runtime.isDryRun() || skipCheck) throwIfDeploymentRejected((await listUndeployable?.(false)) ?? []);
     if (pulumi.runtime.isDryRun()) return new ClusterWatch(plan, planClusterCreation(plan.controlPlane.nodes), opts);
     if (skipCheck) {
       const reason = `${SKIP_CLUSTER_CHECK_VARIABLE} is set: this run replaces no node, and stores the stack's secrets unchecked`;
       await pulumi.log.warn(reason);
-      return new ClusterWatch(plan, planRunWithoutClusterCheck(plan, reason), opts, { deployed });
+      return new ClusterWatch(plan, planUpdateWithoutClusterStatus(plan, reason), opts, { deployed });
     }
     const answer = await fetchInitialStatus(plan.reconcile.name, opts);
     const initialStatus = isStatus(answer) && hasNodeStatuses(answer) ? answer : undefined;
@@ -187,8 +187,8 @@ export class ClusterWatch {
     const hasUnmanagedNodes = answer === "no-function" && nodes === "unmanaged";
     const needsRecheck = initialStatus === undefined && nodes === "managed";
     const roll = planRollingUpdateAtStart(plan, answer, nodes, deployed);
-    throwIfRejected([
-      ...(initialStatus === undefined ? [] : listReasonsToRejectRun(plan, roll, initialStatus, deployed)),
+    throwIfDeploymentRejected([
+      ...(initialStatus === undefined ? [] : listReasonsToRejectDeployment(plan, roll, initialStatus, deployed)),
       ...((await listUndeployable?.(initialStatus !== undefined && roll.clusterExists)) ?? []),
     ]);
     const single = initialStatus && roll.clusterExists ? await openSingle?.(initialStatus) : undefined;
@@ -210,13 +210,16 @@ export class ClusterWatch {
     if (resolveRunning === undefined) return [];
     const checked = this.waitForStatus([reconcile]).then(
       (status) => {
-        throwIfRejected(listReasonsToRejectRun(plan, this.roll, status, this.deployed), UNCHANGED_OUTCOME);
+        throwIfDeploymentRejected(
+          listReasonsToRejectDeployment(plan, this.roll, status, this.deployed),
+          UNCHANGED_OUTCOME,
+        );
         this.rechecked = status;
         resolveRunning(selectIfClusterExists(status, plan));
         return reconcile;
       },
       (error: Error) => {
-        throw createRunError(
+        throw createPulumiRunError(
           `${UNCHANGED_OUTCOME}: ${error.message} (${formatDocsPath("docs/guides/troubleshooting.md#if-the-function-fails")})`,
         );
       },
@@ -267,7 +270,7 @@ export class ClusterWatch {
     const { kubernetes } = this.plan.versions;
     const status = await this.waitForStatus(await Promise.all([...controlPlanes, reconcile]));
     if (!isKubeletNewerThanApiServer(kubernetes, status.kubernetes)) return reconcile;
-    throw createRunError(
+    throw createPulumiRunError(
       `workers not changed: the API servers run Kubernetes ${status.kubernetes}, and kubelets of v${kubernetes} would be newer. Replace the control plane nodes first, so that they run the new release; see ${formatDocsPath("docs/guides/upgrades.md")}`,
     );
   }
@@ -287,7 +290,7 @@ export class ClusterWatch {
         status.cluster === "none" &&
         status.controlPlanes.every(({ state }) => state === "waiting");
       if (hasNeverFormed) {
-        throw createRunError(
+        throw createPulumiRunError(
           `${NEVER_FORMED_MESSAGE}: run ${formatCliCommand("up", this.plan.environment)} again to start one`,
         );
       }
@@ -320,7 +323,7 @@ export class ClusterWatch {
           ? `run ${formatCliCommand("up", this.plan.environment, "--refresh")} (${formatDocsPath("docs/runbooks/lost-node.md")})`
           : `repair the node, or fix or revert the last change (${formatDocsPath("docs/guides/troubleshooting.md#while-a-node-is-down")})`;
       if (isUnavailable) await pulumi.log.warn(`${text}; see ${formatDocsPath("docs/runbooks/lost-zone.md")}`);
-      else failAtEnd(createRunError(`${text}; ${next}`));
+      else failAtEnd(createPulumiRunError(`${text}; ${next}`));
     }
   }
 
@@ -334,7 +337,7 @@ export class ClusterWatch {
       const lines = new Set(found.flat());
       const next = `${this.roll.reason} (${formatDocsPath("docs/guides/troubleshooting.md#while-a-node-is-down")})`;
       if (lines.size > 0)
-        failAtEnd(createRunError(["the stack file is not fully deployed:", ...lines, next].join("\n  ")));
+        failAtEnd(createPulumiRunError(["the stack file is not fully deployed:", ...lines, next].join("\n  ")));
     });
   }
 
@@ -383,7 +386,7 @@ export class ClusterWatch {
       roll.reason !== undefined &&
       hasNodeRejoinedBeforeRepair(next, now, listPlannedControlPlaneNodes(plan, this.deployed))
     ) {
-      throw createRunError(
+      throw createPulumiRunError(
         `control plane node ${next} was not changed: it votes again, and the cluster can't spare it (${describeProgress(now)}); run ${formatCliCommand("up", plan.environment)} again`,
       );
     }
@@ -400,7 +403,7 @@ export class ClusterWatch {
     const isSameStage = now.rotation?.stored === last.rotation?.stored;
     const changed = isSameStage ? listDifferingDigestPaths(last.keys ?? {}, now.keys) : [];
     if (changed.length > 0) {
-      throw createRunError(
+      throw createPulumiRunError(
         `stopped, because something else has changed the cluster's keys during this run (${changed.join(", ")}); after the command revoke, set palisade:talosAuthority (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
       );
     }
@@ -443,10 +446,10 @@ export class ClusterWatch {
           ? FAILED_BOOT_TIMEOUT_MINUTES
           : PROBLEM_TIMEOUT_MINUTES;
       if (ongoingProblem !== undefined && now - ongoingProblem.since >= timeoutMinutes * MINUTE_MILLISECONDS) {
-        throw createRunError(`waited for ${waitingFor}: ${ongoingProblem.text}`);
+        throw createPulumiRunError(`waited for ${waitingFor}: ${ongoingProblem.text}`);
       }
       if (now - start >= controlPlanes * NODE_TIMEOUT_MINUTES * MINUTE_MILLISECONDS) {
-        throw createRunError(
+        throw createPulumiRunError(
           `waited ${controlPlanes * NODE_TIMEOUT_MINUTES} minutes for ${waitingFor}: ${describeProgress(answer)}; run ${formatCliCommand("up", this.plan.environment)} again to continue from here`,
         );
       }
@@ -520,8 +523,8 @@ function hasNodeStatuses({ controlPlanes }: ClusterStatus): boolean {
  * Throws an error that lists the reasons to reject the run, if there are any. `outcome` is the first line of the
  * message.
  */
-export function throwIfRejected(reasons: readonly string[], outcome = "nothing was changed"): void {
-  if (reasons.length > 0) throw createRunError([`${outcome}:`, ...reasons].join("\n  "));
+export function throwIfDeploymentRejected(reasons: readonly string[], outcome = "nothing was changed"): void {
+  if (reasons.length > 0) throw createPulumiRunError([`${outcome}:`, ...reasons].join("\n  "));
 }
 
 /** Returns the status if it shows that a cluster exists or has existed, and otherwise undefined. */
@@ -536,7 +539,7 @@ function selectIfClusterExists(status: ClusterStatus, plan: Plan): ClusterStatus
 async function findExistingNodesKind(
   { target }: ReconcileLambdaPlan,
   opts: pulumi.InvokeOptions,
-): Promise<ExistingNodesKind> {
+): Promise<ExistingNodeManagement> {
   const filters = [
     { name: "tag:palisade:environment", values: [target.environment] },
     { name: "tag:palisade:role", values: ["control-plane", "worker"] },

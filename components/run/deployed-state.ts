@@ -6,7 +6,7 @@ import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { listOutageWarnings, listRejectedChanges } from "../../model/change/compare";
 import {
-  buildSnapshotFromPlan,
+  buildConfigSnapshotFromPlan,
   type ConfigSnapshot,
   withResolvedControlPlaneAmi,
 } from "../../model/change/config-snapshot";
@@ -66,7 +66,7 @@ export function listUndeployableChanges(
   const accepted = [...readAcceptedKeys(), ...(process.env[SKIP_BACKUP_ENV_VAR] === "true" ? ["backups"] : [])];
   return listRejectedChanges(
     configuration,
-    withResolvedControlPlaneAmi(buildSnapshotFromPlan(plan, hasSecretsBundle), ami),
+    withResolvedControlPlaneAmi(buildConfigSnapshotFromPlan(plan, hasSecretsBundle), ami),
     accepted,
   );
 }
@@ -76,7 +76,7 @@ export function listUndeployableChanges(
  * before confirming, and again in the update.
  */
 export async function warnAboutOutages({ configuration }: DeployedEnvironment, plan: Plan): Promise<void> {
-  for (const outage of listOutageWarnings(configuration, buildSnapshotFromPlan(plan, false))) {
+  for (const outage of listOutageWarnings(configuration, buildConfigSnapshotFromPlan(plan, false))) {
     await pulumi.log.warn(`Outage: ${outage}`);
   }
 }
@@ -85,7 +85,7 @@ export async function warnAboutOutages({ configuration }: DeployedEnvironment, p
  * Returns the reason to reject a run whose cluster exists although the state has none of its resources, because the run
  * would create them a second time. The list is empty if the user has accepted a change of `account.stateBucket`.
  */
-export function listEmptyStateRejections(): readonly string[] {
+export function listClusterWithoutStateErrors(): readonly string[] {
   if (readAcceptedKeys().includes("account.stateBucket")) return [];
   return [
     `palisade:account.stateBucket: the environment's cluster exists, but the stack's state is empty; restore the value, or copy the state with pulumi stack export and import. If it is lost, see ${formatDocsPath("docs/runbooks/lost-region.md")}`,

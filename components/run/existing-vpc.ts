@@ -6,7 +6,7 @@ import type { Plan } from "../../model/plan";
 import { createClient } from "../../operations/aws-client";
 import { requireCallerInAccount } from "../../operations/aws-identity";
 import { ExpectedError } from "../../operations/expected-error";
-import { throwIfRejected } from "./cluster-watch";
+import { throwIfDeploymentRejected } from "./cluster-watch";
 
 /**
  * The environment variable that skips the check of the existing VPC, for a repair that can't wait for the VPC's owner.
@@ -32,7 +32,10 @@ export async function checkExistingVpc(config: StackConfig, plan: Plan): Promise
     const { problems, warnings } = await checkVpcAgainstStackFile(client, config, plan);
     for (const warning of warnings) await pulumi.log.warn(formatProblem(warning));
     if (problems.length === 0) return;
-    throwIfRejected([...problems.map(formatProblem), `For a repair that can't wait, set ${SKIP_VPC_CHECK}=true.`]);
+    throwIfDeploymentRejected([
+      ...problems.map(formatProblem),
+      `For a repair that can't wait, set ${SKIP_VPC_CHECK}=true.`,
+    ]);
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
     await pulumi.log.warn(`${unchecked}: ${error.message}`);

@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { buildSnapshotFromPlan, withResolvedControlPlaneAmi } from "../../model/change/config-snapshot";
-import { listInstanceActions } from "../../model/change/instance-effects";
+import { buildConfigSnapshotFromPlan, withResolvedControlPlaneAmi } from "../../model/change/config-snapshot";
+import { listPlannedInstanceChanges } from "../../model/change/instance-effects";
 import type { Plan } from "../../model/plan";
 import { createClient, SLOW_CALL_OPTIONS } from "../../operations/aws-client";
 import { fetchAmiId } from "../nodes/instance";
-import { type ClusterWatch, throwIfRejected } from "./cluster-watch";
+import { type ClusterWatch, throwIfDeploymentRejected } from "./cluster-watch";
 
 const SKIP_LAUNCH_CHECK_VARIABLE = "PALISADE_SKIP_LAUNCH_CHECK";
 
@@ -26,8 +26,8 @@ export async function checkControlPlaneCanLaunch(
   )
     return;
   const ami = await fetchAmiId(plan.controlPlane.image, plan.controlPlane.architecture, opts);
-  const plannedNodes = withResolvedControlPlaneAmi(buildSnapshotFromPlan(plan, false), ami).controlPlane ?? [];
-  const [instance] = listInstanceActions("control-plane", deployed, plannedNodes)
+  const plannedNodes = withResolvedControlPlaneAmi(buildConfigSnapshotFromPlan(plan, false), ami).controlPlane ?? [];
+  const [instance] = listPlannedInstanceChanges("control-plane", deployed, plannedNodes)
     .filter(({ action }) => action === "replaced" || action === "restarted")
     .map(({ name }) => name.replace("control-plane-", ""))
     .filter((identity) => !watch.roll.held.has(identity))
@@ -42,5 +42,5 @@ export async function checkControlPlaneCanLaunch(
     .catch((error: Error) => pulumi.log.warn(`The launch of control plane nodes is not checked: ${error.message}`))
     .finally(() => client.destroy());
   if (typeof problem === "string")
-    throwIfRejected([problem, `To skip this check, set ${SKIP_LAUNCH_CHECK_VARIABLE}=true.`]);
+    throwIfDeploymentRejected([problem, `To skip this check, set ${SKIP_LAUNCH_CHECK_VARIABLE}=true.`]);
 }

@@ -10,12 +10,12 @@ import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
 import { getLambdaBundlePath } from "../../operations/bundle-file";
 import { isChartIntact } from "../../operations/downloads";
-import { createRunError } from "../nodes/imported-secrets";
+import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
-import { ClusterWatch, SKIP_CLUSTER_CHECK_VARIABLE, throwIfRejected } from "./cluster-watch";
+import { ClusterWatch, SKIP_CLUSTER_CHECK_VARIABLE, throwIfDeploymentRejected } from "./cluster-watch";
 import { checkClusterAccess, downloadHelmCharts, getCliEntryPath, waitForKubernetesApi } from "./commands";
 import {
-  listEmptyStateRejections,
+  listClusterWithoutStateErrors,
   listUndeployableChanges,
   readDeployedState,
   warnAboutOutages,
@@ -24,8 +24,8 @@ import { checkExistingVpc } from "./existing-vpc";
 import { checkControlPlaneCanLaunch } from "./launch-check";
 import { warnWithoutPolicyPack } from "./policy-pack-warning";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
-import { SingleNodeUpdater, SKIP_BACKUP_ENV_VAR } from "./single-node";
-import { warnAboutUnchangedAmis } from "./unchanged-amis";
+import { SKIP_BACKUP_ENV_VAR, SoleControlPlaneNodeUpdater } from "./single-node";
+import { warnIfTalosChangesWithoutNewAmis } from "./unchanged-amis";
 import { failIfUnfinished } from "./unfinished";
 import { checkUnknownInstanceTypes } from "./unknown-instance-types";
 
@@ -57,7 +57,7 @@ export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment
     const accountSettings = Object.entries(deployed.configuration.settings).filter(([key]) =>
       /^account\.(id|region)$/.test(key),
     );
-    throwIfRejected(listUndeployableChanges({ settings: Object.fromEntries(accountSettings) }, plan));
+    throwIfDeploymentRejected(listUndeployableChanges({ settings: Object.fromEntries(accountSettings) }, plan));
     await warnAboutOutages(deployed, plan);
   }
   if (hasEngine && !pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment);
@@ -75,13 +75,14 @@ export async function startClusterWatch(
     deployed,
     listUndeployable: async (clusterExists) => {
       if (deployed === undefined || !(clusterExists || deployed.hasCluster)) return [];
-      if (deployed.isEmpty) return listEmptyStateRejections();
-      await warnAboutUnchangedAmis(deployed.images, plan, opts);
+      if (deployed.isEmpty) return listClusterWithoutStateErrors();
+      await warnIfTalosChangesWithoutNewAmis(deployed.images, plan, opts);
       const ami = await fetchAmiId(plan.controlPlane.image, plan.controlPlane.architecture, opts);
       return listUndeployableChanges(deployed.configuration, plan, hasSecretsBundle, ami);
     },
     skipCheck: process.env[SKIP_CLUSTER_CHECK_VARIABLE] === "true",
-    openSingle: (status) => SingleNodeUpdater.open(plan, status, opts, process.env[SKIP_BACKUP_ENV_VAR] === "true"),
+    openSingle: (status) =>
+      SoleControlPlaneNodeUpdater.open(plan, status, opts, process.env[SKIP_BACKUP_ENV_VAR] === "true"),
   });
   await checkControlPlaneCanLaunch(plan, watch, opts);
   return watch;
@@ -118,7 +119,7 @@ export function addDefaultEnvironmentArgs<Args extends PartialEnvironmentArgs>(
     watch:
       args.watch ??
       failIfUnfinished(async () => {
-        if (plan.standby?.stage === "waiting") throw createRunError(STANDBY_NEEDS_DEPLOY);
+        if (plan.standby?.stage === "waiting") throw createPulumiRunError(STANDBY_NEEDS_DEPLOY);
         const deployed = await prepareDeployment(plan);
         return await startClusterWatch(plan, getInvokeOptions(), deployed, args.imported !== undefined);
       }),

@@ -8,18 +8,21 @@ import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
 import { listRejectedChanges } from "../../model/change/compare";
 import {
-  buildSnapshotFromPlan,
-  type InstanceSnapshot,
+  buildConfigSnapshotFromPlan,
+  type InstanceConfigSnapshot,
   withResolvedControlPlaneAmi,
 } from "../../model/change/config-snapshot";
 import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
 import { formatClusterProblem } from "../../model/control-plane/rolling-update";
-import { type SingleNodeReport, singleNodeReportSchema } from "../../model/control-plane/single-node";
+import {
+  type SoleControlPlaneNodeStatus,
+  soleControlPlaneNodeStatusSchema,
+} from "../../model/control-plane/single-node";
 import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
 import { formatDocsPath } from "../../policy/spelling";
-import { createRunError } from "../nodes/imported-secrets";
+import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
 import { computeControlPlaneConfigDigests } from "../nodes/machine-configs";
 
@@ -44,7 +47,7 @@ type SingleNodeStep = "inspect" | "backup" | "apply";
 interface InitialNodeState {
   readonly plan: Plan;
   readonly opts: pulumi.InvokeOptions;
-  readonly running: InstanceSnapshot;
+  readonly running: InstanceConfigSnapshot;
   readonly talos: string | undefined;
   readonly ami: string;
   readonly hasNewDigest: boolean;
@@ -52,7 +55,7 @@ interface InitialNodeState {
 }
 
 /** Updates a cluster's only control plane node in place, through the `reconcile` Lambda function. */
-export class SingleNodeUpdater {
+export class SoleControlPlaneNodeUpdater {
   private readonly start: InitialNodeState;
 
   private constructor(start: InitialNodeState) {
@@ -68,7 +71,7 @@ export class SingleNodeUpdater {
     status: ClusterStatus,
     opts: pulumi.InvokeOptions,
     skipBackup = false,
-  ): Promise<SingleNodeUpdater | undefined> {
+  ): Promise<SoleControlPlaneNodeUpdater | undefined> {
     const { controlPlane } = plan;
     const [node, ...others] = status.controlPlanes;
     if (controlPlane.nodes.length > 1 || others.length + status.extraMembers.length > 0) return undefined;
@@ -85,7 +88,15 @@ export class SingleNodeUpdater {
       volumeGiB: instance.rootBlockDevices[0]?.volumeSize,
     };
     const hasNewDigest = node.configuration !== computeControlPlaneConfigDigests(plan.machines)[node.identity];
-    const single = new SingleNodeUpdater({ plan, opts, running, talos: status.talos, ami, hasNewDigest, skipBackup });
+    const single = new SoleControlPlaneNodeUpdater({
+      plan,
+      opts,
+      running,
+      talos: status.talos,
+      ami,
+      hasNewDigest,
+      skipBackup,
+    });
     // A failed inspection is tolerated here, because the Lambda function of Palisade 0.1.0 (commit 27369fb) rejects the
     // request. `change` checks again after the Lambda function has been updated.
     const report = await single.invokeStep("inspect");
@@ -128,13 +139,13 @@ export class SingleNodeUpdater {
     return reconcile;
   }
 
-  private needsBackup(report: SingleNodeReport | undefined): boolean {
+  private needsBackup(report: SoleControlPlaneNodeStatus | undefined): boolean {
     const { hasNewDigest, plan, running } = this.start;
     const hasNewType = running.instanceType !== plan.controlPlane.instanceType;
     return (hasNewDigest || hasNewType || report?.configuration === "outdated") && !this.start.skipBackup;
   }
 
-  private assertChangeIsPossible(report: SingleNodeReport | undefined, outcome: string): void {
+  private assertChangeIsPossible(report: SoleControlPlaneNodeStatus | undefined, outcome: string): void {
     const { ami, hasNewDigest, plan, running, skipBackup, talos } = this.start;
     const settings = omitUndefined({
       ...report?.fixed,
@@ -144,9 +155,9 @@ export class SingleNodeUpdater {
     });
     const configuration = hasNewDigest || report?.configuration === "outdated" ? "outdated" : undefined;
     const deployed = { settings, controlPlane: [{ ...running, configuration }] };
-    const planned = withResolvedControlPlaneAmi(buildSnapshotFromPlan(plan, false), ami);
+    const planned = withResolvedControlPlaneAmi(buildConfigSnapshotFromPlan(plan, false), ami);
     const problems = listRejectedChanges(deployed, planned, skipBackup ? ["backups"] : []);
-    if (problems.length > 0) throw createRunError([`${outcome}:`, ...problems].join("\n  "));
+    if (problems.length > 0) throw createPulumiRunError([`${outcome}:`, ...problems].join("\n  "));
   }
 
   /**
@@ -157,14 +168,14 @@ export class SingleNodeUpdater {
     step: SingleNodeStep,
     outcome: string,
     minutes: number,
-    findProblem?: (report: SingleNodeReport) => string | undefined,
-  ): Promise<SingleNodeReport> {
+    findProblem?: (report: SoleControlPlaneNodeStatus) => string | undefined,
+  ): Promise<SoleControlPlaneNodeStatus> {
     const end = Date.now() + minutes * 60_000;
     for (;;) {
       const answer = await this.invokeStep(step);
       const problem = typeof answer === "string" ? answer : findProblem?.(answer);
       if (typeof answer !== "string" && problem === undefined) return answer;
-      if (Date.now() >= end) throw createRunError(`${outcome}: ${problem}`);
+      if (Date.now() >= end) throw createPulumiRunError(`${outcome}: ${problem}`);
       await pulumi.log.info(`waiting for the control plane node: ${problem}`, undefined, undefined, true);
       await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MILLISECONDS));
     }
@@ -174,12 +185,12 @@ export class SingleNodeUpdater {
    * Runs one step in the `reconcile` Lambda function. Returns its report on the node, or a string with the reason for a
    * failure.
    */
-  private async invokeStep(step: SingleNodeStep): Promise<SingleNodeReport | string> {
+  private async invokeStep(step: SingleNodeStep): Promise<SoleControlPlaneNodeStatus | string> {
     const { plan, opts } = this.start;
     const input = JSON.stringify({ request: "single-node", step });
     try {
       const { result } = await lambda.getInvocation({ functionName: plan.reconcile.name, input }, opts);
-      const report = singleNodeReportSchema.safeParse(JSON.parse(result));
+      const report = soleControlPlaneNodeStatusSchema.safeParse(JSON.parse(result));
       if (report.success) return report.data;
       const { problem } = parseClusterStatus(result);
       return problem === undefined ? "the function did not report on the node" : formatClusterProblem(problem);
@@ -191,7 +202,7 @@ export class SingleNodeUpdater {
   }
 }
 
-function describeWait({ configuration, apiReady }: SingleNodeReport): string | undefined {
+function describeWait({ configuration, apiReady }: SoleControlPlaneNodeStatus): string | undefined {
   if (configuration === "unknown") return "Talos does not answer";
   if (configuration === "outdated") return "it has not rebooted";
   return apiReady ? undefined : "its API server is not ready";

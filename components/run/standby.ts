@@ -2,8 +2,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { StackConfig } from "../../config/schema/schema";
 import { getStandbyStage } from "../../config/schema/standby-schema";
-import { describeIdleStandby } from "../../model/standby";
-import { createRunError } from "../nodes/imported-secrets";
+import { formatStandbyAwaitsFailover } from "../../model/standby";
+import { createPulumiRunError } from "../nodes/imported-secrets";
 
 /**
  * Stops the update of a standby that waits for its failover, by throwing an error as soon as `last` is registered.
@@ -14,5 +14,5 @@ import { createRunError } from "../nodes/imported-secrets";
 export async function stopIfStandbyAwaitsFailover(config: StackConfig, last: pulumi.Resource): Promise<void> {
   if (getStandbyStage(config) !== "waiting" || pulumi.runtime.isDryRun()) return;
   await new Promise((resolve) => last.urn.apply(resolve));
-  throw createRunError(describeIdleStandby(config.environment));
+  throw createPulumiRunError(formatStandbyAwaitsFailover(config.environment));
 }

@@ -5,7 +5,7 @@ import type { Plan } from "../../model/plan";
 import { formatDocsPath } from "../../policy/spelling";
 import { fetchAmiId } from "../nodes/instance";
 
-export async function warnAboutUnchangedAmis(
+export async function warnIfTalosChangesWithoutNewAmis(
   deployed: NodeImages,
   plan: Plan,
   opts: pulumi.InvokeOptions,

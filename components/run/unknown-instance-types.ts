@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Plan } from "../../model/plan";
 import { createClient } from "../../operations/aws-client";
 import { ExpectedError } from "../../operations/expected-error";
-import { throwIfRejected } from "./cluster-watch";
+import { throwIfDeploymentRejected } from "./cluster-watch";
 
 /**
  * Rejects the run if the plan has an instance type that Palisade doesn't know and AWS doesn't offer. If the check can't
@@ -20,7 +20,7 @@ export async function checkUnknownInstanceTypes({ unknownTypes, account }: Plan)
     require("../../operations/instance-types") as typeof import("../../operations/instance-types");
   const client = createClient(EC2, account);
   try {
-    throwIfRejected(await findInstanceTypeProblems(client, unknownTypes, account.region));
+    throwIfDeploymentRejected(await findInstanceTypeProblems(client, unknownTypes, account.region));
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
     await pulumi.log.warn(`The instance types are not checked: ${error.message}`);

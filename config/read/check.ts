@@ -8,7 +8,7 @@ import { ACCESS_VALIDATION_RULES } from "../rules/access";
 import { ACCOUNT_VALIDATION_RULES } from "../rules/account";
 import { ADD_ON_VALIDATION_RULES } from "../rules/add-ons";
 import { APPLICATION_VALIDATION_RULES } from "../rules/applications";
-import { COLLECTOR_AND_MIRROR_VALIDATION_RULES } from "../rules/collector-and-mirrors";
+import { SIEM_AND_MIRROR_VALIDATION_RULES } from "../rules/collector-and-mirrors";
 import { NETWORK_VALIDATION_RULES } from "../rules/network";
 import { NODE_VALIDATION_RULES } from "../rules/nodes";
 import { REGISTRY_VALIDATION_RULES } from "../rules/registries";
@@ -19,11 +19,11 @@ import { readTalosPatches } from "../talos/patches";
 import { readAwsSettings } from "./aws-settings";
 import { parseConfigValue } from "./json-text";
 import { CONFIG_NAMESPACE } from "./namespace";
-import { findSecretPaths, formatConfigPath, formatPathBelowKey, formatRedactedValue } from "./redacted-text";
+import { findSecretPaths, formatConfigPath, formatNestedConfigKeyPath, formatRedactedValue } from "./redacted-text";
 import { findPasswordProblems } from "./registry-passwords";
 import { findProtoKeyPaths, RESERVED_KEY_NAME_FAULT } from "./reserved-key-names";
 import { getObjectShape, getOwnProperty, getSchemaAndValueAt } from "./schema-walk";
-import { isSecretKey, SECRET_PLACEHOLDER, type SecretValue, validateSecretValues } from "./secret-values";
+import { isSecretConfigKey, SECRET_PLACEHOLDER, type SecretValue, validateSecretValues } from "./secret-values";
 import { suggestFixForUnknownKey } from "./suggestion";
 import { extractValidParts } from "./valid-part";
 import { suggestParentSection, ZodIssueConverter } from "./zod-issues";
@@ -61,7 +61,7 @@ export type PlanCheck = (config: StackConfig) => readonly Problem[];
 const VALIDATION_RULES: readonly ValidationRule[] = [
   ...ACCOUNT_VALIDATION_RULES,
   ...NETWORK_VALIDATION_RULES,
-  ...COLLECTOR_AND_MIRROR_VALIDATION_RULES,
+  ...SIEM_AND_MIRROR_VALIDATION_RULES,
   ...ACCESS_VALIDATION_RULES,
   ...NODE_VALIDATION_RULES,
   ...APPLICATION_VALIDATION_RULES,
@@ -123,7 +123,7 @@ function checkForeignKey(fullKey: string, text: string): readonly Problem[] {
   const parsed = parseConfigValue(text);
   const value = "value" in parsed ? parsed.value : text;
   return findSecretPaths({ [fullKey]: value }).map(([, ...path]) => ({
-    path: formatPathBelowKey(fullKey, path),
+    path: formatNestedConfigKeyPath(fullKey, path),
     message: "is a secret in plain text",
     fix: "set it with pulumi config set --secret, and replace the secret if the file was shared",
   }));
@@ -141,7 +141,7 @@ function parseKeys({ values, isSecret, now }: ConfigValues): ParsedKeys {
       continue;
     }
     const name = fullKey.slice(CONFIG_NAMESPACE.length + 1);
-    if (isSecretKey(name)) {
+    if (isSecretConfigKey(name)) {
       secrets.set(name, { text, secret: isSecret(fullKey), mayBeExpired: `${CONFIG_NAMESPACE}:keys` in values });
     } else if (!SECTION_NAMES.includes(name)) {
       problems.push({
@@ -177,7 +177,7 @@ function parseKeys({ values, isSecret, now }: ConfigValues): ParsedKeys {
  */
 export function readUnvalidatedSections(source: ConfigValues): Readonly<Record<string, unknown>> {
   const keys = Object.keys(source.values).filter((key) => key.startsWith(`${CONFIG_NAMESPACE}:`));
-  const names = keys.map((key) => key.slice(CONFIG_NAMESPACE.length + 1)).filter((name) => !isSecretKey(name));
+  const names = keys.map((key) => key.slice(CONFIG_NAMESPACE.length + 1)).filter((name) => !isSecretConfigKey(name));
   return { ...Object.fromEntries(names.map((name) => [name, null])), ...parseKeys(source).input };
 }
 

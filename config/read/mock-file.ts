@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { ConfigError } from "../error";
 import { readFileText } from "./file-text";
-import { formatPathBelowKey } from "./redacted-text";
+import { formatNestedConfigKeyPath } from "./redacted-text";
 import { readStackYaml } from "./stack-yaml";
 
 const mockValuesSchema = z.record(z.string(), z.json(), "must be a map");
@@ -43,11 +43,11 @@ export function readMockFile(directory: string, environment: string): readonly O
   if (!existsSync(join(directory, name))) return [];
   const read = readFileText(name, "mock file", directory);
   if ("fault" in read) throw new ConfigError(name, [{ path: name, message: read.fault.wrong, fix: read.fault.fix }]);
-  const { value, problems } = readStackYaml(name, read.text, (path) => formatPathBelowKey(name, path));
+  const { value, problems } = readStackYaml(name, read.text, (path) => formatNestedConfigKeyPath(name, path));
   const { data, error } = z.array(mockSchema, "must be a list").safeParse(value ?? []);
   if (data !== undefined && problems.length === 0) return data;
   const fix = "write each mock as - { read: NAME, outputs: { KEY: VALUE } }";
   const issues =
-    error?.issues.map(({ path, message }) => ({ path: formatPathBelowKey(name, path), message, fix })) ?? [];
+    error?.issues.map(({ path, message }) => ({ path: formatNestedConfigKeyPath(name, path), message, fix })) ?? [];
   throw new ConfigError(name, [...problems, ...issues]);
 }

@@ -1,7 +1,7 @@
 /** Adds the settings of `Pulumi.yaml` to those of a stack file, as `mergeConfig` of the Pulumi CLI does. */
 import type { Problem } from "../error";
 import { PROJECT_FILE_NAME, type ProjectSetting } from "./project-file";
-import { formatPathBelowKey, formatRedactedName } from "./redacted-text";
+import { formatNestedConfigKeyPath, formatRedactedName } from "./redacted-text";
 import { isObject } from "./schema-walk";
 
 type PathPart = string | number;
@@ -48,7 +48,7 @@ export function mergeProjectSettings(
     const after = setPath(before, path, path.length === 0 ? value : coerce(value));
     if (after === undefined) reject("does not fit the value that the stack has there", "correct the path");
     else values.set(root, after);
-    inherited.push(formatPathBelowKey(root, path));
+    inherited.push(formatNestedConfigKeyPath(root, path));
   }
   return { values, inherited, problems };
 }

@@ -71,7 +71,7 @@ export function formatRedactedName(name: string): string {
  * Formats a path below a configuration key in the syntax of `pulumi config set --path`, such as
  * `other:key.list[0]["a.b"]`.
  */
-export function formatPathBelowKey(fullKey: string, path: Path): string {
+export function formatNestedConfigKeyPath(fullKey: string, path: Path): string {
   const start = fullKey.indexOf(":") + 1;
   const parts = path.map((part) => {
     if (typeof part === "number") return `[${part}]`;
@@ -85,5 +85,5 @@ export function formatPathBelowKey(fullKey: string, path: Path): string {
 /** Formats a path in Palisade's configuration for a message, such as `palisade:workers[0].labels["a.b"]`. */
 export function formatConfigPath(path: Path): string {
   const [first = "", ...rest] = path;
-  return formatPathBelowKey(`palisade:${String(first)}`, rest);
+  return formatNestedConfigKeyPath(`palisade:${String(first)}`, rest);
 }

@@ -2,7 +2,7 @@
 
 import { isAgeFile } from "../../pki/age";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
-import { parseCaText } from "../../pki/ca-text";
+import { parseCaCertificateAndKey } from "../../pki/ca-text";
 import type { Problem } from "../error";
 import { SECRET_CONFIG_KEYS, type SecretConfigKey } from "../schema/schema";
 import { formatConfigPath } from "./redacted-text";
@@ -25,7 +25,7 @@ export type SecretValues = ReadonlyMap<SecretConfigKey, SecretValue>;
 type Fault = Omit<Problem, "path" | "got">;
 
 /** Returns whether a key name, without its namespace, is one of Palisade's secret keys. */
-export function isSecretKey(name: string): name is SecretConfigKey {
+export function isSecretConfigKey(name: string): name is SecretConfigKey {
   return SECRET_CONFIG_KEYS.some((secretKey) => secretKey === name);
 }
 
@@ -78,7 +78,7 @@ const FORMAT_CHECKS: Readonly<
   secretsBundle: checkSecretsBundle,
   secretsBundleIdentity: checkAgeIdentity,
   talosAuthority: (text) =>
-    text === SECRET_PLACEHOLDER || parseCaText(text) !== undefined
+    text === SECRET_PLACEHOLDER || parseCaCertificateAndKey(text) !== undefined
       ? []
       : [{ message: "is not a CA with its key", fix: "set what the command revoke --print-authority prints" }],
 };

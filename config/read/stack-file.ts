@@ -16,7 +16,7 @@ import {
   readProjectFile,
 } from "./project-file";
 import { mergeProjectSettings } from "./project-settings";
-import { findSecretPaths, formatPathBelowKey, formatRedactedName, formatRedactedValue } from "./redacted-text";
+import { findSecretPaths, formatNestedConfigKeyPath, formatRedactedName, formatRedactedValue } from "./redacted-text";
 import { getObjectShape, isObject } from "./schema-walk";
 import { containsKnownSecretFormat, isPulumiCiphertext } from "./secret-detection";
 import { SECRET_PLACEHOLDER } from "./secret-values";
@@ -148,8 +148,8 @@ export function parseStackFile(
   const formatPath = ([first, second, ...rest]: readonly PropertyKey[]): string => {
     if (first === undefined) return name;
     if (first !== "config" || second === undefined)
-      return `${name}: ${formatPathBelowKey(String(first), second === undefined ? [] : [second, ...rest])}`;
-    return formatPathBelowKey(fullKey(String(second)), rest);
+      return `${name}: ${formatNestedConfigKeyPath(String(first), second === undefined ? [] : [second, ...rest])}`;
+    return formatNestedConfigKeyPath(fullKey(String(second)), rest);
   };
   const { value: root, problems: yamlProblems } = readStackYaml(name, text, formatPath);
   if (!isObject(root))
@@ -274,7 +274,7 @@ function findDuplicateKeyForms(names: readonly string[], project: string): reado
       ? []
       : [
           createProblem(
-            formatPathBelowKey(key, []),
+            formatNestedConfigKeyPath(key, []),
             "is given twice, in two spellings",
             `keep one of ${formatRedactedName(other)} and ${formatRedactedName(name)}`,
           ),
@@ -285,10 +285,10 @@ function findDuplicateKeyForms(names: readonly string[], project: string): reado
 /** Finds values below `secure` that Pulumi did not encrypt, and plain-text secrets beside encrypted ones. */
 function checkSecureValues(key: string, value: unknown): readonly Problem[] {
   const isPlainSection = key.startsWith(`${CONFIG_NAMESPACE}:`) && !isQualifiedSecretKey(key);
-  const action = isPlainSection ? "remove it" : `run pulumi config set --secret ${formatPathBelowKey(key, [])}`;
+  const action = isPlainSection ? "remove it" : `run pulumi config set --secret ${formatNestedConfigKeyPath(key, [])}`;
   const unencrypted = findUnencryptedPaths(value).map((path) =>
     createProblem(
-      formatPathBelowKey(key, path),
+      formatNestedConfigKeyPath(key, path),
       "has a text below secure that is not encrypted",
       `${action}, and replace the secret if the file was shared`,
     ),
@@ -296,7 +296,7 @@ function checkSecureValues(key: string, value: unknown): readonly Problem[] {
   if (!containsSecure(value) || isSecure(value)) return unencrypted;
   const beside = findSecretPaths(removeSecureValues(value)).map((path) =>
     createProblem(
-      formatPathBelowKey(key, path),
+      formatNestedConfigKeyPath(key, path),
       "is a secret in plain text",
       `${EXPOSED_SECRET_FIX}: anyone who can read the stack file knows it`,
     ),

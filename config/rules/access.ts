@@ -1,6 +1,6 @@
 /** Validates that the access methods in a stack file are complete and fit the network. */
 import { getInstanceArchitecture } from "../schema/instance-type";
-import { isBehindTransitGateway, listCollectorAndMirrorCidrs } from "./collector-and-mirrors";
+import { isBehindTransitGateway, listSiemAndRegistryMirrorCidrs } from "./collector-and-mirrors";
 import { hasTransitGatewayDestination } from "./egress";
 import { type ValidationRule, violationIf } from "./validation-rule";
 import { hasExistingVpc } from "./vpc";
@@ -55,7 +55,9 @@ const checkTransitGateway: ValidationRule = (sections) => {
         networks.length === 0 &&
         clients.length === 0 &&
         !hasTransitGatewayDestination(sections) &&
-        listCollectorAndMirrorCidrs(sections).every(({ block }) => isBehindTransitGateway(sections, block) === false),
+        listSiemAndRegistryMirrorCidrs(sections).every(
+          ({ block }) => isBehindTransitGateway(sections, block) === false,
+        ),
       ["access", "transitGatewayId"],
       "has no network behind it",
       "set access.adminCidrs, applications.cidrs or a private network of a destination, the collector or a mirror, or remove it",

@@ -28,7 +28,10 @@ import { lacksRouteToPrivateNetworks } from "./vpc";
 type Blocks = readonly (string | undefined)[] | undefined;
 
 /** Returns the valid CIDR blocks of the log collector (`logs.siem`) and of the registry mirrors. */
-export function listCollectorAndMirrorCidrs({ logs, registryMirrors }: ValidConfigSections): readonly ConfiguredCidr[] {
+export function listSiemAndRegistryMirrorCidrs({
+  logs,
+  registryMirrors,
+}: ValidConfigSections): readonly ConfiguredCidr[] {
   return [
     ...parseConfiguredCidrs(["logs", "siem", "cidrs"], logs?.siem?.cidrs),
     ...(registryMirrors ?? []).flatMap((mirror, index) =>
@@ -47,7 +50,7 @@ export function isBehindTransitGateway({ network }: ValidConfigSections, block: 
 }
 
 const checkRoutes: ValidationRule = (sections) =>
-  listCollectorAndMirrorCidrs(sections).flatMap(({ path, block }) => [
+  listSiemAndRegistryMirrorCidrs(sections).flatMap(({ path, block }) => [
     ...violationIf(
       isBehindTransitGateway(sections, block) === true && lacksRouteToPrivateNetworks(sections),
       path,
@@ -64,7 +67,7 @@ const checkRoutes: ValidationRule = (sections) =>
 
 const checkOverlaps: ValidationRule = (sections) => {
   const vpc = parseCidr(sections.network?.vpcCidr);
-  return listCollectorAndMirrorCidrs(sections).flatMap(({ path, block }): readonly RuleViolation[] => [
+  return listSiemAndRegistryMirrorCidrs(sections).flatMap(({ path, block }): readonly RuleViolation[] => [
     ...listClusterCidrs(sections).flatMap((own) =>
       violationIf(
         parsedCidrsOverlap(own.block, block),
@@ -147,7 +150,7 @@ const checkIpAddressHosts: ValidationRule = ({ logs, network, registryMirrors })
 };
 
 /** The validation rules for the networks of the log collector and the registry mirrors. */
-export const COLLECTOR_AND_MIRROR_VALIDATION_RULES: readonly ValidationRule[] = [
+export const SIEM_AND_MIRROR_VALIDATION_RULES: readonly ValidationRule[] = [
   checkRoutes,
   checkOverlaps,
   checkMirrorEndpoints,

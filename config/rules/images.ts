@@ -111,7 +111,7 @@ const checkBastionImage: ValidationRule = ({ access }) => {
  * Checks that the contents that `palisade ami` has recorded for an AMI match what its nodes need: the Talos version,
  * the architecture, the TPM and the ECR extension.
  */
-export const checkImageContents: ValidationRule = (sections) => {
+export const checkAmiContentsMatchNodeNeeds: ValidationRule = (sections) => {
   const { applications, encryption, registryMirrors = [], talos, workers = [] } = sections;
   const needsEcr =
     applications?.ecrCredentialProvider !== false &&
@@ -161,5 +161,5 @@ export const IMAGE_VALIDATION_RULES: readonly ValidationRule[] = [
   checkOfficialImageName,
   checkImagePartition,
   checkBastionImage,
-  checkImageContents,
+  checkAmiContentsMatchNodeNeeds,
 ];

@@ -6,21 +6,21 @@ import { z } from "zod";
 import { IF_RAISED, IF_REMOVED, IF_SET_AFTER_CHANGE } from "./change-conditions";
 import { parseCidr, parsedCidrsOverlap } from "./cidr";
 import {
-  defineAccessEffect,
+  defineAccessChangeEffect,
   defineProtectionLossEffect,
   MAY_DELETE_LOAD_BALANCER,
   MAY_DELETE_PROTECTED_DATA,
-  MAY_NEED_BOOTSTRAP,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   REPLACES_ALL_NODES,
   REPLACES_BASTION,
   REPLACES_CONTROL_PLANE,
 } from "./effects";
 import {
+  defaultMapToItsKeyDefaults,
   defineKey,
   findDuplicateFaults,
   type ValidationFault,
   withConstraint,
-  withKeyDefaults,
 } from "./key-declaration";
 import { SIGN_ON_CHANGE_EFFECTS, singleSignOnSchema } from "./sign-on-schema";
 import { talosAccessSchema } from "./talos-access-schema";
@@ -64,7 +64,7 @@ const API_CLIENT_CIDR_LIMITS: CidrLimits = {
 export const NETWORK_ACL_CIDR_CAPACITY = { sources: 8, all: 12 } as const;
 
 /** The documentation of the limit that all lists of networks share, because they use the same network ACL. */
-export const SHARED_ACL_LIMIT_TEXT = `at most ${NETWORK_ACL_CIDR_CAPACITY.sources} in \`access.adminCidrs\` and \`access.api.cidrs\` together, and ${NETWORK_ACL_CIDR_CAPACITY.all} with \`logs.siem.cidrs\` and \`registryMirrors[].cidrs\`, because the control plane's network ACL has 20 entries`;
+export const NETWORK_ACL_CIDR_LIMIT_DOC_TEXT = `at most ${NETWORK_ACL_CIDR_CAPACITY.sources} in \`access.adminCidrs\` and \`access.api.cidrs\` together, and ${NETWORK_ACL_CIDR_CAPACITY.all} with \`logs.siem.cidrs\` and \`registryMirrors[].cidrs\`, because the control plane's network ACL has 20 entries`;
 
 /**
  * Returns a fault for each CIDR block that overlaps an earlier block of the list. Each block becomes a rule, and AWS
@@ -103,7 +103,7 @@ export const clientVpnSchema = z.strictObject({
     meaning: "Addresses that clients get. Inside the VPC they are translated to addresses of the management subnets.",
     limits: `${describeCidrLimits(CLIENT_VPN_CIDR_LIMITS)}; must not overlap the other networks`,
     example: "10.30.0.0/22",
-    onChange: [defineAccessEffect("replaces the Client VPN endpoint: users need a new profile")],
+    onChange: [defineAccessChangeEffect("replaces the Client VPN endpoint: users need a new profile")],
   }),
   serverCertificateArn: defineKey(
     createArnSchema("acm", "[a-z0-9-]+:\\d{12}:certificate/[0-9a-f-]{36}", "an ACM certificate"),
@@ -111,7 +111,7 @@ export const clientVpnSchema = z.strictObject({
       meaning: "ACM certificate of the endpoint. It needs a domain name.",
       limits: "ARN of an ACM certificate in `account.region` and `account.id`",
       example: "arn:aws:acm:eu-central-1:444455556666:certificate/0f1e2d3c-4b5a-4978-8765-43210fedcba9",
-      onChange: [defineAccessEffect("needs new profiles for users, unless the certificate has the same CA")],
+      onChange: [defineAccessChangeEffect("needs new profiles for users, unless the certificate has the same CA")],
     },
   ),
   clientCaCertificateArn: defineKey(
@@ -120,7 +120,7 @@ export const clientVpnSchema = z.strictObject({
       meaning: "ACM certificate of the CA that signs client certificates (mutual TLS).",
       limits: "ARN of an ACM certificate in `account.region` and `account.id`",
       example: "arn:aws:acm:eu-central-1:444455556666:certificate/9abcdef0-1234-4567-89ab-cdef01234567",
-      onChange: [defineAccessEffect("replaces the Client VPN endpoint, with another CA")],
+      onChange: [defineAccessChangeEffect("replaces the Client VPN endpoint, with another CA")],
     },
   ),
   samlProviderArn: defineKey(
@@ -131,7 +131,7 @@ export const clientVpnSchema = z.strictObject({
       limits: "ARN of an IAM SAML provider in `account.id`",
       absent: "mutual TLS only",
       example: "arn:aws:iam::444455556666:saml-provider/palisade-vpn",
-      onChange: [defineAccessEffect("replaces the Client VPN endpoint, with another sign-in")],
+      onChange: [defineAccessChangeEffect("replaces the Client VPN endpoint, with another sign-in")],
     },
   ),
   accessGroupId: defineKey(
@@ -146,7 +146,7 @@ export const clientVpnSchema = z.strictObject({
       limits: "1 to 255 characters; needs `samlProviderArn`",
       absent: "everyone who can sign in",
       example: "palisade-operators",
-      onChange: [defineAccessEffect("changes who can connect to the Client VPN")],
+      onChange: [defineAccessChangeEffect("changes who can connect to the Client VPN")],
     },
   ),
   revocationList: defineKey(
@@ -162,8 +162,8 @@ export const clientVpnSchema = z.strictObject({
       absent: "the endpoint keeps the list that it has, if any",
       example: "-----BEGIN X509 CRL-----\nMIIB\n-----END X509 CRL-----\n",
       onChange: [
-        defineAccessEffect("changes who can connect to the Client VPN, and resets its connections"),
-        MAY_NEED_BOOTSTRAP,
+        defineAccessChangeEffect("changes who can connect to the Client VPN, and resets its connections"),
+        MAY_NEED_BOOTSTRAP_COMMAND,
       ],
     },
   ),
@@ -179,7 +179,7 @@ export const bastionSchema = z.strictObject({
   image: defineAmiKey(
     "AMI of the bastion. It must include the SSM agent, as Amazon Linux does.",
     bastionAmiSelectorSchema,
-    [REPLACES_BASTION, MAY_NEED_BOOTSTRAP],
+    [REPLACES_BASTION, MAY_NEED_BOOTSTRAP_COMMAND],
   ),
   instanceType: defineKey(instanceTypeSchema.default("t3.micro"), {
     meaning: "EC2 instance type of the bastion, which only forwards ports.",
@@ -199,10 +199,10 @@ export const apiAccessSchema = z.discriminatedUnion("exposure", [
       limits: "`private`, `allow-list`",
       example: "private",
       onChange: [
-        defineAccessEffect("changes who reaches the Kubernetes API"),
+        defineAccessChangeEffect("changes who reaches the Kubernetes API"),
         REPLACES_CONTROL_PLANE,
         MAY_DELETE_LOAD_BALANCER,
-        MAY_NEED_BOOTSTRAP,
+        MAY_NEED_BOOTSTRAP_COMMAND,
       ],
     }),
   }),
@@ -211,9 +211,9 @@ export const apiAccessSchema = z.discriminatedUnion("exposure", [
     cidrs: defineKey(apiClientCidrsSchema, {
       meaning:
         "Networks that may reach port 6443 of the internet-facing load balancer. Only with `exposure: allow-list`.",
-      limits: `1 to ${NETWORK_ACL_CIDR_CAPACITY.sources} blocks; each ${describeCidrLimits(API_CLIENT_CIDR_LIMITS)}; no overlaps; ${SHARED_ACL_LIMIT_TEXT}`,
+      limits: `1 to ${NETWORK_ACL_CIDR_CAPACITY.sources} blocks; each ${describeCidrLimits(API_CLIENT_CIDR_LIMITS)}; no overlaps; ${NETWORK_ACL_CIDR_LIMIT_DOC_TEXT}`,
       example: ["203.0.113.0/24"],
-      onChange: [defineAccessEffect("changes who reaches the Kubernetes API"), REPLACES_CONTROL_PLANE],
+      onChange: [defineAccessChangeEffect("changes who reaches the Kubernetes API"), REPLACES_CONTROL_PLANE],
     }),
   }),
 ]);
@@ -225,29 +225,29 @@ export const accessSchema = z.strictObject({
       "Bastion that users reach through SSM Session Manager, without an open port and with encrypted session logs. At least one of `bastion` and `clientVpn` is needed.",
     absent: "no bastion",
     onChange: [
-      defineAccessEffect("changes how users reach the cluster"),
+      defineAccessChangeEffect("changes how users reach the cluster"),
       { ...REPLACES_BASTION, summary: "adds or removes the bastion" },
       MAY_DELETE_PROTECTED_DATA,
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   clientVpn: defineKey(clientVpnSchema.optional(), {
     meaning: "AWS Client VPN endpoint with mutual TLS and optional SAML.",
     absent: "no Client VPN",
     onChange: [
-      defineAccessEffect("changes how users reach the cluster"),
+      defineAccessChangeEffect("changes how users reach the cluster"),
       MAY_DELETE_PROTECTED_DATA,
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   adminCidrs: defineKey(createCidrListSchema(ADMIN_CIDR_LIMITS, 0, 4).default([]), {
     meaning: "Private networks of administrators that reach the VPC through the transit gateway.",
-    limits: `at most 4; each ${describeCidrLimits(ADMIN_CIDR_LIMITS)}; must not overlap the other networks; needs \`transitGatewayId\` or \`network.vpcId\`; ${SHARED_ACL_LIMIT_TEXT}`,
+    limits: `at most 4; each ${describeCidrLimits(ADMIN_CIDR_LIMITS)}; must not overlap the other networks; needs \`transitGatewayId\` or \`network.vpcId\`; ${NETWORK_ACL_CIDR_LIMIT_DOC_TEXT}`,
     example: ["10.200.10.0/24"],
     onChange: [
-      defineAccessEffect("changes which networks reach the Kubernetes and Talos APIs"),
+      defineAccessChangeEffect("changes which networks reach the Kubernetes and Talos APIs"),
       ...REPLACES_ALL_NODES,
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   transitGatewayId: defineKey(createEc2IdSchema("tgw", "a transit gateway id").optional(), {
@@ -256,7 +256,7 @@ export const accessSchema = z.strictObject({
     limits: '"tgw-" and 8 or 17 hexadecimal digits; needs one of these networks, or `network.nat: transit-gateway`',
     absent: "no attachment",
     example: "tgw-0a1b2c3d4e5f60718",
-    onChange: [defineAccessEffect("changes the network that the VPC is attached to"), MAY_NEED_BOOTSTRAP],
+    onChange: [defineAccessChangeEffect("changes the network that the VPC is attached to"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
   podRoleVpcArns: defineKey(
     withConstraint(
@@ -273,13 +273,13 @@ export const accessSchema = z.strictObject({
       absent: "tokens work from anywhere",
       example: ["arn:aws:ec2:eu-central-1:111122223333:vpc/vpc-0a1b2c3d4e5f60718"],
       onChange: [
-        defineAccessEffect("denies IAM roles to pods that reach STS in another way", IF_SET_AFTER_CHANGE),
+        defineAccessChangeEffect("denies IAM roles to pods that reach STS in another way", IF_SET_AFTER_CHANGE),
         defineProtectionLossEffect("lets service account tokens assume IAM roles from the internet", IF_REMOVED),
       ],
     },
   ),
   api: defineKey(apiAccessSchema.default({ exposure: "private" }), { meaning: "Who may reach the Kubernetes API." }),
-  talos: defineKey(withKeyDefaults(talosAccessSchema), {
+  talos: defineKey(defaultMapToItsKeyDefaults(talosAccessSchema), {
     meaning: "Who gets a short-lived talosconfig, by role.",
     absent: "only the deploy role",
   }),

@@ -14,14 +14,14 @@ import {
   toSettingList,
 } from "./change-conditions";
 import {
-  defineAccessEffect,
+  defineAccessChangeEffect,
   defineCapacityLossEffect,
-  defineEffect,
   defineImmutableKeyEffects,
+  defineKeyChangeEffect,
   defineProtectionLossEffect,
   MAY_DELETE_LOAD_BALANCER,
   MAY_DELETE_PROTECTED_DATA,
-  MAY_NEED_BOOTSTRAP,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_BASTION,
   MAY_REPLACE_CONTROL_PLANE,
   MAY_TERMINATE_WORKERS,
@@ -186,7 +186,10 @@ export const accountSchema = z.strictObject({
       limits: "1 to 5, each once, of `account.id`",
       absent: "the role `palisade-<environment>-deploy`",
       example: ["arn:aws:iam::111122223333:role/palisade-staging-deploy"],
-      onChange: [defineAccessEffect("changes who can deploy, and read the cluster's secrets"), MAY_NEED_BOOTSTRAP],
+      onChange: [
+        defineAccessChangeEffect("changes who can deploy, and read the cluster's secrets"),
+        MAY_NEED_BOOTSTRAP_COMMAND,
+      ],
     },
   ),
   deployPermissions: defineKey(z.array(iamPermissionSchema).optional(), {
@@ -195,7 +198,7 @@ export const accountSchema = z.strictObject({
     limits: "at most 10,240 characters as an IAM policy",
     absent: "the role can create only what Palisade needs",
     example: [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:111122223333:shop-*"] }],
-    onChange: [defineAccessEffect("changes what the deploy role may do"), MAY_NEED_BOOTSTRAP],
+    onChange: [defineAccessChangeEffect("changes what the deploy role may do"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
   deployBoundaryArn: defineKey(boundaryArnSchema.optional(), {
     meaning:
@@ -204,8 +207,8 @@ export const accountSchema = z.strictObject({
     absent: "a new deploy role has no boundary",
     example: "arn:aws:iam::111122223333:policy/org/PipelineBoundary",
     onChange: [
-      defineAccessEffect("changes the most that the deploy role can be allowed", IF_SET_AFTER_CHANGE),
-      MAY_NEED_BOOTSTRAP,
+      defineAccessChangeEffect("changes the most that the deploy role can be allowed", IF_SET_AFTER_CHANGE),
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   permissionsBoundaryArn: defineKey(boundaryArnSchema.optional(), {
@@ -215,9 +218,9 @@ export const accountSchema = z.strictObject({
     absent: "none: anyone who can use the deploy role can give the environment's roles any permission in the account",
     example: "arn:aws:iam::111122223333:policy/palisade-staging-boundary",
     onChange: [
-      defineAccessEffect("changes the most that the environment's roles can be allowed", IF_SET_AFTER_CHANGE),
+      defineAccessChangeEffect("changes the most that the environment's roles can be allowed", IF_SET_AFTER_CHANGE),
       defineProtectionLossEffect("lets the deploy role give its roles any permission", IF_REMOVED),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   podBoundaryArn: defineKey(boundaryArnSchema.optional(), {
@@ -226,7 +229,7 @@ export const accountSchema = z.strictObject({
     limits: "like `account.permissionsBoundaryArn`, which must be set to another policy",
     absent: "they get `account.permissionsBoundaryArn`, which allows only what Palisade's own roles need",
     example: "arn:aws:iam::111122223333:policy/palisade-staging-pod-boundary",
-    onChange: [defineAccessEffect("changes the most that pods can be allowed"), MAY_NEED_BOOTSTRAP],
+    onChange: [defineAccessChangeEffect("changes the most that pods can be allowed"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
   podPermissions: defineKey(z.array(iamPermissionSchema).optional(), {
     meaning:
@@ -234,7 +237,7 @@ export const accountSchema = z.strictObject({
     limits: "needs `account.podBoundaryArn`; at most 6,144 characters as an IAM policy",
     absent: "the pod boundary allows nothing",
     example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],
-    onChange: [defineAccessEffect("changes the most that pods can be allowed"), MAY_NEED_BOOTSTRAP],
+    onChange: [defineAccessChangeEffect("changes the most that pods can be allowed"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
   unavailableZone: defineKey(zoneSchema.optional(), {
     meaning: "A zone with an outage. Workers and NAT move to the others: see [a lost zone](../runbooks/lost-zone.md).",
@@ -244,7 +247,7 @@ export const accountSchema = z.strictObject({
     onChange: [
       MAY_TERMINATE_WORKERS,
       MOVES_NAT_GATEWAY,
-      defineEffect(
+      defineKeyChangeEffect(
         "nodes",
         "applies to the zone's instances what was held back, which may replace them",
         IF_SET_BEFORE_CHANGE,
@@ -257,13 +260,13 @@ export const accountSchema = z.strictObject({
     absent: "`palisade-state-<environment>-<account>`",
     example: "example-pulumi-state",
     onChange: [
-      defineEffect(
+      defineKeyChangeEffect(
         "rejected",
         "moves no state, so every resource would be created again",
         ON_ANY_CHANGE,
         "restore the value, or first copy the state with pulumi stack export and import",
       ),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   backupRegions: defineKey(
@@ -274,7 +277,11 @@ export const accountSchema = z.strictObject({
       meaning: "Regions for replicas of the backups. Each gets its own bucket and key.",
       limits: "at most 4, each once, not the home region, in the same AWS partition",
       example: ["eu-west-1"],
-      onChange: [MAY_DELETE_PROTECTED_DATA, defineAccessEffect("changes where backups are stored"), MAY_NEED_BOOTSTRAP],
+      onChange: [
+        MAY_DELETE_PROTECTED_DATA,
+        defineAccessChangeEffect("changes where backups are stored"),
+        MAY_NEED_BOOTSTRAP_COMMAND,
+      ],
     },
   ),
 });

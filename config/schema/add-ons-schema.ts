@@ -101,7 +101,9 @@ interface PartSwitches {
  * Returns whether the stack file leaves an add-on or optional part turned on, together with all parts that it needs.
  * Other keys may still determine that the part isn't needed.
  */
-export function isAddOnOrPartEnabled(config: PartSwitches, name: string): boolean {
+export function isAddOnOrOptionalPartEnabled(config: PartSwitches, name: string): boolean {
   if (config.disabledParts?.includes(name) || getAtDottedPath(config.addOns, `${name}.enabled`) === false) return false;
-  return (OPTIONAL_PARTS[name as OptionalPartName]?.needs ?? []).every((other) => isAddOnOrPartEnabled(config, other));
+  return (OPTIONAL_PARTS[name as OptionalPartName]?.needs ?? []).every((other) =>
+    isAddOnOrOptionalPartEnabled(config, other),
+  );
 }

@@ -56,7 +56,7 @@ export type Allowed =
   | { readonly from?: Pods; readonly to: "aws" | "internet" | "kubernetes-api" | "dns" };
 
 /** The namespace and the declared destinations against which `allow` entries are validated. */
-export interface AllowValidationContext {
+export interface TrafficAllowValidationContext {
   readonly namespace: string | undefined;
   /** The entries of `network.destinations`, or undefined if that list is itself invalid. */
   readonly destinations: readonly { readonly name: string; readonly ports: readonly number[] }[] | undefined;
@@ -98,11 +98,17 @@ const ADDRESS_KEY = /^(?:cidrs?|ips?|ipBlock|hosts?|fqdns?)$/;
  * Validates a namespace's `allow` setting, and returns all faults with paths that begin at `allow`. The value may have
  * any type, because Pulumi runs programs without a type check.
  */
-export function validateAllowEntries(allow: unknown, context: AllowValidationContext): readonly ValidationFault[] {
+export function validateTrafficAllowEntries(
+  allow: unknown,
+  context: TrafficAllowValidationContext,
+): readonly ValidationFault[] {
   if (allow === undefined) return [];
   if (!isObject(allow)) return [{ at: ["allow"], wrong: "must be a map", fix: `write { api: ${EXAMPLE} }` }];
   return Object.entries(allow).flatMap(([name, entry]) =>
-    prefixFaultPaths(["allow", name], [...checkName(name, allow, context), ...validateAllowEntry(entry, context)]),
+    prefixFaultPaths(
+      ["allow", name],
+      [...checkName(name, allow, context), ...validateTrafficAllowEntry(entry, context)],
+    ),
   );
 }
 
@@ -115,7 +121,11 @@ function prefixFaultPaths(
 }
 
 /** Checks that the name of an `allow` entry gives valid and unique names of network policies. */
-function checkName(name: string, allow: Entry, { namespace }: AllowValidationContext): readonly ValidationFault[] {
+function checkName(
+  name: string,
+  allow: Entry,
+  { namespace }: TrafficAllowValidationContext,
+): readonly ValidationFault[] {
   if (!SUBDOMAIN.test(`allow-${name}-out`) || !SUBDOMAIN.test(`allow-${name}`)) {
     return [{ wrong: "has a name that no network policy can have", fix: "use lower-case letters, digits and dashes" }];
   }
@@ -136,7 +146,10 @@ function isInOtherNamespace(side: unknown, namespace: string | undefined): boole
 }
 
 /** Validates one entry of `allow`, and returns its faults with paths relative to the entry. */
-export function validateAllowEntry(entry: unknown, context: AllowValidationContext): readonly ValidationFault[] {
+export function validateTrafficAllowEntry(
+  entry: unknown,
+  context: TrafficAllowValidationContext,
+): readonly ValidationFault[] {
   if (!isObject(entry)) return [{ wrong: "must be a map", fix: `write for example ${EXAMPLE}` }];
   const unknownKeys = Object.keys(entry).filter((name) => !ENTRY_KEYS.includes(name));
   return [
@@ -153,7 +166,7 @@ export function validateAllowEntry(entry: unknown, context: AllowValidationConte
 }
 
 /** Checks that an entry has `from` or `to`, and that at least one side is pods of the entry's own namespace. */
-function checkSides({ from, to }: Entry, { namespace }: AllowValidationContext): readonly ValidationFault[] {
+function checkSides({ from, to }: Entry, { namespace }: TrafficAllowValidationContext): readonly ValidationFault[] {
   if (from === undefined && to === undefined) {
     return [{ wrong: "has neither from nor to", fix: `write for example ${EXAMPLE}` }];
   }
@@ -167,7 +180,7 @@ function checkSides({ from, to }: Entry, { namespace }: AllowValidationContext):
 function checkSide(
   side: "from" | "to",
   value: unknown,
-  { destinations }: AllowValidationContext,
+  { destinations }: TrafficAllowValidationContext,
 ): readonly ValidationFault[] {
   if (value === undefined || NAMED_PEERS[side].includes(value as string)) return [];
   if (!isObject(value)) {
@@ -182,7 +195,7 @@ function checkSide(
 /** Checks that a `to` of the form `{ destination }` has no other keys, and names a declared destination. */
 function checkDestination(
   value: Entry,
-  destinations: AllowValidationContext["destinations"],
+  destinations: TrafficAllowValidationContext["destinations"],
 ): readonly ValidationFault[] {
   const names = destinations?.map(({ name }) => name);
   const { destination, ...labels } = value;
@@ -238,7 +251,7 @@ function checkLabel(key: string, value: unknown): readonly ValidationFault[] {
 
 function checkPorts(
   { from, to, ports }: Entry,
-  { namespace, destinations = [] }: AllowValidationContext,
+  { namespace, destinations = [] }: TrafficAllowValidationContext,
 ): readonly ValidationFault[] {
   const name = isObject(to) ? to["destination"] : undefined;
   if (ports === undefined) {

@@ -15,19 +15,19 @@ import {
   IF_TURNED_OFF,
   ifChangedTo,
   isSettingEmpty,
-  restrictCondition,
+  narrowChangeCondition,
   type SettingChange,
   type SettingValue,
   toSettingList,
 } from "./change-conditions";
 import {
-  defineAccessEffect,
+  defineAccessChangeEffect,
   defineCapacityLossEffect,
   defineDataLossEffect,
   defineProtectionLossEffect,
   type KeyChangeEffect,
   MAY_DELETE_LOAD_BALANCER,
-  MAY_NEED_BOOTSTRAP,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_CONTROL_PLANE,
   MAY_REPLACE_WORKERS,
   REPLACES_ALL_NODES,
@@ -119,7 +119,7 @@ const nodeAgentSchema = z.strictObject(defineServiceAccountKeys("the agent", "ku
 
 const scraperSchema = z.strictObject({
   ...defineServiceAccountKeys("the scraper", "monitoring", "prometheus", [
-    defineAccessEffect("changes which pods read kubelets and metrics"),
+    defineAccessChangeEffect("changes which pods read kubelets and metrics"),
   ]),
   components: defineKey(withConstraint(z.array(z.enum(METRICS_SCRAPE_COMPONENTS)), findDuplicateFaults).optional(), {
     meaning:
@@ -128,7 +128,7 @@ const scraperSchema = z.strictObject({
     absent: "none",
     example: [...METRICS_SCRAPE_COMPONENTS],
     onChange: [
-      defineAccessEffect("changes whose metrics the scraper reads"),
+      defineAccessChangeEffect("changes whose metrics the scraper reads"),
       MAY_REPLACE_CONTROL_PLANE,
       MAY_REPLACE_WORKERS,
     ],
@@ -137,7 +137,7 @@ const scraperSchema = z.strictObject({
 
 /** Restricts a condition to environments that expose applications after the change. */
 const restrictToExposedApplications = (condition: ChangeCondition): ChangeCondition =>
-  restrictCondition(condition, (after) => after["applications.exposure"] !== "none");
+  narrowChangeCondition(condition, (after) => after["applications.exposure"] !== "none");
 
 /**
  * Returns whether a change of `applications.images` stops admitting a source that was listed before. An empty new list
@@ -201,7 +201,7 @@ const gatewayKeys = {
           "stops serving the names of the old domain",
           restrictToExposedApplications(IF_SET_BEFORE_AND_AFTER),
         ),
-        MAY_NEED_BOOTSTRAP,
+        MAY_NEED_BOOTSTRAP_COMMAND,
       ],
     },
   ),
@@ -212,7 +212,7 @@ const gatewayKeys = {
     absent: "you create the record, and [put a certificate into the cluster](../guides/applications.md#ingress)",
     example: "Z0123456789ABCDEFGHIJ",
     onChange: [
-      defineAccessEffect(
+      defineAccessChangeEffect(
         "lets cert-manager change records of the zone",
         restrictToExposedApplications(IF_SET_AFTER_CHANGE),
       ),
@@ -220,7 +220,7 @@ const gatewayKeys = {
         "deletes the DNS record in the old zone, and its renewal of certificates",
         restrictToExposedApplications(IF_SET_BEFORE_CHANGE),
       ),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   additionalNames: defineKey(additionalNamesSchema.optional(), {
@@ -229,7 +229,7 @@ const gatewayKeys = {
     absent: "only the names below `domain`",
     onChange: [
       defineCapacityLossEffect("stops serving a removed name", restrictToExposedApplications(IF_ENTRY_REMOVED)),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   dnsRecord: defineKey(z.enum(["owned", "shared", "none"]).optional(), {
@@ -245,7 +245,7 @@ const gatewayKeys = {
     absent: "port 80 is closed",
     example: true,
     onChange: [
-      defineAccessEffect("opens port 80", ifChangedTo(true)),
+      defineAccessChangeEffect("opens port 80", ifChangedTo(true)),
       defineCapacityLossEffect(
         "restarts the gateway's listener on all nodes, which closes its connections",
         restrictToExposedApplications(IF_SET_BEFORE_AND_AFTER),
@@ -309,7 +309,7 @@ export const applicationsSchema = z.strictObject({
     limits: "`none`, `networks`, `internet`; not `internet` when isolated",
     example: "internet",
     onChange: [
-      defineAccessEffect("changes who reaches applications"),
+      defineAccessChangeEffect("changes who reaches applications"),
       defineDataLossEffect("deletes the gateway's namespace, with its TLS Secrets", ifChangedTo("none")),
       MAY_REPLACE_WORKERS,
       MAY_DELETE_LOAD_BALANCER,
@@ -319,7 +319,7 @@ export const applicationsSchema = z.strictObject({
     meaning: "Your own private networks behind the transit gateway that may reach applications.",
     limits: `at most ${MAX_PRIVATE_CLIENT_CIDRS}; each ${describeCidrLimits(PRIVATE_CLIENT_CIDR_LIMITS)}; may contain the cluster's networks, but not be a part of one; only with an internal gateway; needs \`access.transitGatewayId\` or \`network.vpcId\``,
     example: ["10.220.0.0/16"],
-    onChange: [defineAccessEffect("changes who reaches applications")],
+    onChange: [defineAccessChangeEffect("changes who reaches applications")],
   }),
   images: defineKey(imageSourcesSchema.default([]), {
     meaning:
@@ -327,7 +327,7 @@ export const applicationsSchema = z.strictObject({
     limits: `at most ${MAX_IMAGE_SOURCES}; registry and path, with a slash at the end`,
     example: ["ghcr.io/example/"],
     onChange: [
-      defineAccessEffect("changes where images may come from", IF_SET_AFTER_CHANGE),
+      defineAccessChangeEffect("changes where images may come from", IF_SET_AFTER_CHANGE),
       defineProtectionLossEffect("admits images from every registry", IF_REMOVED),
       defineCapacityLossEffect("rejects new pods with images from a removed source", {
         ...IF_ENTRY_REMOVED,
@@ -335,7 +335,7 @@ export const applicationsSchema = z.strictObject({
       }),
       defineCapacityLossEffect("rejects new pods with images from other sources", IF_NEWLY_SET),
       MAY_REPLACE_WORKERS,
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   ecrCredentialProvider: defineKey(z.boolean().optional(), {
@@ -346,7 +346,7 @@ export const applicationsSchema = z.strictObject({
     onChange: [
       MAY_REPLACE_WORKERS,
       defineCapacityLossEffect("stops pulls from ECR without a pull secret", IF_TURNED_OFF),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   pool: defineKey(z.string().optional(), {
@@ -369,9 +369,9 @@ export const applicationsSchema = z.strictObject({
     limits: "either `cidrs` or `prefixListId`; needs a public gateway",
     absent: "everybody",
     onChange: [
-      defineAccessEffect("closes the public gateway to everybody else", IF_NEWLY_SET),
-      defineAccessEffect("changes who reaches the public gateway", IF_SET_BEFORE_AND_AFTER),
-      defineAccessEffect("opens the public gateway to everybody", IF_REMOVED),
+      defineAccessChangeEffect("closes the public gateway to everybody else", IF_NEWLY_SET),
+      defineAccessChangeEffect("changes who reaches the public gateway", IF_SET_BEFORE_AND_AFTER),
+      defineAccessChangeEffect("opens the public gateway to everybody", IF_REMOVED),
     ],
   }),
   secondGateway: defineKey(z.strictObject(gatewayKeys).optional(), {
@@ -380,23 +380,23 @@ export const applicationsSchema = z.strictObject({
     limits: "not when isolated",
     absent: "one gateway",
     onChange: [
-      defineAccessEffect("changes who reaches applications"),
+      defineAccessChangeEffect("changes who reaches applications"),
       defineCapacityLossEffect("stops serving the second gateway's names", IF_REMOVED),
       REPLACES_WORKERS,
       MAY_DELETE_LOAD_BALANCER,
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   nodeAgents: defineKey(z.array(nodeAgentSchema).optional(), {
     meaning:
       "Service accounts whose pods may [run on control plane nodes](../guides/applications.md#placement), set `nodeName` and have a system priority class. Whoever may create pods in the namespace can use the account.",
     absent: "only the add-ons",
-    onChange: [defineAccessEffect("changes whose pods may run on control plane nodes")],
+    onChange: [defineAccessChangeEffect("changes whose pods may run on control plane nodes")],
   }),
   scraper: defineKey(scraperSchema.optional(), {
     meaning:
       "The one metrics scraper, such as Prometheus, that may reach kubelets (10250) and node exporters (9100) on every node, and container ports named `metrics` or `http-metrics` in all namespaces. It gets the ClusterRole `palisade:monitoring`.",
     absent: "only metrics-server reaches kubelets",
-    onChange: [defineAccessEffect("changes which pods read kubelets and metrics"), ...REPLACES_ALL_NODES],
+    onChange: [defineAccessChangeEffect("changes which pods read kubelets and metrics"), ...REPLACES_ALL_NODES],
   }),
 });

@@ -5,10 +5,10 @@ import { parseTrustedSigner } from "../../pki/backup-signature";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { IF_LOWERED, IF_RAISED, IF_REMOVED, IF_SET_AFTER_CHANGE } from "./change-conditions";
 import {
-  defineAccessEffect,
+  defineAccessChangeEffect,
   defineDataLossEffect,
   defineProtectionLossEffect,
-  MAY_NEED_BOOTSTRAP,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   UPDATES_IN_PLACE,
 } from "./effects";
 import { defineKey, type ValidationFault, withConstraint } from "./key-declaration";
@@ -21,7 +21,7 @@ import { createIntegerRangeSchema } from "./value-schema";
 const MAX_RECIPIENTS = 10;
 
 /** The most memory that a Lambda function may have in some new AWS accounts. Service Quotas doesn't show this limit. */
-export const NEW_ACCOUNT_LAMBDA_MEMORY_MIB = 512;
+export const NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB = 512;
 /** The memory at which a Lambda function gets one vCPU. Lambda assigns CPU time in proportion to memory. */
 const ONE_VCPU_MEMORY_MIB = 1769;
 
@@ -119,13 +119,13 @@ const backupSettingsSchema = z.strictObject({
     meaning: "age recipients of etcd snapshots. The identity of any one of them restores a snapshot.",
     limits: `1 to ${MAX_RECIPIENTS}, as age-keygen prints them`,
     example: [SAMPLE_AGE_RECIPIENTS.snapshots],
-    onChange: [defineAccessEffect("changes who can decrypt new backups of etcd")],
+    onChange: [defineAccessChangeEffect("changes who can decrypt new backups of etcd")],
   }),
   secretsRecipients: defineKey(recipientsSchema, {
     meaning: "age recipients of the secrets bundle, which gives full control of the cluster.",
     limits: `1 to ${MAX_RECIPIENTS}, none of \`recipients\``,
     example: [SAMPLE_AGE_RECIPIENTS.secrets],
-    onChange: [defineAccessEffect("changes who can decrypt new backups of the cluster's keys")],
+    onChange: [defineAccessChangeEffect("changes who can decrypt new backups of the cluster's keys")],
   }),
   signers: defineKey(signersSchema.optional(), {
     meaning:
@@ -133,7 +133,7 @@ const backupSettingsSchema = z.strictObject({
     limits: `1 to ${MAX_SIGNERS}, as \`backups --now\` prints them`,
     absent: "the bucket's first signer",
     example: [`ed25519-${"0123456789abcdef".repeat(4)}`],
-    onChange: [defineAccessEffect("changes whose backups a restore accepts")],
+    onChange: [defineAccessChangeEffect("changes whose backups a restore accepts")],
   }),
   secondAccount: defineKey(secondAccountSchema.optional(), {
     meaning:
@@ -141,9 +141,9 @@ const backupSettingsSchema = z.strictObject({
     absent: "all copies are in one account",
     example: { keyArn: SAMPLE_KEY_ARN },
     onChange: [
-      defineAccessEffect("changes which account gets copies of backups", IF_SET_AFTER_CHANGE),
+      defineAccessChangeEffect("changes which account gets copies of backups", IF_SET_AFTER_CHANGE),
       defineProtectionLossEffect("stops copying backups to the second account", IF_REMOVED),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   everyHours: defineKey(createIntegerRangeSchema(1, 24, "hours").default(1), {
@@ -172,12 +172,12 @@ const backupSettingsSchema = z.strictObject({
     onChange: [defineDataLossEffect("expires older monthly backups", IF_LOWERED)],
   }),
   memoryMiB: defineKey(
-    createIntegerRangeSchema(NEW_ACCOUNT_LAMBDA_MEMORY_MIB, 10_240, "MiB").default(ONE_VCPU_MEMORY_MIB),
+    createIntegerRangeSchema(NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB, 10_240, "MiB").default(ONE_VCPU_MEMORY_MIB),
     {
       meaning:
         "Memory of the backup and restore test functions, which sets [their speed](../guides/backups.md#performance). A new AWS account may allow only 512.",
       limits: "512 to 10240",
-      example: NEW_ACCOUNT_LAMBDA_MEMORY_MIB,
+      example: NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB,
       onChange: UPDATES_IN_PLACE,
     },
   ),

@@ -78,7 +78,7 @@ export function ifChangedTo(value: SettingValue): ChangeCondition {
 export const IF_TURNED_OFF = ifChangedTo(false);
 
 /** Returns a narrower condition, which matches only if the new configuration's settings also pass `applies`. */
-export function restrictCondition(
+export function narrowChangeCondition(
   condition: ChangeCondition,
   applies: (after: SettingsByKey) => boolean,
 ): ChangeCondition {

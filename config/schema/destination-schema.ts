@@ -3,7 +3,7 @@
  * validates the destinations against each other and against the network.
  */
 import { z } from "zod";
-import { defineAccessEffect, UPDATES_IN_PLACE } from "./effects";
+import { defineAccessChangeEffect, UPDATES_IN_PLACE } from "./effects";
 import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
 import {
   type CidrLimits,
@@ -54,7 +54,7 @@ const hostNameSchema = withConstraint(z.string(), (value) => {
       };
 });
 
-export const DESTINATION_CHANGE_EFFECTS = [defineAccessEffect("changes where pods may connect")];
+export const DESTINATION_CHANGE_EFFECTS = [defineAccessChangeEffect("changes where pods may connect")];
 
 const destinationSchema = z.strictObject({
   name: defineKey(

@@ -20,7 +20,13 @@ export type EffectKind = keyof typeof EFFECT_KIND_LABELS;
 /**
  * A part of the environment whose changes are detected by comparing plans, because several keys determine it together.
  */
-export type AffectedPlanPart = "control-plane" | "single-node" | "workers" | "groups" | "bastion" | "permissions";
+export type AffectedEnvironmentPart =
+  | "control-plane"
+  | "single-node"
+  | "workers"
+  | "groups"
+  | "bastion"
+  | "permissions";
 
 /** One effect that changing a stack file key can have on a running environment. */
 export interface KeyChangeEffect {
@@ -28,13 +34,18 @@ export interface KeyChangeEffect {
   /** The short description of the effect in the configuration reference. */
   readonly summary: string;
   /** The part of the plan that the key influences. If that part changes, the key is named as a cause. */
-  readonly subject?: AffectedPlanPart;
+  readonly subject?: AffectedEnvironmentPart;
   /** Describes the effect of one specific change, or returns undefined if that change doesn't have the effect. */
   readonly describe?: (change: SettingChange, after: SettingsByKey) => { text: string; fix?: string } | undefined;
 }
 
 /** Creates an effect that reports `text`, and optionally `fix`, for each change that meets `condition`. */
-export function defineEffect(kind: EffectKind, text: string, condition = ON_ANY_CHANGE, fix?: string): KeyChangeEffect {
+export function defineKeyChangeEffect(
+  kind: EffectKind,
+  text: string,
+  condition = ON_ANY_CHANGE,
+  fix?: string,
+): KeyChangeEffect {
   return {
     kind,
     summary: `${EFFECT_KIND_LABELS[kind]} ${condition.label}`.trim(),
@@ -42,16 +53,16 @@ export function defineEffect(kind: EffectKind, text: string, condition = ON_ANY_
   };
 }
 
-export const defineAccessEffect = (text: string, condition = ON_ANY_CHANGE): KeyChangeEffect =>
-  defineEffect("access", text, condition);
+export const defineAccessChangeEffect = (text: string, condition = ON_ANY_CHANGE): KeyChangeEffect =>
+  defineKeyChangeEffect("access", text, condition);
 export const defineProtectionLossEffect = (text: string, condition: ChangeCondition): KeyChangeEffect =>
-  defineEffect("protection", text, condition);
+  defineKeyChangeEffect("protection", text, condition);
 export const defineDataLossEffect = (text: string, condition: ChangeCondition): KeyChangeEffect =>
-  defineEffect("data", text, condition);
+  defineKeyChangeEffect("data", text, condition);
 export const defineCapacityLossEffect = (text: string, condition = ON_ANY_CHANGE): KeyChangeEffect =>
-  defineEffect("capacity", text, condition);
+  defineKeyChangeEffect("capacity", text, condition);
 
-const NEW_ENVIRONMENT_ADVICE = "restore the value, or create a new environment";
+const IMMUTABLE_KEY_ADVICE = "restore the value, or create a new environment";
 
 /**
  * Creates the effects of a key that cannot be changed after the environment is deployed.
@@ -59,9 +70,9 @@ const NEW_ENVIRONMENT_ADVICE = "restore the value, or create a new environment";
  */
 export function defineImmutableKeyEffects(
   text: string,
-  ...subjects: readonly AffectedPlanPart[]
+  ...subjects: readonly AffectedEnvironmentPart[]
 ): readonly KeyChangeEffect[] {
-  const rejection = defineEffect("rejected", text, ON_ANY_CHANGE, NEW_ENVIRONMENT_ADVICE);
+  const rejection = defineKeyChangeEffect("rejected", text, ON_ANY_CHANGE, IMMUTABLE_KEY_ADVICE);
   return [rejection, ...subjects.map((subject) => ({ kind: rejection.kind, summary: rejection.summary, subject }))];
 }
 
@@ -71,7 +82,7 @@ export const REPLACES_CONTROL_PLANE: KeyChangeEffect = {
   summary: "replaces control plane nodes",
 };
 export const REPLACES_WORKERS: KeyChangeEffect = { kind: "nodes", subject: "workers", summary: "replaces workers" };
-export const NODE_PLAN_PARTS: readonly AffectedPlanPart[] = ["control-plane", "workers"];
+export const CONTROL_PLANE_AND_WORKER_PARTS: readonly AffectedEnvironmentPart[] = ["control-plane", "workers"];
 export const REPLACES_ALL_NODES = [REPLACES_CONTROL_PLANE, REPLACES_WORKERS].map((effect) => ({
   ...effect,
   summary: "replaces all nodes",
@@ -92,7 +103,7 @@ export const MAY_TERMINATE_WORKERS: KeyChangeEffect = {
   subject: "groups",
   summary: "may terminate workers",
 };
-export const MAY_NEED_BOOTSTRAP: KeyChangeEffect = {
+export const MAY_NEED_BOOTSTRAP_COMMAND: KeyChangeEffect = {
   kind: "bootstrap",
   subject: "permissions",
   summary: "may need `bootstrap`",

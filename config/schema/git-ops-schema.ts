@@ -19,10 +19,10 @@ import {
   toSettingList,
 } from "./change-conditions";
 import {
-  defineAccessEffect,
+  defineAccessChangeEffect,
   defineCapacityLossEffect,
   defineDataLossEffect,
-  defineEffect,
+  defineKeyChangeEffect,
   UPDATES_IN_PLACE,
 } from "./effects";
 import { reachableGatewaysSchema, validateRouteHostnames } from "./hostnames";
@@ -49,7 +49,7 @@ const SEMVER_COMPARISON =
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 
 /** The keys of a repository that select its revision. In Flux's objects, these keys are below `ref`. */
-export const REVISION_SELECTOR_KEYS = ["branch", "tag", "semver", "commit", "digest"] as const;
+export const GIT_OPS_REVISION_KEYS = ["branch", "tag", "semver", "commit", "digest"] as const;
 
 export function isOciUrl(url: string): boolean {
   return url.startsWith("oci://");
@@ -116,7 +116,10 @@ const postBuildSchema = z.strictObject({
 const REVISION_CHANGE_EFFECTS = [
   defineDataLossEffect("lets Flux delete what the new source lacks, including PVCs", ON_ANY_CHANGE),
 ];
-const SOURCE_CHANGE_EFFECTS = [defineAccessEffect("changes whose commits Flux applies"), ...REVISION_CHANGE_EFFECTS];
+const SOURCE_CHANGE_EFFECTS = [
+  defineAccessChangeEffect("changes whose commits Flux applies"),
+  ...REVISION_CHANGE_EFFECTS,
+];
 
 /** Matches a change that lowers any limit of a namespace's quota. */
 const IF_QUOTA_LOWERED: ChangeCondition = {
@@ -249,7 +252,7 @@ const repositorySchema = z.strictObject({
   decryption: defineKey(decryptionSchema.optional(), {
     meaning: "Decrypts files that SOPS encrypted.",
     absent: "an encrypted Secret fails the Kustomization",
-    onChange: [defineEffect("in-place", "stops Flux if the repository has an encrypted Secret", IF_REMOVED)],
+    onChange: [defineKeyChangeEffect("in-place", "stops Flux if the repository has an encrypted Secret", IF_REMOVED)],
   }),
   postBuild: defineKey(postBuildSchema.optional(), {
     meaning: "Replaces variables in the manifests.",
@@ -263,7 +266,7 @@ const repositorySchema = z.strictObject({
     limits: "`true`, `false`, or a list of `internal` and `public`; with two gateways, the public one must be named",
     example: true,
     onChange: [
-      defineAccessEffect("lets clients outside the cluster reach the namespace", {
+      defineAccessChangeEffect("lets clients outside the cluster reach the namespace", {
         ...IF_SET_AFTER_CHANGE,
         isMet: ({ after }) => after !== false,
       }),
@@ -279,7 +282,7 @@ const repositorySchema = z.strictObject({
     absent:
       "the namespace's own name is reserved. Below `requirements.version` 0.4.0, routes may also use any name that no other namespace has",
     example: ["shop", "www"],
-    onChange: [defineAccessEffect("changes which host names the namespace may serve")],
+    onChange: [defineAccessChangeEffect("changes which host names the namespace may serve")],
   }),
   // The schema accepts any `allow` entry. config/rules/applications.ts validates the entries, together with the
   // destinations that they name.
@@ -288,7 +291,7 @@ const repositorySchema = z.strictObject({
     limits: `each entry has \`from\`, \`to\` and \`ports\`, as in ${formatDocsPath("docs/guides/applications.md")}`,
     absent: "only DNS, and what the repository's own NetworkPolicies allow",
     example: { api: { from: { app: "web" }, to: "kubernetes-api" } },
-    onChange: [defineAccessEffect("changes the namespace's network policies")],
+    onChange: [defineAccessChangeEffect("changes the namespace's network policies")],
   }),
   quota: defineKey(quotaSchema.optional(), {
     meaning: "Limits for all pods of the namespace together.",
@@ -310,10 +313,10 @@ export type GitOpsRepository = z.infer<typeof repositorySchema>;
  */
 function checkRevisionKeys(repository: GitOpsRepository): readonly ValidationFault[] {
   const isOci = isOciUrl(repository.url);
-  const allowedKeys = REVISION_SELECTOR_KEYS.filter((name) =>
+  const allowedKeys = GIT_OPS_REVISION_KEYS.filter((name) =>
     isOci ? name !== "branch" && name !== "commit" : name !== "digest",
   );
-  const setKeys = REVISION_SELECTOR_KEYS.filter((name) => repository[name] !== undefined);
+  const setKeys = GIT_OPS_REVISION_KEYS.filter((name) => repository[name] !== undefined);
   const first = setKeys.find((name) => allowedKeys.includes(name));
   return setKeys.flatMap((name) => {
     const at = [name];
@@ -347,7 +350,7 @@ export const gitOpsSchema = z.strictObject({
     meaning: "Repositories that Flux applies, each to a namespace of its own. Flux is only installed if there is one.",
     limits: "not when isolated, because Git hosts cannot be reached",
     onChange: [
-      defineAccessEffect("lets a repository's commits run in the cluster", IF_SET_AFTER_CHANGE),
+      defineAccessChangeEffect("lets a repository's commits run in the cluster", IF_SET_AFTER_CHANGE),
       defineDataLossEffect("deletes the namespace, with its PVCs and Secrets", IF_REMOVED),
     ],
   }),
@@ -356,7 +359,7 @@ export const gitOpsSchema = z.strictObject({
     limits: "needs `repositories`",
     example: true,
     onChange: [
-      defineAccessEffect("lets repositories install Helm charts in their namespaces", ifChangedTo(true)),
+      defineAccessChangeEffect("lets repositories install Helm charts in their namespaces", ifChangedTo(true)),
       defineDataLossEffect("deletes every HelmRelease, which may uninstall its chart with its PVCs", IF_TURNED_OFF),
     ],
   }),

@@ -17,9 +17,9 @@ import { type ValidationFault, withConstraint } from "./key-declaration";
 import { DNS_LABEL_PATTERN, DNS_NAME_PATTERN } from "./value-schema";
 
 /** The gateways through which a namespace can be reached. `true` stands for the first gateway. */
-export type ReachableGateways = boolean | readonly GatewayKind[];
+export type NamespaceGatewaySelection = boolean | readonly GatewayKind[];
 
-export const reachableGatewaysSchema = withConstraint(z.custom<ReachableGateways>(), (value) =>
+export const reachableGatewaysSchema = withConstraint(z.custom<NamespaceGatewaySelection>(), (value) =>
   z.union([z.boolean(), z.array(z.enum(GATEWAY_KINDS)).min(1)]).safeParse(value).success
     ? undefined
     : {
@@ -31,7 +31,7 @@ export const reachableGatewaysSchema = withConstraint(z.custom<ReachableGateways
 /** The settings of a namespace that determine the host names and gateways of its routes. */
 export interface NamespaceRouting {
   readonly hostnames?: readonly string[] | undefined;
-  readonly reachable?: ReachableGateways | undefined;
+  readonly reachable?: NamespaceGatewaySelection | undefined;
 }
 
 /** Checks that `hostnames` is a non-empty list of well-formed names, and that `reachable` is set with it. */

@@ -49,7 +49,7 @@ export function getKeyChangeEffects(schema: z.ZodType): KeyDeclaration["onChange
  * Makes a map optional whose keys are all optional. If the stack file omits the map, each of its keys gets its own
  * default.
  */
-export function withKeyDefaults<S extends z.ZodObject>(schema: S): z.ZodDefault<S> {
+export function defaultMapToItsKeyDefaults<S extends z.ZodObject>(schema: S): z.ZodDefault<S> {
   return schema.default(() => schema.parse({}) as z.core.util.NoUndefined<z.output<S>>);
 }
 

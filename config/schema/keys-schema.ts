@@ -5,7 +5,12 @@
 import { z } from "zod";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { ChangeCondition } from "./change-conditions";
-import { defineAccessEffect, defineEffect, REJECTED_ON_SINGLE_NODE, REPLACES_ALL_NODES } from "./effects";
+import {
+  defineAccessChangeEffect,
+  defineKeyChangeEffect,
+  REJECTED_ON_SINGLE_NODE,
+  REPLACES_ALL_NODES,
+} from "./effects";
 import { defineKey, withConstraint } from "./key-declaration";
 
 const ROTATION_STAGES = ["accept", "issue", "drop"] as const;
@@ -76,7 +81,7 @@ export function formatKeyRotation(position: number): string | undefined {
  * Returns the value of `keys.rotation` that reverts the current stage, or undefined if the stage can't be reverted. A
  * revert never deletes keys that have been used, and never returns to dropped keys.
  */
-export function findRotationRevert(from: unknown): { readonly rotation: string | undefined } | undefined {
+export function findRevertingRotationValue(from: unknown): { readonly rotation: string | undefined } | undefined {
   const { generation, stage, position, isUnused } = parseKeyRotation(from);
   if (stage === "issue") return { rotation: `${generation}-reverted` };
   return isUnused ? { rotation: formatKeyRotation(position - 1) } : undefined;
@@ -87,7 +92,7 @@ export function findRotationRevert(from: unknown): { readonly rotation: string |
  * or the revert of the current stage.
  */
 export function isAllowedRotationChange(from: unknown, to: unknown): boolean {
-  const revert = findRotationRevert(from);
+  const revert = findRevertingRotationValue(from);
   const allowed = [from, formatKeyRotation(parseKeyRotation(from).position + 1), ...(revert ? [revert.rotation] : [])];
   const target = ROTATION_PATTERN.exec(String(to))?.[0];
   return allowed.some((value) => ROTATION_PATTERN.exec(String(value))?.[0] === target);
@@ -117,14 +122,14 @@ export const keyRotationSettingsSchema = z.strictObject({
     absent: "the cluster has its first keys",
     example: "1-accept",
     onChange: [
-      defineEffect(
+      defineKeyChangeEffect(
         "rejected",
         "skips a stage of the key rotation, or reverts one unsafely",
         IF_STAGE_OUT_OF_ORDER,
         `restore the value, and let ${formatCliCommand("rotate")} write each stage and each revert`,
       ),
       {
-        ...defineAccessEffect(""),
+        ...defineAccessChangeEffect(""),
         describe: ({ before, after }) => {
           const { stage, position } = parseKeyRotation(after);
           const isCanceled = stage === "drop" && position < parseKeyRotation(before).position;

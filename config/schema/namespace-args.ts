@@ -7,7 +7,7 @@ import type { Problem } from "../error";
 import { formatConfigPath, formatRedactedValue } from "../read/redacted-text";
 import { getSchemaAndValueAt } from "../read/schema-walk";
 import { ZodIssueConverter } from "../read/zod-issues";
-import { type AllowValidationContext, validateAllowEntries } from "./allow";
+import { type TrafficAllowValidationContext, validateTrafficAllowEntries } from "./allow";
 import type { ConfiguredGateway } from "./gateways";
 import {
   findHostnamesWithoutCertificate,
@@ -38,12 +38,12 @@ const argsSchema = z.strictObject({
 /** Returns all problems in the arguments of an `ApplicationNamespace`. */
 export function checkNamespaceArgs(
   args: { readonly name: string; readonly allow?: unknown },
-  destinations: AllowValidationContext["destinations"],
+  destinations: TrafficAllowValidationContext["destinations"],
   gateways: readonly ConfiguredGateway[] = [],
 ): readonly Problem[] {
   const parsedRouting = namespaceRoutingSchema.safeParse(args).data ?? {};
   const faults = [
-    ...validateAllowEntries(args.allow, { namespace: args.name, destinations }),
+    ...validateTrafficAllowEntries(args.allow, { namespace: args.name, destinations }),
     ...validateRouteHostnames(parsedRouting),
     ...validateRoutingAgainstGateways(parsedRouting, gateways),
   ];

@@ -9,19 +9,19 @@ import {
   IF_ENTRY_REMOVED,
   IF_NEWLY_SET,
   ifChangedTo,
+  narrowChangeCondition,
   ON_ANY_CHANGE,
-  restrictCondition,
   type SettingsByKey,
 } from "./change-conditions";
 import { DESTINATION_CHANGE_EFFECTS, destinationsSchema } from "./destination-schema";
 import {
-  defineAccessEffect,
+  CONTROL_PLANE_AND_WORKER_PARTS,
+  defineAccessChangeEffect,
   defineCapacityLossEffect,
   defineImmutableKeyEffects,
   defineProtectionLossEffect,
-  MAY_NEED_BOOTSTRAP,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_ALL_NODES,
-  NODE_PLAN_PARTS,
   REPLACES_CONTROL_PLANE,
 } from "./effects";
 import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
@@ -74,7 +74,7 @@ export const bucketNameSchema = createPatternSchema(
  * endpoint policies.
  */
 const restrictToOwnVpc = (condition: ChangeCondition): ChangeCondition =>
-  restrictCondition(condition, (after) => !after["network.vpcId"]);
+  narrowChangeCondition(condition, (after) => !after["network.vpcId"]);
 
 /**
  * Returns whether Palisade manages the environment's route to the internet, which it does unless the environment is
@@ -90,7 +90,10 @@ export const networkSchema = z.strictObject({
       "Address block of the VPC. Subnets are computed from it. With `vpcId`, the VPC's primary or secondary block that contains all `subnets`.",
     limits: `${describeCidrLimits(VPC_CIDR_LIMITS)}; at least /20 without \`vpcId\`, and /19 with \`access.clientVpn\``,
     example: "10.20.0.0/16",
-    onChange: defineImmutableKeyEffects("replaces the VPC with everything in it, including etcd", ...NODE_PLAN_PARTS),
+    onChange: defineImmutableKeyEffects(
+      "replaces the VPC with everything in it, including etcd",
+      ...CONTROL_PLANE_AND_WORKER_PARTS,
+    ),
   }),
   vpcId: defineKey(vpcIdSchema.optional(), {
     meaning:
@@ -107,8 +110,8 @@ export const networkSchema = z.strictObject({
     onChange: [
       { kind: "rejected", summary: "cannot be deployed in a zone that is in use" },
       ...MAY_REPLACE_ALL_NODES,
-      defineAccessEffect("changes which subnets the cluster uses and admits"),
-      MAY_NEED_BOOTSTRAP,
+      defineAccessChangeEffect("changes which subnets the cluster uses and admits"),
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   endpointCidrs: defineKey(createCidrListSchema(ENDPOINT_CIDR_LIMITS, 1, 8).optional(), {
@@ -116,7 +119,7 @@ export const networkSchema = z.strictObject({
     limits: `at most 8; each ${describeCidrLimits(ENDPOINT_CIDR_LIMITS)}; needs \`vpcId\``,
     absent: "the subnets of the tier `endpoints`",
     example: ["10.1.0.0/24"],
-    onChange: [defineAccessEffect("changes the networks in which nodes and pods reach AWS services")],
+    onChange: [defineAccessChangeEffect("changes the networks in which nodes and pods reach AWS services")],
   }),
   hostedZoneId: defineKey(hostedZoneIdSchema.optional(), {
     meaning:
@@ -129,7 +132,7 @@ export const networkSchema = z.strictObject({
         "moves the API's DNS record: no worker joins, and no user connects, unless the VPC resolves the new zone",
       ),
       defineCapacityLossEffect("deletes Palisade's private hosted zone", IF_NEWLY_SET),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   mode: defineKey(z.enum(["public-egress", "isolated"]).default("public-egress"), {
@@ -139,9 +142,9 @@ export const networkSchema = z.strictObject({
     example: "isolated",
     onChange: [
       ...MAY_REPLACE_ALL_NODES,
-      defineAccessEffect("lets nodes and pods reach the internet", ifChangedTo("public-egress")),
+      defineAccessChangeEffect("lets nodes and pods reach the internet", ifChangedTo("public-egress")),
       defineCapacityLossEffect("cuts nodes and pods off the internet", ifChangedTo("isolated")),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   nat: defineKey(z.enum(["per-zone", "single", "transit-gateway"]).default("per-zone"), {
@@ -157,11 +160,11 @@ export const networkSchema = z.strictObject({
           isMet: (_, after) => managesInternetEgress(after),
         },
       ),
-      defineAccessEffect(
+      defineAccessChangeEffect(
         "sends all outgoing traffic to the transit gateway, also that for private networks",
         ifChangedTo("transit-gateway"),
       ),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   endpoints: defineKey(z.enum(["all", "s3"]).default("all"), {
@@ -170,12 +173,12 @@ export const networkSchema = z.strictObject({
     limits: "`all`, `s3`; an isolated environment needs `all`, and so does `access.clientVpn`",
     example: "s3",
     onChange: [
-      defineAccessEffect(
+      defineAccessChangeEffect(
         "limits calls to AWS to this account and network.workloadAccounts",
         restrictToOwnVpc(ifChangedTo("all")),
       ),
       defineProtectionLossEffect("no longer limits calls to AWS to this account", restrictToOwnVpc(ifChangedTo("s3"))),
-      defineAccessEffect("changes how the bastion and Lambda functions reach AWS, which the VPC must provide", {
+      defineAccessChangeEffect("changes how the bastion and Lambda functions reach AWS, which the VPC must provide", {
         label: "in an existing VPC",
         isMet: (_, after) => Boolean(after["network.vpcId"]),
       }),
@@ -187,7 +190,7 @@ export const networkSchema = z.strictObject({
     example: "10.244.0.0/16",
     onChange: defineImmutableKeyEffects(
       "leaves existing nodes outside the pod network, which stops the controller manager",
-      ...NODE_PLAN_PARTS,
+      ...CONTROL_PLANE_AND_WORKER_PARTS,
     ),
   }),
   serviceCidr: defineKey(createCidrSchema(SERVICE_CIDR_LIMITS).default("10.96.0.0/12"), {
@@ -196,7 +199,7 @@ export const networkSchema = z.strictObject({
     example: "10.96.0.0/12",
     onChange: defineImmutableKeyEffects(
       "leaves existing Services with addresses outside the range",
-      ...NODE_PLAN_PARTS,
+      ...CONTROL_PLANE_AND_WORKER_PARTS,
     ),
   }),
   provisioningCidr: defineKey(createCidrSchema(PROVISIONING_CIDR_LIMITS).optional(), {
@@ -216,7 +219,7 @@ export const networkSchema = z.strictObject({
         "S3 buckets in the home region that workloads use. All traffic from the VPC to the region's buckets goes through one gateway endpoint, whose policy denies other buckets. The buckets of the environment, of ECR and of the public registries are always allowed. Listing a bucket here gives nobody access to it: IAM does that.",
       limits: "at most 50 names, each once",
       example: ["example-shop-images"],
-      onChange: [defineAccessEffect("changes which buckets the VPC reaches", restrictToOwnVpc(ON_ANY_CHANGE))],
+      onChange: [defineAccessChangeEffect("changes which buckets the VPC reaches", restrictToOwnVpc(ON_ANY_CHANGE))],
     },
   ),
   destinations: defineKey(destinationsSchema.optional(), {
@@ -249,7 +252,9 @@ export const networkSchema = z.strictObject({
       limits: "at most 50, each once; 12 digits, in quotes",
       absent: "only `account.id`",
       example: ["444455556666"],
-      onChange: [defineAccessEffect("changes which accounts the VPC endpoints reach", restrictToOwnVpc(ON_ANY_CHANGE))],
+      onChange: [
+        defineAccessChangeEffect("changes which accounts the VPC endpoints reach", restrictToOwnVpc(ON_ANY_CHANGE)),
+      ],
     },
   ),
   dnsZone: defineKey(
@@ -267,7 +272,7 @@ export const networkSchema = z.strictObject({
       example: "prod.palisade.internal",
       onChange: defineImmutableKeyEffects(
         "renames the Kubernetes API, whose name is in certificates and tokens",
-        ...NODE_PLAN_PARTS,
+        ...CONTROL_PLANE_AND_WORKER_PARTS,
         "permissions",
       ),
     },

@@ -6,10 +6,10 @@ import { createPatchListSchema } from "../talos/patch-schema";
 import { type ChangeCondition, IF_LOWERED, IF_RAISED, IF_TURNED_OFF, toSettingList } from "./change-conditions";
 import {
   defineCapacityLossEffect,
-  defineEffect,
+  defineKeyChangeEffect,
   defineProtectionLossEffect,
   type KeyChangeEffect,
-  MAY_NEED_BOOTSTRAP,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_WORKERS,
   MAY_TERMINATE_WORKERS,
   REPLACES_CONTROL_PLANE,
@@ -183,7 +183,7 @@ export const controlPlaneSchema = z.strictObject({
     example: false,
     onChange: [
       defineProtectionLossEffect("stops the repair of failed control plane nodes", IF_TURNED_OFF),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   etcdQuotaGiB: defineKey(etcdQuotaSchema.optional(), {
@@ -320,17 +320,14 @@ export const workerPoolSchema = withConstraint(
       meaning: "AMI of the pool's nodes, with the release `talos.version`.",
       limits: "either `id`, or `owner` and `name`",
       absent: "`talos.image`",
-      onChange: [REPLACES_WORKERS, MAY_NEED_BOOTSTRAP],
+      onChange: [REPLACES_WORKERS, MAY_NEED_BOOTSTRAP_COMMAND],
     }),
     spot: defineKey(createIntegerRangeSchema(0, 100, "percent").default(0), {
       meaning:
         "Share of the pool's nodes that are spot instances, in percent. It counts in each zone, and AWS rounds it down. AWS may take these nodes back at any time; they are then drained within two minutes.",
       limits: "0 to 100",
       example: 50,
-      onChange: [
-        MAY_REPLACE_WORKERS,
-        defineCapacityLossEffect("lets AWS take back more nodes at any time", IF_RAISED),
-      ],
+      onChange: [MAY_REPLACE_WORKERS, defineCapacityLossEffect("lets AWS take back more nodes at any time", IF_RAISED)],
     }),
     size: defineKey(createIntegerRangeSchema(0, MAX_POOL_SIZE, "nodes"), {
       meaning: "Number of nodes at the start, in all zones together.",
@@ -338,7 +335,7 @@ export const workerPoolSchema = withConstraint(
       example: 3,
       onChange: [
         {
-          ...defineEffect("in-place", "changes no existing group; set min instead"),
+          ...defineKeyChangeEffect("in-place", "changes no existing group; set min instead"),
           summary: "affects only new Auto Scaling groups",
         },
       ],
@@ -347,14 +344,17 @@ export const workerPoolSchema = withConstraint(
       meaning: "Smallest number of nodes, in all zones together.",
       limits: `0 to ${MAX_POOL_SIZE}, at most \`size\``,
       example: 3,
-      onChange: [defineCapacityLossEffect("lets the autoscaler remove more nodes", IF_LOWERED), MAY_NEED_BOOTSTRAP],
+      onChange: [
+        defineCapacityLossEffect("lets the autoscaler remove more nodes", IF_LOWERED),
+        MAY_NEED_BOOTSTRAP_COMMAND,
+      ],
     }),
     max: defineKey(createIntegerRangeSchema(1, MAX_POOL_SIZE, "nodes"), {
       meaning:
         "Largest number of nodes, in all zones together. The networks must have enough pod and subnet addresses for it.",
       limits: `1 to ${MAX_POOL_SIZE}, at least \`size\`; all pools and control plane nodes together at most ${MAX_CLUSTER_NODES}`,
       example: 9,
-      onChange: [MAY_TERMINATE_WORKERS, MAY_NEED_BOOTSTRAP],
+      onChange: [MAY_TERMINATE_WORKERS, MAY_NEED_BOOTSTRAP_COMMAND],
     }),
     volume: defineKey(workerVolumeSchema.default({ sizeGiB: 100, iops: 3000, throughputMiBps: 125 }), {
       meaning: "System volume (gp3, encrypted).",

@@ -1,6 +1,6 @@
 /** Defines `registryMirrors`, from which nodes pull images instead of the public registries, and `registryLogins`. */
 import { z } from "zod";
-import { createCidrListSchema, SHARED_ACL_LIMIT_TEXT } from "./access-schema";
+import { createCidrListSchema, NETWORK_ACL_CIDR_LIMIT_DOC_TEXT } from "./access-schema";
 import { httpsEndpointSchema, registryHostSchema } from "./host-schema";
 import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
 import { type CidrLimits, createPatternSchema, describeCidrLimits } from "./value-schema";
@@ -35,7 +35,7 @@ export const registryMirrorSchema = z.strictObject({
   cidrs: defineKey(createCidrListSchema(MIRROR_CIDR_LIMITS, 0, 4).default([]), {
     meaning:
       "Networks of the mirror. Its port is opened only to them. Without them nodes reach the mirror like any address on the internet: on port 443.",
-    limits: `at most 4; each ${describeCidrLimits(MIRROR_CIDR_LIMITS)}; private ones in the VPC or behind \`access.transitGatewayId\`; needed when isolated, and for a port other than 443; ${SHARED_ACL_LIMIT_TEXT}`,
+    limits: `at most 4; each ${describeCidrLimits(MIRROR_CIDR_LIMITS)}; private ones in the VPC or behind \`access.transitGatewayId\`; needed when isolated, and for a port other than 443; ${NETWORK_ACL_CIDR_LIMIT_DOC_TEXT}`,
     example: ["10.210.8.0/24"],
   }),
 });

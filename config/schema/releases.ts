@@ -8,7 +8,7 @@ export const PRODUCT_DISPLAY_NAMES: Readonly<Record<TalosOrKubernetes, string>> 
 };
 
 /** A minor version of Talos or Kubernetes, with its default patch release and its end of support. */
-export interface MinorVersionInfo {
+export interface SupportedMinorVersion {
   /** The number of the minor version: 36 stands for 1.36. */
   readonly minor: number;
   /** The patch release that an upgrade uses unless it finds a newer one, as the stack file writes it. */
@@ -29,7 +29,7 @@ export interface MinorVersionInfo {
  * a new one is due at the end of April, August and December. The "community support" of its support matrix ends one
  * minor version earlier.
  */
-export const SUPPORTED_MINOR_VERSIONS: Readonly<Record<TalosOrKubernetes, readonly MinorVersionInfo[]>> = {
+export const SUPPORTED_MINOR_VERSIONS: Readonly<Record<TalosOrKubernetes, readonly SupportedMinorVersion[]>> = {
   talos: [
     { minor: 13, release: "v1.13.9", supportedUntil: "2026-12", etcd: "3.6" },
     { minor: 14, release: "v1.14.1", supportedUntil: "2027-04", etcd: "3.7" },
@@ -48,7 +48,7 @@ export const SUPPORTED_MINOR_VERSIONS: Readonly<Record<TalosOrKubernetes, readon
 /**
  * Returns the table entry for the minor version of `version`, which has a form such as "v1.14.1", "1.36.2" or "1.36".
  */
-export function findMinorVersionInfo(product: TalosOrKubernetes, version: string): MinorVersionInfo | undefined {
+export function findMinorVersionInfo(product: TalosOrKubernetes, version: string): SupportedMinorVersion | undefined {
   const minor = /^v?1\.(\d+)(?:\.|$)/.exec(version)?.[1];
   return SUPPORTED_MINOR_VERSIONS[product].find((series) => String(series.minor) === minor);
 }

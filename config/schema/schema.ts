@@ -13,12 +13,12 @@ import { applicationsSchema } from "./applications-schema";
 import { backupsSchema } from "./backups-schema";
 import { IF_REMOVED, IF_SET_AFTER_CHANGE, IF_TURNED_OFF, ifChangedTo, toSettingList } from "./change-conditions";
 import {
-  defineAccessEffect,
+  defineAccessChangeEffect,
   defineDataLossEffect,
-  defineEffect,
+  defineKeyChangeEffect,
   defineProtectionLossEffect,
   MAY_DELETE_PROTECTED_DATA,
-  MAY_NEED_BOOTSTRAP,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_WORKERS,
   MAY_TERMINATE_WORKERS,
   REJECTED_ON_SINGLE_NODE,
@@ -28,11 +28,11 @@ import {
 } from "./effects";
 import { gitOpsSchema } from "./git-ops-schema";
 import {
+  defaultMapToItsKeyDefaults,
   defineKey,
   findDuplicateFaults,
   type KeyDeclaration,
   withConstraint,
-  withKeyDefaults,
 } from "./key-declaration";
 import { keyRotationSettingsSchema } from "./keys-schema";
 import { logsSchema } from "./logs-schema";
@@ -55,7 +55,7 @@ export const encryptionSchema = z.strictObject({
     example: true,
     onChange: [
       ...REPLACES_ALL_NODES,
-      defineAccessEffect("lets workers reach every port of control plane nodes", ifChangedTo(true)),
+      defineAccessChangeEffect("lets workers reach every port of control plane nodes", ifChangedTo(true)),
       defineProtectionLossEffect("turns off KubeSpan's encryption between nodes", IF_TURNED_OFF),
     ],
   }),
@@ -98,7 +98,7 @@ export const protectionSchema = z.strictObject({
         "deletes EBS volumes that outlived their PVCs, and from now on each with its PVC",
         ifChangedTo(true),
       ),
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   acceptedChanges: defineKey(z.record(z.string().min(1).max(200), z.string().min(1).max(200)).optional(), {
@@ -137,12 +137,12 @@ export const stackConfigSchema = z.strictObject({
   workers: defineKey(workersSchema, {
     meaning: "Worker pools: an auto-scaling group for each pool and zone.",
     limits: "at least one",
-    onChange: [defineEffect("in-place", "adds a pool", IF_SET_AFTER_CHANGE), MAY_TERMINATE_WORKERS],
+    onChange: [defineKeyChangeEffect("in-place", "adds a pool", IF_SET_AFTER_CHANGE), MAY_TERMINATE_WORKERS],
   }),
-  applications: defineKey(withKeyDefaults(applicationsSchema), {
+  applications: defineKey(defaultMapToItsKeyDefaults(applicationsSchema), {
     meaning: "Who may reach applications in the cluster, and where their images come from.",
   }),
-  gitOps: defineKey(withKeyDefaults(gitOpsSchema), {
+  gitOps: defineKey(defaultMapToItsKeyDefaults(gitOpsSchema), {
     meaning: "Git and OCI repositories of application teams.",
   }),
   addOns: defineKey(addOnsSchema.optional(), {
@@ -151,7 +151,7 @@ export const stackConfigSchema = z.strictObject({
   pins: defineKey(chartAndImagePinsSchema.optional(), {
     meaning: "[Overrides of pinned charts and images](../guides/add-ons.md#versions-and-pins).",
     absent: "Palisade's pins",
-    onChange: [defineAccessEffect("changes the code of add-ons or of the restore test")],
+    onChange: [defineAccessChangeEffect("changes the code of add-ons or of the restore test")],
   }),
   disabledParts: defineKey(z.array(z.enum(AWS_PART_NAMES)).optional(), {
     meaning: [
@@ -166,55 +166,51 @@ export const stackConfigSchema = z.strictObject({
     example: ["sign-in-forwarding"],
     onChange: [
       defineProtectionLossEffect("turns off the listed parts", IF_SET_AFTER_CHANGE),
-      defineEffect("capacity", "stops attaching volumes, autoscaling and sending logs", {
+      defineKeyChangeEffect("capacity", "stops attaching volumes, autoscaling and sending logs", {
         label: "with `irsa`",
         isMet: ({ before, after }) => toSettingList(after).includes("irsa") && !toSettingList(before).includes("irsa"),
       }),
       MAY_DELETE_PROTECTED_DATA,
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   registryMirrors: defineKey(registryMirrorsSchema.default([]), {
     meaning: "Mirrors that nodes pull images from.",
     limits:
       "at most 50; an isolated environment needs at least docker.io, ghcr.io, registry.k8s.io, factory.talos.dev and quay.io; not ECR, whose logins Talos cannot renew",
-    onChange: [...REPLACES_ALL_NODES, defineAccessEffect("changes where nodes pull images from")],
+    onChange: [...REPLACES_ALL_NODES, defineAccessChangeEffect("changes where nodes pull images from")],
   }),
   registryLogins: defineKey(registryLoginsSchema.optional(), {
     meaning: "Logins of all nodes for [private registries and mirrors](../guides/images.md#registry-logins).",
     limits: "at most 10",
     absent: "nodes pull anonymously, except from ECR",
-    onChange: [
-      REPLACES_CONTROL_PLANE,
-      MAY_REPLACE_WORKERS,
-      defineAccessEffect("changes the nodes' logins"),
-    ],
+    onChange: [REPLACES_CONTROL_PLANE, MAY_REPLACE_WORKERS, defineAccessChangeEffect("changes the nodes' logins")],
   }),
-  logs: defineKey(withKeyDefaults(logsSchema), { meaning: "Logs, alarms and CloudTrail." }),
+  logs: defineKey(defaultMapToItsKeyDefaults(logsSchema), { meaning: "Logs, alarms and CloudTrail." }),
   backups: defineKey(backupsSchema.optional(), {
     meaning: "Encrypted backups of etcd and the secrets bundle, their monthly test, and snapshots of volumes.",
     absent: "nothing is saved, which the policies report",
     onChange: [
-      defineAccessEffect("decides who can decrypt backups", IF_SET_AFTER_CHANGE),
+      defineAccessChangeEffect("decides who can decrypt backups", IF_SET_AFTER_CHANGE),
       defineProtectionLossEffect("stops all backups", IF_REMOVED),
       MAY_DELETE_PROTECTED_DATA,
-      MAY_NEED_BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
   standby: defineKey(standbySchema.optional(), {
     meaning:
       "Makes the environment [a standby](../runbooks/lost-region.md), which takes over the applications of another. `init --standby-of` writes this section. Keep it after a failover.",
   }),
-  encryption: defineKey(withKeyDefaults(encryptionSchema), {
+  encryption: defineKey(defaultMapToItsKeyDefaults(encryptionSchema), {
     meaning: "Encryption between nodes, and of their disks.",
   }),
   keys: defineKey(keyRotationSettingsSchema.optional(), {
     meaning: "[Rotation of the cluster's keys](../runbooks/rotate-keys.md). The command `rotate` writes this section.",
   }),
-  protection: defineKey(withKeyDefaults(protectionSchema), {
+  protection: defineKey(defaultMapToItsKeyDefaults(protectionSchema), {
     meaning: "Protection from deletion.",
   }),
-  requirements: defineKey(withKeyDefaults(requirementsSchema), {
+  requirements: defineKey(defaultMapToItsKeyDefaults(requirementsSchema), {
     meaning: "Which of Palisade's requirements are enforced, so that a stricter release breaks no project.",
   }),
   tags: defineKey(tagsSchema.default({}), {
@@ -240,23 +236,23 @@ export const stackConfigSchema = z.strictObject({
 export const SECRET_KEY_DECLARATIONS = {
   alarmWebhook: {
     meaning: "https URL that alarms are posted to. It is a secret, because anyone who knows it can post there.",
-    onChange: [defineAccessEffect("changes who gets alarms"), MAY_NEED_BOOTSTRAP],
+    onChange: [defineAccessChangeEffect("changes who gets alarms"), MAY_NEED_BOOTSTRAP_COMMAND],
   },
   registryPasswords: {
     meaning:
       "Map from each registry of `registryLogins` to its password or token, set with `--path`. It becomes part of workers' user data, so use one that can only pull.",
-    onChange: [defineEffect("nodes", "replaces the workers, unless the value is the same")],
+    onChange: [defineKeyChangeEffect("nodes", "replaces the workers, unless the value is the same")],
   },
   secretsBundle: {
     meaning:
       "Talos secrets of an existing cluster, for a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
     onChange: [
-      defineEffect("rejected", "replaces every key of the cluster", IF_REMOVED, "restore it"),
-      defineAccessEffect(
+      defineKeyChangeEffect("rejected", "replaces every key of the cluster", IF_REMOVED, "restore it"),
+      defineAccessChangeEffect(
         "sets the cluster's keys, and up rejects it unless they are the running ones",
         IF_SET_AFTER_CHANGE,
       ),
-      defineEffect("nodes", "replaces the workers if a token or CA of theirs differs", IF_SET_AFTER_CHANGE),
+      defineKeyChangeEffect("nodes", "replaces the workers if a token or CA of theirs differs", IF_SET_AFTER_CHANGE),
       MAY_DELETE_PROTECTED_DATA,
     ],
   },
@@ -268,12 +264,12 @@ export const SECRET_KEY_DECLARATIONS = {
     meaning:
       "CA of the Talos API and join tokens that replace those in the bundle. Set it after the command `revoke`, as that says, and never remove it.",
     onChange: [
-      defineEffect("rejected", "returns to a revoked CA", IF_REMOVED, "restore it"),
-      defineAccessEffect(
+      defineKeyChangeEffect("rejected", "returns to a revoked CA", IF_REMOVED, "restore it"),
+      defineAccessChangeEffect(
         "sets the CA of the Talos API, and up rejects it unless revoke has installed it",
         IF_SET_AFTER_CHANGE,
       ),
-      defineEffect("nodes", "replaces the workers, unless the value is the same", IF_SET_AFTER_CHANGE),
+      defineKeyChangeEffect("nodes", "replaces the workers, unless the value is the same", IF_SET_AFTER_CHANGE),
     ],
   },
 } satisfies Readonly<Record<string, KeyDeclaration>>;

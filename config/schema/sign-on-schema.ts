@@ -1,7 +1,7 @@
 /** Defines `access.singleSignOn`, the OIDC single sign-on for the Kubernetes API. */
 import { z } from "zod";
-import { defineAccessEffect, REPLACES_CONTROL_PLANE } from "./effects";
-import { defineKey, findDuplicateFaults, withConstraint, withKeyDefaults } from "./key-declaration";
+import { defineAccessChangeEffect, REPLACES_CONTROL_PLANE } from "./effects";
+import { defaultMapToItsKeyDefaults, defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
 import { createPatternSchema } from "./value-schema";
 
 const MAX_GROUPS = 20;
@@ -22,7 +22,7 @@ function defineGroupsKey(meaning: string) {
     meaning,
     limits: `at most ${MAX_GROUPS} names of groups, 1 to 255 characters each`,
     example: ["platform-team"],
-    onChange: [defineAccessEffect("changes who has this role in Kubernetes")],
+    onChange: [defineAccessChangeEffect("changes who has this role in Kubernetes")],
   });
 }
 
@@ -42,7 +42,7 @@ export const signOnGroupsSchema = z.strictObject({
 
 export const SIGN_ON_CHANGE_EFFECTS = [
   REPLACES_CONTROL_PLANE,
-  defineAccessEffect("changes which identities Kubernetes accepts"),
+  defineAccessChangeEffect("changes which identities Kubernetes accepts"),
 ];
 
 export const singleSignOnSchema = z.strictObject({
@@ -80,7 +80,7 @@ export const singleSignOnSchema = z.strictObject({
     example: "groups",
     onChange: SIGN_ON_CHANGE_EFFECTS,
   }),
-  groups: defineKey(withKeyDefaults(signOnGroupsSchema), {
+  groups: defineKey(defaultMapToItsKeyDefaults(signOnGroupsSchema), {
     meaning: "Maps groups of the identity provider to [RBAC roles](../guides/access.md).",
   }),
 });

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import type { ChangeCondition } from "./change-conditions";
-import { defineAccessEffect, defineCapacityLossEffect, UPDATES_IN_PLACE } from "./effects";
+import { defineAccessChangeEffect, defineCapacityLossEffect, UPDATES_IN_PLACE } from "./effects";
 import { defineKey, withConstraint } from "./key-declaration";
 import { validateRegionName } from "./regions";
 
@@ -52,7 +52,7 @@ export const standbySchema = z.strictObject({
     limits: "an AWS region",
     absent: "the same region",
     example: "eu-west-1",
-    onChange: [defineAccessEffect("changes where pods pull images from")],
+    onChange: [defineAccessChangeEffect("changes where pods pull images from")],
   }),
   stage: defineKey(z.enum(STANDBY_STAGES).default("waiting"), {
     meaning: [
@@ -65,7 +65,7 @@ export const standbySchema = z.strictObject({
     limits: STANDBY_STAGES.map((stage) => `\`${stage}\``).join(", "),
     example: "active",
     onChange: [
-      defineAccessEffect("sends the gateways' requests to this environment", IF_ACTIVATED),
+      defineAccessChangeEffect("sends the gateways' requests to this environment", IF_ACTIVATED),
       defineCapacityLossEffect("deletes the gateways' DNS records", IF_DEACTIVATED),
     ],
   }),

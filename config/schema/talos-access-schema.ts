@@ -1,6 +1,6 @@
 /** Defines `access.talos`, which lists the IAM principals that get a talosconfig for each Talos role. */
 import { z } from "zod";
-import { defineAccessEffect } from "./effects";
+import { defineAccessChangeEffect } from "./effects";
 import { defineKey, withConstraint } from "./key-declaration";
 import { createArnSchema, defineBooleanKey } from "./value-schema";
 
@@ -10,7 +10,7 @@ import { createArnSchema, defineBooleanKey } from "./value-schema";
  */
 const MAX_PRINCIPALS = 6;
 
-const TALOS_ROLE_CHANGE_EFFECTS = [defineAccessEffect("changes who gets a talosconfig")];
+const TALOS_ROLE_CHANGE_EFFECTS = [defineAccessChangeEffect("changes who gets a talosconfig")];
 
 /** Creates a key that lists the IAM roles and users for one Talos role. */
 function definePrincipalsKey(meaning: string, example: string) {
@@ -38,7 +38,7 @@ export const talosAccessSchema = z.strictObject({
     meaning:
       "Also gives `operator` and `reader` [kubectl](../guides/access.md#kubectl) and `status`. `admin` always has them.",
     example: true,
-    onChange: [defineAccessEffect("changes who gets a kubectl certificate")],
+    onChange: [defineAccessChangeEffect("changes who gets a kubectl certificate")],
   }),
   identityCenterRequiresMfa: defineBooleanKey(false, {
     meaning:

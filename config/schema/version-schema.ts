@@ -4,10 +4,10 @@ import { createPatchListSchema } from "../talos/patch-schema";
 import { IF_REMOVED, IF_SET_AFTER_CHANGE } from "./change-conditions";
 import { findSupportedTalosContract, OFFICIAL_TALOS_SCHEMATIC_ID, SUPPORTED_TALOS_CONTRACTS } from "./contracts";
 import {
-  defineAccessEffect,
+  defineAccessChangeEffect,
   defineProtectionLossEffect,
   type KeyChangeEffect,
-  MAY_NEED_BOOTSTRAP,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_ALL_NODES,
   REJECTED_ON_SINGLE_NODE,
   REPLACES_ALL_NODES,
@@ -77,7 +77,7 @@ export const talosSchema = z.strictObject({
   image: defineAmiKey("AMI of every node.", amiSelectorSchema, [
     ...REPLACES_ALL_NODES,
     REJECTED_ON_SINGLE_NODE,
-    MAY_NEED_BOOTSTRAP,
+    MAY_NEED_BOOTSTRAP_COMMAND,
   ]),
   architecture: defineKey(z.enum(["amd64", "arm64"]).default("amd64"), {
     meaning: "Architecture of the image. Every node's instance type must have the same one.",
@@ -115,14 +115,14 @@ export const talosSchema = z.strictObject({
   trustedRoots: defineKey(trustedRootsSchema.default([]), {
     meaning: "Certificate authorities that nodes trust in addition to Talos' own.",
     limits: "at most 10",
-    onChange: [...REPLACES_ALL_NODES, defineAccessEffect("changes which CAs nodes trust")],
+    onChange: [...REPLACES_ALL_NODES, defineAccessChangeEffect("changes which CAs nodes trust")],
   }),
   imageVerification: defineKey(imageVerificationSchema.default([]), {
     meaning: "Signatures that images need before a node uses them. Without rules, nodes use every image.",
     limits: 'at most 50, each image once, the last for "*"',
     onChange: [
       ...REPLACES_ALL_NODES,
-      defineAccessEffect("changes which signatures nodes require", IF_SET_AFTER_CHANGE),
+      defineAccessChangeEffect("changes which signatures nodes require", IF_SET_AFTER_CHANGE),
       defineProtectionLossEffect("turns off the verification of images", IF_REMOVED),
     ],
   }),

@@ -7,7 +7,12 @@ import { isObject } from "../read/schema-walk";
 import { containsKnownSecretFormat, removeSecretPlaceholders } from "../read/secret-detection";
 import { findSupportedTalosContract } from "../schema/contracts";
 import { findMisplacedFields } from "./misplaced-fields";
-import { ESCAPED_PATCH_DIRECTIVE, formatTalosFieldPath, parseTalosPatch, type TalosPatchStep } from "./patch-reader";
+import {
+  DOUBLE_DOLLAR_PATCH_MISTAKE,
+  formatTalosFieldPath,
+  parseTalosPatch,
+  type TalosPatchStep,
+} from "./patch-reader";
 import type { PatchLocationFormatter } from "./patch-yaml";
 
 /** The patch steps for the control plane and for each worker pool, in the order in which they are applied. */
@@ -159,11 +164,11 @@ function warnOfIneffectiveSteps(steps: readonly TalosPatchStep[], locate: PatchL
     return [{ path: locate(), message: "has no settings", fix: "restore its contents, or remove it from the list" }];
   // `$$patch` needs a warning here, because `parseTalosPatch` accepts it in a map that allows any key.
   return steps
-    .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${ESCAPED_PATCH_DIRECTIVE.key}":`))
+    .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${DOUBLE_DOLLAR_PATCH_MISTAKE.key}":`))
     .map(({ where }) => ({
       path: where,
-      message: `adds a key named ${ESCAPED_PATCH_DIRECTIVE.key}, and deletes nothing`,
-      fix: ESCAPED_PATCH_DIRECTIVE.fix,
+      message: `adds a key named ${DOUBLE_DOLLAR_PATCH_MISTAKE.key}, and deletes nothing`,
+      fix: DOUBLE_DOLLAR_PATCH_MISTAKE.fix,
     }));
 }
 

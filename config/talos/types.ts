@@ -63,13 +63,13 @@ const typesByMinor = new Map<string, TalosTypes>();
 /** Returns the document types of a supported Talos minor version, such as "1.14". Throws for any other version. */
 export function getTalosTypes(minor: string): TalosTypes {
   if (!MINORS.includes(minor)) throw new Error(`Talos ${minor} has no table of types`);
-  const types = typesByMinor.get(minor) ?? parseTable(listTypeDeclarations(minor).join("\n") + PEM_STRUCTS);
+  const types = typesByMinor.get(minor) ?? parseTable(listTalosTypeTableLines(minor).join("\n") + PEM_STRUCTS);
   typesByMinor.set(minor, types);
   return types;
 }
 
 /** Returns the lines of the generated type table that apply to a Talos minor version. */
-export function listTypeDeclarations(minor: string): readonly string[] {
+export function listTalosTypeTableLines(minor: string): readonly string[] {
   return TABLE.split("\n").flatMap((line) => {
     const [declaration, minors = minor] = line.split(" # ");
     return declaration && minors.split(" ").includes(minor) ? [declaration] : [];

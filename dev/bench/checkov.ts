@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { ExpectedError } from "../../cli/lib/exit";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { showProgressLine } from "../../cli/lib/terminal";
@@ -39,7 +39,7 @@ export function ensureCheckovInstalled(): string | undefined {
 }
 
 /** Writes a state's resources in checkov's input format to a folder of their own. */
-export function writeCheckovInput(folder: string, state: EvaluatedState): void {
+export function writeCheckovInput(folder: string, state: PulumiStateForPolicies): void {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "tfplan.json"), JSON.stringify(toTerraformPlan(state), null, 1));
   const documents = listKubernetesManifests(state);

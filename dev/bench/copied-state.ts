@@ -2,7 +2,7 @@
  * Builds a large Pulumi state from a recorded state, by copying its buckets, keys, roles, secrets, Lambda functions and
  * alarms many times.
  */
-import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../cli/evaluate/state-view";
 
 /**
@@ -13,7 +13,10 @@ const UNCOPIED_TYPES = /^(?:pulumi:|palisade:|talos:|aws:(?:autoscaling|cloudtra
 const IDENTIFYING_OUTPUTS = ["id", "arn", "name", "keyId", "bucket"];
 
 /** Returns the state with renamed copies of its resources added, until it has `count` resources. */
-export function enlargeStateWithCopies({ deployment: { resources } }: EvaluatedState, count: number): EvaluatedState {
+export function enlargeStateWithCopies(
+  { deployment: { resources } }: PulumiStateForPolicies,
+  count: number,
+): PulumiStateForPolicies {
   const copied = resources.filter(({ type }) => !UNCOPIED_TYPES.test(type));
   const identities = new Set(
     copied.flatMap(({ id, urn, outputs }) => [urn, id, ...IDENTIFYING_OUTPUTS.map((name) => outputs[name])]),

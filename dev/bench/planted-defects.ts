@@ -4,7 +4,7 @@
  * the benchmark runs checkov on the same resources.
  */
 
-import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../cli/evaluate/state-view";
 import type { ChecklistItemId } from "../../policy/checklist/checklist";
 
@@ -73,7 +73,7 @@ const createNetworkPolicy = (name: string, body: object) =>
     spec: { podSelector: {}, policyTypes: ["Ingress", "Egress"], ...body },
   });
 
-export const STACK_WITH_PLANTED_DEFECTS: EvaluatedState = {
+export const STACK_WITH_PLANTED_DEFECTS: PulumiStateForPolicies = {
   deployment: {
     resources: [
       createResource("aws:ec2/vpc:Vpc", "main", { cidrBlock: "10.0.0.0/16", enableDnsHostnames: true }),

@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, renderTerminalTable, showProgressLine } from "../../cli/lib/terminal";
 import { POLICIES } from "../../policy/catalogue";
@@ -43,14 +43,14 @@ export async function benchmarkPolicies(runs: number): Promise<string> {
  * Times the policy pack on a state in this process. The state is copied for each round, because policies cache their
  * results by its objects.
  */
-function measureInProcess(state: EvaluatedState, rounds: number): string {
+function measureInProcess(state: PulumiStateForPolicies, rounds: number): string {
   const text = JSON.stringify(state);
   const milliseconds: number[] = [];
   for (let round = 0; round <= rounds; round++) {
     showProgressLine(`evaluating staging, round ${round} of ${rounds} ...`);
-    const fresh = JSON.parse(text) as EvaluatedState;
+    const fresh = JSON.parse(text) as PulumiStateForPolicies;
     const start = performance.now();
-    evaluateState(fresh);
+    evaluatePoliciesOnState(fresh);
     // The first round includes compilation, and isn't counted.
     if (round > 0) milliseconds.push(performance.now() - start);
   }
@@ -66,12 +66,12 @@ function measureInProcess(state: EvaluatedState, rounds: number): string {
 /** The numbers of resources of the growing states. The time for each resource must stay the same. */
 const SIZES = [4_000, 8_000, 40_000];
 
-function measureGrowth(state: EvaluatedState): string {
+function measureGrowth(state: PulumiStateForPolicies): string {
   const rows = SIZES.map((size) => {
     showProgressLine(`evaluating ${size} resources ...`);
     const large = enlargeStateWithCopies(state, size);
     const start = performance.now();
-    evaluateState(large);
+    evaluatePoliciesOnState(large);
     const seconds = (performance.now() - start) / 1000;
     const perResource = ((seconds * 1000) / size).toFixed(2);
     return [String(size), seconds.toFixed(1), perResource, String(Math.round(process.memoryUsage().rss / 2 ** 20))];
@@ -132,7 +132,7 @@ function comparePlantedDefects(folder: string): string {
   if (version === undefined) return "checkov could not be installed: it needs Python 3 and PyPI.";
   writeCheckovInput(join(folder, "planted"), STACK_WITH_PLANTED_DEFECTS);
   const theirs = runCheckov(join(folder, "planted")).findings;
-  const ours = evaluateState(STACK_WITH_PLANTED_DEFECTS).findings;
+  const ours = evaluatePoliciesOnState(STACK_WITH_PLANTED_DEFECTS).findings;
   const rows = PLANTED_DEFECTS.map(({ item, resource, what }) => [
     item,
     what,

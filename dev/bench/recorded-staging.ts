@@ -3,18 +3,19 @@
  * because a process can record a program only once.
  */
 
-import type { EvaluatedState } from "../../cli/evaluate/evaluator";
-import { recordProgram } from "../../cli/evaluate/program";
+import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
+import { recordProgramResourcesOffline } from "../../cli/evaluate/program";
 import { loadEnvironment } from "../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { showProgressLine } from "../../cli/lib/terminal";
 import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
 
-let recorded: EvaluatedState | undefined;
+let recorded: PulumiStateForPolicies | undefined;
 
-export async function recordStagingState(): Promise<EvaluatedState> {
+export async function recordStagingState(): Promise<PulumiStateForPolicies> {
   showProgressLine("recording staging ...");
   const { stackFile } = loadEnvironment({ environment: "staging" });
-  recorded ??= (await recordProgram(stackFile, "recorded", new ThrowAwayKeys(), PALISADE_ROOT)).withSecrets;
+  recorded ??= (await recordProgramResourcesOffline(stackFile, "recorded", new ThrowAwayKeys(), PALISADE_ROOT))
+    .withSecrets;
   return recorded;
 }

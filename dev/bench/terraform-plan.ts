@@ -2,7 +2,7 @@
  * Converts a Pulumi state's resources to checkov's input: a Terraform plan as JSON, and Kubernetes manifests. It serves
  * only to compare Palisade with checkov.
  */
-import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 
 type Properties = Readonly<Record<string, unknown>>;
 
@@ -37,7 +37,7 @@ const BLOCKS: Readonly<Record<string, string>> = {
 const MAPS = new Set(["tags", "tagsAll", "variables", "parameters"]);
 
 /** Converts a state's AWS resources to a Terraform plan. Resources of other providers are left out. */
-export function toTerraformPlan(state: EvaluatedState): Properties {
+export function toTerraformPlan(state: PulumiStateForPolicies): Properties {
   const converted = state.deployment.resources.flatMap((resource) => {
     const type = toTerraformType(resource.type);
     if (type === undefined) return [];
@@ -92,7 +92,7 @@ function toReferenceExpressions(inputs: Properties, owners: ReadonlyMap<string, 
 }
 
 /** Lists the manifests of a state's Kubernetes objects, each with its apiVersion, kind and metadata. */
-export function listKubernetesManifests(state: EvaluatedState): readonly Properties[] {
+export function listKubernetesManifests(state: PulumiStateForPolicies): readonly Properties[] {
   return state.deployment.resources
     .filter(({ type, inputs }) => type.startsWith("kubernetes:") && typeof inputs["kind"] === "string")
     .map(({ inputs }) => inputs);

@@ -4,7 +4,7 @@
  */
 import type { StackConfig } from "../../config/schema/schema";
 import { applyImagePin } from "../registries";
-import { type AddOn, CONTROLLER_DEPLOYMENT_DEFAULTS, describeContainersByValuesPrefix } from "./add-on";
+import { type AddOn, CONTROLLER_DEPLOYMENT_DEFAULTS, listContainersForHelmPrefixes } from "./add-on";
 import {
   CONTROL_PLANE_NODE_SELECTOR,
   KUBE_PRISM_ENV_VARIABLES,
@@ -13,7 +13,7 @@ import {
   STARTUP_TAINT_TOLERATIONS,
 } from "./placement";
 import { getImageTagAndDigest, type HelmReleasePlan, selectImageForKubernetesVersion } from "./release";
-import { acceptAnyResources } from "./value-validators";
+import { acceptAnyContainerResources } from "./value-validators";
 
 export const CLOUD_CONTROLLER_ADD_ON = {
   name: "aws-cloud-controller-manager",
@@ -34,10 +34,10 @@ export const CLOUD_CONTROLLER_ADD_ON = {
       ...CONTROLLER_DEPLOYMENT_DEFAULTS,
       kind: "DaemonSet",
       name: "aws-cloud-controller-manager",
-      containers: describeContainersByValuesPrefix(""),
+      containers: listContainersForHelmPrefixes(""),
     },
   ],
-  tuning: { resources: acceptAnyResources },
+  tuning: { resources: acceptAnyContainerResources },
   plan: (config) => [planCloudController(config)],
 } as const satisfies AddOn;
 

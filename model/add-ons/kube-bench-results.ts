@@ -39,7 +39,7 @@ export interface ExpectedKubeBenchResult {
 }
 
 /** The heading under which reports and the docs list each kind of expected result. */
-export const EXPECTED_RESULT_HEADINGS: Readonly<Record<ExpectedKubeBenchResult["kind"], string>> = {
+export const KUBE_BENCH_RESULT_HEADINGS: Readonly<Record<ExpectedKubeBenchResult["kind"], string>> = {
   choice: "Options that this stack does not use",
   false: "The node is correct, but kube-bench cannot see it",
 };

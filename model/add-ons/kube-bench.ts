@@ -7,12 +7,12 @@ import { defineProtectionLossEffect } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";
 import { type KubernetesObject, type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "../kubernetes/object";
 import { getTalosVersionContract } from "../machine/contract";
-import { chooseImageName } from "../registries";
+import { chooseImageReferenceToPull } from "../registries";
 import type { AddOn } from "./add-on";
 import { listExpectedKubeBenchResults } from "./kube-bench-results";
 import {
+  ADD_ONS_NEEDED_FOR_READY_NODES,
   CONTROL_PLANE_LABEL,
-  NODE_READINESS_ADD_ONS,
   RESTRICTED_CONTAINER_SECURITY_CONTEXT,
   RESTRICTED_POD_SECURITY_CONTEXT,
 } from "./placement";
@@ -59,10 +59,12 @@ export function planKubeBench(config: StackConfig): KubernetesObjectGroup {
   );
   return {
     name: "benchmark",
-    after: NODE_READINESS_ADD_ONS,
+    after: ADD_ONS_NEEDED_FOR_READY_NODES,
     objects: [
       { apiVersion: "v1", kind: "ServiceAccount", metadata: ACCOUNT, automountServiceAccountToken: false },
-      ...TARGETS.map((target) => buildCronJob(target, expected, chooseImageName(config, KUBE_BENCH_ADD_ON.image))),
+      ...TARGETS.map((target) =>
+        buildCronJob(target, expected, chooseImageReferenceToPull(config, KUBE_BENCH_ADD_ON.image)),
+      ),
     ],
   };
 }

@@ -17,12 +17,12 @@ import { type KubernetesObject, type KubernetesObjectGroup, MANAGED_BY_PALISADE_
 import { LOG_ALARM_RULES } from "../monitoring/log-alarms";
 import { getPhysicalName } from "../names";
 import { omitUndefined } from "../optional-properties";
-import { chooseImageName } from "../registries";
+import { chooseImageReferenceToPull } from "../registries";
 import { type AddOn, type ContainerRequests, NODE_DAEMON_SET_DEFAULTS } from "./add-on";
 import {
+  ADD_ONS_NEEDED_FOR_READY_NODES,
   CONTROL_PLANE_LABEL,
   CONTROL_PLANE_NODE_SELECTOR,
-  NODE_READINESS_ADD_ONS,
   RESTRICTED_CONTAINER_SECURITY_CONTEXT,
 } from "./placement";
 import { CONTROL_PLANE_LOG_FORWARDER_ACCOUNT, WORKER_LOG_FORWARDER_ACCOUNT } from "./service-accounts";
@@ -94,7 +94,7 @@ type Forwarder = (typeof FORWARDERS)[number];
 /** Plans the service accounts, ConfigMaps and DaemonSets of the log forwarder. */
 export function planLogForwarder(config: StackConfig): KubernetesObjectGroup {
   const objects = FORWARDERS.flatMap((forwarder) => listObjects(config, forwarder));
-  return { name: LOG_FORWARDER_ADD_ON.name, after: NODE_READINESS_ADD_ONS, objects };
+  return { name: LOG_FORWARDER_ADD_ON.name, after: ADD_ONS_NEEDED_FOR_READY_NODES, objects };
 }
 
 function listObjects(config: StackConfig, forwarder: Forwarder): readonly KubernetesObject[] {
@@ -130,7 +130,7 @@ function buildPodSpec(config: StackConfig, { account, role, placement }: Forward
     containers: [
       {
         name: "fluent-bit",
-        image: chooseImageName(config, LOG_FORWARDER_ADD_ON.image),
+        image: chooseImageReferenceToPull(config, LOG_FORWARDER_ADD_ON.image),
         command: ["/fluent-bit/bin/fluent-bit", `--config=${SETTINGS_FOLDER}/fluent-bit.yaml`],
         env: [...env, { name: "NODE_NAME", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
         securityContext: {

@@ -20,7 +20,11 @@ export const CONTROL_PLANE_NODE_SELECTOR = { [CONTROL_PLANE_LABEL]: "" } as cons
  * The add-ons that must be installed before pods on the pod network can work. They provide the kubelets' certificates
  * and the network, and they remove the nodes' startup taints.
  */
-export const NODE_READINESS_ADD_ONS = ["kubelet-csr-approver", "cilium", "aws-cloud-controller-manager"] as const;
+export const ADD_ONS_NEEDED_FOR_READY_NODES = [
+  "kubelet-csr-approver",
+  "cilium",
+  "aws-cloud-controller-manager",
+] as const;
 
 /** The toleration of the control plane taint alone, for pods that start once the nodes are ready. */
 export const CONTROL_PLANE_TOLERATIONS = [

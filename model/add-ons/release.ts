@@ -62,12 +62,12 @@ export function getLocalChartPath({ name, version, digest, isManifest }: PinnedC
 export function listLocalChartFiles(chart: PinnedChart): readonly [published: string, ...written: string[]] {
   const file = getLocalChartPath(chart);
   return chart.isManifest
-    ? [`${file}/manifest.yaml`, ...Object.keys(buildManifestWrapperFiles(chart)).map((name) => `${file}/${name}`)]
+    ? [`${file}/manifest.yaml`, ...Object.keys(buildChartFilesForManifest(chart)).map((name) => `${file}/${name}`)]
     : [file];
 }
 
 /** Returns the files that turn a manifest into a Helm chart, as their contents by their paths in the chart's folder. */
-export function buildManifestWrapperFiles({ name, version }: PinnedChart): Readonly<Record<string, string>> {
+export function buildChartFilesForManifest({ name, version }: PinnedChart): Readonly<Record<string, string>> {
   return {
     "Chart.yaml": `apiVersion: v2\nname: ${name}\nversion: ${version}\n`,
     // The template includes the manifest as a file, so that Helm doesn't look for template expressions in it.

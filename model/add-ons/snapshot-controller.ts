@@ -5,9 +5,9 @@ import type { StackConfig } from "../../config/schema/schema";
 import { applyImagePin } from "../registries";
 import {
   type AddOn,
-  buildReleaseDefaults,
+  buildHelmReleaseDefaults,
   CONTROLLER_DEPLOYMENT_DEFAULTS,
-  describeContainersByValuesPrefix,
+  listContainersForHelmPrefixes,
 } from "./add-on";
 import {
   CONTROLLER_PLACEMENT,
@@ -16,7 +16,7 @@ import {
   RESTRICTED_POD_SECURITY_CONTEXT,
 } from "./placement";
 import { getImageTagAndDigest, type HelmReleasePlan } from "./release";
-import { acceptAnyResources, validateCount } from "./value-validators";
+import { acceptAnyContainerResources, validateNonNegativeInteger } from "./value-validators";
 
 export const SNAPSHOT_CONTROLLER_ADD_ON = {
   name: "snapshot-controller",
@@ -33,10 +33,13 @@ export const SNAPSHOT_CONTROLLER_ADD_ON = {
       ...CONTROLLER_DEPLOYMENT_DEFAULTS,
       name: "snapshot-controller",
       replicas: "controller.replicaCount",
-      containers: describeContainersByValuesPrefix("controller."),
+      containers: listContainersForHelmPrefixes("controller."),
     },
   ],
-  tuning: { "controller.replicaCount": validateCount, "controller.resources": acceptAnyResources },
+  tuning: {
+    "controller.replicaCount": validateNonNegativeInteger,
+    "controller.resources": acceptAnyContainerResources,
+  },
   onChange: {
     enabled: [
       defineDataLossEffect("may delete the VolumeSnapshot CRDs, and with them every VolumeSnapshot", IF_TURNED_OFF),
@@ -48,7 +51,7 @@ export const SNAPSHOT_CONTROLLER_ADD_ON = {
 function planSnapshotController(config: StackConfig): HelmReleasePlan {
   const image = applyImagePin(config, SNAPSHOT_CONTROLLER_ADD_ON.image);
   return {
-    ...buildReleaseDefaults(SNAPSHOT_CONTROLLER_ADD_ON, "snapshots of volumes"),
+    ...buildHelmReleaseDefaults(SNAPSHOT_CONTROLLER_ADD_ON, "snapshots of volumes"),
     images: [image],
     values: {
       controller: {

@@ -47,19 +47,23 @@ export function downgradeToWarning(validate: HelmValueValidator): HelmValueValid
 }
 
 /** Validates a whole number without a sign. */
-export const validateCount = createPatternValidator(/^\d+$/, "must be a whole number", "write for example 2");
+export const validateNonNegativeInteger = createPatternValidator(
+  /^\d+$/,
+  "must be a whole number",
+  "write for example 2",
+);
 export const validateInteger = createPatternValidator(
   /^[+-]?\d+$/,
   "must be a whole number",
   "write it without a unit or a fraction",
 );
 /** Rejects a string. Charts with a values.schema.json need this validator, because Helm enforces the schema's types. */
-export const validateUnquoted: HelmValueValidator = (value) =>
+export const rejectStringValue: HelmValueValidator = (value) =>
   typeof value === "string" ? { message: "must not be a string", fix: "remove the quotes" } : undefined;
-export const validateUnquotedCount = combineValidators(validateCount, validateUnquoted);
+export const validateUnquotedWholeNumber = combineValidators(validateNonNegativeInteger, rejectStringValue);
 export const validateBoolean = combineValidators(
   createPatternValidator(/^(?:true|false)$/, "must be a boolean", "write true or false"),
-  validateUnquoted,
+  rejectStringValue,
 );
 
 /** Validates a duration in the syntax of Go's `time.ParseDuration`. */
@@ -79,4 +83,4 @@ export const validateGoBoolean = createPatternValidator(
  * Accepts any value, and only marks a container's `resources` as tuning values. release-values.ts validates the
  * `resources` of every container, whether or not they are tuning values.
  */
-export const acceptAnyResources: HelmValueValidator = () => undefined;
+export const acceptAnyContainerResources: HelmValueValidator = () => undefined;

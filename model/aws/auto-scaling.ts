@@ -13,14 +13,14 @@ import {
 } from "../deploy-role/grant";
 import { buildArn, getPhysicalName } from "../names";
 import { priceInstance, priceVolume } from "./ec2";
-import { buildIdFromInputs } from "./ids";
-import { buildFieldQuery, matchStringField, printIdIfAnyMatch } from "./lookup-queries";
+import { createIdBuilderFromInputs } from "./ids";
+import { buildIdQueryForListMatch, buildJmesPathFieldQuery, buildStringEqualsFilter } from "./lookup-queries";
 import type { MonthlyFee, RegionalPrices } from "./prices";
 import {
   type AwsResourceTypes,
   type AwsService,
   listDescribeActions,
-  listServiceActions,
+  listOwnServiceIamActions,
   type ResourceInputs,
   readNestedInputs,
 } from "./service";
@@ -63,7 +63,7 @@ const TYPES: AwsResourceTypes = {
     lookup: {
       identity: ["name"],
       command: "autoscaling describe-auto-scaling-groups --auto-scaling-group-names {name}",
-      query: buildFieldQuery("AutoScalingGroups", "AutoScalingGroupName"),
+      query: buildJmesPathFieldQuery("AutoScalingGroups", "AutoScalingGroupName"),
     },
     price: priceWorkerGroup,
   },
@@ -74,12 +74,13 @@ const TYPES: AwsResourceTypes = {
       update: ["PutLifecycleHook"],
       delete: ["DeleteLifecycleHook"],
     },
-    id: buildIdFromInputs("/", "autoscalingGroupName", "name"),
+    id: createIdBuilderFromInputs("/", "autoscalingGroupName", "name"),
     mockId: ({ name }) => name("name", "hook"),
     lookup: {
       identity: ["autoscalingGroupName", "name"],
       command: "autoscaling describe-lifecycle-hooks --auto-scaling-group-name {autoscalingGroupName}",
-      query: ({ name }, id) => printIdIfAnyMatch("LifecycleHooks", id, matchStringField("LifecycleHookName", name())),
+      query: ({ name }, id) =>
+        buildIdQueryForListMatch("LifecycleHooks", id, buildStringEqualsFilter("LifecycleHookName", name())),
     },
   },
 };
@@ -118,7 +119,12 @@ function buildWorkerGroupGrants(config: StackConfig): readonly DeployRoleGrant[]
     `autoScalingGroup:*:autoScalingGroupName/${getPhysicalName(config, "*")}`,
   );
   const reads = listDescribeActions(TYPES);
-  const changes = listServiceActions(TYPES, [...reads, "CreateAutoScalingGroup", "CreateOrUpdateTags", "DeleteTags"]);
+  const changes = listOwnServiceIamActions(TYPES, [
+    ...reads,
+    "CreateAutoScalingGroup",
+    "CreateOrUpdateTags",
+    "DeleteTags",
+  ]);
   return [
     grant("GroupReads", reads, "*", limitToRegions([config.account.region])),
     grant("GroupMake", ["CreateAutoScalingGroup"], groups, requireEnvironmentRequestTag(config)),

@@ -5,14 +5,14 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { buildEc2Grants } from "./ec2-grants";
-import { buildIdFromInputs, mockArnOutput } from "./ids";
+import { createIdBuilderFromInputs, createMockArnOutputBuilder } from "./ids";
 import {
-  buildFieldQuery,
-  excludeFieldValues,
-  matchLiteralField,
-  matchNameTag,
-  matchStringField,
-  printIdIfAnyMatch,
+  buildIdQueryForListMatch,
+  buildJmesPathFieldQuery,
+  buildNameTagFilter,
+  buildNotInValuesFilter,
+  buildNumberOrBooleanFilter,
+  buildStringEqualsFilter,
   quoteJmesPathString,
 } from "./lookup-queries";
 import { buildFeeFromHourlyPrice, buildMonthlyFee, type MonthlyFee, type RegionalPrices } from "./prices";
@@ -23,7 +23,7 @@ import {
   countArrayItems,
   type ImportIdFormat,
   type MockAwsResource,
-  type RecoveryLookup,
+  type OrphanedResourceLookup,
   type ResourceInputs,
   readNestedInputs,
 } from "./service";
@@ -76,7 +76,7 @@ function describeAssignedId(prefix: string, kind?: string): Pick<AwsResourceType
   return {
     form: describeIdFormat(prefix),
     mockId: mockIdWith(prefix),
-    ...(kind && { outputs: mockArnOutput("ec2", `${kind}/`) }),
+    ...(kind && { outputs: createMockArnOutputBuilder("ec2", `${kind}/`) }),
   };
 }
 
@@ -89,13 +89,13 @@ function buildLookupByFilters(
   list: string,
   id: string,
   filters: Readonly<Record<string, string>>,
-): RecoveryLookup {
+): OrphanedResourceLookup {
   const filterArguments = Object.entries(filters).map(([name, values]) => `Name=${name},Values=${values}`);
   const inputPlaceholder = /^\{(.+?)(?:\.0)?\}$/;
   return {
     identity: Object.values(filters).flatMap((values) => inputPlaceholder.exec(values)?.[1] ?? []),
     command: `ec2 ${operation} --filters ${filterArguments.join(" ")}`,
-    query: buildFieldQuery(list, id),
+    query: buildJmesPathFieldQuery(list, id),
   };
 }
 
@@ -125,17 +125,17 @@ function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsResource
       ],
       command: "ec2 describe-security-group-rules --filters Name=group-id,Values={securityGroupId}",
       query: ({ optional }) =>
-        buildFieldQuery(
+        buildJmesPathFieldQuery(
           "SecurityGroupRules",
           "SecurityGroupRuleId",
-          matchLiteralField("IsEgress", String(direction === "Egress")),
-          matchStringField("IpProtocol", optional("ipProtocol")),
-          matchLiteralField("FromPort", optional("fromPort")),
-          matchLiteralField("ToPort", optional("toPort")),
-          matchStringField("CidrIpv4", optional("cidrIpv4")),
-          matchStringField("CidrIpv6", optional("cidrIpv6")),
-          matchStringField("PrefixListId", optional("prefixListId")),
-          matchStringField("ReferencedGroupInfo.GroupId", optional("referencedSecurityGroupId")),
+          buildNumberOrBooleanFilter("IsEgress", String(direction === "Egress")),
+          buildStringEqualsFilter("IpProtocol", optional("ipProtocol")),
+          buildNumberOrBooleanFilter("FromPort", optional("fromPort")),
+          buildNumberOrBooleanFilter("ToPort", optional("toPort")),
+          buildStringEqualsFilter("CidrIpv4", optional("cidrIpv4")),
+          buildStringEqualsFilter("CidrIpv6", optional("cidrIpv6")),
+          buildStringEqualsFilter("PrefixListId", optional("prefixListId")),
+          buildStringEqualsFilter("ReferencedGroupInfo.GroupId", optional("referencedSecurityGroupId")),
         ),
     },
   };
@@ -217,7 +217,7 @@ const NETWORK_TYPES: AwsResourceTypes = {
       command:
         "ec2 describe-nat-gateways --filter Name=subnet-id,Values={subnetId} Name=state,Values=pending,available",
       query: ({ input }) =>
-        buildFieldQuery(
+        buildJmesPathFieldQuery(
           "NatGateways",
           "NatGatewayId",
           `NatGatewayAddresses[?AllocationId==${quoteJmesPathString(input("allocationId"))}]`,
@@ -246,7 +246,7 @@ const NETWORK_TYPES: AwsResourceTypes = {
     lookup: {
       identity: ["defaultRouteTableId"],
       command: "ec2 describe-route-tables --route-table-ids {defaultRouteTableId}",
-      query: buildFieldQuery("RouteTables", "VpcId"),
+      query: buildJmesPathFieldQuery("RouteTables", "VpcId"),
       note: DEFAULT_RESOURCE_NOTE,
     },
   },
@@ -257,16 +257,16 @@ const NETWORK_TYPES: AwsResourceTypes = {
       update: ["ReplaceRoute"],
       delete: ["DeleteRoute"],
     },
-    id: buildIdFromInputs("_", "routeTableId", "destinationCidrBlock"),
+    id: createIdBuilderFromInputs("_", "routeTableId", "destinationCidrBlock"),
     mockId: ({ input }) => `r-${input("routeTableId")}${crc32(input("destinationCidrBlock"))}`,
     lookup: {
       identity: ["routeTableId", "destinationCidrBlock"],
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
       query: ({ input }, id) =>
-        printIdIfAnyMatch(
+        buildIdQueryForListMatch(
           "RouteTables[].Routes[] | ",
           id,
-          matchStringField("DestinationCidrBlock", input("destinationCidrBlock")),
+          buildStringEqualsFilter("DestinationCidrBlock", input("destinationCidrBlock")),
         ),
     },
   },
@@ -277,13 +277,17 @@ const NETWORK_TYPES: AwsResourceTypes = {
       update: ["ReplaceRouteTableAssociation"],
       delete: ["DisassociateRouteTable"],
     },
-    id: buildIdFromInputs("/", "subnetId", "routeTableId"),
+    id: createIdBuilderFromInputs("/", "subnetId", "routeTableId"),
     mockId: mockIdWith("rtbassoc"),
     lookup: {
       identity: ["subnetId"],
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
       query: ({ input }, id) =>
-        printIdIfAnyMatch("RouteTables[].Associations[] | ", id, matchStringField("SubnetId", input("subnetId"))),
+        buildIdQueryForListMatch(
+          "RouteTables[].Associations[] | ",
+          id,
+          buildStringEqualsFilter("SubnetId", input("subnetId")),
+        ),
     },
   },
   "aws:ec2/networkAcl:NetworkAcl": {
@@ -309,24 +313,24 @@ const NETWORK_TYPES: AwsResourceTypes = {
     lookup: {
       identity: ["defaultNetworkAclId"],
       command: "ec2 describe-network-acls --network-acl-ids {defaultNetworkAclId}",
-      query: buildFieldQuery("NetworkAcls", "NetworkAclId"),
+      query: buildJmesPathFieldQuery("NetworkAcls", "NetworkAclId"),
       note: DEFAULT_RESOURCE_NOTE,
     },
   },
   "aws:ec2/networkAclRule:NetworkAclRule": {
     calls: { create: ["CreateNetworkAclEntry"], read: ["DescribeNetworkAcls"], delete: ["DeleteNetworkAclEntry"] },
-    id: buildIdFromInputs(":", "networkAclId", "ruleNumber", "protocol", "egress"),
+    id: createIdBuilderFromInputs(":", "networkAclId", "ruleNumber", "protocol", "egress"),
     mockId: ({ input }) =>
       `nacl-${crc32(["networkAclId", "ruleNumber", "egress", "protocol"].map((name) => `${input(name)}-`).join(""))}`,
     lookup: {
       identity: ["networkAclId", "egress", "ruleNumber"],
       command: "ec2 describe-network-acls --network-acl-ids {networkAclId}",
       query: ({ input }, id) =>
-        printIdIfAnyMatch(
+        buildIdQueryForListMatch(
           "NetworkAcls[].Entries[] | ",
           id,
-          matchLiteralField("RuleNumber", input("ruleNumber")),
-          matchLiteralField("Egress", input("egress")),
+          buildNumberOrBooleanFilter("RuleNumber", input("ruleNumber")),
+          buildNumberOrBooleanFilter("Egress", input("egress")),
         ),
     },
   },
@@ -404,7 +408,7 @@ const NETWORK_TYPES: AwsResourceTypes = {
     lookup: {
       identity: ["vpcId", "tags.Name"],
       command: "ec2 describe-flow-logs --filter Name=resource-id,Values={vpcId} Name=tag:Name,Values={tags.Name}",
-      query: buildFieldQuery("FlowLogs", "FlowLogId"),
+      query: buildJmesPathFieldQuery("FlowLogs", "FlowLogId"),
     },
   },
   "aws:ec2/getPrefixList:getPrefixList": {
@@ -465,11 +469,11 @@ const ACCESS_TYPES: AwsResourceTypes = {
       identity: ["tags.Name"],
       command: "ec2 describe-client-vpn-endpoints",
       query: (resource) =>
-        buildFieldQuery(
+        buildJmesPathFieldQuery(
           "ClientVpnEndpoints",
           "ClientVpnEndpointId",
-          matchNameTag(resource),
-          excludeFieldValues("Status.Code", "deleting", "deleted"),
+          buildNameTagFilter(resource),
+          buildNotInValuesFilter("Status.Code", "deleting", "deleted"),
         ),
     },
   },
@@ -488,11 +492,11 @@ const ACCESS_TYPES: AwsResourceTypes = {
       identity: ["clientVpnEndpointId", "subnetId"],
       command: "ec2 describe-client-vpn-target-networks --client-vpn-endpoint-id {clientVpnEndpointId}",
       query: ({ input }) =>
-        buildFieldQuery(
+        buildJmesPathFieldQuery(
           "ClientVpnTargetNetworks",
           "join(',', [ClientVpnEndpointId, AssociationId])",
-          matchStringField("TargetNetworkId", input("subnetId")),
-          excludeFieldValues("Status.Code", "association-failed", "disassociating", "disassociated"),
+          buildStringEqualsFilter("TargetNetworkId", input("subnetId")),
+          buildNotInValuesFilter("Status.Code", "association-failed", "disassociating", "disassociated"),
         ),
     },
     price: (_, { hour }) => [buildFeeFromHourlyPrice("Client VPN, for each zone", hour.clientVpnSubnet)],
@@ -509,12 +513,13 @@ const ACCESS_TYPES: AwsResourceTypes = {
       identity: ["clientVpnEndpointId", "targetNetworkCidr", "accessGroupId"],
       command: "ec2 describe-client-vpn-authorization-rules --client-vpn-endpoint-id {clientVpnEndpointId}",
       query: ({ input, optional }, id) =>
-        printIdIfAnyMatch(
+        buildIdQueryForListMatch(
           "AuthorizationRules",
           id,
-          matchStringField("DestinationCidr", input("targetNetworkCidr")),
-          matchStringField("GroupId", optional("accessGroupId")) ?? matchLiteralField("AccessAll", "true"),
-          excludeFieldValues("Status.Code", "failed", "revoking"),
+          buildStringEqualsFilter("DestinationCidr", input("targetNetworkCidr")),
+          buildStringEqualsFilter("GroupId", optional("accessGroupId")) ??
+            buildNumberOrBooleanFilter("AccessAll", "true"),
+          buildNotInValuesFilter("Status.Code", "failed", "revoking"),
         ),
     },
   },

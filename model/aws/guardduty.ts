@@ -3,10 +3,14 @@
  * detector. Its ID isn't known in advance, and AWS doesn't check tags on an existing detector.
  */
 
-import { createServiceGrantBuilder, limitToNewResources, requireEnvironmentRequestTag } from "../deploy-role/grant";
+import {
+  createServiceGrantBuilder,
+  limitTaggingToNewResources,
+  requireEnvironmentRequestTag,
+} from "../deploy-role/grant";
 import { buildArn } from "../names";
-import { buildFieldQuery } from "./lookup-queries";
-import { type AwsResourceTypes, type AwsService, listServiceActions } from "./service";
+import { buildJmesPathFieldQuery } from "./lookup-queries";
+import { type AwsResourceTypes, type AwsService, listOwnServiceIamActions } from "./service";
 
 const TYPES: AwsResourceTypes = {
   "aws:guardduty/detector:Detector": {
@@ -18,7 +22,7 @@ const TYPES: AwsResourceTypes = {
     },
     form: { form: /^[0-9a-f]{32}$/, example: "00b00fd5aecc0ab60a708659477e9617" },
     mockId: ({ hex }) => hex.slice(0, 32),
-    lookup: { identity: [], command: "guardduty list-detectors", query: buildFieldQuery("DetectorIds", "@") },
+    lookup: { identity: [], command: "guardduty list-detectors", query: buildJmesPathFieldQuery("DetectorIds", "@") },
   },
 };
 
@@ -29,7 +33,7 @@ export const GUARDDUTY_SERVICE: AwsService = {
   types: TYPES,
   grants: (config) => [
     grant("DetectorMake", ["CreateDetector"], "*", requireEnvironmentRequestTag(config)),
-    grant("DetectorTagMade", ["TagResource"], "*", limitToNewResources(config, [config.account.region])),
-    grant("Detector", listServiceActions(TYPES, ["CreateDetector"]), buildArn(config, "guardduty", "detector/*")),
+    grant("DetectorTagMade", ["TagResource"], "*", limitTaggingToNewResources(config, [config.account.region])),
+    grant("Detector", listOwnServiceIamActions(TYPES, ["CreateDetector"]), buildArn(config, "guardduty", "detector/*")),
   ],
 };

@@ -23,7 +23,7 @@ export function readNameInput({ name }: ResourceInputReader): string {
  * Returns a function that joins the inputs at `paths` into an ID, as the provider does. In the offline preview, an
  * input that isn't set is left out together with its separator.
  */
-export function buildIdFromInputs(
+export function createIdBuilderFromInputs(
   separator: string,
   ...paths: readonly string[]
 ): (resource: ResourceInputReader) => string {
@@ -31,7 +31,7 @@ export function buildIdFromInputs(
 }
 
 /** Returns the format of an import ID that is an ARN. `rest` is a regular expression for the part after the account. */
-export function describeArnIdFormat(service: string, rest: string, example: string): ImportIdFormat {
+export function buildArnImportIdFormat(service: string, rest: string, example: string): ImportIdFormat {
   return {
     form: new RegExp(`^arn:aws[a-z-]*:${service}:[a-z0-9-]+:\\d{12}:${rest}$`),
     example: `arn:aws:${service}:REGION:ACCOUNT:${example}`,
@@ -39,11 +39,11 @@ export function describeArnIdFormat(service: string, rest: string, example: stri
 }
 
 /** Returns an `outputs` function for a resource type whose ARN ends with `prefix` and the resource's ID. */
-export function mockArnOutput(service: string, prefix: string): NonNullable<AwsResourceType["outputs"]> {
+export function createMockArnOutputBuilder(service: string, prefix: string): NonNullable<AwsResourceType["outputs"]> {
   return ({ arn }, id) => ({ arn: arn(service, `${prefix}${id}`) });
 }
 
 /** Returns the mock outputs of a resource type whose ID is its ARN. */
-export function mockIdAsArnOutput(_: MockAwsResource, id: string): MockResourceOutputs {
+export function buildMockOutputsWithIdAsArn(_: MockAwsResource, id: string): MockResourceOutputs {
   return { arn: id };
 }

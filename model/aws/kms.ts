@@ -6,7 +6,7 @@ import {
   createServiceGrantBuilder,
   type DeployRoleGrant,
   limitRetaggingToEnvironment,
-  limitToNewResources,
+  limitTaggingToNewResources,
   limitToRegions,
   listArnsInRegions,
   listHomeAndBackupRegions,
@@ -15,8 +15,8 @@ import {
   requireEnvironmentResourceTag,
 } from "../deploy-role/grant";
 import { buildArn } from "../names";
-import { deriveMockUuid, EXAMPLE_UUID, mockArnOutput, UUID_PATTERN } from "./ids";
-import { buildFieldQuery, buildLookupByName } from "./lookup-queries";
+import { createMockArnOutputBuilder, deriveMockUuid, EXAMPLE_UUID, UUID_PATTERN } from "./ids";
+import { buildJmesPathFieldQuery, buildLookupByName } from "./lookup-queries";
 import { buildMonthlyFee, type MonthlyFee } from "./prices";
 import type { AwsResourceTypes, AwsService, MockResourceOutputs, ResourceInputs } from "./service";
 
@@ -48,7 +48,7 @@ const TYPES: AwsResourceTypes = {
       identity: ["tags.Name"],
       command:
         "resourcegroupstaggingapi get-resources --resource-type-filters kms:key --tag-filters Key=Name,Values={tags.Name}",
-      query: buildFieldQuery("ResourceTagMappingList", "ResourceARN"),
+      query: buildJmesPathFieldQuery("ResourceTagMappingList", "ResourceARN"),
       idOf: (line) => line.replace(/^arn:.*:key\//, ""),
       note: "a key with a scheduled deletion does not count (aws kms describe-key --key-id ID shows it)",
     },
@@ -57,7 +57,7 @@ const TYPES: AwsResourceTypes = {
   "aws:kms/alias:Alias": {
     calls: { create: ["CreateAlias"], read: ["ListAliases"], update: ["UpdateAlias"], delete: ["DeleteAlias"] },
     id: ({ name }) => name("name", "alias/recorded"),
-    outputs: mockArnOutput("kms", ""),
+    outputs: createMockArnOutputBuilder("kms", ""),
     lookup: buildLookupByName("kms list-aliases", "Aliases", "AliasName"),
   },
   "aws:kms/getPublicKey:getPublicKey": { calls: { read: ["GetPublicKey"] }, answer: mockPublicKey },
@@ -103,7 +103,7 @@ function buildKeyAdministrationGrants(config: StackConfig): readonly DeployRoleG
         ...limitToRegions(regions)["StringEquals"],
       },
     }),
-    grant("KeyTagMade", ["TagResource"], "*", limitToNewResources(config, regions)),
+    grant("KeyTagMade", ["TagResource"], "*", limitTaggingToNewResources(config, regions)),
     grant(
       "KeyOwn",
       [

@@ -12,13 +12,13 @@ import {
 } from "../deploy-role/grant";
 import { buildArn, getPhysicalName } from "../names";
 import { pricePublicAddresses } from "./ec2";
-import { buildIdFromInputs, describeArnIdFormat, mockIdAsArnOutput } from "./ids";
+import { buildArnImportIdFormat, buildMockOutputsWithIdAsArn, createIdBuilderFromInputs } from "./ids";
 import {
-  buildFieldQuery,
+  buildIdQueryForListMatch,
+  buildJmesPathFieldQuery,
   buildLookupByName,
-  matchLiteralField,
-  matchStringField,
-  printIdIfAnyMatch,
+  buildNumberOrBooleanFilter,
+  buildStringEqualsFilter,
 } from "./lookup-queries";
 import { buildFeeFromHourlyPrice } from "./prices";
 import {
@@ -26,7 +26,7 @@ import {
   type AwsService,
   countArrayItems,
   listDescribeActions,
-  listServiceActions,
+  listOwnServiceIamActions,
 } from "./service";
 
 const SERVICE = "elasticloadbalancing";
@@ -62,7 +62,7 @@ const TYPES: AwsResourceTypes = {
       update: ["ModifyLoadBalancerAttributes", "SetSecurityGroups", "SetSubnets", "AddTags", "RemoveTags"],
       delete: ["ModifyLoadBalancerAttributes", "DeleteLoadBalancer", "ec2:DescribeNetworkInterfaces"],
     },
-    form: describeArnIdFormat(
+    form: buildArnImportIdFormat(
       SERVICE,
       `loadbalancer/(?:net|app)/[\\w-]+/${HEX_ID_PATTERN}`,
       "loadbalancer/net/NAME/0123456789abcdef",
@@ -87,24 +87,24 @@ const TYPES: AwsResourceTypes = {
       update: ["ModifyTargetGroup", "ModifyTargetGroupAttributes", "AddTags", "RemoveTags"],
       delete: ["DeleteTargetGroup"],
     },
-    form: describeArnIdFormat(SERVICE, `targetgroup/[\\w-]+/${HEX_ID_PATTERN}`, "targetgroup/NAME/0123456789abcdef"),
+    form: buildArnImportIdFormat(SERVICE, `targetgroup/[\\w-]+/${HEX_ID_PATTERN}`, "targetgroup/NAME/0123456789abcdef"),
     mockId: ({ arn, input, hex }) => arn(SERVICE, `targetgroup/${input("name", "recorded")}/${hex.slice(0, 16)}`),
     outputs: (_, id) => ({ arn: id, arnSuffix: id.split(":").at(-1) ?? "" }),
     lookup: buildLookupByName("elbv2 describe-target-groups", "TargetGroups", "TargetGroupName", "TargetGroupArn"),
   },
   "aws:lb/targetGroupAttachment:TargetGroupAttachment": {
     calls: { create: ["RegisterTargets"], read: ["DescribeTargetHealth"], delete: ["DeregisterTargets"] },
-    id: buildIdFromInputs(",", "targetGroupArn", "targetId", "port"),
+    id: createIdBuilderFromInputs(",", "targetGroupArn", "targetId", "port"),
     mockId: ({ input, hex }) => `${input("targetGroupArn")}-${hex.slice(0, 26)}`,
     lookup: {
       identity: ["targetGroupArn", "targetId", "port"],
       command: "elbv2 describe-target-health --target-group-arn {targetGroupArn}",
       query: ({ input }, id) =>
-        printIdIfAnyMatch(
+        buildIdQueryForListMatch(
           "TargetHealthDescriptions",
           id,
-          matchStringField("Target.Id", input("targetId")),
-          matchLiteralField("Target.Port", input("port")),
+          buildStringEqualsFilter("Target.Id", input("targetId")),
+          buildNumberOrBooleanFilter("Target.Port", input("port")),
         ),
     },
   },
@@ -115,18 +115,19 @@ const TYPES: AwsResourceTypes = {
       update: ["ModifyListener", "ModifyListenerAttributes", "AddTags", "RemoveTags"],
       delete: ["DeleteListener"],
     },
-    form: describeArnIdFormat(
+    form: buildArnImportIdFormat(
       SERVICE,
       `listener/(?:net|app)/[\\w-]+/${HEX_ID_PATTERN}/${HEX_ID_PATTERN}`,
       "listener/net/NAME/0123456789abcdef/0123456789abcdef",
     ),
     mockId: ({ input, hex }) =>
       `${input("loadBalancerArn").replace(":loadbalancer/", ":listener/")}/${hex.slice(0, 16)}`,
-    outputs: mockIdAsArnOutput,
+    outputs: buildMockOutputsWithIdAsArn,
     lookup: {
       identity: ["loadBalancerArn", "port"],
       command: "elbv2 describe-listeners --load-balancer-arn {loadBalancerArn}",
-      query: ({ input }) => buildFieldQuery("Listeners", "ListenerArn", matchLiteralField("Port", input("port"))),
+      query: ({ input }) =>
+        buildJmesPathFieldQuery("Listeners", "ListenerArn", buildNumberOrBooleanFilter("Port", input("port"))),
     },
   },
 };
@@ -149,7 +150,7 @@ function buildLoadBalancerGrants(config: StackConfig): readonly DeployRoleGrant[
     grant("BalancerTagMade", ["AddTags"], all, requireEnvironmentRequestTag(config, whileCreating)),
     grant(
       "BalancerOwn",
-      listServiceActions(TYPES, [...reads, ...creations, "AddTags", "RemoveTags"]),
+      listOwnServiceIamActions(TYPES, [...reads, ...creations, "AddTags", "RemoveTags"]),
       all,
       requireEnvironmentResourceTag(config),
     ),

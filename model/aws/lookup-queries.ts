@@ -1,5 +1,5 @@
 /** Builds the JMESPath queries with which the `recover` command finds resources through the AWS CLI. */
-import type { RecoveryLookup, ResourceInputReader } from "./service";
+import type { OrphanedResourceLookup, ResourceInputReader } from "./service";
 
 /**
  * Quotes a string as a JMESPath literal. In single quotes a backslash is literal except before a quote, so a string
@@ -14,38 +14,46 @@ export function quoteJmesPathString(value: string): string {
  * Builds the query `list[?conditions].[name]`, which selects one field of each matching element. The brackets around
  * the field make the AWS CLI print one value on each line.
  */
-export function buildFieldQuery(list: string, name: string, ...conditions: readonly (string | undefined)[]): string {
+export function buildJmesPathFieldQuery(
+  list: string,
+  name: string,
+  ...conditions: readonly (string | undefined)[]
+): string {
   const filter = conditions.filter((condition) => condition !== undefined).join(" && ");
   return filter === "" ? `${list}[].[${name}]` : `${list}[?${filter}].[${name}]`;
 }
 
 /** Builds a query that prints `id` if `list` has an element that meets the conditions. */
-export function printIdIfAnyMatch(list: string, id: string, ...conditions: readonly (string | undefined)[]): string {
-  return buildFieldQuery(list, quoteJmesPathString(id), ...conditions);
+export function buildIdQueryForListMatch(
+  list: string,
+  id: string,
+  ...conditions: readonly (string | undefined)[]
+): string {
+  return buildJmesPathFieldQuery(list, quoteJmesPathString(id), ...conditions);
 }
 
 /** Builds a query that prints `id` if the response contains `part`. */
-export function printIdIfPresent(part: string, id: string): string {
+export function buildIdQueryIfFieldPresent(part: string, id: string): string {
   return `[${part}] | [?@].[${quoteJmesPathString(id)}]`;
 }
 
 /** Builds the condition `field=='value'`. Returns undefined if there is no value, as for a missing or secret input. */
-export function matchStringField(field: string, value: string | undefined): string | undefined {
+export function buildStringEqualsFilter(field: string, value: string | undefined): string | undefined {
   return value === undefined ? undefined : `${field}==${quoteJmesPathString(value)}`;
 }
 
 /** Builds a condition that compares a field with a number or a boolean. Returns undefined if there is no value. */
-export function matchLiteralField(field: string, value: string | undefined): string | undefined {
+export function buildNumberOrBooleanFilter(field: string, value: string | undefined): string | undefined {
   return value === undefined ? undefined : `${field}==\`${value}\``;
 }
 
 /** Builds the condition that a field has none of the given values. */
-export function excludeFieldValues(field: string, ...values: readonly string[]): string {
+export function buildNotInValuesFilter(field: string, ...values: readonly string[]): string {
   return `!contains([${values.map(quoteJmesPathString).join(", ")}], ${field})`;
 }
 
 /** Builds the condition that an element has the same `Name` tag as the resource. */
-export function matchNameTag({ input }: ResourceInputReader): string {
+export function buildNameTagFilter({ input }: ResourceInputReader): string {
   return `Tags[?Key=='Name' && Value==${quoteJmesPathString(input("tags.Name"))}]`;
 }
 
@@ -59,10 +67,10 @@ export function buildLookupByName(
   field: string,
   printedField = field,
   path = "name",
-): RecoveryLookup {
+): OrphanedResourceLookup {
   return {
     identity: [path],
     command,
-    query: ({ input }) => buildFieldQuery(list, printedField, matchStringField(field, input(path))),
+    query: ({ input }) => buildJmesPathFieldQuery(list, printedField, buildStringEqualsFilter(field, input(path))),
   };
 }

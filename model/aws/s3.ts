@@ -7,15 +7,20 @@ import type { StackConfig } from "../../config/schema/schema";
 import { createServiceGrantBuilder, type DeployRoleGrant, listHomeAndBackupRegions } from "../deploy-role/grant";
 import { buildBucketArn, getBucketName } from "../names";
 import { omitUndefined } from "../optional-properties";
-import { buildIdFromInputs } from "./ids";
-import { buildLookupByName, matchStringField, printIdIfAnyMatch, printIdIfPresent } from "./lookup-queries";
+import { createIdBuilderFromInputs } from "./ids";
+import {
+  buildIdQueryForListMatch,
+  buildIdQueryIfFieldPresent,
+  buildLookupByName,
+  buildStringEqualsFilter,
+} from "./lookup-queries";
 import { buildMonthlyFee } from "./prices";
 import {
   type AwsResourceType,
   type AwsResourceTypes,
   type AwsService,
   countArrayItems,
-  listServiceActions,
+  listOwnServiceIamActions,
 } from "./service";
 
 /**
@@ -70,7 +75,7 @@ function describeSetting(setting: string, operation: string, part: string, note?
     lookup: {
       identity: ["bucket"],
       command: `s3api ${operation} --bucket {bucket}`,
-      query: (_, id) => printIdIfPresent(part, id),
+      query: (_, id) => buildIdQueryIfFieldPresent(part, id),
       ...omitUndefined({ note }),
     },
   };
@@ -83,11 +88,11 @@ const OBJECT_TYPE: AwsResourceType = {
     update: ["PutObject"],
     delete: ["DeleteObject", "DeleteObjectVersion", "ListBucketVersions"],
   },
-  id: buildIdFromInputs("/", "bucket", "key"),
+  id: createIdBuilderFromInputs("/", "bucket", "key"),
   lookup: {
     identity: ["bucket", "key"],
     command: "s3api list-objects-v2 --bucket {bucket} --prefix {key}",
-    query: ({ input }, id) => printIdIfAnyMatch("Contents", id, matchStringField("Key", input("key"))),
+    query: ({ input }, id) => buildIdQueryForListMatch("Contents", id, buildStringEqualsFilter("Key", input("key"))),
   },
 };
 
@@ -185,10 +190,10 @@ function buildBucketGrants(config: StackConfig): readonly DeployRoleGrant[] {
   ].map((name) => buildBucketArn(config, name));
   const issuer = buildBucketArn(config, getBucketName(config, "issuer"));
   const always = [
-    grant("Buckets", listServiceActions(BUCKET_TYPES, ["ListBucketVersions", ...EMPTY_BUCKET_ACTIONS]), buckets),
+    grant("Buckets", listOwnServiceIamActions(BUCKET_TYPES, ["ListBucketVersions", ...EMPTY_BUCKET_ACTIONS]), buckets),
     // The role lists the issuer bucket's versions, because deleting a file means deleting each of its versions.
     grant("IssuerVersions", ["ListBucketVersions"], issuer),
-    grant("IssuerFiles", listServiceActions([OBJECT_TYPE], ["ListBucketVersions"]), `${issuer}/*`),
+    grant("IssuerFiles", listOwnServiceIamActions([OBJECT_TYPE], ["ListBucketVersions"]), `${issuer}/*`),
   ];
   if (!config.protection.disposable) return always;
   const objects = buckets.map((bucket) => `${bucket}/*`);

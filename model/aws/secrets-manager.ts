@@ -6,10 +6,15 @@
 import { getSecretArnPattern } from "../arns";
 import { createServiceGrantBuilder } from "../deploy-role/grant";
 import { BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX } from "../secrets";
-import { deriveMockUuid, describeArnIdFormat, EXAMPLE_UUID } from "./ids";
-import { buildFieldQuery, matchNameTag, printIdIfPresent, quoteJmesPathString } from "./lookup-queries";
+import { buildArnImportIdFormat, deriveMockUuid, EXAMPLE_UUID } from "./ids";
+import {
+  buildIdQueryIfFieldPresent,
+  buildJmesPathFieldQuery,
+  buildNameTagFilter,
+  quoteJmesPathString,
+} from "./lookup-queries";
 import { buildMonthlyFee } from "./prices";
-import { type AwsResourceTypes, type AwsService, countArrayItems, listServiceActions } from "./service";
+import { type AwsResourceTypes, type AwsService, countArrayItems, listOwnServiceIamActions } from "./service";
 
 const SECRET_RESOURCE_PATTERN = "secret:[\\w/+=.@-]+";
 /** The length of the dash and the random characters that Secrets Manager appends to a secret's name in its ARN. */
@@ -24,7 +29,7 @@ const TYPES: AwsResourceTypes = {
       update: ["UpdateSecret", "TagResource", "UntagResource", "kms:Decrypt", "kms:GenerateDataKey"],
       delete: ["DeleteSecret"],
     },
-    form: describeArnIdFormat("secretsmanager", SECRET_RESOURCE_PATTERN, "secret:NAME-AbCdEf"),
+    form: buildArnImportIdFormat("secretsmanager", SECRET_RESOURCE_PATTERN, "secret:NAME-AbCdEf"),
     mockId: ({ arn, input, hex }) =>
       arn("secretsmanager", `secret:${input("namePrefix", "recorded-")}${hex.slice(0, 26)}-${hex.slice(-6)}`),
     outputs: (_, id) => ({ arn: id, name: id.split(":secret:")[1]?.slice(0, -SECRET_SUFFIX_LENGTH) ?? "" }),
@@ -32,7 +37,7 @@ const TYPES: AwsResourceTypes = {
     lookup: {
       identity: ["namePrefix"],
       command: "secretsmanager list-secrets --filters Key=name,Values={namePrefix}",
-      query: (resource) => buildFieldQuery("SecretList", "ARN", matchNameTag(resource)),
+      query: (resource) => buildJmesPathFieldQuery("SecretList", "ARN", buildNameTagFilter(resource)),
     },
     price: ({ replicas }) => [buildMonthlyFee("secrets in Secrets Manager", 0.4, 1 + countArrayItems(replicas))],
   },
@@ -47,7 +52,7 @@ const TYPES: AwsResourceTypes = {
     lookup: {
       identity: ["secretArn"],
       command: "secretsmanager get-resource-policy --secret-id {secretArn}",
-      query: (_, id) => printIdIfPresent("ResourcePolicy", id),
+      query: (_, id) => buildIdQueryIfFieldPresent("ResourcePolicy", id),
     },
   },
   "aws:secretsmanager/secretVersion:SecretVersion": {
@@ -57,7 +62,7 @@ const TYPES: AwsResourceTypes = {
       update: ["PutSecretValue", "UpdateSecretVersionStage", "kms:Decrypt", "kms:GenerateDataKey"],
       delete: ["UpdateSecretVersionStage"],
     },
-    form: describeArnIdFormat(
+    form: buildArnImportIdFormat(
       "secretsmanager",
       `${SECRET_RESOURCE_PATTERN}\\|[\\w-]{32,64}`,
       `secret:NAME-AbCdEf|${EXAMPLE_UUID}`,
@@ -67,7 +72,7 @@ const TYPES: AwsResourceTypes = {
       identity: ["secretId"],
       command: "secretsmanager list-secret-version-ids --secret-id {secretId}",
       query: ({ input }) =>
-        buildFieldQuery(
+        buildJmesPathFieldQuery(
           "Versions",
           `join('|', [${quoteJmesPathString(input("secretId"))}, VersionId])`,
           "contains(VersionStages, 'AWSCURRENT')",
@@ -85,6 +90,6 @@ export const SECRETS_MANAGER_SERVICE: AwsService = {
     const secrets = [BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX].map((name) =>
       getSecretArnPattern(config, name),
     );
-    return [grant("Secrets", listServiceActions(TYPES), secrets)];
+    return [grant("Secrets", listOwnServiceIamActions(TYPES), secrets)];
   },
 };

@@ -43,7 +43,7 @@ export interface AwsResourceType {
    * The AWS CLI call with which `recover` finds the resource. If a type has no lookup, `recover` asks the user to
    * search for the resource by hand.
    */
-  readonly lookup?: RecoveryLookup;
+  readonly lookup?: OrphanedResourceLookup;
   /**
    * Returns the resource's hourly or monthly fees. `templates` holds the inputs of the stack's launch templates, keyed
    * by ID.
@@ -101,7 +101,7 @@ export interface ImportIdFormat {
 }
 
 /** The AWS CLI call with which `recover` finds a resource that an interrupted creation left behind. */
-export interface RecoveryLookup {
+export interface OrphanedResourceLookup {
   /**
    * The inputs that identify the resource among those of its type in the account and region. A path with a dot, such as
    * "tags.Name", names a nested input.
@@ -133,7 +133,7 @@ export function createArnBuilder(ownRegion: string, ownAccount: string): Pick<Re
  * Lists the IAM actions that the resource types need from their own service, without duplicates. `except` names the
  * actions to leave out because other statements allow them.
  */
-export function listServiceActions(
+export function listOwnServiceIamActions(
   types: AwsResourceTypes | readonly AwsResourceType[],
   except: readonly string[] = [],
 ): readonly string[] {
@@ -143,7 +143,7 @@ export function listServiceActions(
 
 /** Lists the `Describe...` actions of the resource types, for services that can't limit those actions to a resource. */
 export function listDescribeActions(types: AwsResourceTypes): readonly string[] {
-  return listServiceActions(types).filter((action) => action.startsWith("Describe"));
+  return listOwnServiceIamActions(types).filter((action) => action.startsWith("Describe"));
 }
 
 /** Returns the inputs of the nested block at `path`, or an empty object if the block isn't set. */

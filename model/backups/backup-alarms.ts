@@ -4,7 +4,7 @@
  */
 
 import { formatDocsPath } from "../../policy/spelling";
-import { HAS_VOLUMES_METRIC, HEALTH_METRICS_NAMESPACE } from "../monitoring/health";
+import { HAS_PERSISTENT_VOLUMES_METRIC, HEALTH_METRICS_NAMESPACE } from "../monitoring/health";
 import type { ScheduledLambdaPlan } from "../scheduled-lambdas";
 import type { StoragePlan } from "../storage";
 import type { BackupsPlan } from "./backups";
@@ -48,7 +48,8 @@ export function planSnapshotFailureAlarms<Value>(
 }
 
 /** A CloudWatch metric that an alarm on overdue snapshots aggregates for each hour. */
-export interface HourlyMetric<Value = string> extends Omit<BackupAlarmPlan<Value>, "key" | "alarmDescription"> {
+export interface OverdueSnapshotAlarmMetric<Value = string>
+  extends Omit<BackupAlarmPlan<Value>, "key" | "alarmDescription"> {
   readonly stat: "Minimum" | "Sum";
 }
 
@@ -57,7 +58,7 @@ export interface OverdueSnapshotAlarmPlan<Value = string> extends Pick<BackupAla
   readonly hours: number;
   readonly expression: string;
   /** The metrics that `expression` uses, by their names in it. */
-  readonly metrics: Readonly<Record<string, HourlyMetric<Value>>>;
+  readonly metrics: Readonly<Record<string, OverdueSnapshotAlarmMetric<Value>>>;
 }
 
 /**
@@ -74,15 +75,15 @@ export function planOverdueSnapshotAlarms<Value>(
   environment: string,
   { overdueHours, copyOverdueHours, copies }: BackupsPlan["volumes"],
 ): readonly OverdueSnapshotAlarmPlan<Value | string>[] {
-  const count = (metricName: string): HourlyMetric<Value> => ({
+  const count = (metricName: string): OverdueSnapshotAlarmMetric<Value> => ({
     namespace: "AWS/EBS",
     metricName,
     dimensions: { DLMPolicyId },
     stat: "Sum",
   });
-  const volumes: HourlyMetric = {
+  const volumes: OverdueSnapshotAlarmMetric = {
     namespace: HEALTH_METRICS_NAMESPACE,
-    metricName: HAS_VOLUMES_METRIC,
+    metricName: HAS_PERSISTENT_VOLUMES_METRIC,
     dimensions: { Environment: environment },
     stat: "Minimum",
   };

@@ -3,7 +3,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { applyChartPinOverride, type PinnedChart } from "../add-ons/release";
 import { getKmsKeyAlias } from "../arns";
 import { listSnapshotCopyRegions } from "../iam/backup-policies";
-import { type KmsKeyPlan, planVolumeCopyKey } from "../keys";
+import { type KmsKeyPlan, planSnapshotCopyKmsKey } from "../keys";
 import { getBucketName, getClusterTags, getPhysicalName } from "../names";
 import { type ControlPlaneNodePlan, getEtcdQuotaGiB } from "../nodes";
 import { planScheduledLambda, type ScheduledLambdaPlan } from "../scheduled-lambdas";
@@ -95,7 +95,10 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       keepDays: backups.keepDays,
       prefix: getPhysicalName(config),
       protect: !config.protection.disposable,
-      copies: listSnapshotCopyRegions(config).map((region) => ({ region, key: planVolumeCopyKey(config, region) })),
+      copies: listSnapshotCopyRegions(config).map((region) => ({
+        region,
+        key: planSnapshotCopyKmsKey(config, region),
+      })),
     },
   };
 }

@@ -16,7 +16,7 @@ interface AccountAndBackups {
 /**
  * Returns an error message if a real account's backups have an age recipient from the samples, and otherwise undefined.
  */
-export function findSampleRecipientsProblem({ account, backups }: AccountAndBackups): string | undefined {
+export function findSampleAgeRecipientProblem({ account, backups }: AccountAndBackups): string | undefined {
   if (backups === undefined || SAMPLE_ACCOUNTS.includes(account.id)) return undefined;
   const samples = Object.values(SAMPLE_AGE_RECIPIENTS).filter((sample) => backups.recipients.includes(sample));
   if (samples.length === 0) return undefined;

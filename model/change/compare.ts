@@ -10,7 +10,7 @@ import { type ConfigSnapshot, findKeyOfLabeledStore } from "./config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
 import { compareBastions, compareControlPlane } from "./instance-effects";
 import { describeUnchangedAmis, listNodeImages } from "./kept-images";
-import { findKeyEffects } from "./key-effects";
+import { findConfigKeyChangeEffects } from "./key-effects";
 import { decideWhenToRunBootstrap } from "./permissions";
 import { compareSubnets } from "./subnet-effects";
 import { compareWorkers } from "./worker-effects";
@@ -80,7 +80,7 @@ function describeKeyChange(key: string, causes: ChangeEffect["causes"]): string 
 /** Returns the effects that the changed keys declare in the schema. */
 function listDeclaredEffects({ changes, after }: ConfigComparison): readonly ChangeEffect[] {
   return changes.flatMap((change) =>
-    (findKeyEffects(change.key) ?? []).flatMap(({ kind, describe }) => {
+    (findConfigKeyChangeEffects(change.key) ?? []).flatMap(({ kind, describe }) => {
       const description = describe?.(change, after.settings);
       return description === undefined
         ? []

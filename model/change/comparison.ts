@@ -1,9 +1,9 @@
 /** Pairs the configurations before and after a change with the keys that differ between them. */
 
 import type { SettingChange } from "../../config/schema/change-conditions";
-import type { AffectedPlanPart } from "../../config/schema/effects";
+import type { AffectedEnvironmentPart } from "../../config/schema/effects";
 import type { ConfigSnapshot } from "./config-snapshot";
-import { findKeyEffects } from "./key-effects";
+import { findConfigKeyChangeEffects } from "./key-effects";
 import { listSettingChanges } from "./settings";
 
 /** The configurations before and after a change, and the keys that differ between them. */
@@ -15,7 +15,7 @@ export interface ConfigComparison {
    * Returns the changed keys that declare an effect on a part of the environment, such as the control plane. If `pools`
    * is given, the keys of other worker pools are left out.
    */
-  findCauses(subject: AffectedPlanPart, pools?: readonly string[]): readonly SettingChange[];
+  findCauses(subject: AffectedEnvironmentPart, pools?: readonly string[]): readonly SettingChange[];
   /** Returns a list with the change of one key, or an empty list if the key doesn't change. */
   findChange(key: string): readonly SettingChange[];
 }
@@ -30,7 +30,7 @@ export function createConfigComparison(before: ConfigSnapshot, after: ConfigSnap
       changes.filter(({ key }) => {
         const pool = /^workers\[(.+?)\]/.exec(key)?.[1];
         if (pool !== undefined && pools?.includes(pool) === false) return false;
-        return findKeyEffects(key)?.some((effect) => effect.subject === subject);
+        return findConfigKeyChangeEffects(key)?.some((effect) => effect.subject === subject);
       }),
     findChange: (key) => changes.filter((change) => change.key === key),
   };

@@ -29,7 +29,7 @@ const instanceSchema = z.object({
   isLocked: z.boolean().optional(),
 });
 /** The properties of a control plane node or bastion that decide whether a change replaces or restarts it. */
-export type InstanceSnapshot = z.infer<typeof instanceSchema>;
+export type InstanceConfigSnapshot = z.infer<typeof instanceSchema>;
 
 const groupSchema = z.object({
   name: z.string(),
@@ -45,11 +45,11 @@ const groupSchema = z.object({
   max: z.number(),
 });
 /** The properties of a worker Auto Scaling group that a comparison needs. */
-export type WorkerGroupSnapshot = z.infer<typeof groupSchema>;
+export type WorkerGroupConfigSnapshot = z.infer<typeof groupSchema>;
 
 const protectableSchema = z.object({ name: z.string(), isProtected: z.boolean() });
 /** A resource that stores data, such as a bucket or a log group, and whether Pulumi protects it from deletion. */
-export type DataStoreSnapshot = z.infer<typeof protectableSchema>;
+export type DataStoreConfigSnapshot = z.infer<typeof protectableSchema>;
 
 export const configSnapshotSchema = z.object({
   settings: z.record(z.string(), z.custom<SettingValue>()),
@@ -108,7 +108,7 @@ export function buildConfigSnapshot(
   { secrets, types }: ConfigSnapshotInputs,
 ): ConfigSnapshot {
   return {
-    ...buildSnapshotFromPlan(plan, secrets["secretsBundle"] !== undefined),
+    ...buildConfigSnapshotFromPlan(plan, secrets["secretsBundle"] !== undefined),
     settings: buildComparableSettings(config, plan, secrets),
     bastions: listBastions(plan),
     groups: listGroups(plan),
@@ -120,7 +120,7 @@ export function buildConfigSnapshot(
  * Builds the part of a snapshot that `up` compares with the state. It uses only the plan, because a program may have a
  * plan without the configuration.
  */
-export function buildSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolean): ConfigSnapshot {
+export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolean): ConfigSnapshot {
   const { account, audit, controlPlane, machines, storage } = plan;
   const digests = computeControlPlaneConfigDigests(machines);
   const userData = computeJsonDigest(encodeUserData(renderCanonicalDocuments(plan.bootFirewall), "controlPlane"));
@@ -186,7 +186,7 @@ export function withResolvedControlPlaneAmi(planned: ConfigSnapshot, ami: string
   };
 }
 
-function listBastions({ access: { bastion } }: Plan): InstanceSnapshot[] {
+function listBastions({ access: { bastion } }: Plan): InstanceConfigSnapshot[] {
   if (bastion === undefined) return [];
   const zones = { bastion: bastion.zoneKey, "bastion-standby": bastion.standbyZoneKey };
   return Object.entries(zones).flatMap(([name, place]) => {
@@ -196,7 +196,7 @@ function listBastions({ access: { bastion } }: Plan): InstanceSnapshot[] {
   });
 }
 
-function listGroups({ machines, workers }: Plan): WorkerGroupSnapshot[] {
+function listGroups({ machines, workers }: Plan): WorkerGroupConfigSnapshot[] {
   // Each registry's name replaces its password in the digest. A worker's user data contains the password itself, so a
   // login's revision doesn't change the user data.
   const logins = machines.cluster.logins?.map((login) => ({ ...login, password: login.registry }));

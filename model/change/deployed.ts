@@ -14,10 +14,10 @@ import { omitUndefined } from "../optional-properties";
 import { getResourceNameFromUrn, type StateResource } from "../state";
 import {
   type ConfigSnapshot,
-  type DataStoreSnapshot,
+  type DataStoreConfigSnapshot,
   formatRegionalKmsKeyLabel,
   GENERATED_CLUSTER_KEYS_LABEL,
-  type InstanceSnapshot,
+  type InstanceConfigSnapshot,
   type ReplicatedDataKind,
   SIGNING_KEY_LABEL,
 } from "./config-snapshot";
@@ -85,7 +85,7 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
       ? readOwnVpc(select("Network$aws:ec2/vpc:Vpc")[0], select("aws:ec2/subnet:Subnet"))
       : readExistingVpc(existing);
   const recordName = readString(select("Dns$aws:route53/record:Record")[0]?.inputs, "name");
-  // Nodes count as locked by termination protection only if the state has `EtcdMemberGuard` resources, because only a run
+  // Nodes count as locked by termination protection only if the state has `EtcdMemberRemovalHook` resources, because only a run
   // with those guards replaces nodes. An older state first gets the option that lifts the protection.
   const hasMemberGuards = select("palisade:aws:MemberGuard").length > 0;
   const instances = select("ControlPlane$aws:ec2/instance:Instance");
@@ -150,7 +150,7 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
 function listDeployedStores(
   select: (types: string) => readonly DeployedResource[],
   generatedKeys: readonly DeployedResource[],
-): DataStoreSnapshot[] {
+): DataStoreConfigSnapshot[] {
   const stores = [
     ...select("LogGroups$aws:cloudwatch/logGroup:LogGroup").map((group) => describeStore(group, "name")),
     ...select("palisade:aws:Bucket$aws:s3/bucket:Bucket").map((bucket) => describeStore(bucket, "bucket")),
@@ -256,7 +256,7 @@ function describeNode(
   { urn, inputs }: DeployedResource,
   interfaces: readonly DeployedResource[],
   hasMemberGuards: boolean,
-): InstanceSnapshot {
+): InstanceConfigSnapshot {
   const name = getResourceNameFromUrn(urn);
   const [address] = readList(interfaces.find((candidate) => candidate.urn.endsWith(`::${name}`))?.inputs, "privateIps");
   const size = getOwnProperty(getOwnProperty(inputs, "rootBlockDevice"), "volumeSize");
@@ -276,11 +276,11 @@ function describeNode(
   };
 }
 
-function describeKey({ inputs, protect }: DeployedResource, copies: ReplicatedDataKind): DataStoreSnapshot {
+function describeKey({ inputs, protect }: DeployedResource, copies: ReplicatedDataKind): DataStoreConfigSnapshot {
   return { name: formatRegionalKmsKeyLabel(copies, readString(inputs, "region") ?? ""), isProtected: protect === true };
 }
 
-function describeStore({ inputs, protect }: DeployedResource, input: string): DataStoreSnapshot {
+function describeStore({ inputs, protect }: DeployedResource, input: string): DataStoreConfigSnapshot {
   return { name: readString(inputs, input) ?? "", isProtected: protect === true };
 }
 

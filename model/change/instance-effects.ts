@@ -6,12 +6,12 @@
 import { formatDocsPath } from "../../policy/spelling";
 import { groupByKey } from "../grouping";
 import type { ConfigComparison } from "./comparison";
-import type { InstanceSnapshot } from "./config-snapshot";
+import type { InstanceConfigSnapshot } from "./config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
 
 interface InstancePair {
-  readonly old: InstanceSnapshot;
-  readonly now: InstanceSnapshot;
+  readonly old: InstanceConfigSnapshot;
+  readonly now: InstanceConfigSnapshot;
 }
 
 /** The properties whose change replaces an instance. */
@@ -23,11 +23,14 @@ export const SKIP_BACKUP_ENV_VAR = "PALISADE_SKIP_BACKUP";
 /**
  * Returns whether a property of an instance changes. A value that is unknown on either side doesn't count as a change.
  */
-function differs({ old, now }: InstancePair, field: keyof InstanceSnapshot): boolean {
+function differs({ old, now }: InstancePair, field: keyof InstanceConfigSnapshot): boolean {
   return old[field] !== undefined && now[field] !== undefined && old[field] !== now[field];
 }
 
-function listPairs(before: readonly InstanceSnapshot[], after: readonly InstanceSnapshot[]): readonly InstancePair[] {
+function listPairs(
+  before: readonly InstanceConfigSnapshot[],
+  after: readonly InstanceConfigSnapshot[],
+): readonly InstancePair[] {
   return after.flatMap((now) => before.filter(({ name }) => name === now.name).map((old) => ({ old, now })));
 }
 
@@ -37,8 +40,8 @@ function listPairs(before: readonly InstanceSnapshot[], after: readonly Instance
  * grows from or shrinks to one node.
  */
 export function defersNodeChanges(
-  before: readonly InstanceSnapshot[] = [],
-  after: readonly InstanceSnapshot[] = [],
+  before: readonly InstanceConfigSnapshot[] = [],
+  after: readonly InstanceConfigSnapshot[] = [],
 ): boolean {
   const growsFromSingleNode = before.length === 1 && after.length > 1;
   const shrinksToSingleNode = before.length > 1 && after.length === 1;
@@ -46,10 +49,10 @@ export function defersNodeChanges(
 }
 
 /** Returns which instances a change replaces, restarts, removes or defers to a later run. */
-export function listInstanceActions(
+export function listPlannedInstanceChanges(
   target: ResourceAction["target"],
-  before: readonly InstanceSnapshot[],
-  after: readonly InstanceSnapshot[],
+  before: readonly InstanceConfigSnapshot[],
+  after: readonly InstanceConfigSnapshot[],
 ): readonly ResourceAction[] {
   const defersAll = target === "control-plane" && defersNodeChanges(before, after);
   const kept = listPairs(before, after).flatMap((pair): readonly ResourceAction[] => {
@@ -76,7 +79,7 @@ function describeSteps(steps: readonly ResourceAction[], describe: (names: reado
 
 export function compareBastions({ before, after, findCauses }: ConfigComparison): readonly ChangeEffect[] {
   if (before.bastions === undefined || after.bastions === undefined) return [];
-  const steps = listInstanceActions("bastion", before.bastions, after.bastions);
+  const steps = listPlannedInstanceChanges("bastion", before.bastions, after.bastions);
   const text = `${describeSteps(steps, joinWithAnd)}, which ends open sessions`;
   return steps.length === 0 ? [] : [{ kind: "nodes", causes: findCauses("bastion"), text, steps }];
 }
@@ -90,7 +93,7 @@ export function compareControlPlane(comparison: ConfigComparison): readonly Chan
   if (before === undefined || after === undefined) return [];
   const pairs = listPairs(before, after);
   if (before.length === 1 && after.length === 1) return pairs.flatMap((pair) => compareSingleNode(comparison, pair));
-  const steps = listInstanceActions("control-plane", before, after);
+  const steps = listPlannedInstanceChanges("control-plane", before, after);
   const causes = comparison.findCauses("control-plane");
   const text = describeSteps(steps, (names) => {
     if (names.length === 1) return names.join();

@@ -7,7 +7,7 @@ import { z } from "zod";
 import type { StackConfig } from "../../config/schema/schema";
 import { listDeployRoleArns } from "../arns";
 import { buildPermissionsBoundary, type NamedIamPolicy } from "../deploy-role/boundary";
-import { buildPodBoundary } from "../deploy-role/pod-boundary";
+import { buildPodPermissionsBoundary } from "../deploy-role/pod-boundary";
 import { AWS_DATA_SOURCE_TYPES, buildDeployRolePolicies } from "../deploy-role/policies";
 import { buildTeamInlinePolicy } from "../deploy-role/team-permissions";
 import { IAM_ACTIONS_BY_RESOURCE_TYPE } from "../deploy-role/type-actions";
@@ -51,7 +51,7 @@ export function listBootstrapIamStatements(config: StackConfig, types: readonly 
     ...(permissionsBoundaryArn
       ? listStatements(permissionsBoundaryArn, buildPermissionsBoundary(config).document)
       : []),
-    ...(podBoundaryArn ? listStatements(podBoundaryArn, buildPodBoundary(config).document) : []),
+    ...(podBoundaryArn ? listStatements(podBoundaryArn, buildPodPermissionsBoundary(config).document) : []),
     ...(deployBoundaryArn
       ? [{ scope: "boundary", isDenial: false, actions: ["*"], resources: [deployBoundaryArn] }]
       : []),

@@ -1,14 +1,14 @@
 /** Computes what a change does to the Auto Scaling groups of workers. */
 import { groupByKey } from "../grouping";
 import type { ConfigComparison } from "./comparison";
-import type { WorkerGroupSnapshot } from "./config-snapshot";
+import type { WorkerGroupConfigSnapshot } from "./config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
 import { defersNodeChanges } from "./instance-effects";
 
 interface GroupPair {
-  readonly old: WorkerGroupSnapshot;
+  readonly old: WorkerGroupConfigSnapshot;
   /** The Auto Scaling group after the change, or undefined if the change removes it. */
-  readonly now: WorkerGroupSnapshot | undefined;
+  readonly now: WorkerGroupConfigSnapshot | undefined;
 }
 
 /** Returns the effects of a change on workers: the nodes that it replaces, and the capacity that it removes. */

@@ -45,7 +45,7 @@ export interface ClusterVersions {
 }
 
 /** A planned control plane node, as the `reconcile` Lambda function receives it in its cluster target. */
-export interface ControlPlaneNodeTarget {
+export interface DesiredControlPlaneNode {
   /** The node's letter ("a", "b", "c", ...), which is the value of the instance's `palisade:identity` tag. */
   readonly identity: string;
   /** The value of the instance's `Name` tag. */
@@ -70,7 +70,7 @@ export interface ClusterTarget {
   readonly clusterName: string;
   /** The HTTPS URL of the Kubernetes API, as written in the machine configurations. */
   readonly endpoint: string;
-  readonly controlPlanes: readonly ControlPlaneNodeTarget[];
+  readonly controlPlanes: readonly DesiredControlPlaneNode[];
   /** The S3 bucket with the marker object that records that etcd was bootstrapped, which happens only once. */
   readonly markerBucket: string;
   /** The prefix of the bootstrap marker's S3 key, including the trailing slash: "cluster/". */
@@ -326,6 +326,6 @@ export function getMinorVersion(release: string): number {
   return Number(release.split(".")[1]);
 }
 
-function isDistinct(nodes: readonly ControlPlaneNodeTarget[], key: string): boolean {
-  return new Set(nodes.map((node) => node[key as keyof ControlPlaneNodeTarget])).size === nodes.length;
+function isDistinct(nodes: readonly DesiredControlPlaneNode[], key: string): boolean {
+  return new Set(nodes.map((node) => node[key as keyof DesiredControlPlaneNode])).size === nodes.length;
 }

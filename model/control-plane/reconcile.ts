@@ -2,15 +2,15 @@
  * Plans the `reconcile` Lambda function, which joins control plane nodes to the cluster: its input and its triggers.
  */
 
-import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { CLUSTER_MARKERS_S3_PREFIX, getLambdaFunctionArn, getLambdaFunctionName } from "../arns";
+import { ETCD_STARTED_MARKERS_S3_PREFIX, getLambdaFunctionArn, getLambdaFunctionName } from "../arns";
 import type { ClusterPlan } from "../machine/plan";
 import { buildArn, getBucketName, getPhysicalName } from "../names";
 import { planApiLoadBalancers } from "../network/api-load-balancer";
 import type { ControlPlaneNodePlan } from "../nodes";
 import { omitUndefined } from "../optional-properties";
-import type { ClusterTarget, ClusterVersions, ControlPlaneNodeTarget } from "./cluster-target";
+import type { ClusterTarget, ClusterVersions, DesiredControlPlaneNode } from "./cluster-target";
 
 /**
  * The heartbeat timeout of the lifecycle hook that delays a worker's termination while the worker is drained. AWS keeps
@@ -26,7 +26,7 @@ export const WORKER_READY_TIMEOUT_SECONDS = 1800;
  * suffixes.
  */
 export interface PlannedClusterTarget extends Omit<ClusterTarget, "controlPlanes"> {
-  readonly controlPlanes: readonly Omit<ControlPlaneNodeTarget, "configSecret">[];
+  readonly controlPlanes: readonly Omit<DesiredControlPlaneNode, "configSecret">[];
 }
 
 /** An EventBridge rule that invokes the `reconcile` Lambda function. */
@@ -72,10 +72,10 @@ export function planReconcileLambda(
         ...omitUndefined({ isUnavailable }),
       })),
       markerBucket: getBucketName(config, "backups"),
-      markerPrefix: CLUSTER_MARKERS_S3_PREFIX,
+      markerPrefix: ETCD_STARTED_MARKERS_S3_PREFIX,
       autoHeal: config.controlPlane.autoHeal,
-      ...(isAddOnOrPartEnabled(config, "falco") ? {} : { withoutFalco: true }),
-      ...(isAddOnOrPartEnabled(config, "logs") ? {} : { withoutLogForwarder: true }),
+      ...(isAddOnOrOptionalPartEnabled(config, "falco") ? {} : { withoutFalco: true }),
+      ...(isAddOnOrOptionalPartEnabled(config, "logs") ? {} : { withoutLogForwarder: true }),
       targetGroups: planApiLoadBalancers(config).map(({ targetGroupName }) => targetGroupName),
       ...(config.backups === undefined ? {} : { backupFunction: getLambdaFunctionName(config, "etcd-backup") }),
     },

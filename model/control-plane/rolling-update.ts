@@ -70,7 +70,7 @@ export function planRollingUpdate(
   planned: readonly PlannedControlPlaneNode[],
 ): RollingUpdatePlan {
   if (status.controlPlanes.length === 0)
-    return planNoNodeChanges(planned, `${describeOutage(status)}. ${RETRY_ADVICE}`);
+    return planUpdateWithoutNodeChanges(planned, `${describeOutage(status)}. ${RETRY_ADVICE}`);
   // A node that has a machine configuration doesn't count as empty, because it may have the data of a cluster that
   // users started themselves.
   const isEmpty = ({ state }: ControlPlaneNodeStatus): boolean => ["absent", "booting", "waiting"].includes(state);
@@ -95,7 +95,7 @@ export function planRollingUpdate(
  * Returns a rolling update that leaves every control plane node unchanged. It is used when a run can't tell whether the
  * cluster is healthy, or can't remove an etcd member safely.
  */
-export function planNoNodeChanges(
+export function planUpdateWithoutNodeChanges(
   planned: readonly PlannedControlPlaneNode[],
   reason: string,
   status?: ClusterStatus,

@@ -19,8 +19,8 @@ import {
   isVotingAndServingApi,
   type PlannedControlPlaneNode,
   planClusterCreation,
-  planNoNodeChanges,
   planRollingUpdate,
+  planUpdateWithoutNodeChanges,
   type RollingUpdatePlan,
 } from "./rolling-update";
 import { listUpgradeRejections } from "./upgrade";
@@ -35,7 +35,7 @@ export type ClusterStatusResponse = ClusterStatus | "no-function" | { readonly f
  * The kind of nodes that already exist in the environment. `unmanaged` nodes come from release 27aa7bf, which had no
  * `reconcile` Lambda function and no `revoke` command. Later releases tag nodes with their cluster.
  */
-export type ExistingNodesKind = "none" | "unmanaged" | "managed";
+export type ExistingNodeManagement = "none" | "unmanaged" | "managed";
 
 const UNMANAGED_NODES_REASON =
   "An earlier release of Palisade created them, and it isn't known yet whether they form a cluster";
@@ -64,36 +64,36 @@ export function listPlannedControlPlaneNodes(
 export function planRollingUpdateAtStart(
   plan: Plan,
   response: ClusterStatusResponse,
-  nodes: ExistingNodesKind,
+  nodes: ExistingNodeManagement,
   deployed?: DeployedEnvironment,
 ): RollingUpdatePlan {
   const planned = listPlannedControlPlaneNodes(plan, deployed);
   const again = `Run ${formatCliCommand("up", plan.environment)} again after this run`;
   if (response === "no-function" && nodes === "none") return planClusterCreation(planned);
   if (response === "no-function" && nodes === "unmanaged")
-    return planNoNodeChanges(planned, `${UNMANAGED_NODES_REASON}. ${again}`);
+    return planUpdateWithoutNodeChanges(planned, `${UNMANAGED_NODES_REASON}. ${again}`);
   if (response === "no-function" || "failure" in response) {
     const cause = response === "no-function" ? "does not exist" : `does not answer: ${response.failure}`;
     const reason = `The state of the cluster is unknown, because the function ${plan.reconcile.name} ${cause}. ${again}`;
-    return planNoNodeChanges(planned, reason);
+    return planUpdateWithoutNodeChanges(planned, reason);
   }
   const roll = planRollingUpdate(response, planned);
   if (!roll.clusterExists || roll.reason !== undefined) return roll;
   const removesNoMember = planned.length === 1 && response.controlPlanes.length === 1;
   if (response.guardsMembers === true || removesNoMember) return roll;
-  return planNoNodeChanges(planned, `${MISSING_GUARD_REASON}. ${again}`, response);
+  return planUpdateWithoutNodeChanges(planned, `${MISSING_GUARD_REASON}. ${again}`, response);
 }
 
 /**
  * Plans a run that doesn't ask for the cluster's status. The run replaces no node, but it can overwrite stored machine
  * configurations that are lost or wrong.
  */
-export function planRunWithoutClusterCheck(plan: Plan, reason: string): RollingUpdatePlan {
-  return { ...planNoNodeChanges(listPlannedControlPlaneNodes(plan), reason), heldConfigurations: new Set() };
+export function planUpdateWithoutClusterStatus(plan: Plan, reason: string): RollingUpdatePlan {
+  return { ...planUpdateWithoutNodeChanges(listPlannedControlPlaneNodes(plan), reason), heldConfigurations: new Set() };
 }
 
 /** Returns the reasons why this run of `up` must change nothing, each with advice for the user. */
-export function listReasonsToRejectRun(
+export function listReasonsToRejectDeployment(
   plan: Plan,
   roll: RollingUpdatePlan,
   status: ClusterStatus,

@@ -10,7 +10,7 @@ const immutableSettingsSchema = z.object({
 });
 
 /** The schema of the `reconcile` Lambda function's response to a `single-node` request. */
-export const singleNodeReportSchema = z.object({
+export const soleControlPlaneNodeStatusSchema = z.object({
   /**
    * Whether the node's machine configuration equals the stored one. The value is `unknown` if the node doesn't respond.
    */
@@ -18,13 +18,13 @@ export const singleNodeReportSchema = z.object({
   apiReady: z.boolean(),
   fixed: immutableSettingsSchema,
 });
-export type SingleNodeReport = z.infer<typeof singleNodeReportSchema>;
+export type SoleControlPlaneNodeStatus = z.infer<typeof soleControlPlaneNodeStatusSchema>;
 
 /**
  * Reads the settings that can't change in place (the disk key, and the pod and service CIDRs) from the YAML text of a
  * machine configuration.
  */
-export function readImmutableNodeSettings(text: string): SingleNodeReport["fixed"] {
+export function readImmutableNodeSettings(text: string): SoleControlPlaneNodeStatus["fixed"] {
   const documents = parseAllDocuments(text) as Document[];
   // Talos 1.14 keeps the subnets in a separate document, and Talos 1.13 keeps them in `cluster.network`.
   const readSubnet = (name: string): string | undefined =>

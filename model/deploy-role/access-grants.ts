@@ -5,14 +5,14 @@
 
 import type { StackConfig } from "../../config/schema/schema";
 import {
-  CLUSTER_MARKERS_S3_PREFIX,
+  ETCD_STARTED_MARKERS_S3_PREFIX,
   getAlarmTopicArn,
   getKmsViaService,
   getRoleArn,
   LAMBDA_FUNCTION_KEYS,
   listCloudTrailEventRegions,
 } from "../arns";
-import { buildArn, buildBucketArn, getBucketName, getEnvironmentPathName, getPhysicalName } from "../names";
+import { buildArn, buildBucketArn, getBucketName, getLogGroupOrSecretName, getPhysicalName } from "../names";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
 import {
   createGrantBuilder,
@@ -46,7 +46,7 @@ export function buildClusterAccessGrants(config: StackConfig): readonly DeployRo
       "logs",
       ["FilterLogEvents"],
       ["kubernetes-audit", "nodes", "gateway", "alert-", ...LAMBDA_FUNCTION_KEYS].map((prefix) =>
-        buildArn(config, "logs", `log-group:${getEnvironmentPathName(config, prefix)}*`),
+        buildArn(config, "logs", `log-group:${getLogGroupOrSecretName(config, prefix)}*`),
       ),
     ),
     ...buildDiagnosisGrants(config),
@@ -90,7 +90,7 @@ function buildDiagnosisGrants(config: StackConfig): readonly DeployRoleGrant[] {
  * the Lambda function are defined elsewhere, because `pulumi up` needs them too.
  */
 function buildClusterMarkerGrants(config: StackConfig): readonly DeployRoleGrant[] {
-  const records = `${buildBucketArn(config, getBucketName(config, "backups"))}/${CLUSTER_MARKERS_S3_PREFIX}*`;
+  const records = `${buildBucketArn(config, getBucketName(config, "backups"))}/${ETCD_STARTED_MARKERS_S3_PREFIX}*`;
   return [
     grantAccess("RecordRead", "s3", ["GetObject"], records),
     grantAccess("RecordOnce", "s3", ["PutObject"], records, { Null: { "s3:if-none-match": "false" } }),

@@ -10,7 +10,7 @@ import {
   buildBucketArn,
   buildRoleArn,
   getBucketName,
-  getEnvironmentPathName,
+  getLogGroupOrSecretName,
   getPhysicalName,
 } from "../names";
 import { compactStatements } from "./compaction";
@@ -117,7 +117,7 @@ function shortenResources(config: StackConfig, statement: StatementWithoutSid): 
   // repositories, so a new image source needs no new boundary.
   if (actions.every((action) => action.startsWith("ecr:"))) return { Effect, Action, Resource: "*" };
   if (actions.includes("logs:PutLogEvents"))
-    return { Effect, Action, Resource: buildArn(config, "logs", `log-group:${getEnvironmentPathName(config, "*")}`) };
+    return { Effect, Action, Resource: buildArn(config, "logs", `log-group:${getLogGroupOrSecretName(config, "*")}`) };
   return statement;
 }
 

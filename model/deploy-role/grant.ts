@@ -101,7 +101,7 @@ export function requireEnvironmentRequestTag(
  * tagging may be authorized against "*" too. Such a request has either the new resource's account and tag, or neither.
  * AWS doesn't document which.
  */
-export function limitToNewResources(config: StackConfig, regions: readonly string[]): IamConditionBlock {
+export function limitTaggingToNewResources(config: StackConfig, regions: readonly string[]): IamConditionBlock {
   return {
     ...requireEnvironmentRequestTag(config, { "aws:RequestedRegion": regions }),
     StringEqualsIfExists: {

@@ -9,7 +9,7 @@ import { buildPermissionsBoundary, type NamedIamPolicy } from "./boundary";
 import { toAllowStatements } from "./team-permissions";
 
 /** Builds the permissions boundary of applications' roles from `account.podPermissions`. */
-export function buildPodBoundary(config: StackConfig): NamedIamPolicy {
+export function buildPodPermissionsBoundary(config: StackConfig): NamedIamPolicy {
   // IAM rejects a policy without statements, so the boundary always allows sts:GetCallerIdentity, which needs no
   // permission anyway.
   const entries = [{ actions: ["sts:GetCallerIdentity"], resources: ["*"] }, ...(config.account.podPermissions ?? [])];
@@ -35,7 +35,7 @@ export function selectPodBoundary(config: StackConfig): PodBoundary {
   const permissionsBoundary = podBoundaryArn ?? permissionsBoundaryArn;
   if (permissionsBoundary === undefined) return {};
   const isShared = podBoundaryArn === undefined;
-  const boundary = isShared ? buildPermissionsBoundary(config) : buildPodBoundary(config);
+  const boundary = isShared ? buildPermissionsBoundary(config) : buildPodPermissionsBoundary(config);
   if (!permissionsBoundary.endsWith(`/${boundary.name}`)) return { permissionsBoundary };
   return { permissionsBoundary, knownBoundary: { ...boundary, isShared } };
 }

@@ -4,9 +4,9 @@ import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import { BACKUPS_S3_PREFIX, getKmsKeyAlias, getKmsViaService, RESTORE_TEST_KMS_CONDITION } from "../arns";
 import { buildArn, buildBucketArn, getBucketName, getClusterTags } from "../names";
-import { RESTORE_TEST_RECORD_KEY } from "./bucket-policies";
+import { RESTORE_TEST_RESULT_S3_KEY } from "./bucket-policies";
 import { allowActions, buildPolicyDocument, type IamPolicyStatement, type PolicyDocument } from "./iam-document";
-import { limitKeyToBuckets } from "./role-policies";
+import { limitKmsKeyUseToBuckets } from "./role-policies";
 
 /**
  * Builds the IAM policy for writing backups, which allows neither reading nor deleting them. It includes kms:Decrypt
@@ -29,7 +29,7 @@ export function buildRestoreTestPolicy(config: StackConfig): PolicyDocument {
     allowActions(
       "Record",
       ["s3:PutObject"],
-      `${buildBucketArn(config, getBucketName(config, "backups"))}/${RESTORE_TEST_RECORD_KEY}`,
+      `${buildBucketArn(config, getBucketName(config, "backups"))}/${RESTORE_TEST_RESULT_S3_KEY}`,
     ),
     allowFileKeyAction(config, "kms:Decrypt"),
   );
@@ -63,7 +63,7 @@ function allowBackupObjects(
       "BucketKey",
       keyActions,
       buildArn(config, "kms", "key/*"),
-      limitKeyToBuckets(config, [{ region: config.account.region, bucket }]),
+      limitKmsKeyUseToBuckets(config, [{ region: config.account.region, bucket }]),
     ),
   ];
 }

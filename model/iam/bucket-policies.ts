@@ -1,6 +1,6 @@
 /** Builds the S3 bucket policies, which require TLS, deny other accounts, and limit who may write. */
 
-import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { BACKUPS_S3_PREFIX, getRoleArn, getTrailArn, listDeployRoleArns } from "../arns";
 import { buildBucketArn, getBucketName } from "../names";
@@ -22,7 +22,7 @@ export const OIDC_ISSUER_FILE_PATHS = {
 } as const;
 
 /** The key of the object in the backups bucket that holds the result of the last restore test. */
-export const RESTORE_TEST_RECORD_KEY = `${BACKUPS_S3_PREFIX}restore-test.json`;
+export const RESTORE_TEST_RESULT_S3_KEY = `${BACKUPS_S3_PREFIX}restore-test.json`;
 
 /**
  * Builds the Deny statements that every bucket policy starts with. `ownOnly` lists the ARNs that other accounts are
@@ -124,7 +124,8 @@ function restrictBackupWriters(config: StackConfig, bucket: string): readonly Ia
  */
 export function buildIssuerBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const arn = buildBucketArn(config, bucket);
-  if (!isAddOnOrPartEnabled(config, "irsa")) return buildPolicyDocument(...buildBaselineStatements(config, bucket));
+  if (!isAddOnOrOptionalPartEnabled(config, "irsa"))
+    return buildPolicyDocument(...buildBaselineStatements(config, bucket));
   return buildPolicyDocument(
     ...buildBaselineStatements(config, bucket, [arn]),
     allowPrincipal(

@@ -2,7 +2,7 @@
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import { formatDocsPath } from "../../policy/spelling";
-import { buildPodBoundary } from "../deploy-role/pod-boundary";
+import { buildPodPermissionsBoundary } from "../deploy-role/pod-boundary";
 import { buildTeamInlinePolicy } from "../deploy-role/team-permissions";
 import { getPhysicalName } from "../names";
 import { buildTalosRoleTrustPolicy } from "../talos-access";
@@ -66,7 +66,12 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
     const message = `must fit into an IAM ${kind} policy of ${limit} characters`;
     if (size > limit) problems.push({ path: `palisade:${path}`, message, got: String(size), fix });
   };
-  checkSize("account.podPermissions", buildPodBoundary(config).document, "managed", "combine entries with *");
+  checkSize(
+    "account.podPermissions",
+    buildPodPermissionsBoundary(config).document,
+    "managed",
+    "combine entries with *",
+  );
   checkSize(
     "account.deployPermissions",
     buildTeamInlinePolicy(config)?.document ?? {},

@@ -11,13 +11,13 @@ import {
   getRoleArn,
   getSecretArnPattern,
   getTrailArn,
-  hasOwnTrail,
+  hasOwnCloudTrail,
   listDeployRoleArns,
   listScheduledLambdas,
   RESTORE_TEST_KMS_CONDITION,
   type ScheduledLambdaKey,
 } from "../arns";
-import { buildArn, buildBucketArn, getAccountRootArn, getEnvironmentPathName } from "../names";
+import { buildArn, buildBucketArn, getAccountRootArn, getLogGroupOrSecretName } from "../names";
 import {
   allowPrincipal,
   buildPolicyDocument,
@@ -229,7 +229,7 @@ function allowUseThroughSecretsManager(
 export function buildLogsKeyPolicy(config: StackConfig): PolicyDocument {
   const use = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"];
   const logGroupContext = {
-    "kms:EncryptionContext:aws:logs:arn": buildArn(config, "logs", `log-group:${getEnvironmentPathName(config, "*")}`),
+    "kms:EncryptionContext:aws:logs:arn": buildArn(config, "logs", `log-group:${getLogGroupOrSecretName(config, "*")}`),
   };
   return buildKeyPolicy(config, [
     allowPrincipal("LogGroups", { Service: getKmsViaService(config, "logs") }, use, THIS_KEY, {
@@ -246,7 +246,7 @@ export function buildLogsKeyPolicy(config: StackConfig): PolicyDocument {
       }),
       Principal: { AWS: "*" },
     },
-    ...(hasOwnTrail(config) ? buildTrailStatements(config) : []),
+    ...(hasOwnCloudTrail(config) ? buildTrailStatements(config) : []),
     ...(config.access.bastion === undefined ? [] : buildSessionStatements(config)),
   ]);
 }

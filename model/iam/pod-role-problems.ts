@@ -104,7 +104,7 @@ export function findPodRoleWarnings(text: string, isSecret: boolean, limits: Pod
  * Returns lines of advice, with the YAML of every stack file entry that the role and its buckets lack. The lines quote
  * the policy, so don't call this for a secret policy.
  */
-export function describeMissingStackFileEntries(text: string, limits: PodRoleRestrictions): readonly string[] {
+export function adviseStackFileYamlForPodRole(text: string, limits: PodRoleRestrictions): readonly string[] {
   const policy = parsePolicy(text);
   const { knownBoundary: boundary, permissionsBoundary } = limits;
   const uncovered = boundary === undefined ? [] : findPermissionsOutsideBoundary(policy, boundary);

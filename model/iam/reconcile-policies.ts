@@ -3,14 +3,14 @@
  * Also builds the runtime policy that all Lambda functions need.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { CLUSTER_MARKERS_S3_PREFIX, getLambdaFunctionArn, getLogGroupArn, type LambdaFunctionKey } from "../arns";
+import { ETCD_STARTED_MARKERS_S3_PREFIX, getLambdaFunctionArn, getLogGroupArn, type LambdaFunctionKey } from "../arns";
 import { listGatewayTargetGroupNames } from "../control-plane/cluster-target";
 import { requireEnvironmentResourceTag } from "../deploy-role/grant";
 import { buildArn, buildBucketArn, getBucketName, getPhysicalName } from "../names";
 import { planApiLoadBalancers } from "../network/api-load-balancer";
 import { buildAutoHealStatements } from "./healing-policy";
 import { allowActions, buildPolicyDocument, type IamPolicyStatement, type PolicyDocument } from "./iam-document";
-import { limitKeyToBuckets } from "./role-policies";
+import { limitKmsKeyUseToBuckets } from "./role-policies";
 
 /**
  * Builds the IAM policy for finding this environment's control plane nodes, reading their consoles and repairing them.
@@ -34,21 +34,21 @@ export function buildControlPlaneAccessPolicy(config: StackConfig): PolicyDocume
  * Builds the IAM policy for the marker object that records that etcd was started. The marker can be read, and created
  * if it doesn't exist, but not changed or deleted.
  */
-export function buildClusterMarkerPolicy(config: StackConfig): PolicyDocument {
+export function buildEtcdStartedMarkerPolicy(config: StackConfig): PolicyDocument {
   const bucket = buildBucketArn(config, getBucketName(config, "backups"));
-  const markers = `${bucket}/${CLUSTER_MARKERS_S3_PREFIX}*`;
+  const markers = `${bucket}/${ETCD_STARTED_MARKERS_S3_PREFIX}*`;
   return buildPolicyDocument(
     allowActions("ReadMarker", ["s3:GetObject"], markers),
     allowActions("MakeMarkerOnce", ["s3:PutObject"], markers, { Null: { "s3:if-none-match": "false" } }),
     // Without s3:ListBucket, S3 reports a missing marker as forbidden. For that check, the request has no prefix.
     allowActions("MissMarker", ["s3:ListBucket"], bucket, {
-      StringLikeIfExists: { "s3:prefix": `${CLUSTER_MARKERS_S3_PREFIX}*` },
+      StringLikeIfExists: { "s3:prefix": `${ETCD_STARTED_MARKERS_S3_PREFIX}*` },
     }),
     allowActions(
       "MarkerKey",
       ["kms:Decrypt", "kms:GenerateDataKey"],
       buildArn(config, "kms", "key/*"),
-      limitKeyToBuckets(config, [{ region: config.account.region, bucket }]),
+      limitKmsKeyUseToBuckets(config, [{ region: config.account.region, bucket }]),
     ),
   );
 }
@@ -109,7 +109,7 @@ export function buildWorkerLifecyclePolicy(config: StackConfig): PolicyDocument 
  * Builds the IAM policy for registering and deregistering control plane and gateway nodes as load balancer targets, and
  * for taking a backup before a member leaves etcd.
  */
-export function buildMemberRemovalPolicy(config: StackConfig): PolicyDocument {
+export function buildLbTargetAndBackupPolicy(config: StackConfig): PolicyDocument {
   const groups = planApiLoadBalancers(config)
     .map(({ targetGroupName }) => targetGroupName)
     .concat(listGatewayTargetGroupNames(getPhysicalName(config)))

@@ -195,7 +195,7 @@ export function buildBackupReplicationPolicy(config: StackConfig): PolicyDocumen
       "DecryptSource",
       ["kms:Decrypt"],
       buildArn(config, "kms", "key/*"),
-      limitKeyToBuckets(config, [{ region: config.account.region, bucket: source }]),
+      limitKmsKeyUseToBuckets(config, [{ region: config.account.region, bucket: source }]),
     ),
     allowActions(
       "WriteReplicas",
@@ -211,7 +211,7 @@ export function buildBackupReplicationPolicy(config: StackConfig): PolicyDocumen
             "EncryptReplicas",
             encrypt,
             replicas.map(({ region }) => buildArn(config, "kms", "key/*", region)),
-            limitKeyToBuckets(config, replicas),
+            limitKmsKeyUseToBuckets(config, replicas),
           ),
         ]),
     // The second account's key needs no condition here, because its own key policy limits it to S3 and the bucket.
@@ -220,7 +220,7 @@ export function buildBackupReplicationPolicy(config: StackConfig): PolicyDocumen
 }
 
 /** Returns an IAM condition that limits the backups key to S3's use for the given buckets, which are named by ARN. */
-export function limitKeyToBuckets(
+export function limitKmsKeyUseToBuckets(
   config: StackConfig,
   buckets: readonly { readonly region: string; readonly bucket: string }[],
 ): IamConditionBlock {

@@ -13,7 +13,7 @@ import {
   getRoleArn,
   getRoleName,
   hasBackupReplicas,
-  hasOwnTrail,
+  hasOwnCloudTrail,
   type IamRoleKey,
   type ScheduledLambdaKey,
 } from "../arns";
@@ -41,10 +41,10 @@ import {
   buildLogForwarderPolicy,
 } from "./pod-role-policies";
 import {
-  buildClusterMarkerPolicy,
   buildControlPlaneAccessPolicy,
+  buildEtcdStartedMarkerPolicy,
   buildLambdaRuntimePolicy,
-  buildMemberRemovalPolicy,
+  buildLbTargetAndBackupPolicy,
   buildWorkerLifecyclePolicy,
 } from "./reconcile-policies";
 import {
@@ -133,7 +133,7 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
         sourceArn: buildArn(config, "ec2", "vpc-flow-log/*"),
         policies: { deliver: buildFlowLogPolicy(config) },
       }),
-    hasOwnTrail(config) &&
+    hasOwnCloudTrail(config) &&
       planRole(config, "trail", {
         description: "CloudTrail to its log group",
         policies: { deliver: buildTrailDeliveryPolicy(config) },
@@ -154,9 +154,9 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
       policies: {
         "machine-configs": buildMachineConfigReadPolicy(config),
         "control-planes": buildControlPlaneAccessPolicy(config),
-        "cluster-markers": buildClusterMarkerPolicy(config),
+        "cluster-markers": buildEtcdStartedMarkerPolicy(config),
         departures: buildWorkerLifecyclePolicy(config),
-        removals: buildMemberRemovalPolicy(config),
+        removals: buildLbTargetAndBackupPolicy(config),
         runtime: buildLambdaRuntimePolicy(config, "reconcile"),
       },
     }),

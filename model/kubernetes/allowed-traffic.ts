@@ -24,7 +24,7 @@ export interface NamespaceContext {
 type Destination = Pick<DestinationPlan, "cidrs" | "hosts" | "ports" | "protocol">;
 type Metadata = KubernetesObject["metadata"];
 
-/** An `allow` entry that `validateAllowEntries` has accepted, as one type that covers all of its forms. */
+/** An `allow` entry that `validateTrafficAllowEntries` has accepted, as one type that covers all of its forms. */
 interface CheckedEntry {
   readonly from?: Pods | "kubernetes-api";
   readonly to?: Pods | "aws" | "internet" | "kubernetes-api" | "dns";

@@ -5,7 +5,7 @@
  */
 
 import { isObject } from "../../config/read/schema-walk";
-import { type AllowValidationContext, hasPodLabels, validateAllowEntry } from "../../config/schema/allow";
+import { hasPodLabels, type TrafficAllowValidationContext, validateTrafficAllowEntry } from "../../config/schema/allow";
 
 type Entry = Readonly<Record<string, unknown>>;
 
@@ -18,11 +18,11 @@ export interface ValueWithWarnings<Value> {
 /**
  * Resolves the `allow` entries whose keys could be meant as pod labels. An entry that is valid both ways has the
  * current meaning, and an entry that is valid only as pod labels is rewritten to use `podLabels`. Both get a warning.
- * All other entries are left to `validateAllowEntries`.
+ * All other entries are left to `validateTrafficAllowEntries`.
  */
 export function resolveAmbiguousAllowEntries<Allow>(
   allow: Allow,
-  context: AllowValidationContext,
+  context: TrafficAllowValidationContext,
 ): ValueWithWarnings<Allow> {
   if (!isObject(allow)) return { value: allow, warnings: [] };
   const entries = Object.entries(allow).map(([name, entry]) => ({ name, ...resolveEntry(entry, context) }));
@@ -32,15 +32,15 @@ export function resolveAmbiguousAllowEntries<Allow>(
   };
 }
 
-function resolveEntry(entry: unknown, context: AllowValidationContext): ValueWithWarnings<unknown> {
+function resolveEntry(entry: unknown, context: TrafficAllowValidationContext): ValueWithWarnings<unknown> {
   if (!isObject(entry) || usesLaterFeature(entry, context)) return { value: entry, warnings: [] };
   const sides = ["from", "to"].flatMap((side) => {
     const labels = entry[side];
     return isObject(labels) ? [{ side, labels }] : [];
   });
   const asLabels = { ...entry, ...Object.fromEntries(sides.map(({ side, labels }) => [side, { podLabels: labels }])) };
-  if (validateAllowEntry(asLabels, context).length > 0) return { value: entry, warnings: [] };
-  const [fault] = validateAllowEntry(entry, context);
+  if (validateTrafficAllowEntry(asLabels, context).length > 0) return { value: entry, warnings: [] };
+  const [fault] = validateTrafficAllowEntry(entry, context);
   if (fault !== undefined) {
     const { at = [], wrong, fix } = fault;
     const faultPath = at.length === 0 ? "it" : at.join(".");
@@ -59,7 +59,7 @@ function resolveEntry(entry: unknown, context: AllowValidationContext): ValueWit
  * Returns whether an entry uses a feature that Palisade 0.1.0 didn't have, so that it can't have been written for that
  * release. If the stack file has destinations, a misspelled destination is therefore an error, and not a pod label.
  */
-function usesLaterFeature({ from, to }: Entry, { destinations = [] }: AllowValidationContext): boolean {
+function usesLaterFeature({ from, to }: Entry, { destinations = [] }: TrafficAllowValidationContext): boolean {
   const isDestination = destinations.length > 0 && [from, to].some((side) => isObject(side) && "destination" in side);
   return isDestination || to === "aws" || hasPodLabels(from) || hasPodLabels(to);
 }

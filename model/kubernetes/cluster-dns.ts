@@ -7,7 +7,7 @@ import type { Problem } from "../../config/error";
 import { isRequirementEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { type AddOn, CONTROLLER_DEPLOYMENT_DEFAULTS } from "../add-ons/add-on";
-import { countMaxNodes, NODE_READINESS_ADD_ONS } from "../add-ons/placement";
+import { ADD_ONS_NEEDED_FOR_READY_NODES, countMaxNodes } from "../add-ons/placement";
 import {
   type KubernetesObjectGroup,
   MANAGED_BY_PALISADE_LABEL,
@@ -59,7 +59,7 @@ function planClusterDns(): KubernetesObjectGroup {
     name: CLUSTER_DNS_GROUP_NAME,
     // Talos creates the CoreDNS Deployment together with the objects that let nodes join, so it exists by the time any
     // pod runs.
-    after: NODE_READINESS_ADD_ONS,
+    after: ADD_ONS_NEEDED_FOR_READY_NODES,
     objects: [
       {
         apiVersion: "apps/v1",

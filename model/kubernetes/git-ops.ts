@@ -1,6 +1,6 @@
 /** Plans the namespace of Flux, and the application teams' namespaces whose contents Flux applies from a repository. */
 
-import { type GitOpsRepository, isOciUrl, REVISION_SELECTOR_KEYS } from "../../config/schema/git-ops-schema";
+import { GIT_OPS_REVISION_KEYS, type GitOpsRepository, isOciUrl } from "../../config/schema/git-ops-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { getStandbyStage } from "../../config/schema/standby-schema";
 import { FLUX_ARTIFACTS_PORT, FLUX_NAMESPACE, FLUX_SERVICE_ACCOUNT } from "../add-ons/flux";
@@ -102,7 +102,7 @@ function planFluxPermissions({ namespace }: GitOpsRepository, hasHelm: boolean):
  * for Git.
  */
 export function selectFluxSourceRef(repository: GitOpsRepository): Readonly<Record<string, string | undefined>> {
-  const name = REVISION_SELECTOR_KEYS.find((key) => repository[key] !== undefined);
+  const name = GIT_OPS_REVISION_KEYS.find((key) => repository[key] !== undefined);
   if (name !== undefined) return { [name]: repository[name] };
   return isOciUrl(repository.url) ? { tag: "latest" } : { branch: "main" };
 }

@@ -6,7 +6,7 @@
 import { ConfigError, formatProblem } from "../../config/error";
 import type { Allowed } from "../../config/schema/allow";
 import { type ConfiguredGateway, GATEWAY_KINDS } from "../../config/schema/gateways";
-import { type ReachableGateways, selectNamespaceGateways } from "../../config/schema/hostnames";
+import { type NamespaceGatewaySelection, selectNamespaceGateways } from "../../config/schema/hostnames";
 import { checkNamespaceArgs, listHostnameWarnings } from "../../config/schema/namespace-args";
 import { DEFAULT_NAMESPACE_QUOTA, QUOTA_DEFAULTS_SINCE_0_4_0, type Quota } from "../../config/schema/quota-schema";
 import { DEFAULT_REQUIREMENTS_PIN, isRequirementEnforced } from "../../config/schema/requirements";
@@ -27,7 +27,7 @@ export interface NamespaceOptions {
   /** The limits for all pods of the namespace together, in Kubernetes' units. */
   readonly quota?: { readonly [Name in keyof Quota]?: string | undefined } | undefined;
   /** Lets routes of this namespace use gateways, so that clients outside the cluster reach its applications. */
-  readonly reachable?: ReachableGateways;
+  readonly reachable?: NamespaceGatewaySelection;
   /** The host names that are reserved for the namespace's routes, which may use no others. */
   readonly hostnames?: readonly string[] | undefined;
   readonly podSecurity?: "restricted" | "privileged" | undefined;
@@ -50,7 +50,7 @@ export const HOSTNAMES_ANNOTATION = "palisade/hostnames";
 /** The name of the network policy that denies all traffic of a namespace. */
 export const DEFAULT_DENY_POLICY_NAME = "default-deny";
 /** The prefix of the names of the temporary namespaces that the `verify` command creates. */
-export const VERIFY_NAMESPACE_PREFIX = "palisade-verify-";
+export const VERIFY_COMMAND_NAMESPACE_PREFIX = "palisade-verify-";
 /**
  * The resources whose number the quota limits, because a mistake can create enough of them to fill etcd. Each
  * VolumeSnapshot also costs an EBS snapshot.
@@ -91,7 +91,7 @@ export function listNamespaceWarnings(
 }
 
 /** Returns the labels by which gateways select a namespace. */
-function buildGatewayLabels(reachable: ReachableGateways): Readonly<Record<string, string>> {
+function buildGatewayLabels(reachable: NamespaceGatewaySelection): Readonly<Record<string, string>> {
   if (typeof reachable === "boolean") return reachable ? GATEWAY_REACHABLE_LABEL : {};
   const labels = GATEWAY_KINDS.map((kind) => [`palisade/${kind}`, String(reachable.includes(kind))]);
   return { ...GATEWAY_REACHABLE_LABEL, ...Object.fromEntries(labels) };

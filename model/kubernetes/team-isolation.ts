@@ -9,7 +9,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { ADD_ON_WORKLOADS } from "../add-ons/catalog";
 import { CONTROL_PLANE_LABEL } from "../add-ons/placement";
 import {
-  buildAddedEntriesCel,
+  buildCelForAddedListElements,
   buildPodAdmissionPolicy,
   buildResourceRule,
   buildValidatingAdmissionPolicy,
@@ -24,7 +24,7 @@ import type { NamespaceContext } from "./allowed-traffic";
 import { CLUSTER_DNS_GROUP_NAME } from "./cluster-dns";
 import { denyDestinationsInUnmanagedNamespaces } from "./destination-denials";
 import { GATEWAY_NAMESPACE } from "./gateway";
-import { HOSTNAMES_ANNOTATION, VERIFY_NAMESPACE_PREFIX } from "./namespace";
+import { HOSTNAMES_ANNOTATION, VERIFY_COMMAND_NAMESPACE_PREFIX } from "./namespace";
 import type { KubernetesObject, KubernetesObjectGroup } from "./object";
 import { IS_SPEC_CHANGED_CEL, planRouteAdmissionPolicy } from "./route-admission";
 
@@ -79,7 +79,10 @@ function restrictPlacement(
     {
       matchConditions: [
         POD_SPEC_CHANGED_CONDITION,
-        { name: "of-teams", expression: `!(${isAddOn} || request.namespace.startsWith('${VERIFY_NAMESPACE_PREFIX}'))` },
+        {
+          name: "of-teams",
+          expression: `!(${isAddOn} || request.namespace.startsWith('${VERIFY_COMMAND_NAMESPACE_PREFIX}'))`,
+        },
       ],
       variables: [
         POD_SPEC_VARIABLE,
@@ -152,7 +155,7 @@ function requireReservedHostnames(domain: string, actions: readonly string[]): r
   const isOnGateway = (route: string): string =>
     `${route}.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY_NAMESPACE}')`;
   // Only newly added host names are checked, so that a route keeps the names that it already has on the gateway.
-  const added = `oldObject != null && ${isOnGateway("oldObject")} ? ${buildAddedEntriesCel("hostnames")} : object.spec.?hostnames.orValue([])`;
+  const added = `oldObject != null && ${isOnGateway("oldObject")} ? ${buildCelForAddedListElements("hostnames")} : object.spec.?hostnames.orValue([])`;
   return buildValidatingAdmissionPolicy(
     "routes-use-reserved-hostnames",
     [ROUTE_RESOURCE_RULE],

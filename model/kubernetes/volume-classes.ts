@@ -1,5 +1,5 @@
 /** Plans the StorageClass for PVCs and the VolumeSnapshotClass for their snapshots. */
-import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { getKmsKeyAlias } from "../arns";
@@ -19,7 +19,7 @@ export function toVolumeSizeGiB(request: string | undefined): number {
  * encrypted with the environment's KMS key, and the driver's IAM role can use no other key.
  */
 export function planVolumeClasses(config: StackConfig): KubernetesObjectGroup {
-  const hasSnapshots = isAddOnOrPartEnabled(config, "snapshot-controller");
+  const hasSnapshots = isAddOnOrOptionalPartEnabled(config, "snapshot-controller");
   return {
     name: "volume-classes",
     after: hasSnapshots ? ["snapshot-controller"] : [],

@@ -10,7 +10,7 @@ import { formatDocsPath } from "../../policy/spelling";
 /**
  * A group of machine configuration fields that name endpoints for the same purpose, with the texts of their warning.
  */
-export interface EndpointFieldGroup {
+export interface EndpointFieldsWithWarning {
   /**
    * The paths of the fields. Each begins with the document's kind, `*` stands for any key of a map, and every item of a
    * list is searched.
@@ -23,7 +23,7 @@ export interface EndpointFieldGroup {
 
 /** A URL or `host:port` that a field of a machine configuration names. */
 export interface ConfiguredEndpoint {
-  readonly use: EndpointFieldGroup;
+  readonly use: EndpointFieldsWithWarning;
   /** The path of the field as `formatTalosFieldPath` writes it, without list indexes. */
   readonly field: string;
   readonly text: string;
@@ -34,14 +34,14 @@ const OPEN_PORT_ADVICE = `for workers, open the port in palisade:network.destina
 /**
  * The warning texts for an HTTP proxy. No fields are listed, because `findProxyVariables` searches the entire document.
  */
-export const PROXY_FIELD_GROUP: EndpointFieldGroup = {
+export const HTTP_PROXY_WARNING_TEXTS: EndpointFieldsWithWarning = {
   fields: [],
   effect: "requests through the proxy fail",
   fix: `remove it: Palisade does not support a proxy for nodes; to pull images from your own network, set palisade:registryMirrors; to inspect traffic, route it through a transit gateway (${formatDocsPath("docs/guides/network.md")})`,
 };
 
 /** The machine configuration fields that name an endpoint, grouped by what fails if the endpoint is unreachable. */
-export const ENDPOINT_FIELD_GROUPS: readonly EndpointFieldGroup[] = [
+export const ENDPOINT_FIELD_GROUPS: readonly EndpointFieldsWithWarning[] = [
   {
     fields: ["KmsgLogConfig.url", "v1alpha1.machine.logging.destinations.endpoint"],
     effect: "no logs arrive",
@@ -93,7 +93,7 @@ export function listConfiguredEndpoints(document: object): readonly ConfiguredEn
   const { kind = MAIN_DOCUMENT_KIND, name } = document as { readonly kind?: string; readonly name?: string };
   const target = { kind, ...(name === undefined ? {} : { name }) };
   const search = (
-    use: EndpointFieldGroup,
+    use: EndpointFieldsWithWarning,
     value: unknown,
     path: readonly string[],
     depth: number,
@@ -111,7 +111,7 @@ export function listConfiguredEndpoints(document: object): readonly ConfiguredEn
   };
   return [
     ...findProxyVariables(document, []).map(({ path, text }) => ({
-      use: PROXY_FIELD_GROUP,
+      use: HTTP_PROXY_WARNING_TEXTS,
       field: formatTalosFieldPath(target, path),
       text,
     })),

@@ -45,7 +45,7 @@ export function parsePercentage(text: string): number | undefined {
 /**
  * Returns the highest CPU number of a list such as "0-1,4", or undefined if k8s.io/utils/cpuset can't parse the list.
  */
-export function findHighestCpuInList(text: string): number | undefined {
+export function findHighestCpuIdInCpuset(text: string): number | undefined {
   let highest = 0;
   for (const range of text.split(",")) {
     const [, first, last = first] = /^\+?(\d+)(?:-\+?(\d+))?$/.exec(range) ?? [];

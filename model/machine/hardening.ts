@@ -20,7 +20,7 @@ export interface MachineConfigFieldLocation {
 }
 
 /** A hardening measure that Talos applies by itself, and for which a field would break the node or have no effect. */
-export interface TalosBuiltInMeasure {
+export interface TalosBuiltInHardening {
   readonly own: string;
 }
 
@@ -33,7 +33,7 @@ export interface HardeningMeasure {
   readonly role: "control-plane" | "node";
   /** The IDs of the pre-production checklist's items that the measure belongs to. */
   readonly items: readonly string[];
-  readonly at: Readonly<Record<TalosVersionContract, MachineConfigFieldLocation | TalosBuiltInMeasure>>;
+  readonly at: Readonly<Record<TalosVersionContract, MachineConfigFieldLocation | TalosBuiltInHardening>>;
   /** The stack file key that turns the measure on. If that key isn't set, the measure's field may be absent. */
   readonly setting?: string;
 }
@@ -48,7 +48,7 @@ function namedFieldAt(document: string, name: string, ...path: Path): MachineCon
   return { document, name, path };
 }
 
-function inBothVersions(at: MachineConfigFieldLocation | TalosBuiltInMeasure): HardeningMeasure["at"] {
+function inBothVersions(at: MachineConfigFieldLocation | TalosBuiltInHardening): HardeningMeasure["at"] {
   return { "1.13": at, "1.14": at };
 }
 

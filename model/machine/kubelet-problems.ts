@@ -5,7 +5,7 @@
  */
 import type { Problem } from "../../config/error";
 import { getOwnProperty } from "../../config/read/schema-walk";
-import { findHighestCpuInList, parseGoDurationSeconds, parseKubeletQuantity, parsePercentage } from "./go-values";
+import { findHighestCpuIdInCpuset, parseGoDurationSeconds, parseKubeletQuantity, parsePercentage } from "./go-values";
 import {
   createKubeletSettingProblem,
   DEFAULT_EVICTION_THRESHOLDS,
@@ -84,7 +84,7 @@ const VALUE_CHECKS: Readonly<Record<string, ValueCheck>> = {
   registryBurst: atLeast(0),
   registryPullQPS: atLeast(0),
   reservedSystemCPUs: requireValue(
-    (text) => text === "" || findHighestCpuInList(text) !== undefined,
+    (text) => text === "" || findHighestCpuIdInCpuset(text) !== undefined,
     'a list such as "0-1,4"',
   ),
   runOnce: oneOf("false"),

@@ -9,7 +9,7 @@ import {
   type PlannedNetwork,
   parseConnectionTarget,
 } from "./blocked-connections";
-import { type ConfiguredEndpoint, listConfiguredEndpoints, PROXY_FIELD_GROUP } from "./endpoint-fields";
+import { type ConfiguredEndpoint, HTTP_PROXY_WARNING_TEXTS, listConfiguredEndpoints } from "./endpoint-fields";
 import { getKubeletImage } from "./kubelet";
 import { type PatchedNode, type PatchFindings, readPatchedField } from "./patched-node";
 
@@ -36,9 +36,9 @@ export function checkPatchedEndpointsReachable(patched: PatchedNode, planned: Pl
   const warnings: Problem[] = [];
   for (const { use, field, text, where } of listPatchedEndpoints(patched)) {
     const address = parseConnectionTarget(text);
-    const blocker = use === PROXY_FIELD_GROUP || findProxy(text) === undefined ? findBlocker(text) : undefined;
+    const blocker = use === HTTP_PROXY_WARNING_TEXTS || findProxy(text) === undefined ? findBlocker(text) : undefined;
     if (address === undefined || blocker === undefined) {
-      if (use === PROXY_FIELD_GROUP)
+      if (use === HTTP_PROXY_WARNING_TEXTS)
         warnings.push({ path: where, message: `${formatRedactedName(field)} sets a proxy`, fix: use.fix });
       continue;
     }

@@ -5,7 +5,7 @@ import { getOwnProperty } from "../../config/read/schema-walk";
 import { estimateCpuAndMemory, mayHaveInstanceStore } from "../../config/schema/instance-type";
 import { formatTalosFieldPath } from "../../config/talos/patch-reader";
 import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
-import { findHighestCpuInList } from "./go-values";
+import { findHighestCpuIdInCpuset } from "./go-values";
 import { sumReservedResource } from "./kubelet-problems";
 import { createKubeletSettingProblem, type KubeletSettings } from "./kubelet-settings";
 import { type PatchedNode, type PatchFindings, readPatchedField } from "./patched-node";
@@ -103,7 +103,7 @@ export function checkKubeletReservationsFit(
   const cpus = cpuList.value ? 0 : sumReservedResource(settings, "cpu");
   const mebibytes = Math.ceil(sumReservedResource(settings, "memory") / 2 ** 20);
   return [
-    (findHighestCpuInList(String(cpuList.value)) ?? 0) >= vCpus &&
+    (findHighestCpuIdInCpuset(String(cpuList.value)) ?? 0) >= vCpus &&
       createKubeletSettingProblem(cpuList, `names a CPU that ${type} does not have: its last is ${vCpus - 1}`, fix),
     cpus > vCpus && report("cpu", `${cpus} CPUs`, `${vCpus}`),
     mebibytes > memoryMiB && report("memory", `${mebibytes}Mi`, `${memoryMiB}Mi`),

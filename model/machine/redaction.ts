@@ -11,7 +11,10 @@ export type SecretPath = string;
  * Returns a copy of the secrets bundle in which every value is the result of `replace`, which receives the value's path
  * and text. The paths of public certificates end with ".crt".
  */
-export function mapSecrets(bundle: SecretsBundle, replace: (path: SecretPath, text: string) => string): SecretsBundle {
+export function mapSecretsBundleValues(
+  bundle: SecretsBundle,
+  replace: (path: SecretPath, text: string) => string,
+): SecretsBundle {
   const { cluster, certs, accepted, retired } = bundle;
   const pair = (name: string, { crt, key }: CertificateAndKey): CertificateAndKey => ({
     crt: replace(`certs.${name}.crt`, crt),
@@ -29,7 +32,7 @@ export function mapSecrets(bundle: SecretsBundle, replace: (path: SecretPath, te
       k8sServiceAccount: { key: replace("certs.k8sserviceaccount.key", certs.k8sServiceAccount.key) },
       os: pair("os", certs.os),
     },
-    ...(accepted && { accepted: mapSecrets(accepted, replace) }),
+    ...(accepted && { accepted: mapSecretsBundleValues(accepted, replace) }),
     ...(retired && { retired: retired.map((text) => replace("secrets.secretboxencryptionsecret", text)) }),
   };
 }
@@ -40,7 +43,7 @@ const EMPTY_CERTIFICATE: CertificateAndKey = { crt: "", key: "" };
  * A secrets bundle with placeholders such as "secret:certs.os.key" instead of secrets. The placeholders are known
  * before any secret exists, so that every preview can check a machine configuration.
  */
-export const PLACEHOLDER_SECRETS_BUNDLE: SecretsBundle = mapSecrets(
+export const PLACEHOLDER_SECRETS_BUNDLE: SecretsBundle = mapSecretsBundleValues(
   {
     cluster: { id: "", secret: "" },
     bootstrapToken: "",

@@ -13,7 +13,7 @@ import { sortBy } from "../user-data";
 import { createTalosDocument } from "./document";
 
 /** The credentials with which nodes pull images from private registries. */
-export interface RegistryAccess {
+export interface RegistryPullCredentials {
   /** True if images come from ECR, in which case workers get the kubelet's credential provider for ECR. */
   readonly hasEcr?: true;
   /**
@@ -24,14 +24,14 @@ export interface RegistryAccess {
 }
 
 /** The settings that decide where nodes pull images from, and which certificates and signatures they trust. */
-export interface RegistrySettings extends RegistryAccess {
+export interface RegistrySettings extends RegistryPullCredentials {
   readonly mirrors: readonly { readonly registry: string; readonly endpoint: string }[];
   readonly trustedRoots: StackConfig["talos"]["trustedRoots"];
   readonly imageVerification: StackConfig["talos"]["imageVerification"];
 }
 
 /** Plans how nodes authenticate to registries, with placeholders instead of passwords. */
-export function planRegistryAccess(config: StackConfig): RegistryAccess {
+export function planRegistryAccess(config: StackConfig): RegistryPullCredentials {
   const logins = sortBy(config.registryLogins ?? [], ({ registry }) => registry).map(
     ({ registry, username, revision }) => ({
       registry,
@@ -46,7 +46,10 @@ export function planRegistryAccess(config: StackConfig): RegistryAccess {
  * Returns the cluster's plan with the real passwords in its registry logins. `secret` is the value of
  * `registryPasswords`. Throws if it has no password for one of the registries.
  */
-export function insertRegistryPasswords<Cluster extends RegistryAccess>(cluster: Cluster, secret: string): Cluster {
+export function insertRegistryPasswords<Cluster extends RegistryPullCredentials>(
+  cluster: Cluster,
+  secret: string,
+): Cluster {
   if (cluster.logins === undefined) return cluster;
   const passwords = parseRegistryPasswords(secret) ?? {};
   const logins = cluster.logins.map((login) => {

@@ -1,6 +1,6 @@
 /** Plans the EventBridge rules for the AWS events that raise an alarm at once, such as use of the root user. */
 
-import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
 import { isRequirementEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { formatDocsPath } from "../../policy/spelling";
@@ -12,7 +12,7 @@ import {
   listDeployRoleArns,
 } from "../arns";
 import { FAILED_SNAPSHOT_RUNBOOK } from "../backups/backup-alarms";
-import { buildArn, getEnvironmentPathName, getPhysicalName } from "../names";
+import { buildArn, getLogGroupOrSecretName, getPhysicalName } from "../names";
 import {
   BUNDLE_SECRET_PREFIX,
   listBundleReaderArns,
@@ -131,7 +131,7 @@ const matchSecretReads = (detail: object) => matchApiCalls("secretsmanager", ["G
  * Returns a pattern for the request parameters that identify a secret. A caller may give the secret's name or its ARN.
  */
 function matchSecret(config: StackConfig, name: string) {
-  const path = getEnvironmentPathName(config, name);
+  const path = getLogGroupOrSecretName(config, name);
   return { secretId: [path, buildArn(config, "secretsmanager", `secret:${path}`)].map((prefix) => ({ prefix })) };
 }
 
@@ -266,10 +266,10 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
  * them.
  */
 export function planEventForwardingRules(config: StackConfig): readonly EventForwardingPlan[] {
-  if (!isAddOnOrPartEnabled(config, "event-alarms")) return [];
+  if (!isAddOnOrOptionalPartEnabled(config, "event-alarms")) return [];
   const targetBusArn = buildArn(config, "events", "event-bus/default");
   return [
-    ...(forwardsGlobalEvents(config) && isAddOnOrPartEnabled(config, "sign-in-forwarding")
+    ...(forwardsGlobalEvents(config) && isAddOnOrOptionalPartEnabled(config, "sign-in-forwarding")
       ? [{ region: GLOBAL_EVENTS_REGION, rule: planSignInForwarding(config), targetBusArn }]
       : []),
     // Key changes are forwarded from each backup region, because a replica's key is as good a target for an attacker as

@@ -12,14 +12,14 @@ export const HEALTH_METRICS_NAMESPACE = "Palisade";
  * The name of the metric that is 1 while the cluster has a PVC's volume, and otherwise 0. The alarms on overdue
  * snapshots read it.
  */
-export const HAS_VOLUMES_METRIC = "HasVolumes";
+export const HAS_PERSISTENT_VOLUMES_METRIC = "HasVolumes";
 /** The share of its quota at which etcd's database raises an alarm. */
 export const ETCD_QUOTA_ALARM_PERCENT = 70;
 /** The name of the etcd argument that sets the database's quota. */
 export const ETCD_QUOTA_ARGUMENT = "quota-backend-bytes";
 
 export type HealthMetric =
-  | typeof HAS_VOLUMES_METRIC
+  | typeof HAS_PERSISTENT_VOLUMES_METRIC
   | "MissingVoters"
   | "ApiDown"
   | "UnreadyApiServers"

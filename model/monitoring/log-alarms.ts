@@ -2,7 +2,7 @@
  * Defines which lines in the nodes' logs raise an alarm. The log forwarder copies those lines into a separate log group
  * for each alarm.
  */
-import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { ALERT_LOG_GROUP_KEYS, type AlertLogGroupKey, getLogGroupName } from "../arns";
 import { getPhysicalName } from "../names";
@@ -49,7 +49,7 @@ export interface LogAlarmPlan {
 
 /** Plans the alarms on log lines, and the alarm that fires when the Kubernetes audit log stops arriving. */
 export function planLogAlarms(config: StackConfig): readonly LogAlarmPlan[] {
-  if (!isAddOnOrPartEnabled(config, "logs")) return [];
+  if (!isAddOnOrOptionalPartEnabled(config, "logs")) return [];
   const alarm = (key: LogAlarmPlan["key"], logGroup: string, text: string) => ({
     key,
     name: getPhysicalName(config, key),
@@ -58,8 +58,8 @@ export function planLogAlarms(config: StackConfig): readonly LogAlarmPlan[] {
   });
   return [
     // An add-on that is turned off has no alarm, but its log group stays, with what it has recorded.
-    ...ALERT_LOG_GROUP_KEYS.filter((key) => isAddOnOrPartEnabled(config, key.slice("alert-".length))).map((key) =>
-      alarm(key, getLogGroupName(config, key), LOG_ALARM_RULES[key].text),
+    ...ALERT_LOG_GROUP_KEYS.filter((key) => isAddOnOrOptionalPartEnabled(config, key.slice("alert-".length))).map(
+      (key) => alarm(key, getLogGroupName(config, key), LOG_ALARM_RULES[key].text),
     ),
     alarm(
       "alert-silence",

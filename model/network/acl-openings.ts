@@ -11,12 +11,12 @@ import type { SubnetTier } from "./subnet-tiers";
 
 type OutsidePeer = Exclude<NetworkFlow["to"], SecurityGroupRole>;
 type PortRange = readonly [number, number];
-type Direction = AclOpening["direction"];
+type Direction = AclAllowedTraffic["direction"];
 /**
  * Packets that a tier's network ACL must allow. `cidr` is the peer's address block, and the ports are the packets'
  * destination ports.
  */
-export interface AclOpening {
+export interface AclAllowedTraffic {
   readonly direction: "ingress" | "egress";
   readonly protocol: "tcp" | "udp";
   readonly cidr: string;
@@ -58,11 +58,11 @@ const NODE_UDP_REPLY_PORTS: readonly PortRange[] = [[32768, 65535]];
  * Returns the packets that each tier's network ACL must allow: both directions of every flow, at every tier that the
  * packets enter or leave.
  */
-export function computeAclOpeningsByTier(
+export function computeAclAllowedTrafficByTier(
   config: StackConfig,
   network: NetworkPlan,
   flows: readonly NetworkFlow[],
-): ReadonlyMap<SubnetTier, AclOpening[]> {
+): ReadonlyMap<SubnetTier, AclAllowedTraffic[]> {
   const hasEtcdMetrics = flows.some(({ service }) => service === "etcd-metrics");
   const context: OpeningContext = { config, network, hasEtcdMetrics, openings: new Map() };
   for (const flow of flows) {
@@ -85,7 +85,7 @@ interface OpeningContext {
   readonly config: StackConfig;
   readonly network: NetworkPlan;
   readonly hasEtcdMetrics: boolean;
-  readonly openings: Map<SubnetTier, AclOpening[]>;
+  readonly openings: Map<SubnetTier, AclAllowedTraffic[]>;
 }
 
 /** Opens the tier in which a flow starts, if its source is a role in the VPC. */

@@ -1,7 +1,7 @@
 /** Plans the VPC endpoints: which AWS services are reached privately, and what each endpoint's policy allows. */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { hasOwnTrail } from "../arns";
+import { hasOwnCloudTrail } from "../arns";
 import {
   allowPrincipal,
   buildPolicyDocument,
@@ -151,7 +151,7 @@ function buildAssumeRoleStatement(config: StackConfig): IamPolicyStatement {
  */
 function buildS3Statements(config: StackConfig): readonly IamPolicyStatement[] {
   const { region } = config.account;
-  const purposes = [...(hasOwnTrail(config) ? ["audit"] : []), "backups"];
+  const purposes = [...(hasOwnCloudTrail(config) ? ["audit"] : []), "backups"];
   const own = purposes.map((purpose) => buildBucketArn(config, getBucketName(config, purpose)));
   const publicRead = (sid: string, buckets: readonly string[]): IamPolicyStatement =>
     allowPrincipal(

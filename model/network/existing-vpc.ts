@@ -3,7 +3,7 @@ import { listRegionZones } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import type { ExistingVpcTier } from "../../config/schema/vpc-schema";
 import { findSmallestEnclosingCidr, mergeCidrs } from "./cidr";
-import type { ProvisioningSubnetsPlan, SubnetPlan, SubnetTier, SubnetTierPlan } from "./subnet-tiers";
+import type { ReconcileLambdaSubnetsPlan, SubnetPlan, SubnetTier, SubnetTierPlan } from "./subnet-tiers";
 
 const PLANNED_TIERS = ["public", "control-plane", "worker", "management", "endpoints", "database"] as const;
 
@@ -41,7 +41,7 @@ export function planExistingVpcTiers(config: StackConfig): readonly SubnetTierPl
 }
 
 /** Returns the subnets of an existing VPC that are reserved for the `reconcile` Lambda function. */
-export function planExistingProvisioningSubnets(config: StackConfig): ProvisioningSubnetsPlan {
+export function planExistingProvisioningSubnets(config: StackConfig): ReconcileLambdaSubnetsPlan {
   return { cidrs: listTierCidrs(config, "provisioning"), subnets: listSubnets(config, "provisioning", "management") };
 }
 

@@ -7,7 +7,7 @@ import { groupByKey } from "../grouping";
 import { mergeCidrs } from "./cidr";
 import type { NetworkPlan } from "./network";
 import { listPeerCidrs, listPreservedClientIpFlows } from "./peers";
-import { type NetworkFlow, POD_TO_OWN_NODE_ROWS } from "./ports";
+import { type NetworkFlow, POD_TO_OWN_NODE_FIREWALL_RULES } from "./ports";
 
 /** The Talos document that blocks all ingress that no host firewall rule allows. */
 export interface NetworkDefaultActionConfig {
@@ -92,7 +92,7 @@ function buildServiceRule(
   service: string,
   incoming: readonly NetworkFlow[],
 ): NetworkRuleConfig {
-  const pods = POD_TO_OWN_NODE_ROWS.some((row) => row.to === role && row.service === service)
+  const pods = POD_TO_OWN_NODE_FIREWALL_RULES.some((row) => row.to === role && row.service === service)
     ? [config.network.podCidr]
     : [];
   const ports = new Set(

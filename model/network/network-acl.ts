@@ -14,13 +14,13 @@
  */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
-import { type AclOpening, computeAclOpeningsByTier } from "./acl-openings";
+import { type AclAllowedTraffic, computeAclAllowedTrafficByTier } from "./acl-openings";
 import { cidrContains, toCidrResourceKey } from "./cidr";
 import { ANY_CIDR, type NetworkPlan } from "./network";
 import type { NetworkFlow } from "./ports";
 import type { SubnetTier } from "./subnet-tiers";
 
-export interface NetworkAclEntry extends Omit<AclOpening, "exact"> {
+export interface NetworkAclEntry extends Omit<AclAllowedTraffic, "exact"> {
   /** A key for the entry's logical name, which is stable within its ACL and direction: "tcp-10-8-0-0-16-6443-50000". */
   readonly key: string;
   readonly ruleNumber: number;
@@ -53,7 +53,7 @@ export function planNetworkAcls(
   flows: readonly NetworkFlow[],
 ): readonly NetworkAclPlan[] {
   if (network.vpcId !== undefined) return [];
-  const openings = computeAclOpeningsByTier(config, network, flows);
+  const openings = computeAclAllowedTrafficByTier(config, network, flows);
   const acls = network.segments.map(({ name }) => {
     const entries = toNetworkAclEntries(openings.get(name) ?? []);
     // The transit tier always counts as leaving the VPC, because its entries name only the end of a connection that is
@@ -81,7 +81,7 @@ export function findNetworkAclProblems(
   flows: readonly NetworkFlow[],
 ): readonly Problem[] {
   if (network.vpcId !== undefined) return [];
-  const openings = computeAclOpeningsByTier(config, network, flows);
+  const openings = computeAclAllowedTrafficByTier(config, network, flows);
   const overQuota = findQuotaExcesses(
     network.segments.map(({ name }) => ({ segment: name, entries: toNetworkAclEntries(openings.get(name) ?? []) })),
   );
@@ -132,10 +132,10 @@ function findQuotaExcesses(acls: readonly Omit<NetworkAclPlan, "pathMtu">[]) {
  * Converts a tier's openings into numbered network ACL entries. Port ranges are joined, and entries that another entry
  * covers are dropped.
  */
-export function toNetworkAclEntries(openings: readonly AclOpening[]): readonly NetworkAclEntry[] {
+export function toNetworkAclEntries(openings: readonly AclAllowedTraffic[]): readonly NetworkAclEntry[] {
   const ranges = joinPortRanges(openings);
   // A range is redundant if another range covers it. If two ranges cover each other, the first one is kept.
-  const isRedundant = (range: AclOpening, index: number): boolean =>
+  const isRedundant = (range: AclAllowedTraffic, index: number): boolean =>
     ranges.some(
       (other, otherIndex) =>
         otherIndex !== index && covers(other, range) && (otherIndex < index || !covers(range, other)),
@@ -150,9 +150,9 @@ export function toNetworkAclEntries(openings: readonly AclOpening[]): readonly N
  * Joins the openings of each direction, protocol and peer into one range, from their lowest to their highest port.
  * Openings that start below port 1024, and those marked `exact`, stay as they are.
  */
-function joinPortRanges(openings: readonly AclOpening[]): readonly AclOpening[] {
+function joinPortRanges(openings: readonly AclAllowedTraffic[]): readonly AclAllowedTraffic[] {
   const kept = openings.filter(({ exact, fromPort }) => exact || fromPort < 1024);
-  const wide = new Map<string, AclOpening>();
+  const wide = new Map<string, AclAllowedTraffic>();
   for (const opening of openings.filter((candidate) => !kept.includes(candidate))) {
     const peer = `${opening.direction} ${opening.protocol} ${opening.cidr}`;
     const other = wide.get(peer) ?? opening;
@@ -163,7 +163,7 @@ function joinPortRanges(openings: readonly AclOpening[]): readonly AclOpening[] 
   return [...kept, ...wide.values()];
 }
 
-function covers(outer: AclOpening, inner: AclOpening): boolean {
+function covers(outer: AclAllowedTraffic, inner: AclAllowedTraffic): boolean {
   return (
     outer.direction === inner.direction &&
     outer.protocol === inner.protocol &&
@@ -178,7 +178,7 @@ function covers(outer: AclOpening, inner: AclOpening): boolean {
  * numbers, removing one network would give its number to the next entry, and AWS rejects that entry while the old one
  * still has the number.
  */
-function assignRuleNumbers(openings: readonly AclOpening[]): readonly NetworkAclEntry[] {
+function assignRuleNumbers(openings: readonly AclAllowedTraffic[]): readonly NetworkAclEntry[] {
   const taken = new Set<number>();
   return openings
     .map((opening) => ({ opening, key: toEntryKey(opening) }))
@@ -192,7 +192,7 @@ function assignRuleNumbers(openings: readonly AclOpening[]): readonly NetworkAcl
     .toSorted((a, b) => a.ruleNumber - b.ruleNumber);
 }
 
-function toEntryKey({ protocol, cidr, fromPort, toPort }: AclOpening): string {
+function toEntryKey({ protocol, cidr, fromPort, toPort }: AclAllowedTraffic): string {
   const peer = cidr === ANY_CIDR ? "any" : toCidrResourceKey(cidr);
   return [protocol, peer, ...new Set([fromPort, toPort])].join("-");
 }

@@ -189,7 +189,7 @@ export interface PortMatrixRow {
 
 type Service = Pick<PortMatrixRow, "service" | "protocol" | "ports">;
 /** A service whose ports don't depend on the configuration. */
-type FixedService = Pick<PodToOwnNodeRow, "service" | "protocol" | "ports">;
+type FixedService = Pick<PodToOwnNodeFirewallRule, "service" | "protocol" | "ports">;
 
 const kubernetesApi: FixedService = { service: "kubernetes-api", protocol: "tcp", ports: [6443, 6443] };
 const talosApi: Service = { service: "talos-api", protocol: "tcp", ports: [50000, 50000] };
@@ -316,7 +316,7 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
 ];
 
 /** A host firewall opening for a service that pods call at the address of their own node. */
-export interface PodToOwnNodeRow extends Pick<PortMatrixRow, "service" | "protocol" | "reason"> {
+export interface PodToOwnNodeFirewallRule extends Pick<PortMatrixRow, "service" | "protocol" | "reason"> {
   readonly to: "control-plane" | "worker";
   readonly ports: readonly [number, number];
   readonly when?: PortConditionName;
@@ -328,7 +328,7 @@ export interface PodToOwnNodeRow extends Pick<PortMatrixRow, "service" | "protoc
  * the port matrix apply.
  */
 // biome-ignore format: one row per line, as a table
-export const POD_TO_OWN_NODE_ROWS: readonly PodToOwnNodeRow[] = [
+export const POD_TO_OWN_NODE_FIREWALL_RULES: readonly PodToOwnNodeFirewallRule[] = [
   { to: "control-plane", ...kubernetesApi, reason: "Pods on a control plane call the API server of their own node" },
   { to: "control-plane", ...kubelet, reason: "Metrics server and agents read the kubelet of their own node" },
   { to: "worker", ...kubelet, reason: "Metrics server and agents read the kubelet of their own node" },
@@ -350,7 +350,9 @@ export function getServicePort(service: string): number {
 /** Returns the ports on nodes that `applications.scraper.components` opens, in the order of the port matrix. */
 export function listScrapedComponentPorts(config: StackConfig): readonly number[] {
   const rows = PORT_MATRIX.filter((row) =>
-    listRowConditions(row).some((when) => when.startsWith("scraper-") && PORT_CONDITIONS[when].applies(config)),
+    listPortMatrixRowConditions(row).some(
+      (when) => when.startsWith("scraper-") && PORT_CONDITIONS[when].applies(config),
+    ),
   );
   return [...new Set(rows.map(({ service }) => getServicePort(service)))];
 }
@@ -393,7 +395,7 @@ function planDestinationFlows(
 
 function planMatrixFlows(config: StackConfig): readonly NetworkFlow[] {
   const openRows = PORT_MATRIX.filter((row) =>
-    listRowConditions(row).every((when) => PORT_CONDITIONS[when].applies(config)),
+    listPortMatrixRowConditions(row).every((when) => PORT_CONDITIONS[when].applies(config)),
   );
   return openRows.flatMap((row) =>
     listRowServices(config, row).map(({ service, fromPort, toPort }) => {
@@ -404,7 +406,7 @@ function planMatrixFlows(config: StackConfig): readonly NetworkFlow[] {
 }
 
 /** Returns the conditions of a port matrix row as a list, which is empty for a row that is always open. */
-export function listRowConditions({ when = [] }: Pick<PortMatrixRow, "when">): readonly PortConditionName[] {
+export function listPortMatrixRowConditions({ when = [] }: Pick<PortMatrixRow, "when">): readonly PortConditionName[] {
   return typeof when === "string" ? [when] : when;
 }
 

@@ -1,7 +1,7 @@
 /** Derives from the port matrix the network ACL entries that the owner of an existing VPC must allow. */
 import type { StackConfig } from "../../config/schema/schema";
 import type { ExistingVpcTier } from "../../config/schema/vpc-schema";
-import { type AclOpening, computeAclOpeningsByTier } from "./acl-openings";
+import { type AclAllowedTraffic, computeAclAllowedTrafficByTier } from "./acl-openings";
 import { cidrContains, countCidrAddresses, findSmallestEnclosingCidr } from "./cidr";
 import { listInterfaceEndpointCidrs, listTierCidrs } from "./existing-vpc";
 import { ANY_CIDR, type NetworkPlan } from "./network";
@@ -10,7 +10,7 @@ import type { NetworkFlow } from "./ports";
 import type { SubnetTier, SubnetTierPlan } from "./subnet-tiers";
 
 /** A network ACL that the owner of an existing VPC is asked to provide. */
-export interface RequestedAcl {
+export interface AclRequestedFromVpcOwner {
   /** The tiers that use this ACL. A subnet has only one ACL, so tiers that share a subnet share the ACL too. */
   readonly tiers: readonly ExistingVpcTier[];
   readonly ingress: readonly NetworkAclEntry[];
@@ -22,15 +22,15 @@ export const MAX_REQUESTED_ACL_ENTRIES = NETWORK_ACL_ENTRY_QUOTA - 1;
 const PRIVATE_BLOCKS = ["10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"];
 
 /** Plans the network ACLs to request from the owner of an existing VPC, with entries widened to fit AWS' quota. */
-export function planRequestedAcls(
+export function planAclsRequestedFromVpcOwner(
   config: StackConfig,
   network: NetworkPlan,
   flows: readonly NetworkFlow[],
-): readonly RequestedAcl[] {
-  const openings = computeAclOpeningsByTier(config, network, addEndpointsTierFlows(config, flows));
+): readonly AclRequestedFromVpcOwner[] {
+  const openings = computeAclAllowedTrafficByTier(config, network, addEndpointsTierFlows(config, flows));
   return groupTiersBySharedSubnet(network.segments).flatMap((names) => {
     const all = names.flatMap((name) => openings.get(name) ?? []);
-    const fitEntries = (direction: AclOpening["direction"]): readonly NetworkAclEntry[] =>
+    const fitEntries = (direction: AclAllowedTraffic["direction"]): readonly NetworkAclEntry[] =>
       fitQuota(
         all.filter((opening) => opening.direction === direction),
         network.segments,
@@ -74,7 +74,10 @@ function isCompact({ cidr, cidrs }: SubnetTierPlan): boolean {
  * tiers and single subnets, then the block around each tier, then the block around all tiers, and finally entire
  * private ranges. Security groups and host firewalls stay exact.
  */
-function fitQuota(openings: readonly AclOpening[], tierPlans: readonly SubnetTierPlan[]): readonly NetworkAclEntry[] {
+function fitQuota(
+  openings: readonly AclAllowedTraffic[],
+  tierPlans: readonly SubnetTierPlan[],
+): readonly NetworkAclEntry[] {
   const findTier = (cidr: string): string | undefined => tierPlans.find(({ cidrs }) => cidrs.includes(cidr))?.cidr;
   const cluster = findSmallestEnclosingCidr(tierPlans.map(({ cidr }) => cidr));
   const steps: readonly ((cidr: string) => string)[] = [

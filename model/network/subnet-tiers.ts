@@ -36,7 +36,7 @@ export interface SubnetTierPlan {
  * bastion and the VPN. They are part of the management tier, and share its route tables and network ACL. Running nodes
  * allow that entire tier, so the Lambda function also reaches nodes of earlier releases from these subnets.
  */
-export interface ProvisioningSubnetsPlan {
+export interface ReconcileLambdaSubnetsPlan {
   /** The CIDR blocks that contain the provisioning subnets of every zone, present and future. */
   readonly cidrs: readonly string[];
   readonly subnets: readonly SubnetPlan[];

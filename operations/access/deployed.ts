@@ -14,7 +14,7 @@ import type { Plan } from "../../model/plan";
 import { createClient } from "../aws-client";
 import { retryUntilConsistent } from "../aws-error";
 import { getErrorName } from "../aws-failure";
-import { callDeployedEnvironment, requireArnInAccount } from "../aws-identity";
+import { callAwsAndExplainFailure, requireArnInAccount } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
 import type { OperationLogger } from "../log";
 import type { EndpointResolver } from "../reach";
@@ -28,7 +28,7 @@ import { API_LOAD_BALANCER_PORT } from "./routes";
  * Opens a deployed environment for a command that runs on this machine. Call `close` on the result to end its tunnels.
  * Rejects with `ExpectedError` if the environment isn't deployed or the credentials are for another account.
  */
-export async function openRunningEnvironment(
+export async function connectToDeployedEnvironment(
   loaded: Pick<RunningEnvironment, "config" | "plan">,
   log: OperationLogger,
   notify: (text: string) => void,
@@ -89,7 +89,7 @@ export function connectToNodes(
  */
 export async function readDeployedClusterTarget({ account, reconcile: { name } }: Plan): Promise<ClusterTarget> {
   const lambda = createClient(LambdaClient, account);
-  const { Configuration } = await callDeployedEnvironment(
+  const { Configuration } = await callAwsAndExplainFailure(
     account,
     `lambda:GetFunction of ${name}`,
     lambda.send(new GetFunctionCommand({ FunctionName: name })),
@@ -134,7 +134,7 @@ export async function invokeLambdaFunction(
     isWaiting = true;
     return true;
   };
-  const { FunctionError, Payload } = await callDeployedEnvironment(
+  const { FunctionError, Payload } = await callAwsAndExplainFailure(
     account,
     `lambda:InvokeFunction of ${name}`,
     retryUntilConsistent(() => lambda.send(command), shouldWait, 600),

@@ -17,7 +17,7 @@ import type { KubernetesAccessPlan } from "../../model/access";
 export type HandshakeResult = "api" | "closed" | "broken" | "silent" | { readonly other: string };
 
 /** The address to probe, with the server name and the CA that identify the cluster's API server. */
-export interface HandshakeTarget extends Pick<KubernetesAccessPlan, "serverName"> {
+export interface ApiServerProbeTarget extends Pick<KubernetesAccessPlan, "serverName"> {
   readonly host: string;
   readonly port: number;
   /** The PEM certificate of the cluster's CA. */
@@ -31,7 +31,7 @@ const TLS_ERROR_CODES = /^(?:ERR_TLS|ERR_SSL|CERT_|DEPTH_|SELF_SIGNED|UNABLE_TO|
  * rejects.
  */
 export function probeApiServer(
-  { host, port, serverName, authority }: HandshakeTarget,
+  { host, port, serverName, authority }: ApiServerProbeTarget,
   milliseconds: number,
 ): Promise<HandshakeResult> {
   return new Promise((resolve) => {

@@ -6,8 +6,8 @@ import type { Plan } from "../../model/plan";
 import { ExpectedError } from "../expected-error";
 import type { ClusterAccessLookups } from "./aws-lookups";
 import { probeApiServer } from "./handshake";
-import { registerRelayCaller, requestRelayStop } from "./relay";
-import { type ApiRoute, findApiRoute } from "./routes";
+import { keepRelayOpenForProcess, requestRelayStop } from "./relay";
+import { findApiRoute, type KubernetesApiRoute } from "./routes";
 
 const OPEN_TIMEOUT_MILLISECONDS = 18_000;
 
@@ -15,7 +15,7 @@ const OPEN_TIMEOUT_MILLISECONDS = 18_000;
 export interface RelayLauncher {
   /** The ID of the process that uses the API. The relay stays open for as long as this process runs. */
   readonly caller: number;
-  start(port: number, route: ApiRoute): Promise<void>;
+  start(port: number, route: KubernetesApiRoute): Promise<void>;
   log(text: string): void;
 }
 
@@ -44,7 +44,7 @@ export async function openLocalApiPort({ plan, aws, authority, listener }: Local
     }
     switch (answer) {
       case "api":
-        return await registerRelayCaller(port, listener.caller);
+        return await keepRelayOpenForProcess(port, listener.caller);
       case "closed":
         await listener.start(port, await findApiRoute(plan, aws, authority));
         break;

@@ -34,7 +34,7 @@ export interface OperatorCredentials {
  * Opens the API's local port, and signs an administrator's client certificate with the CA from the secrets bundle.
  * Rejects with `ExpectedError` if this machine can't call the API.
  */
-export async function openApiAsOperator(
+export async function openKubernetesApiAsAdmin(
   { config, plan }: Pick<RunningEnvironment, "config" | "plan">,
   listener: RelayLauncher,
 ): Promise<OperatorCredentials> {

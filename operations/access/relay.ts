@@ -41,7 +41,7 @@ const END_COMMAND = "end";
  * Registers a process that calls the API through the relay, so that the relay runs until that process has ended. This
  * is necessary because client-go asks for a credential once and then reconnects for hours.
  */
-export function registerRelayCaller(port: number, pid: number): Promise<void> {
+export function keepRelayOpenForProcess(port: number, pid: number): Promise<void> {
   return sendRelayCommand(port, `${CALLER_COMMAND}${pid}`);
 }
 

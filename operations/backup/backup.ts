@@ -7,7 +7,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type AgeKeyWrappingService, type ByteStream, encryptAgeStream } from "../../pki/age-stream";
 import { signBackupManifest } from "../../pki/backup-signature";
-import { retireAcceptedKeySet, type SecretsBundle } from "../../pki/bundle";
+import { retireSecondaryRotationKeys, type SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { formatCliCommand } from "../../policy/spelling";
 import { type OperationLogger, STEP_BEGINS } from "../log";
@@ -55,7 +55,7 @@ export async function saveBackup(context: BackupContext, now: Date): Promise<Sav
   const { bytes, sha256, raftIndex } = await saveSnapshot(context, backup);
   log({ step: "secrets", what: STEP_BEGINS });
   const secrets = await buffer(
-    encryptAgeStream(new Blob([renderBundle(retireAcceptedKeySet(bundle))]).stream(), context.secretsRecipients),
+    encryptAgeStream(new Blob([renderBundle(retireSecondaryRotationKeys(bundle))]).stream(), context.secretsRecipients),
   );
   await store.write(backup, "secrets", Readable.from(secrets));
   const manifest: BackupManifest = {

@@ -9,7 +9,7 @@ import { isVoterWithLeader } from "../talos/machine-service";
 import type { BackupContext } from "./backup";
 
 /** The credentials and addresses with which a backup reaches the etcd members. */
-export interface EtcdMemberAccess {
+export interface EtcdMemberConnectionOptions {
   readonly bundle: SecretsBundle;
   /** The Talos role that the client certificate gets. */
   readonly role: string;
@@ -22,7 +22,7 @@ export interface EtcdMemberAccess {
  * Issues a short-lived Talos client certificate, and returns the functions with which a backup reads the etcd members.
  */
 export async function createEtcdMemberReader(
-  { bundle, role, addresses, survivor }: EtcdMemberAccess,
+  { bundle, role, addresses, survivor }: EtcdMemberConnectionOptions,
   now: Date,
 ): Promise<Pick<BackupContext, "controlPlanes" | "raftIndexOf" | "snapshotOf">> {
   const ca = bundle.certs.os;

@@ -5,16 +5,16 @@ import { getBucketName } from "../../model/names";
 import { omitUndefined } from "../../model/optional-properties";
 import type { AgeDecrypter } from "../../pki/age";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
-import { callDeployedEnvironment } from "../aws-identity";
+import { callAwsAndExplainFailure } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
 import { formatErrorMessage } from "../step-error";
 import { DamagedError } from "./snapshot-check";
 import { type Backup, type BackupManifest, BackupStore } from "./store";
 import {
   authenticateBackup,
+  BackupSignerMismatchError,
   type BackupTrustCriteria,
   determineTrustedSigners,
-  SignerConflictError,
   UntrustedBackupError,
 } from "./trust";
 
@@ -91,7 +91,7 @@ function listBackups(
   { region = account.region, profile, secondAccount }: BackupBucketOptions,
 ): Promise<readonly Backup[]> {
   if (!secondAccount)
-    return callDeployedEnvironment(
+    return callAwsAndExplainFailure(
       { id: account.id, region, profile },
       `s3:ListBucket of ${store.bucket}`,
       store.list(),
@@ -143,7 +143,7 @@ export async function findUsableBackup(
       await read(source);
       return source;
     } catch (error) {
-      if (error instanceof SignerConflictError) {
+      if (error instanceof BackupSignerMismatchError) {
         throw new ExpectedError(
           `${backup.id}: ${error.message}; unless the cluster got a new secrets bundle, name the first with --signer`,
         );

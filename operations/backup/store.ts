@@ -12,7 +12,7 @@ import {
 import { Upload } from "@aws-sdk/lib-storage";
 import { z } from "zod";
 import { BACKUP_GENERATIONS, BACKUPS_S3_PREFIX, type BackupGeneration } from "../../model/arns";
-import { RESTORE_TEST_RECORD_KEY } from "../../model/iam/bucket-policies";
+import { RESTORE_TEST_RESULT_S3_KEY } from "../../model/iam/bucket-policies";
 import { type AgeDecrypter, AgeError } from "../../pki/age";
 import {
   type AgeKeyWrappingService,
@@ -20,7 +20,7 @@ import {
   checkAgeHeaderDecrypts,
   decryptAgeStream,
 } from "../../pki/age-stream";
-import { callAwsInStep, toAwsStepError } from "../aws-call";
+import { callAwsOrThrowStepError, toAwsStepError } from "../aws-call";
 import { createClient } from "../aws-client";
 import { diagnoseAwsFailure, getErrorName } from "../aws-failure";
 import { DamagedError, SnapshotChecksumVerifier } from "./snapshot-check";
@@ -123,7 +123,7 @@ export class BackupStore {
    */
   async list(generation?: BackupGeneration): Promise<readonly Backup[]> {
     const files = new Map<string, StoredFile>();
-    await callAwsInStep("list-backups", undefined, `s3:ListBucketVersions of ${this.bucket}`, async () => {
+    await callAwsOrThrowStepError("list-backups", undefined, `s3:ListBucketVersions of ${this.bucket}`, async () => {
       // S3 lists the versions of a key from newest to oldest, so the map ends up with the oldest version.
       for await (const objectVersion of this.#listVersions(`${BACKUPS_S3_PREFIX}${generation ?? ""}`)) {
         files.set(objectVersion.Key ?? "", {
@@ -204,7 +204,7 @@ export class BackupStore {
     let received = 0;
     for (let retries = 0; ; retries += 1) {
       const rest = received === 0 ? {} : { Range: `bytes=${received}-`, IfMatch: etag };
-      const { Body, ETag } = await callAwsInStep("download", undefined, action, () =>
+      const { Body, ETag } = await callAwsOrThrowStepError("download", undefined, action, () =>
         this.#transfers.send(new GetObjectCommand({ ...object, ...rest })),
       );
       etag = ETag;
@@ -274,11 +274,11 @@ export class BackupStore {
   async writeTestRecord(record: RestoreTestRecord): Promise<void> {
     const params = {
       Bucket: this.bucket,
-      Key: RESTORE_TEST_RECORD_KEY,
+      Key: RESTORE_TEST_RESULT_S3_KEY,
       Body: JSON.stringify(record),
       ChecksumAlgorithm: "CRC32",
     } as const;
-    await callAwsInStep("upload", undefined, `s3:PutObject of ${params.Key}`, () =>
+    await callAwsOrThrowStepError("upload", undefined, `s3:PutObject of ${params.Key}`, () =>
       new Upload({ client: this.#s3, params }).done(),
     );
   }
@@ -286,11 +286,13 @@ export class BackupStore {
   /** Returns the record of the latest restore test, or undefined if the bucket has no readable record. */
   async readTestRecord(): Promise<RestoreTestRecord | undefined> {
     try {
-      const { Body } = await this.#s3.send(new GetObjectCommand({ Bucket: this.bucket, Key: RESTORE_TEST_RECORD_KEY }));
+      const { Body } = await this.#s3.send(
+        new GetObjectCommand({ Bucket: this.bucket, Key: RESTORE_TEST_RESULT_S3_KEY }),
+      );
       return parseJsonWithSchema(testRecordSchema, await text(Body as Readable));
     } catch (error) {
       if (getErrorName(error) === "NoSuchKey") return undefined;
-      throw toAwsStepError("download", undefined, `s3:GetObject of ${RESTORE_TEST_RECORD_KEY}`, error);
+      throw toAwsStepError("download", undefined, `s3:GetObject of ${RESTORE_TEST_RESULT_S3_KEY}`, error);
     }
   }
 }

@@ -21,7 +21,7 @@ export class UntrustedBackupError extends DamagedError {}
  * Reports that a backup has a valid signature from another key than the bucket's first signer. No signer is configured,
  * so it is unknown which key is the cluster's.
  */
-export class SignerConflictError extends UntrustedBackupError {}
+export class BackupSignerMismatchError extends UntrustedBackupError {}
 
 /** The tolerated clock difference. S3 rejects requests from a client whose clock is further off. */
 const CLOCK_SKEW_MS = 15 * 60_000;
@@ -100,7 +100,7 @@ async function checkSignature(
   if (expiryTimes.length > 0)
     throw new UntrustedBackupError(`S3 stored it after its signer ${signature.signer} was rotated`);
   if (trust.isPinned) throw new UntrustedBackupError(`its signer ${signature.signer} is not trusted`);
-  throw new SignerConflictError(
+  throw new BackupSignerMismatchError(
     `its signer is ${signature.signer}, but the bucket's first is ${trust.signers[0] ?? "unreadable"}`,
   );
 }

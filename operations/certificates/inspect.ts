@@ -7,7 +7,7 @@ import { DescribeInstancesCommand, EC2Client } from "@aws-sdk/client-ec2";
 import { ISOLATED_NODE_TAG } from "../../model/control-plane/cluster-target";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { type ClusterCaPublicData, listCertificatePublicKeys } from "../../pki/issuer";
-import { callAwsInStep, getEc2Tag } from "../aws-call";
+import { callAwsOrThrowStepError, getEc2Tag } from "../aws-call";
 import { createClient } from "../aws-client";
 import type { EndpointResolver } from "../reach";
 import { KUBERNETES_PORT, withTalosClient } from "../reconcile/session";
@@ -91,8 +91,11 @@ async function listNodeInstances({ environment, region }: ClusterInspectionOptio
     { Name: "tag:palisade:role", Values: ["control-plane", "worker"] },
     { Name: "instance-state-name", Values: ["pending", "running", "stopping", "stopped"] },
   ];
-  const { Reservations = [] } = await callAwsInStep("find-instances", undefined, "ec2:DescribeInstances", () =>
-    createClient(EC2Client, { region }).send(new DescribeInstancesCommand({ Filters })),
+  const { Reservations = [] } = await callAwsOrThrowStepError(
+    "find-instances",
+    undefined,
+    "ec2:DescribeInstances",
+    () => createClient(EC2Client, { region }).send(new DescribeInstancesCommand({ Filters })),
   );
   return Reservations.flatMap(({ Instances = [] }) => Instances).map((instance) => ({
     address: instance.PrivateIpAddress ?? "",

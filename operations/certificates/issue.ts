@@ -26,7 +26,7 @@ export const KUBECTL_CERTIFICATE_HOURS = 1;
  * also responds with this message to a newer kind of request. The CLI recognizes the text in the Lambda function's
  * response, so the text must not change.
  */
-export const UNREADABLE_REQUEST_MESSAGE = "the request cannot be read";
+export const MALFORMED_CERT_REQUEST_MESSAGE = "the request cannot be read";
 
 const requestSchema = z.strictObject({
   /** The API that the certificate is for. The field is absent for the Talos API. */
@@ -69,7 +69,7 @@ export interface CertificateIssuerContext {
 /**
  * Returns the purpose text that an identity proof must sign. It ties the proof to one environment and one public key.
  */
-export function buildProofPurpose(rolePrefix: string, publicKey: string): string {
+export function buildIdentityProofBinding(rolePrefix: string, publicKey: string): string {
   return `${rolePrefix} ${publicKey}`;
 }
 
@@ -85,10 +85,11 @@ export async function issueClientCertificate(
   const record: Record<string, unknown> = {};
   try {
     const { data } = requestSchema.safeParse(payload);
-    if (data === undefined) throw createRejection(UNREADABLE_REQUEST_MESSAGE, `use ${formatCliCommand("talosconfig")}`);
+    if (data === undefined)
+      throw createRejection(MALFORMED_CERT_REQUEST_MESSAGE, `use ${formatCliCommand("talosconfig")}`);
     const { api = "talos", role, hours, publicKey } = data;
     const [userArn, session] = await Promise.all(
-      [data.person, data.session].map((proof) => provenBy(proof, buildProofPurpose(rolePrefix, publicKey))),
+      [data.person, data.session].map((proof) => provenBy(proof, buildIdentityProofBinding(rolePrefix, publicKey))),
     );
     // The access key ID is logged because CloudTrail's AssumeRole event has the same ID, and shows who really assumed
     // the role.

@@ -5,7 +5,7 @@ import {
   describeUnreadyWorkload,
   findCertificateProblem,
   listUnreadyAddOns,
-  POD_SETTLING_SECONDS,
+  UNPROBED_POD_MIN_READY_SECONDS,
   type UnreadyWorkload,
 } from "../kubernetes/add-ons";
 import { type KubernetesApiConnection, listKubernetesObjects, sendKubernetesRequest } from "../kubernetes/api";
@@ -125,7 +125,7 @@ async function explainWorkload(
 function hasJustRestarted({ restartCount, state }: ContainerStatus): boolean {
   const startedAt = state?.running?.startedAt;
   if (startedAt === undefined) return false;
-  return restartCount > 0 && Date.now() - Date.parse(startedAt) < POD_SETTLING_SECONDS * 1000;
+  return restartCount > 0 && Date.now() - Date.parse(startedAt) < UNPROBED_POD_MIN_READY_SECONDS * 1000;
 }
 
 function describePod({ spec }: Pod, container: ContainerStatus | undefined): PodProblem {

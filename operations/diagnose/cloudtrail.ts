@@ -5,7 +5,7 @@
 import { CloudTrail, type LookupAttribute, paginateLookupEvents } from "@aws-sdk/client-cloudtrail";
 import { getAutoScalingRoleArn, listCloudTrailEventRegions, listDeployRoleArns } from "../../model/arns";
 import { createClient } from "../aws-client";
-import { isAwsErrorOfKind, withAwsErrors } from "../aws-error";
+import { isAwsErrorOfKind, rethrowAsAwsError } from "../aws-error";
 import type { DiagnosisContext } from "./context";
 import { type DiagnosisFindings, passIfNoFindings } from "./finding";
 import { explainRunErrors } from "./run-errors";
@@ -79,7 +79,7 @@ async function lookUpEvents(
   const pages = paginateLookupEvents({ client }, query);
   const events: TrailEvent[] = [];
   for (let count = 0; count < MAX_PAGES && !signal.aborted; count++) {
-    const { value, done } = await withAwsErrors("cloudtrail:LookupEvents", pages.next());
+    const { value, done } = await rethrowAsAwsError("cloudtrail:LookupEvents", pages.next());
     if (done) break;
     events.push(...(value.Events ?? []).map(({ CloudTrailEvent = "{}" }) => JSON.parse(CloudTrailEvent) as TrailEvent));
   }

@@ -1,7 +1,7 @@
 /** Finds the lines in a Talos node's EC2 console output that explain why the node doesn't join the cluster. */
 
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
-import { findLastConsoleFingerprint } from "../talos/peer";
+import { findLastCertFingerprintInConsole } from "../talos/peer";
 import type { DiagnosisEvidence } from "./finding";
 
 /** A known cause of a node's failure that its console output reveals, with the advice to fix it. */
@@ -132,7 +132,7 @@ export function analyzeConsoleOutput(instance: string, text: string): ConsoleAna
   const lastPermanent = unresolved.findLast(({ index }) => !causes[index]?.isTransient);
   const decisive = lastPermanent ?? unresolved.at(-1);
   const cause = decisive === undefined ? undefined : causes[decisive.index];
-  const hasFingerprint = findLastConsoleFingerprint(lines.join("\n")) !== undefined;
+  const hasFingerprint = findLastCertFingerprintInConsole(lines.join("\n")) !== undefined;
   const api = lines.findLast((line) => line.includes("service[apid]("));
   const problems =
     cause === undefined

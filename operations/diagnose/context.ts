@@ -10,7 +10,7 @@ import { ENVIRONMENT_TAG } from "../../model/deploy-role/grant";
 import type { Plan } from "../../model/plan";
 import { collectPageItems, getEc2Tag } from "../aws-call";
 import { createClient } from "../aws-client";
-import { ignoreMissingResource, toAwsError, withAwsErrors } from "../aws-error";
+import { ignoreMissingResource, rethrowAsAwsError, toAwsError } from "../aws-error";
 import { formatErrorMessage } from "../step-error";
 import { analyzeConsoleOutput, type ConsoleAnalysis } from "./console";
 
@@ -99,7 +99,7 @@ export class DiagnosisContext {
   async #requestClusterStatus(): Promise<ClusterStatus | ClusterStatusFailure | undefined> {
     const lambda = createClient(Lambda, this.plan.account, { attempts: 1, idleSeconds: STATUS_TIMEOUT_SECONDS });
     const call = lambda.invoke({ FunctionName: this.plan.reconcile.name, Payload: '{"request":"look"}' });
-    const answer = await withAwsErrors("lambda:InvokeFunction", call).catch(ignoreMissingResource);
+    const answer = await rethrowAsAwsError("lambda:InvokeFunction", call).catch(ignoreMissingResource);
     if (answer === undefined) return undefined;
     const text = answer.Payload?.transformToString() ?? "";
     return answer.FunctionError === undefined ? parseClusterStatus(text) : { failure: text };

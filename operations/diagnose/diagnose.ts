@@ -16,7 +16,7 @@ import { diagnoseHealthAlarms, diagnoseNodeLogs, diagnoseNotifications, diagnose
 import { diagnoseControlPlane, diagnoseNodes } from "./nodes";
 import { explainRunErrors, type FailedPulumiRun } from "./run-errors";
 import { adviseStateRecovery, diagnosePulumiState, type PulumiStateReader } from "./state";
-import { SharedApiConnection } from "./tunnel";
+import { SharedKubernetesConnection } from "./tunnel";
 
 export const CHECK_TIMEOUT_SECONDS = 60;
 const PAUSE_MILLISECONDS = 5_000;
@@ -145,11 +145,11 @@ function adviseDeniedCheck(environment: string, isDeniedByScp: boolean): string 
 /** Runs `work` with a diagnosis context and an API tunnel, and closes the tunnel afterwards or on a signal. */
 async function withDiagnosisContext<T>(
   options: DiagnosisOptions,
-  work: (context: DiagnosisContext, tunnel: SharedApiConnection) => Promise<T>,
+  work: (context: DiagnosisContext, tunnel: SharedKubernetesConnection) => Promise<T>,
 ): Promise<T> {
   const done = new AbortController();
   const context = new DiagnosisContext(options, done.signal);
-  const tunnel = new SharedApiConnection(context);
+  const tunnel = new SharedKubernetesConnection(context);
   options.cleanUpOnSignal(() => tunnel.close());
   try {
     return await work(context, tunnel);
@@ -160,7 +160,7 @@ async function withDiagnosisContext<T>(
 }
 
 async function withApi(
-  tunnel: SharedApiConnection,
+  tunnel: SharedKubernetesConnection,
   check: (api: KubernetesApiConnection) => Promise<DiagnosisFindings>,
 ): Promise<DiagnosisFindings> {
   const { api } = await tunnel.open();

@@ -5,7 +5,7 @@ import { AutoScaling } from "@aws-sdk/client-auto-scaling";
 import { formatCliCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
 import { toAwsError } from "../aws-error";
-import { buildRolloutsRow, listInstanceRefreshes } from "../status";
+import { buildInstanceRefreshStatusRow, listInstanceRefreshes } from "../status";
 import type { DiagnosisContext } from "./context";
 import {
   adviseUpWithRefresh,
@@ -110,7 +110,9 @@ export async function diagnoseWorkerGroups({ plan }: DiagnosisContext): Promise<
       };
     }),
   );
-  const { state, detail } = buildRolloutsRow(findings.flat().length > 0 ? [] : await listInstanceRefreshes(plan));
+  const { state, detail } = buildInstanceRefreshStatusRow(
+    findings.flat().length > 0 ? [] : await listInstanceRefreshes(plan),
+  );
   const next = "Fix its cause. If that leaves the stack file unchanged, start a new refresh, because up starts none.";
   if (state === "failed") return [{ status: "fail", summary: `an instance refresh has stopped: ${detail}`, next }];
   return passIfNoFindings(findings.flat(), "all have their instances");

@@ -12,7 +12,7 @@ import { HEALTH_ALARMS } from "../../model/monitoring/health";
 import { getTokenIssuerUrl } from "../../model/storage";
 import { formatCliCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
-import { ignoreMissingResource, isAwsErrorOfKind, toAwsError, withAwsErrors } from "../aws-error";
+import { ignoreMissingResource, isAwsErrorOfKind, rethrowAsAwsError, toAwsError } from "../aws-error";
 import { listMetricAlarms } from "../status";
 import type { DiagnosisContext } from "./context";
 import { type DiagnosisFindings, passIfNoFindings, reportMissingResource } from "./finding";
@@ -101,7 +101,7 @@ export async function diagnoseNotifications({ config, plan, now }: DiagnosisCont
 export async function diagnoseHealthAlarms({ plan }: DiagnosisContext): Promise<DiagnosisFindings> {
   if (plan.disabledParts.includes("metric-alarms")) return [];
   const names = HEALTH_ALARMS.map(({ key }) => `${plan.prefix}-${key}`);
-  const alarms = (await withAwsErrors("cloudwatch:DescribeAlarms", listMetricAlarms(plan))).filter(
+  const alarms = (await rethrowAsAwsError("cloudwatch:DescribeAlarms", listMetricAlarms(plan))).filter(
     ({ AlarmName = "" }) => names.includes(AlarmName),
   );
   if (alarms.length < names.length) return reportMissingResource("a health alarm", plan);
@@ -137,7 +137,7 @@ export async function diagnoseNodeLogs(context: DiagnosisContext): Promise<Diagn
     }
     return false;
   };
-  const isFound = await withAwsErrors("logs:FilterLogEvents", search()).catch(ignoreMissingResource);
+  const isFound = await rethrowAsAwsError("logs:FilterLogEvents", search()).catch(ignoreMissingResource);
   if (isFound === undefined) return reportMissingResource(group, plan);
   const what = hasBooted ? "kernel lines" : "lines";
   if (isFound) return [{ status: "pass", summary: `${what} arrive` }];

@@ -22,7 +22,7 @@ export interface ApiConnectionResult {
 }
 
 /** The connection to the Kubernetes API that the diagnosis checks share. It is opened on first use. */
-export class SharedApiConnection {
+export class SharedKubernetesConnection {
   readonly #context: DiagnosisContext;
   #connection: Promise<ApiConnectionResult> | undefined;
   #upstream: RelayUpstream | undefined;

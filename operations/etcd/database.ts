@@ -12,7 +12,7 @@ import { createScratchFile, type ScratchFile } from "./scratch-file";
 /** The size of a database page. bbolt uses the kernel's page size, which is 4 KiB on Talos for both architectures. */
 const PAGE_BYTES = 4096;
 /** The size of the two meta pages at the start of a bbolt file. Every transaction rewrites one of the two. */
-export const META_PAGES_BYTES = 2 * PAGE_BYTES;
+export const BBOLT_META_PAGES_BYTES = 2 * PAGE_BYTES;
 /** The size in bytes of a bbolt page header, which is also the size of each page element and of a bucket header. */
 const HEADER_BYTES = 16;
 const BRANCH_PAGE = 1;
@@ -51,7 +51,7 @@ export class EtcdDatabase {
    */
   static async open(content: ByteStream): Promise<EtcdDatabase> {
     const file = await createScratchFile(content);
-    const database = new EtcdDatabase(file, findCurrentMetaPage(await file.read(0, META_PAGES_BYTES)));
+    const database = new EtcdDatabase(file, findCurrentMetaPage(await file.read(0, BBOLT_META_PAGES_BYTES)));
     const hasDigest = file.size === database.bytes + DIGEST_BYTES;
     if (!hasDigest && (file.size < database.bytes || file.size % PAGE_BYTES !== 0))
       throw new DamagedError(`it has ${file.size} bytes, and its header says ${database.bytes}`);
@@ -155,7 +155,9 @@ export class EtcdDatabase {
  */
 function findCurrentMetaPage(pages: Buffer): Buffer {
   const candidates =
-    pages.length < META_PAGES_BYTES ? [] : [pages.subarray(HEADER_BYTES), pages.subarray(PAGE_BYTES + HEADER_BYTES)];
+    pages.length < BBOLT_META_PAGES_BYTES
+      ? []
+      : [pages.subarray(HEADER_BYTES), pages.subarray(PAGE_BYTES + HEADER_BYTES)];
   const readTransactionId = (candidate: Buffer): number => readNumber(candidate, 48);
   const [meta] = candidates.filter(isValidMetaPage).toSorted((a, b) => readTransactionId(b) - readTransactionId(a));
   if (meta === undefined) throw new DamagedError("it is neither an etcd snapshot nor a member's db file");

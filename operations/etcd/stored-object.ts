@@ -88,7 +88,7 @@ export function decodeStoredObject(
 }
 
 /** Returns whether an etcd value is encrypted with secretbox and one of the given keys. */
-export function isEncryptedWith(value: Buffer, keys: readonly string[]): boolean {
+export function isEncryptedWithAnyKey(value: Buffer, keys: readonly string[]): boolean {
   return keys.some((key) => {
     try {
       return value.includes("k8s:enc:secretbox:") && decrypt(value, key) !== value;

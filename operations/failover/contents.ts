@@ -6,11 +6,11 @@ import type { EtcdDatabase } from "../etcd/database";
 import { convertToJson, isConvertibleToJson } from "../etcd/object-json";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
 import {
-  DEPLOYED_FROM_SOURCE_REASON,
   findOmissionReason,
-  isManagedByDeployTool,
   isManagedByPalisade,
+  isManagedByPulumiOrGitOps,
   type KubernetesManifest,
+  PULUMI_OR_GITOPS_OMISSION_REASON,
   prepareObjectForExport,
   UNSUPPORTED_KIND_REASON,
 } from "../incidents/export-rules";
@@ -105,7 +105,7 @@ function groupObjectsToRestore(
   current: readonly StoredObject[],
 ): Pick<FailoverObjects, "secrets" | "objects" | "unsupported"> {
   const deployedReleases = new Set(
-    current.filter(isManagedByDeployTool).flatMap((object) => findRelease(object) ?? []),
+    current.filter(isManagedByPulumiOrGitOps).flatMap((object) => findRelease(object) ?? []),
   );
   const secrets: KubernetesObjectIdentity[] = [];
   const objects: KubernetesObjectIdentity[] = [];
@@ -117,7 +117,7 @@ function groupObjectsToRestore(
     // A chart's Secrets are restored even if the chart is deployed again. Charts generate passwords but keep existing
     // ones, and a database in a restored volume needs the old password.
     const isChartSecret = isSecret && belongsToChart(object);
-    const isDeployed = isManagedByDeployTool(object) || (release !== undefined && deployedReleases.has(release));
+    const isDeployed = isManagedByPulumiOrGitOps(object) || (release !== undefined && deployedReleases.has(release));
     if ((isDeployed && !isChartSecret) || apiVersion.startsWith(ENDPOINT_GROUP)) continue;
     const manifest = convertObject(object);
     if (manifest === UNSUPPORTED_KIND_REASON) unsupported.push(`${kind} ${metadata.namespace}/${metadata.name}`);
@@ -137,7 +137,7 @@ function convertObject(object: StoredObject): KubernetesObjectIdentity | string 
   const json = tryOrUndefined(() => convertToJson(object).json as KubernetesManifest);
   if (json === undefined) return UNSUPPORTED_KIND_REASON;
   const reason = findOmissionReason(json, { withRbac: true, withSecrets: true, isTrusted: true });
-  if (reason !== undefined && reason !== DEPLOYED_FROM_SOURCE_REASON) return reason;
+  if (reason !== undefined && reason !== PULUMI_OR_GITOPS_OMISSION_REASON) return reason;
   const { manifest } = prepareObjectForExport(json, true, []);
   const { ownerReferences } = object.metadata;
   return { ...manifest, metadata: { ...manifest.metadata, ...(ownerReferences && { ownerReferences }) } };

@@ -17,7 +17,7 @@ import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
 import { createPvcFromSource } from "../volumes/binding";
 import type { PvcWithSource } from "../volumes/choice";
-import { createEmptyPvcGuard, deleteEmptyPvcGuard, findPvcGuardResumeRecord } from "../volumes/pvc-guard";
+import { createEmptyPvcDenyPolicy, deleteEmptyPvcDenyPolicy, findInterruptedRestoreRecord } from "../volumes/pvc-guard";
 import type { VolumeSource } from "../volumes/sources";
 import type { FailoverObjects } from "./contents";
 import { restoreMissingObjects, restoreObjectsDuringDeploy } from "./objects";
@@ -29,7 +29,7 @@ export interface FailoverOperations extends Pick<RunningEnvironment, "config" | 
   /** The standby's Kubernetes API. The client connects at its first request, which comes after the first deployment. */
   readonly cluster: KubernetesObjectClient;
   /**
-   * Writes the stage into the stack file, and runs `up`. Rejects with a `DeploymentError` if `up` fails. With `adopts`,
+   * Writes the stage into the stack file, and runs `up`. Rejects with a `PulumiUpFailedError` if `up` fails. With `adopts`,
    * Pulumi takes over declared objects that already exist. Pulumi records that setting, so the next `up` has one more
    * change.
    */
@@ -59,7 +59,7 @@ export interface FailoverRestoreData {
 }
 
 /** Reports that `up` ran to its end and failed. */
-export class DeploymentError extends ExpectedError {}
+export class PulumiUpFailedError extends ExpectedError {}
 
 const PVC_GUARD_NAME = "palisade-failover";
 const READY_TIMEOUT_MINUTES = 15;
@@ -71,7 +71,7 @@ const RUNBOOK = formatDocsPath("docs/runbooks/lost-region.md");
  * leaves its admission policy for PVCs in the cluster.
  */
 export async function isFailoverUnfinished(cluster: KubernetesObjectClient): Promise<boolean> {
-  return (await findPvcGuardResumeRecord(cluster, PVC_GUARD_NAME)) !== undefined;
+  return (await findInterruptedRestoreRecord(cluster, PVC_GUARD_NAME)) !== undefined;
 }
 
 /**
@@ -225,7 +225,7 @@ function planWorkloads(
     text: "Deploy the workloads: those of the program, of Flux and of the backup",
     hasOwnOutput: true,
     run: async (reportFailure) => {
-      await createEmptyPvcGuard(cluster, {
+      await createEmptyPvcDenyPolicy(cluster, {
         name: PVC_GUARD_NAME,
         claims: { except: [...nonEbsPvcs, ...newPvc] },
         message,
@@ -233,7 +233,7 @@ function planWorkloads(
       // Pulumi waits for the program's workloads, so `up` fails if a workload is not ready.
       const runUp = (): Promise<void> =>
         operations.deploy(stage, { adopts: true }).catch((error: unknown) => {
-          if (!(error instanceof DeploymentError)) throw error;
+          if (!(error instanceof PulumiUpFailedError)) throw error;
           if (!ignoreUnready) throw new ExpectedError(describeStop(error.message));
           reportFailure(error.message);
           isComplete = false;
@@ -256,7 +256,7 @@ function planWorkloads(
       for (const problem of unready) reportFailure(problem);
       const claims = contents.claims.map(({ manifest }) => manifest);
       for (const object of [...claims, ...contents.secrets, ...contents.objects]) await cluster.linkOwners(object);
-      if (isComplete && unready.length === 0) return await deleteEmptyPvcGuard(cluster, PVC_GUARD_NAME);
+      if (isComplete && unready.length === 0) return await deleteEmptyPvcDenyPolicy(cluster, PVC_GUARD_NAME);
       if (!ignoreUnready) throw new ExpectedError(describeStop("the cluster does not serve yet"));
       // The PVC guard is left in place, because it may be what keeps a workload from starting on an empty volume.
       notes.unshift(

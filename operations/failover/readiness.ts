@@ -2,7 +2,7 @@
 import type { Plan } from "../../model/plan";
 import { checkGatewayTargets } from "../gateways";
 import { isManagedByPalisade } from "../incidents/export-rules";
-import { findCertificateProblem, type KubernetesWorkload, readPodCounts } from "../kubernetes/add-ons";
+import { findCertificateProblem, type KubernetesWorkload, readDesiredAndReadyPodCounts } from "../kubernetes/add-ons";
 import { hasReadyCondition, type ObjectWithConditions } from "../kubernetes/api";
 import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubernetes/objects";
 import { listUnfinishedPods } from "../kubernetes/pods";
@@ -68,7 +68,7 @@ export async function listReadinessProblems(
   const failures = await cluster.list<Event>("/api/v1/events?fieldSelector=reason=FailedCreate");
   for (const kind of WORKLOAD_KINDS) {
     for (const workload of await cluster.list<KubernetesWorkload>(`/apis/apps/v1/${kind.toLowerCase()}s`)) {
-      const { desired, ready } = readPodCounts(workload);
+      const { desired, ready } = readDesiredAndReadyPodCounts(workload);
       if (ready >= desired) continue;
       const { namespace, name } = workload.metadata;
       // The name is matched as a prefix, because the names of a Deployment's ReplicaSets begin with the Deployment's

@@ -51,7 +51,7 @@ export async function readMachineUuids(
  * Returns lines for the user with the machine UUIDs that unlock the nodes' old disks, or no lines if the disks use TPM
  * keys. An instance keeps its UUID when it gets a new root volume, so even a node that hung can report it afterwards.
  */
-export async function describeOldDiskUuids(
+export async function describeUuidsThatUnlockOldDisks(
   deployed: RunningEnvironment,
   nodes: readonly NodeIdentifiers[],
 ): Promise<readonly string[]> {

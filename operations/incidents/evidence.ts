@@ -62,7 +62,7 @@ export async function finishEvidenceSnapshots(machines: NodeInstanceManager, id:
           "palisade:role": COPY_ROLE,
           [ISOLATED_NODE_TAG]: id,
           [VOLUME_TAG]: VolumeId,
-          ...buildUuidTag(await findRecordedMachineUuid(machines, id)),
+          ...buildUuidTag(await findMachineUuidInSnapshotTags(machines, id)),
         }),
       }));
     await waitForCompletion(copy.SnapshotId);
@@ -71,7 +71,7 @@ export async function finishEvidenceSnapshots(machines: NodeInstanceManager, id:
 }
 
 /** Returns the machine UUID from the tags of an instance's evidence snapshots, or an empty string if they have none. */
-export async function findRecordedMachineUuid(machines: NodeInstanceManager, id: string): Promise<string> {
+export async function findMachineUuidInSnapshotTags(machines: NodeInstanceManager, id: string): Promise<string> {
   return (
     (await listEvidenceSnapshots(machines, id, SOURCE_ROLE, COPY_ROLE))
       .map((snapshot) => getEc2Tag(snapshot, UUID_TAG))

@@ -32,7 +32,7 @@ export interface ExportedObject {
 }
 
 export const SECRET_OMISSION_REASON = "Create new Secrets, or add --with-secrets";
-export const DEPLOYED_FROM_SOURCE_REASON = "Deployed by Pulumi, Flux or Argo CD; deploy it from its source";
+export const PULUMI_OR_GITOPS_OMISSION_REASON = "Deployed by Pulumi, Flux or Argo CD; deploy it from its source";
 export const UNSUPPORTED_KIND_REASON = "This kind is not exported";
 
 /**
@@ -103,7 +103,7 @@ export function findOmissionReason(
   if (BUILT_IN_OBJECTS.test(`${kind} ${metadata.namespace} ${metadata.name}`)) return "The new cluster has its own";
   if (kind === "Secret" && !withSecrets) return SECRET_OMISSION_REASON;
   if (kind === "Secret" && TOKEN_SECRET_TYPES.includes(object.type ?? "")) return "A credential of the old cluster";
-  if (isManagedByPalisade(object) || isManagedByDeployTool(object)) return DEPLOYED_FROM_SOURCE_REASON;
+  if (isManagedByPalisade(object) || isManagedByPulumiOrGitOps(object)) return PULUMI_OR_GITOPS_OMISSION_REASON;
   return !withRbac && grantsPermissions(object) ? "Grants permissions; add --with-rbac" : undefined;
 }
 
@@ -127,7 +127,7 @@ export function isManagedByPalisade({ metadata }: Pick<KubernetesManifest, "meta
 }
 
 /** Checks whether Pulumi, Flux or Argo CD has written the object, according to its field managers. */
-export function isManagedByDeployTool({ metadata }: Pick<KubernetesManifest, "metadata">): boolean {
+export function isManagedByPulumiOrGitOps({ metadata }: Pick<KubernetesManifest, "metadata">): boolean {
   return metadata.managedFields?.some(({ manager = "" }) => DEPLOY_TOOL_MANAGERS.test(manager)) === true;
 }
 

@@ -11,9 +11,9 @@ import type { RunningEnvironment } from "../running-environment";
 import { readNodeStatesViaLambda } from "../running-environment";
 import { isVoterWithLeader } from "../talos/machine-service";
 import { downloadNodeFiles, readMachineUuids } from "./disk-access";
-import { findRecordedMachineUuid, finishEvidenceSnapshots, startEvidenceSnapshots } from "./evidence";
+import { findMachineUuidInSnapshotTags, finishEvidenceSnapshots, startEvidenceSnapshots } from "./evidence";
 import {
-  formatNodeTitle,
+  formatNodeDisplayName,
   matchesNodeName,
   type NodeIdentifiers,
   type NodeInstance,
@@ -62,14 +62,14 @@ export async function planNodeIsolation(
     const disk = await planDiskAccess(deployed, machines, isolated, folder);
     if (disk.uuid !== "" || disk.copy !== undefined) return planIsolationEnd(machines, isolated, disk);
     throw new ExpectedError(
-      `${formatNodeTitle(isolated)}: its machine UUID is unknown, so nobody could open its snapshots; start the instance and try again, or add --discard-disk`,
+      `${formatNodeDisplayName(isolated)}: its machine UUID is unknown, so nobody could open its snapshots; start the instance and try again, or add --discard-disk`,
     );
   }
   const node = requireNodeByName(await machines.all(), name, `node of ${environment}`);
   const keepsQuorum = node.identity === undefined || (await hasQuorumWithoutNode(deployed, node));
   if (!keepsQuorum && !options.loseQuorum) {
     throw new ExpectedError(
-      `${formatNodeTitle(node)}: etcd has no quorum without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and run ${formatCliCommand("rebuild")} afterwards`,
+      `${formatNodeDisplayName(node)}: etcd has no quorum without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and run ${formatCliCommand("rebuild")} afterwards`,
     );
   }
   return planIsolationSteps(
@@ -95,7 +95,7 @@ async function planDiskAccess(
     };
     return { uuid: "", copy, note: "Only its own TPM opens its disk, so snapshots of that disk can't be read." };
   }
-  const recorded = await findRecordedMachineUuid(machines, node.id).catch(() => "");
+  const recorded = await findMachineUuidInSnapshotTags(machines, node.id).catch(() => "");
   const uuid = recorded || (await readMachineUuids(deployed, node)).join(" or ");
   return {
     uuid,
@@ -107,7 +107,7 @@ async function planDiskAccess(
 function requireNodeByName<T extends NodeIdentifiers>(nodes: readonly T[], name: string, kind: string): T {
   const node = nodes.find((candidate) => matchesNodeName(candidate, name));
   if (node !== undefined) return node;
-  const fix = nodes.length === 0 ? "there is none" : ["use one of:", ...nodes.map(formatNodeTitle)].join("\n  ");
+  const fix = nodes.length === 0 ? "there is none" : ["use one of:", ...nodes.map(formatNodeDisplayName)].join("\n  ");
   throw new ExpectedError(`node: matches no ${kind}, got ${JSON.stringify(name)}; ${fix}`);
 }
 
@@ -143,7 +143,7 @@ function planIsolationSteps(
     isNeeded ? [{ text, run, isIndependent: true }] : [];
   return {
     situation: [
-      `The node is ${formatNodeTitle(node)}. It keeps running, so its memory is preserved.`,
+      `The node is ${formatNodeDisplayName(node)}. It keeps running, so its memory is preserved.`,
       disk.note,
       ...(ownsAcls
         ? []
@@ -240,7 +240,7 @@ function planIsolationEnd(machines: NodeInstanceManager, node: NodeIdentifiers, 
   };
   return {
     situation: [
-      `The isolated node is ${formatNodeTitle(node)}. Its memory and its own disk will be lost. The snapshots stay.`,
+      `The isolated node is ${formatNodeDisplayName(node)}. Its memory and its own disk will be lost. The snapshots stay.`,
       ...(disk === undefined ? [] : [disk.note]),
     ],
     steps: [

@@ -26,7 +26,7 @@ export interface NodeInstance extends NodeIdentifiers {
 }
 
 /** Names a node for messages, such as "worker (i-0abc, 10.0.1.5)". */
-export function formatNodeTitle({ id, address, identity }: NodeIdentifiers): string {
+export function formatNodeDisplayName({ id, address, identity }: NodeIdentifiers): string {
   return `${identity === undefined ? "worker" : `control plane node ${identity}`} (${id}, ${address})`;
 }
 
@@ -89,7 +89,7 @@ export class NodeInstanceManager {
         group: getEc2Tag(instance, "aws:autoscaling:groupName"),
         isIsolated: getEc2Tag(instance, ISOLATED_NODE_TAG) !== undefined,
       }))
-      .toSorted((item, other) => formatNodeTitle(item).localeCompare(formatNodeTitle(other)));
+      .toSorted((item, other) => formatNodeDisplayName(item).localeCompare(formatNodeDisplayName(other)));
   }
 
   /**

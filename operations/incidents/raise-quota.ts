@@ -3,7 +3,7 @@
  * would not work, because a new node needs a write to register. Deleting objects would not work either, because
  * Kubernetes needs a write to compact their history.
  */
-import type { ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import type { DesiredControlPlaneNode } from "../../model/control-plane/cluster-target";
 import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
 import { getEtcdQuotaGiB } from "../../model/nodes";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
@@ -64,7 +64,7 @@ export function requireSafeQuotaRaise(observation: ControlPlaneObservation, byte
  */
 async function raiseOnNode(
   deployed: RunningEnvironment,
-  { address, identity }: ControlPlaneNodeTarget,
+  { address, identity }: DesiredControlPlaneNode,
   bytes: number,
 ): Promise<void> {
   const session = await deployed.session();

@@ -12,8 +12,8 @@ import { EBS_CSI_DRIVER_NAME } from "../../model/kubernetes/volume-classes";
 import { type KubernetesApiConnection, sendKubernetesRequest } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";
 import {
-  type ClusterStorageState,
-  type ClusterVolume,
+  type ClusterEbsVolume,
+  type ClusterVolumesHostsAndPods,
   CSI_NODE_ID_ANNOTATION,
   VOLUME_ATTACHMENTS_API_PATH,
   type VolumeAttachment,
@@ -27,7 +27,7 @@ const ATTACHER_FINALIZER = "external-attacher/ebs-csi-aws-com";
  */
 const DETACH_ANNOTATION = "palisade/detach";
 
-type Host = ClusterStorageState["hosts"][number];
+type Host = ClusterVolumesHostsAndPods["hosts"][number];
 
 /** A difference between where a volume is attached and where Kubernetes expects it. */
 export type AttachmentMismatch =
@@ -49,7 +49,10 @@ export type AttachmentMismatch =
  * Lists the attachment mismatches of one volume. The list is empty if Kubernetes and EC2 agree, and the volume is
  * attached to the nodes of its pods.
  */
-export function findAttachmentMismatches(volume: ClusterVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
+export function findAttachmentMismatches(
+  volume: ClusterEbsVolume,
+  hosts: readonly Host[],
+): readonly AttachmentMismatch[] {
   return [
     ...findUnexpectedInstances(volume, hosts),
     ...findStaleAttachments(volume, hosts),
@@ -67,7 +70,7 @@ function findInstanceId({ spec, metadata }: VolumeAttachment, hosts: readonly Ho
 }
 
 /** Finds the instances to which EC2 has attached the volume although Kubernetes doesn't expect it there. */
-function findUnexpectedInstances(volume: ClusterVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
+function findUnexpectedInstances(volume: ClusterEbsVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
   const mismatches: AttachmentMismatch[] = [];
   for (const instance of volume.instances) {
     const host = hosts.find(({ id }) => id === instance);
@@ -83,7 +86,7 @@ function findUnexpectedInstances(volume: ClusterVolume, hosts: readonly Host[]):
 }
 
 /** Finds the VolumeAttachments that are still being deleted, or that report an attachment that EC2 doesn't have. */
-function findStaleAttachments(volume: ClusterVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
+function findStaleAttachments(volume: ClusterEbsVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
   const mismatches: AttachmentMismatch[] = [];
   for (const attachment of volume.attachments) {
     const { metadata, spec, status } = attachment;
@@ -103,7 +106,7 @@ function findStaleAttachments(volume: ClusterVolume, hosts: readonly Host[]): re
 }
 
 /** Finds the pods to whose nodes the volume is not attached yet. */
-function findPendingAttachments(volume: ClusterVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
+function findPendingAttachments(volume: ClusterEbsVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
   const mismatches: AttachmentMismatch[] = [];
   for (const { metadata, spec } of volume.pods) {
     const { status } = volume.attachments.find((candidate) => candidate.spec.nodeName === spec.nodeName) ?? {};
@@ -133,9 +136,9 @@ export interface NodeMountsAndPods {
  * (`updateReconstructedFromNodeStatus` in its volume manager).
  */
 export function explainVolumeInUse(
-  volume: ClusterVolume,
+  volume: ClusterEbsVolume,
   { mounts, pods }: NodeMountsAndPods,
-  storage: ClusterStorageState,
+  storage: ClusterVolumesHostsAndPods,
 ): string | undefined {
   const isMount = (path: string): boolean => {
     if (path.endsWith(`/${EBS_CSI_DRIVER_NAME}/${sha256Hex(volume.id)}/globalmount`)) return true;

@@ -13,7 +13,10 @@ const MOVE_TIMEOUT_SECONDS = 60;
  * Evicts CoreDNS from the nodes at these addresses, unless the cluster has no other nodes, and rejects if a pod stays
  * there. It uncordons the nodes afterwards, because the rebuild may still stop.
  */
-export async function moveDnsToWorkers(api: KubernetesApiConnection, addresses: readonly string[]): Promise<void> {
+export async function moveCoreDnsPodsToWorkers(
+  api: KubernetesApiConnection,
+  addresses: readonly string[],
+): Promise<void> {
   if ((await listKubernetesNodes(api)).every((node) => addresses.includes(getNodeInternalIp(node) ?? ""))) return;
   const deadline = Date.now() + MOVE_TIMEOUT_SECONDS * 1000;
   const remainingPods: string[] = [];

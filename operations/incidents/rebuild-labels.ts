@@ -7,10 +7,10 @@
  */
 import { ExpectedError } from "../expected-error";
 import {
+  getNodeApiPath,
+  type KubernetesApiConnection,
   listKubernetesNodes,
   sendKubernetesRequest,
-  type KubernetesApiConnection,
-  getNodeApiPath,
 } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";
 import type { NodeInstance } from "./machines";
@@ -25,7 +25,7 @@ interface NodeLabelSpec {
 }
 
 /** Returns the labels that Talos derives from a node's machine configuration. */
-export async function readConfiguredLabels(
+export async function readNodeLabelsFromTalos(
   talos: Pick<TalosClient, "listResources">,
 ): Promise<Readonly<Record<string, string>>> {
   const specs = (await talos.listResources("k8s", "NodeLabelSpecs.k8s.talos.dev")) as readonly NodeLabelSpec[];

@@ -16,25 +16,25 @@ import {
 } from "../kubernetes/api";
 import type { ControlPlaneObservation } from "../reconcile/observation";
 import { observeControlPlane } from "../reconcile/observe";
-import { CloudAssumingEtcdBootstrapped, type RebuildStep, runRebuildStep } from "../reconcile/rebuild-step";
+import { AwsCloudForExistingCluster, type RebuildStep, runRebuildStep } from "../reconcile/rebuild-step";
 import { ClusterSession } from "../reconcile/session";
 import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
 import { buildEtcdDebugAdvice } from "../talos/advice";
 import { describeTalosError, getGrpcStatusCode } from "../talos/client";
 import { isEtcdStopped } from "../talos/machine-service";
-import { describeOldDiskUuids } from "./disk-access";
-import { formatNodeTitle, type NodeInstance, NodeInstanceManager } from "./machines";
+import { describeUuidsThatUnlockOldDisks } from "./disk-access";
+import { formatNodeDisplayName, type NodeInstance, NodeInstanceManager } from "./machines";
 import { waitFor } from "./procedure";
 import type { RebuildOperations } from "./rebuild";
-import { moveDnsToWorkers } from "./rebuild-dns";
-import { readConfiguredLabels, restoreWorkerLabels } from "./rebuild-labels";
+import { moveCoreDnsPodsToWorkers } from "./rebuild-dns";
+import { readNodeLabelsFromTalos, restoreWorkerLabels } from "./rebuild-labels";
 import { clearRebuildProgress, readRebuildProgress, recordRebuildProgress } from "./rebuild-progress";
 import { copyNodeEtcdData, readEtcdDatabaseHeader } from "./rebuild-snapshot";
 import type { BackupReader, RestorableSnapshot } from "./rebuild-source";
 import { isNodeOfInstance } from "./rebuild-storage";
 import { repairVolumeAttachments } from "./rebuild-volumes";
-import { restartApiWatchers } from "./rebuild-watchers";
+import { restartKubernetesApiClients } from "./rebuild-watchers";
 
 const UPLOAD_ATTEMPTS = 3;
 /**
@@ -53,13 +53,13 @@ const SESSION_REUSE_MILLISECONDS = 30_000;
  * Adapts a deployed environment for a rebuild, so that the steps share sessions and don't depend on the bucket with the
  * marker that shows that the cluster exists.
  */
-export function adaptDeployedForRebuild(deployed: RunningEnvironment): RunningEnvironment {
-  const dependencies = { ...deployed.dependencies, cloud: new CloudAssumingEtcdBootstrapped(deployed.target) };
+export function adaptEnvironmentForRebuild(deployed: RunningEnvironment): RunningEnvironment {
+  const dependencies = { ...deployed.dependencies, cloud: new AwsCloudForExistingCluster(deployed.target) };
   return { ...deployed, dependencies, session: reuseSession(() => ClusterSession.open(deployed.target, dependencies)) };
 }
 
 /**
- * Returns the operations that `planRebuild` uses on a real cluster. `deployed` must come from `adaptDeployedForRebuild`. `from`
+ * Returns the operations that `planRebuild` uses on a real cluster. `deployed` must come from `adaptEnvironmentForRebuild`. `from`
  * is the backup's environment, if that is not this one.
  */
 export function createRebuildOperations(
@@ -81,7 +81,7 @@ export function createRebuildOperations(
         deployed.session().then(observeControlPlane),
         invokeRebuildStep(deployed, "look"),
       ]);
-      return mergeNodeObservations(fromThisMachine, fromLambda);
+      return mergeLocalAndLambdaNodeStatus(fromThisMachine, fromLambda);
     },
     readProgress: () => readRebuildProgress(machines),
     recordProgress: (stage, id) => recordRebuildProgress(machines, stage, id),
@@ -129,7 +129,7 @@ function reuseSession(open: () => Promise<ClusterSession>): () => Promise<Cluste
 async function moveDns({ session, target }: RunningEnvironment): Promise<void> {
   const api = await (await session()).readyKubernetes();
   if (api === undefined) throw new Error("no API server is ready");
-  await moveDnsToWorkers(
+  await moveCoreDnsPodsToWorkers(
     api,
     target.controlPlanes.map(({ address }) => address),
   );
@@ -168,7 +168,7 @@ async function invokeRebuildStep(
  * function reaches a configured node. From this machine, a node in maintenance mode and a broken tunnel both look like
  * a dead node.
  */
-export function mergeNodeObservations(
+export function mergeLocalAndLambdaNodeStatus(
   observation: ControlPlaneObservation,
   { controlPlanes }: ClusterStatus,
 ): ControlPlaneObservation {
@@ -313,7 +313,7 @@ async function restartClients(
     else await deleteKubernetesObject(api, getNodeApiPath(node.metadata.name));
   }
   const reportNodeFailure = (machine: NodeInstance, error: unknown): void =>
-    reportFailure(`${formatNodeTitle(machine)}: ${describeTalosError(error)}; reboot it`);
+    reportFailure(`${formatNodeDisplayName(machine)}: ${describeTalosError(error)}; reboot it`);
   const restartedWorkers: NodeInstance[] = [];
   for (const machine of machines.filter(({ isIsolated }) => !isIsolated)) {
     // Registered control plane nodes are skipped, because their kubelet is new, and a restart would interrupt their API
@@ -330,18 +330,18 @@ async function restartClients(
   await Promise.all(
     restartedWorkers.map((worker) =>
       session
-        .withTalos(worker.address, readConfiguredLabels)
+        .withTalos(worker.address, readNodeLabelsFromTalos)
         .then((labels) => restoreWorkerLabels(api, worker, labels))
         .catch((error: unknown) => reportNodeFailure(worker, error)),
     ),
   );
-  const remainingPods = await restartApiWatchers(api, addOns, isRestored).catch((error: unknown) => {
+  const remainingPods = await restartKubernetesApiClients(api, addOns, isRestored).catch((error: unknown) => {
     reportFailure(formatErrorMessage(error));
     return [];
   });
   const wiped = machines.filter(({ identity, isIsolated }) => identity !== undefined && !isIsolated);
   return [
-    ...(isRestored ? await describeOldDiskUuids(deployed, wiped) : []),
+    ...(isRestored ? await describeUuidsThatUnlockOldDisks(deployed, wiped) : []),
     `Restart what else watches the Kubernetes API: clients outside the cluster${remainingPods.length === 0 ? "." : ", and these pods:"}`,
     ...remainingPods.map((pod) => `  ${pod}`),
   ];

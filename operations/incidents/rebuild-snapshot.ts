@@ -9,13 +9,13 @@ import { getMinorVersion } from "../../model/control-plane/cluster-target";
 import type { ByteStream } from "../../pki/age-stream";
 import { formatDocsPath } from "../../policy/spelling";
 import type { AuthenticatedBackup } from "../backup/source";
-import { EtcdDatabase, META_PAGES_BYTES } from "../etcd/database";
-import { isEncryptedWith } from "../etcd/stored-object";
+import { BBOLT_META_PAGES_BYTES, EtcdDatabase } from "../etcd/database";
+import { isEncryptedWithAnyKey } from "../etcd/stored-object";
 import { ExpectedError } from "../expected-error";
 import type { NodeObservation } from "../reconcile/observation";
 import type { ClusterSession } from "../reconcile/session";
 import { getGrpcStatusCode } from "../talos/client";
-import { canServeSnapshot, type RestorableSnapshot } from "./rebuild-source";
+import { canNodeServeEtcdSnapshot, type RestorableSnapshot } from "./rebuild-source";
 
 /**
  * The ID prefix of a snapshot that is in no bucket. The rest of the ID comes from the snapshot's digest, so the ID is
@@ -90,7 +90,7 @@ export async function openSnapshotFile(
   // another CA certificate.
   const isFromThisCluster =
     compact(values.get(ROOT_CA_KEY)).includes(compact(kubernetesCa)) ||
-    [...values.values()].some((value) => isEncryptedWith(value, secretboxKeys));
+    [...values.values()].some((value) => isEncryptedWithAnyKey(value, secretboxKeys));
   rejectUnusable(config, name, isFromThisCluster, newest);
   return await databaseToSnapshot(database, `file ${name}`);
 }
@@ -103,7 +103,7 @@ export async function copyNodeEtcdData(session: ClusterSession, node: NodeObserv
   const title = `data of control plane node ${node.target.identity}`;
   session.log({ step: "look", what: `copying the ${title}` });
   const database = await session.withTalos(node.target.address, (talos) =>
-    EtcdDatabase.open(canServeSnapshot(node) ? talos.downloadSnapshot() : talos.readFile(ETCD_DATABASE_PATH)),
+    EtcdDatabase.open(canNodeServeEtcdSnapshot(node) ? talos.downloadSnapshot() : talos.readFile(ETCD_DATABASE_PATH)),
   );
   await database.readValues(() => false);
   return await databaseToSnapshot(database, title);
@@ -122,7 +122,7 @@ export function readEtcdDatabaseHeader(
     try {
       for await (const chunk of talos.readFile(ETCD_DATABASE_PATH)) {
         head = Buffer.concat([head, chunk]);
-        if (head.length >= META_PAGES_BYTES) break;
+        if (head.length >= BBOLT_META_PAGES_BYTES) break;
       }
     } catch (error) {
       // A missing file means no data only once the node is ready for etcd. Earlier in the boot, the file's volume isn't
@@ -130,7 +130,7 @@ export function readEtcdDatabaseHeader(
       if (isReadyForEtcd && getGrpcStatusCode(error) === status.NOT_FOUND) return undefined;
       throw error;
     }
-    return head.toString("base64", 0, META_PAGES_BYTES);
+    return head.toString("base64", 0, BBOLT_META_PAGES_BYTES);
   });
 }
 

@@ -10,7 +10,7 @@ import { formatErrorMessage } from "../step-error";
 import type { RebuildProgress } from "./rebuild-progress";
 
 /** The value of `--backup` that selects the data of a surviving etcd member. */
-export const SURVIVOR_BACKUP_OPTION = "survivor";
+export const SURVIVING_MEMBER_BACKUP_ID = "survivor";
 
 export interface RebuildOptions {
   /** The ID of the backup to restore, or "survivor" for the data of a surviving etcd member. */
@@ -60,7 +60,7 @@ export interface BackupReader {
 }
 
 /** Checks whether a node's etcd member can serve a snapshot. It must be running, and not be a learner. */
-export function canServeSnapshot({ etcd }: NodeObservation): boolean {
+export function canNodeServeEtcdSnapshot({ etcd }: NodeObservation): boolean {
   return etcd?.isLearner === false;
 }
 
@@ -75,7 +75,7 @@ export function getRaftIndex(node: NodeObservation | undefined): number {
  */
 export function findSurvivingMember({ nodes, members }: ControlPlaneObservation): NodeObservation | undefined {
   if (members !== undefined) return undefined;
-  return nodes.filter(canServeSnapshot).toSorted((a, b) => getRaftIndex(b) - getRaftIndex(a))[0];
+  return nodes.filter(canNodeServeEtcdSnapshot).toSorted((a, b) => getRaftIndex(b) - getRaftIndex(a))[0];
 }
 
 /** Returns the backup that a rebuild restores, or undefined if it restores the surviving member's data. */
@@ -88,13 +88,13 @@ export async function chooseRebuildSnapshot(
   // After an interrupted wipe, the recorded backup is restored. Data that is left on the nodes is unwanted, or older
   // than that of the member that was saved.
   if (progress?.stage === "wiping" || progress?.stage === "wiped") return await load(progress.backup);
-  if (backup !== undefined && backup !== SURVIVOR_BACKUP_OPTION) return await load(backup);
+  if (backup !== undefined && backup !== SURVIVING_MEMBER_BACKUP_ID) return await load(backup);
   const restoredAt = progress?.stage === "started" ? progress.at : undefined;
-  if (backup === SURVIVOR_BACKUP_OPTION) {
+  if (backup === SURVIVING_MEMBER_BACKUP_ID) {
     if (survivor !== undefined) return undefined;
     if (restoredAt === undefined)
       throw new ExpectedError(
-        `--backup ${SURVIVOR_BACKUP_OPTION}: no etcd member has outlived a lost quorum; name a backup, or omit the option`,
+        `--backup ${SURVIVING_MEMBER_BACKUP_ID}: no etcd member has outlived a lost quorum; name a backup, or omit the option`,
       );
   }
   const hasBackupOptions = (from ?? region ?? secondAccount ?? before) !== undefined;
@@ -105,7 +105,7 @@ export async function chooseRebuildSnapshot(
   const explain = (error: unknown): undefined => {
     if (error instanceof NoBackupError) return undefined;
     throw new ExpectedError(
-      `${formatErrorMessage(error)}. To save and restore the data of ${name} instead, add --backup ${SURVIVOR_BACKUP_OPTION}`,
+      `${formatErrorMessage(error)}. To save and restore the data of ${name} instead, add --backup ${SURVIVING_MEMBER_BACKUP_ID}`,
     );
   };
   const described = await describeNewest().catch(explain);
@@ -116,6 +116,6 @@ export async function chooseRebuildSnapshot(
   // doesn't prove older data.
   if (restoredAt !== undefined && newest.taken !== undefined && newest.taken < restoredAt) return undefined;
   throw new ExpectedError(
-    `${name}: has Raft index ${survivor.raftIndex}, and the newest backup has ${newest.raftIndex}. The node's data is newer if the cluster was restored after that backup, and older otherwise; choose with --backup ${SURVIVOR_BACKUP_OPTION} or --backup ${newest.id}`,
+    `${name}: has Raft index ${survivor.raftIndex}, and the newest backup has ${newest.raftIndex}. The node's data is newer if the cluster was restored after that backup, and older otherwise; choose with --backup ${SURVIVING_MEMBER_BACKUP_ID} or --backup ${newest.id}`,
   );
 }

@@ -42,7 +42,7 @@ export interface VolumeAttachment {
 }
 
 /** An EBS volume that has a PersistentVolume, or that the cluster's EBS driver has created. */
-export interface ClusterVolume {
+export interface ClusterEbsVolume {
   readonly id: string;
   /**
    * How the EBS volume relates to the cluster:
@@ -65,8 +65,8 @@ export interface ClusterVolume {
 }
 
 /** The volumes, instances and pods of a cluster at one moment. */
-export interface ClusterStorageState {
-  readonly volumes: readonly ClusterVolume[];
+export interface ClusterVolumesHostsAndPods {
+  readonly volumes: readonly ClusterEbsVolume[];
   /** The cluster's EC2 instances, each with the name of its Node if it has registered. */
   readonly hosts: readonly (NodeInstance & { readonly node: string | undefined })[];
   readonly pods: readonly Pod[];
@@ -83,10 +83,10 @@ export function isNodeOfInstance(node: KubernetesNode, { id, address }: NodeInst
 }
 
 /** Reads the cluster's volumes, attachments, nodes and pods from Kubernetes and EC2, and matches them up. */
-export async function readClusterStorageState(
+export async function readVolumesHostsAndPods(
   api: KubernetesApiConnection,
   machines: NodeInstanceManager,
-): Promise<ClusterStorageState> {
+): Promise<ClusterVolumesHostsAndPods> {
   const persistentVolumes = await listKubernetesObjects<PersistentVolume>(api, PERSISTENT_VOLUMES_API_PATH);
   const attachments = await listKubernetesObjects<VolumeAttachment>(api, VOLUME_ATTACHMENTS_API_PATH);
   const nodes = await listKubernetesNodes(api);
@@ -106,11 +106,11 @@ export async function readClusterStorageState(
   const byId = new Map(existing.map((volume) => [volume.VolumeId, volume]));
   const isOwn = (volume: Volume): boolean =>
     Object.entries(getClusterTags(machines.config)).every(([key, value]) => getEc2Tag(volume, key) === value);
-  const classify = (volume: Volume | undefined): ClusterVolume["kind"] => {
+  const classify = (volume: Volume | undefined): ClusterEbsVolume["kind"] => {
     if (volume === undefined) return "missing";
     return !isOwn(volume) && hasOwner(volume) ? "foreign" : "known";
   };
-  const describeAttachments = (id: string): Pick<ClusterVolume, "id" | "instances" | "attachments"> => ({
+  const describeAttachments = (id: string): Pick<ClusterEbsVolume, "id" | "instances" | "attachments"> => ({
     id,
     instances: (byId.get(id)?.Attachments ?? []).flatMap(({ State, InstanceId = "" }) =>
       State === "detached" ? [] : InstanceId,
@@ -120,7 +120,7 @@ export async function readClusterStorageState(
         (source.inlineVolumeSpec?.csi?.volumeHandle ?? handles.get(source.persistentVolumeName ?? "")) === id,
     ),
   });
-  const known = persistentVolumes.flatMap(({ metadata, spec: { csi, claimRef }, status }): ClusterVolume[] => {
+  const known = persistentVolumes.flatMap(({ metadata, spec: { csi, claimRef }, status }): ClusterEbsVolume[] => {
     if (csi?.driver !== EBS_CSI_DRIVER_NAME) return [];
     const kind = classify(byId.get(csi.volumeHandle));
     const isBound = status?.phase === "Bound";
@@ -140,7 +140,7 @@ export async function readClusterStorageState(
     .filter((volume) => isOwn(volume) && getEc2Tag(volume, "ebs.csi.aws.com/cluster") !== undefined)
     .filter(({ VolumeId }) => !known.some(({ id }) => id === VolumeId))
     .map(
-      (volume): ClusterVolume => ({
+      (volume): ClusterEbsVolume => ({
         ...describeAttachments(volume.VolumeId ?? ""),
         ...readPvcOriginTags(volume),
         kind: "orphaned",

@@ -6,7 +6,7 @@ import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
 import { describeTalosError } from "../talos/client";
-import { formatNodeTitle, NodeInstanceManager } from "./machines";
+import { formatNodeDisplayName, NodeInstanceManager } from "./machines";
 import { waitFor } from "./procedure";
 import {
   type AttachmentMismatch,
@@ -16,7 +16,7 @@ import {
   findAttachmentMismatches,
   type NodeMountsAndPods,
 } from "./rebuild-attachments";
-import { type ClusterStorageState, type ClusterVolume, readClusterStorageState } from "./rebuild-storage";
+import { type ClusterEbsVolume, type ClusterVolumesHostsAndPods, readVolumesHostsAndPods } from "./rebuild-storage";
 
 /**
  * The time limit for repairing attachments. A node's new add-on pods must start before it can unmount a volume, and
@@ -40,7 +40,7 @@ interface Obstacle {
 
 /** The state that one round of repairs works with. */
 interface RepairRound {
-  readonly storage: ClusterStorageState;
+  readonly storage: ClusterVolumesHostsAndPods;
   inspect(address: string): Promise<NodeMountsAndPods>;
 }
 
@@ -65,7 +65,7 @@ export async function repairVolumeAttachments(
   });
   const missing = volumes.filter(({ kind }) => kind === "missing" || kind === "foreign");
   const orphans = volumes.filter(({ kind }) => kind === "orphaned");
-  const advise = (volume: ClusterVolume): readonly string[] => [
+  const advise = (volume: ClusterEbsVolume): readonly string[] => [
     formatVolumeLine(volume),
     ...listRestoreCommands(deployed.config.environment, volume, volumes, from).map((command) => `    ${command}`),
   ];
@@ -81,15 +81,15 @@ export async function repairVolumeAttachments(
     : [...lines, `About these volumes: ${RUNBOOK}`];
 }
 
-function formatVolumeLine({ id, pvc, persistentVolume }: ClusterVolume): string {
+function formatVolumeLine({ id, pvc, persistentVolume }: ClusterEbsVolume): string {
   return `  ${id}  ${pvc ?? persistentVolume ?? ""}`.trimEnd();
 }
 
 /** Returns the `restore-volume` command for a missing, foreign or orphaned volume, or nothing if no PVC needs it. */
 function listRestoreCommands(
   environment: string,
-  { id, kind, pvc, isBound }: ClusterVolume,
-  volumes: readonly ClusterVolume[],
+  { id, kind, pvc, isBound }: ClusterEbsVolume,
+  volumes: readonly ClusterEbsVolume[],
   from: string | undefined,
 ): readonly string[] {
   if (pvc === undefined || (kind !== "orphaned" && !isBound)) return [];
@@ -113,7 +113,7 @@ function listRestoreCommands(
  */
 async function repairInRounds(
   deployed: RunningEnvironment,
-): Promise<{ readonly volumes: readonly ClusterVolume[]; readonly obstacles: ReadonlyMap<string, Obstacle> }> {
+): Promise<{ readonly volumes: readonly ClusterEbsVolume[]; readonly obstacles: ReadonlyMap<string, Obstacle> }> {
   const machines = new NodeInstanceManager(deployed.config);
   const deadline = Date.now() + REPAIR_TIMEOUT_MILLISECONDS;
   const loggedMessages = new Set<string>();
@@ -156,11 +156,11 @@ async function repairInRounds(
 async function readStorageWithRetries(
   deployed: RunningEnvironment,
   machines: NodeInstanceManager,
-): Promise<ClusterStorageState> {
+): Promise<ClusterVolumesHostsAndPods> {
   let reason = "no API server is ready";
-  const read = async (): Promise<ClusterStorageState | undefined> => {
+  const read = async (): Promise<ClusterVolumesHostsAndPods | undefined> => {
     const api = await (await deployed.session()).readyKubernetes();
-    return api && (await readClusterStorageState(api, machines));
+    return api && (await readVolumesHostsAndPods(api, machines));
   };
   return await waitFor("the volumes", 2, () =>
     read().catch((error: unknown) => {
@@ -197,7 +197,7 @@ function createCachedInspector(deployed: RunningEnvironment): RepairRound["inspe
 async function repairMismatch(
   deployed: RunningEnvironment,
   { storage, inspect }: RepairRound,
-  volume: ClusterVolume,
+  volume: ClusterEbsVolume,
   mismatch: AttachmentMismatch,
   isConfirmed: boolean,
 ): Promise<Obstacle> {
@@ -214,7 +214,7 @@ async function repairMismatch(
   const state =
     mismatch.kind === "stale"
       ? `has a stale VolumeAttachment for ${mismatch.attachment.spec.nodeName}`
-      : `is attached to ${formatNodeTitle(mismatch.host)} without a pod`;
+      : `is attached to ${formatNodeDisplayName(mismatch.host)} without a pod`;
   if (!isConfirmed) return { clauses: [state], command: readLogs };
   if (host !== undefined) {
     const use = await inspect(host.address).then(

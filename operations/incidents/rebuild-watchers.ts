@@ -33,7 +33,7 @@ const AGENT_TIMEOUT_MINUTES = 5;
  * Starts a rolling restart of the add-ons, and after a restore of every workload whose pods mount a service account
  * token. Returns the pods that no rollout restarts.
  */
-export async function restartApiWatchers(
+export async function restartKubernetesApiClients(
   api: KubernetesApiConnection,
   addOnNamespaces: readonly string[],
   isRestored: boolean,

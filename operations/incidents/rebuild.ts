@@ -15,13 +15,13 @@ import type { IncidentProcedure, ProcedureStep } from "./procedure";
 import type { RebuildProgress } from "./rebuild-progress";
 import {
   type BackupReader,
-  canServeSnapshot,
+  canNodeServeEtcdSnapshot,
   chooseRebuildSnapshot,
   findSurvivingMember,
   getRaftIndex,
   type RebuildOptions,
   type RestorableSnapshot,
-  SURVIVOR_BACKUP_OPTION,
+  SURVIVING_MEMBER_BACKUP_ID,
   type SurvivingEtcdMember,
 } from "./rebuild-source";
 
@@ -72,7 +72,7 @@ interface CopiedDatabase extends SurvivingEtcdMember {
 export async function planRebuild(operations: RebuildOperations, options: RebuildOptions): Promise<IncidentProcedure> {
   const [observation, recorded] = await Promise.all([operations.observe(), operations.readProgress()]);
   rejectUnfitInstances(operations.environment, observation);
-  const namesAnotherBackup = ![undefined, SURVIVOR_BACKUP_OPTION, recorded?.backup].includes(options.backup);
+  const namesAnotherBackup = ![undefined, SURVIVING_MEMBER_BACKUP_ID, recorded?.backup].includes(options.backup);
   const progress = namesAnotherBackup ? undefined : recorded;
   const hasQuorum = observation.members !== undefined;
   if (hasQuorum && progress?.stage === "started") return planFinish(operations, observation, progress.backup);
@@ -397,7 +397,7 @@ function listUsableNodes({ nodes }: ControlPlaneObservation): readonly NodeObser
 }
 
 function listNodesWithoutSnapshot(observation: ControlPlaneObservation): readonly NodeObservation[] {
-  return listUsableNodes(observation).filter((node) => node.talos === "configured" && !canServeSnapshot(node));
+  return listUsableNodes(observation).filter((node) => node.talos === "configured" && !canNodeServeEtcdSnapshot(node));
 }
 
 function formatNodeNames(nodes: readonly NodeObservation[]): string {

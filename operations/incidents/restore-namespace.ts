@@ -7,7 +7,11 @@ import { formatCliCommand } from "../../policy/spelling";
 import type { EtcdDatabase } from "../etcd/database";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
 import { ExpectedError } from "../expected-error";
-import { ignoreKubernetesStatus, KubernetesObjectClient, type KubernetesObjectIdentity } from "../kubernetes/objects";
+import {
+  ignoreApiErrorWithStatusCode,
+  KubernetesObjectClient,
+  type KubernetesObjectIdentity,
+} from "../kubernetes/objects";
 import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
 import { createPvcFromSource, PERSISTENT_VOLUMES_API_PATH } from "../volumes/binding";
@@ -218,7 +222,7 @@ async function createStoredObject(cluster: KubernetesObjectClient, object: Store
     return await cluster.send("POST", collection, { ...json, metadata: { ...json.metadata, ownerReferences: [] } });
   };
   // A conflict is ignored, because Kubernetes itself creates some objects in a new namespace.
-  await post().catch(ignoreKubernetesStatus(409));
+  await post().catch(ignoreApiErrorWithStatusCode(409));
 }
 
 function formatName({ kind, metadata }: KubernetesObjectIdentity): string {

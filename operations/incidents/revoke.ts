@@ -12,7 +12,7 @@ import { issueClientCertificateAndKey } from "../../pki/client-certificate";
 import { deriveJoinTokens, renderConfigWithControlPlaneToken, setMachineConfigToken } from "../../pki/join-tokens";
 import { renderTalosconfig } from "../../pki/talosconfig";
 import { formatCliCommand, formatDocsPath, formatPipedCliCommand } from "../../policy/spelling";
-import { callAwsInStep, getErrorName } from "../aws-call";
+import { callAwsOrThrowStepError, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { reconcileTokensAndCsrs } from "../reconcile/identities";
@@ -21,7 +21,7 @@ import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
 import { describeTalosError, TALOS_PORT, TalosClient } from "../talos/client";
 import { applyCaRotationStage, type CaRotation, type CaRotationStage } from "./ca-rotation";
-import { formatNodeTitle, type NodeInstance, NodeInstanceManager } from "./machines";
+import { formatNodeDisplayName, type NodeInstance, NodeInstanceManager } from "./machines";
 import { type IncidentProcedure, waitFor } from "./procedure";
 
 /**
@@ -132,7 +132,7 @@ class Revocation {
   /** Resumes the pending rotation that is stored in Secrets Manager, or else generates a new CA. */
   static async open(deployed: RunningEnvironment, { arn, bundle }: Omit<StoredBundle, "secrets">): Promise<Revocation> {
     const secrets = createClient(SecretsManager, deployed.target);
-    const pending = await callAwsInStep("incident", undefined, "secretsmanager:GetSecretValue", () =>
+    const pending = await callAwsOrThrowStepError("incident", undefined, "secretsmanager:GetSecretValue", () =>
       secrets.getSecretValue({ SecretId: arn, VersionStage: PENDING_ROTATION_LABEL }).catch((error: unknown) => {
         if (getErrorName(error) !== "ResourceNotFoundException") throw error;
         return undefined;
@@ -188,7 +188,9 @@ class Revocation {
     );
     for (const node of nodes.filter(({ identity }) => identity !== undefined)) {
       await this.#advanceNode(node, stage).catch((error: unknown) => {
-        throw new ExpectedError(`${formatNodeTitle(node)}: ${formatErrorMessage(error)}; start it, or isolate it`);
+        throw new ExpectedError(
+          `${formatNodeDisplayName(node)}: ${formatErrorMessage(error)}; start it, or isolate it`,
+        );
       });
     }
     if (stage === "issue") await this.#putSecretVersion(arn, renderBundle(rotated));
@@ -198,7 +200,7 @@ class Revocation {
         await this.#advanceNode(node, stage).catch((error: unknown) => {
           this.#failedWorkers.add(node.id);
           reportFailure(
-            `${formatNodeTitle(node)} may still accept the old CA: ${formatErrorMessage(error)}; terminate it`,
+            `${formatNodeDisplayName(node)} may still accept the old CA: ${formatErrorMessage(error)}; terminate it`,
           );
         });
       }
@@ -220,7 +222,7 @@ class Revocation {
       address: first?.address ?? "",
     });
     file.write(text);
-    await callAwsInStep("incident", undefined, "secretsmanager:UpdateSecretVersionStage", () =>
+    await callAwsOrThrowStepError("incident", undefined, "secretsmanager:UpdateSecretVersionStage", () =>
       this.#stored.secrets.updateSecretVersionStage({
         SecretId: this.#stored.arn,
         VersionStage: PENDING_ROTATION_LABEL,
@@ -278,7 +280,7 @@ class Revocation {
       await sleep(2_000);
       await waitFor("the Talos API to restart", 2, isInEffect);
     }
-    this.#deployed.dependencies.log({ step: "look", what: formatNodeTitle(node) });
+    this.#deployed.dependencies.log({ step: "look", what: formatNodeDisplayName(node) });
   }
 
   async #callTalos<T>(
@@ -296,7 +298,7 @@ class Revocation {
 
   async #putSecretVersion(SecretId: string, SecretString: string, label = "AWSCURRENT"): Promise<string | undefined> {
     const put = () => this.#stored.secrets.putSecretValue({ SecretId, SecretString, VersionStages: [label] });
-    return (await callAwsInStep("incident", undefined, "secretsmanager:PutSecretValue", put)).VersionId;
+    return (await callAwsOrThrowStepError("incident", undefined, "secretsmanager:PutSecretValue", put)).VersionId;
   }
 }
 

@@ -18,7 +18,7 @@ import {
  * How long a pod without a readiness probe must have been Ready before it counts as ready. Such a pod is Ready whenever
  * it runs, even between two crashes.
  */
-export const POD_SETTLING_SECONDS = 60;
+export const UNPROBED_POD_MIN_READY_SECONDS = 60;
 /**
  * A gateway's certificate is reported if it expires in fewer than this many days. cert-manager renews after two thirds
  * of the lifetime, which is 30 days before a 90-day certificate expires, and 15 days before a 45-day one does.
@@ -52,7 +52,10 @@ export interface KubernetesWorkload {
 }
 
 /** Returns the numbers of desired and ready pods that the workload's controller reports. */
-export function readPodCounts({ spec, status }: KubernetesWorkload): Pick<UnreadyWorkload, "desired" | "ready"> {
+export function readDesiredAndReadyPodCounts({
+  spec,
+  status,
+}: KubernetesWorkload): Pick<UnreadyWorkload, "desired" | "ready"> {
   return {
     desired: spec.replicas ?? status?.desiredNumberScheduled ?? 0,
     ready: status?.readyReplicas ?? status?.numberReady ?? 0,
@@ -64,7 +67,7 @@ export function readPodCounts({ spec, status }: KubernetesWorkload): Pick<Unread
  * if the API fails.
  *
  * `ready: 0` is an outage, while a higher number may just be a rollout or a joining node. A pod without a readiness
- * probe counts as ready only after `POD_SETTLING_SECONDS`, so after a deployment, call this until it returns nothing.
+ * probe counts as ready only after `UNPROBED_POD_MIN_READY_SECONDS`, so after a deployment, call this until it returns nothing.
  */
 export async function listUnreadyAddOns(api: KubernetesApiConnection, now: Date): Promise<readonly UnreadyWorkload[]> {
   const paths = [...new Set(WORKLOAD_NAMES.map(formatListPath))];
@@ -107,12 +110,14 @@ async function countPods(
   const selector = Object.entries(spec.selector.matchLabels ?? {})
     .map((label) => label.join("="))
     .join();
-  const workload = { addOn, kind, namespace, name, selector, ...readPodCounts(found) };
+  const workload = { addOn, kind, namespace, name, selector, ...readDesiredAndReadyPodCounts(found) };
   if (spec.template.spec.containers.some(({ readinessProbe }) => readinessProbe !== undefined)) return workload;
   const path = `/api/v1/namespaces/${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
   const settled = (await listKubernetesObjects<ObjectWithConditions>(api, path)).filter((pod) => {
     const { status: isReady, lastTransitionTime = "" } = findCondition(pod, "Ready") ?? {};
-    return isReady === "True" && now.getTime() - Date.parse(lastTransitionTime) >= POD_SETTLING_SECONDS * 1000;
+    return (
+      isReady === "True" && now.getTime() - Date.parse(lastTransitionTime) >= UNPROBED_POD_MIN_READY_SECONDS * 1000
+    );
   });
   return { ...workload, ready: settled.length };
 }

@@ -58,7 +58,7 @@ export interface KubernetesNode {
 }
 
 /** Returns the Kubernetes version of an API server, such as "v1.36.2", or undefined if the server isn't ready. */
-export async function readVersionIfReady(api: KubernetesApiConnection): Promise<string | undefined> {
+export async function readApiServerVersionIfReady(api: KubernetesApiConnection): Promise<string | undefined> {
   const [ready, version] = await Promise.all([
     sendKubernetesRequest(api, "GET", "/readyz"),
     sendKubernetesRequest(api, "GET", "/version"),
@@ -71,7 +71,7 @@ export async function readVersionIfReady(api: KubernetesApiConnection): Promise<
  * Deletes the Node objects that had this address before its current instance was launched, and returns their names.
  * Rejects if the API returns an error.
  */
-export async function deleteFormerNodes(
+export async function deleteStaleNodeObjectsAtAddress(
   api: KubernetesApiConnection,
   address: string,
   launched: Date,

@@ -59,7 +59,10 @@ export async function planTokenAndBindingChanges(
 }
 
 /** Writes an object with a forced server-side apply, as the field manager palisade-reconcile. */
-export async function applyObjectChange(api: KubernetesApiConnection, { path, content }: ObjectChange): Promise<void> {
+export async function serverSideApplyObject(
+  api: KubernetesApiConnection,
+  { path, content }: ObjectChange,
+): Promise<void> {
   const body = { type: "application/apply-patch+yaml", content };
   const { status } = await sendKubernetesRequest(
     api,

@@ -106,7 +106,7 @@ export class KubernetesObjectClient {
 
   /** Deletes the object at an API path. It succeeds if the object is already gone. */
   async delete(path: string, options: object = {}): Promise<void> {
-    await this.send("DELETE", path, options).catch(ignoreKubernetesStatus(404));
+    await this.send("DELETE", path, options).catch(ignoreApiErrorWithStatusCode(404));
   }
 
   /** Returns the path of the object's collection, or undefined if the cluster doesn't serve its kind. */
@@ -150,7 +150,9 @@ export class KubernetesObjectClient {
     const collection = await this.requireCollection(object);
     const annotations = { ...object.metadata.annotations, [RESTORED_FROM_ANNOTATION]: origin };
     const metadata = { ...object.metadata, annotations, ownerReferences: await this.#findOwners(object) };
-    const created = await this.send("POST", collection, { ...object, metadata }).catch(ignoreKubernetesStatus(409));
+    const created = await this.send("POST", collection, { ...object, metadata }).catch(
+      ignoreApiErrorWithStatusCode(409),
+    );
     if (created === undefined) return;
     // One managedFields entry is kept, because the API server assigns all fields of an object without any entry to a
     // manager called before-first-apply.
@@ -197,7 +199,7 @@ export class KubernetesObjectClient {
  * Returns a `catch` handler that turns a `KubernetesApiError` with this status into undefined, and rethrows any other
  * error.
  */
-export function ignoreKubernetesStatus(status: number): (error: unknown) => undefined {
+export function ignoreApiErrorWithStatusCode(status: number): (error: unknown) => undefined {
   return (error) => {
     if (error instanceof KubernetesApiError && error.status === status) return undefined;
     throw error;

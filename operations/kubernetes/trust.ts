@@ -3,9 +3,9 @@
  * rotation.
  */
 import { findKubernetesObject, type KubernetesApiConnection, listKubernetesObjects } from "./api";
-import type { applyObjectChange } from "./credentials";
+import type { serverSideApplyObject } from "./credentials";
 
-type ObjectChange = Parameters<typeof applyObjectChange>[1];
+type ObjectChange = Parameters<typeof serverSideApplyObject>[1];
 
 const ADMISSION_API_VERSION = "admissionregistration.k8s.io/v1";
 const POLICY_NAME = "palisade-root-ca";

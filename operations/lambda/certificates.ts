@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
 import type { CertificateSigner } from "../../pki/client-certificate";
 import type { ClusterCaPublicData } from "../../pki/issuer";
-import { callAwsInStep } from "../aws-call";
+import { callAwsOrThrowStepError } from "../aws-call";
 import { createClient } from "../aws-client";
 import { runDailyCertificateCheck } from "../certificates/daily-check";
 import { verifyIdentityProof } from "../certificates/identity-proof";
@@ -47,7 +47,7 @@ async function relayHealthCheck(): Promise<unknown> {
     FunctionName: requireEnvironmentVariable("RECONCILE_FUNCTION"),
     Payload: JSON.stringify(HEALTH_REQUEST),
   });
-  const { FunctionError, Payload } = await callAwsInStep("inspect", undefined, "lambda:InvokeFunction", () =>
+  const { FunctionError, Payload } = await callAwsOrThrowStepError("inspect", undefined, "lambda:InvokeFunction", () =>
     createClient(LambdaClient, {}, { attempts: 1, idleSeconds: 110 }).send(command),
   );
   const answer = JSON.parse(Payload?.transformToString() ?? "{}") as { readonly errorMessage?: string };

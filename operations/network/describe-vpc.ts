@@ -21,7 +21,7 @@ import {
   type VpcEndpoint,
 } from "@aws-sdk/client-ec2";
 import { collectPageItems } from "../aws-call";
-import { ignoreMissingOrDenied, withAwsErrors } from "../aws-error";
+import { ignoreMissingOrDenied, rethrowAsAwsError } from "../aws-error";
 
 /** An existing VPC with its subnets, route tables, network ACLs and endpoints, as EC2 describes them. */
 export interface DescribedVpc {
@@ -56,14 +56,14 @@ export async function describeVpc(
   // The VPC is selected by a filter, because an unknown ID in a list of IDs would fail the whole call instead of
   // returning nothing.
   const Filters = [{ Name: "vpc-id", Values: [vpcId] }];
-  const { Vpcs: [vpc] = [] } = await withAwsErrors("ec2:DescribeVpcs", client.describeVpcs({ Filters }));
+  const { Vpcs: [vpc] = [] } = await rethrowAsAwsError("ec2:DescribeVpcs", client.describeVpcs({ Filters }));
   if (vpc === undefined) return undefined;
   const readAttribute = (Attribute: "enableDnsSupport" | "enableDnsHostnames") =>
-    withAwsErrors("ec2:DescribeVpcAttribute", client.describeVpcAttribute({ VpcId: vpcId, Attribute })).catch(
+    rethrowAsAwsError("ec2:DescribeVpcAttribute", client.describeVpcAttribute({ VpcId: vpcId, Attribute })).catch(
       ignoreMissingOrDenied,
     );
   const readOptions = (id: string) =>
-    withAwsErrors("ec2:DescribeDhcpOptions", client.describeDhcpOptions({ DhcpOptionsIds: [id] })).catch(
+    rethrowAsAwsError("ec2:DescribeDhcpOptions", client.describeDhcpOptions({ DhcpOptionsIds: [id] })).catch(
       ignoreMissingOrDenied,
     );
   const [dhcp, support, hostnames, subnets, routeTables, networkAcls, endpoints] = await Promise.all([
@@ -157,5 +157,5 @@ function collectEc2Pages<Page, Item>(
   pages: AsyncIterable<Page>,
   pick: (page: Page) => readonly Item[] | undefined,
 ): Promise<readonly Item[]> {
-  return withAwsErrors(`ec2:${action}`, collectPageItems(pages, pick));
+  return rethrowAsAwsError(`ec2:${action}`, collectPageItems(pages, pick));
 }

@@ -191,7 +191,7 @@ function checkSubnet({ tier, zone, id, cidr }: ExistingSubnet, index: number, de
  * Returns the existing subnets of the control plane and provisioning tiers. Nothing else should run in these subnets,
  * because Talos' host firewall trusts their addresses.
  */
-export function listDedicatedSubnets({ network }: Pick<StackConfig, "network">): readonly ExistingSubnet[] {
+export function listSubnetsReservedForCluster({ network }: Pick<StackConfig, "network">): readonly ExistingSubnet[] {
   return (network.subnets ?? []).filter(({ tier }) => tier === "control-plane" || tier === "provisioning");
 }
 
@@ -199,7 +199,7 @@ export function listDedicatedSubnets({ network }: Pick<StackConfig, "network">):
  * Checks the network interfaces in the dedicated subnets. An interface of another workload is a warning, and also a
  * problem if it has a control plane node's address. In a shared VPC, the interfaces of other accounts are not visible.
  */
-export function checkForeignInterfaces(
+export function checkForOtherWorkloadEnis(
   config: StackConfig,
   plan: Plan,
   interfaces: readonly NetworkInterface[],
@@ -211,7 +211,7 @@ export function checkForeignInterfaces(
     Groups.some(({ GroupName }) => plan.securityGroups.some(({ name }) => name === GroupName));
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
-  for (const configuredSubnet of listDedicatedSubnets(config)) {
+  for (const configuredSubnet of listSubnetsReservedForCluster(config)) {
     const key = `subnets[${config.network.subnets?.indexOf(configuredSubnet)}].id`;
     const foreign = interfaces.filter(
       (networkInterface) => networkInterface.SubnetId === configuredSubnet.id && !isOwn(networkInterface),

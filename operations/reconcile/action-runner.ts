@@ -3,12 +3,12 @@
  * invocations at once.
  */
 import { status } from "@grpc/grpc-js";
-import { deleteFormerNodes } from "../kubernetes/api";
+import { deleteStaleNodeObjectsAtAddress } from "../kubernetes/api";
 import { STEP_BEGINS } from "../log";
 import { type OperationStep, StepError } from "../step-error";
 import { buildEtcdDebugAdvice } from "../talos/advice";
 import { describeTalosError, getGrpcStatusCode, type TalosClient } from "../talos/client";
-import { computeTalosFingerprint, findLastConsoleFingerprint } from "../talos/peer";
+import { computeTalosFingerprint, findLastCertFingerprintInConsole } from "../talos/peer";
 import type { ControlPlaneInstance } from "./cloud";
 import type { ReconcileAction } from "./decision";
 import { type ControlPlaneObservation, isVotingMember, type NodeObservation } from "./observation";
@@ -67,7 +67,7 @@ export class ReconcileActionRunner {
 
   /** Throws a `StepError` unless `fingerprint` is the last one in the instance's console output. */
   async #verifyFingerprint(fingerprint: string, instance: ControlPlaneInstance, address: string): Promise<void> {
-    const written = findLastConsoleFingerprint(await this.#session.cloud.console(instance));
+    const written = findLastCertFingerprintInConsole(await this.#session.cloud.console(instance));
     if (written === fingerprint) return;
     const { id, identity } = instance;
     const consoleAdvice = `read the console of ${id} (aws ec2 get-console-output --latest --instance-id ${id})`;
@@ -99,7 +99,7 @@ export class ReconcileActionRunner {
     for (const { target } of nodes.filter((node) => isVotingMember(node, members))) {
       try {
         const api = await this.#session.kubernetes(target.address);
-        const names = await deleteFormerNodes(api, address, launched);
+        const names = await deleteStaleNodeObjectsAtAddress(api, address, launched);
         for (const name of names) this.#session.log({ step: "delete-node", node: identity, what: "done", name });
         return;
       } catch (error) {

@@ -10,7 +10,7 @@ import {
   RegisterTargetsCommand,
 } from "@aws-sdk/client-elastic-load-balancing-v2";
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
-import { callAwsInStep, getErrorName } from "../aws-call";
+import { callAwsOrThrowStepError, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
 import type { TargetGroupHealth, TargetGroupsClient } from "./cloud";
@@ -71,14 +71,14 @@ export class AwsTargetGroups implements TargetGroupsClient {
 
   async register(arn: string, Id: string): Promise<void> {
     const command = new RegisterTargetsCommand({ TargetGroupArn: arn, Targets: [{ Id, Port: this.#port }] });
-    await callAwsInStep("register", undefined, "elasticloadbalancing:RegisterTargets", () =>
+    await callAwsOrThrowStepError("register", undefined, "elasticloadbalancing:RegisterTargets", () =>
       this.#client.send(command),
     );
   }
 
   async deregister(arn: string, Id: string): Promise<void> {
     const command = new DeregisterTargetsCommand({ TargetGroupArn: arn, Targets: [{ Id, Port: this.#port }] });
-    await callAwsInStep("deregister", undefined, "elasticloadbalancing:DeregisterTargets", () =>
+    await callAwsOrThrowStepError("deregister", undefined, "elasticloadbalancing:DeregisterTargets", () =>
       this.#client.send(command),
     );
   }
@@ -88,7 +88,7 @@ export class AwsTargetGroups implements TargetGroupsClient {
    * waiting for the load balancers, so a target group may not exist yet.
    */
   #find(name: string): Promise<readonly string[]> {
-    return callAwsInStep("find-targets", undefined, "elasticloadbalancing:DescribeTargetGroups", async () => {
+    return callAwsOrThrowStepError("find-targets", undefined, "elasticloadbalancing:DescribeTargetGroups", async () => {
       try {
         const { TargetGroups = [] } = await this.#client.send(new DescribeTargetGroupsCommand({ Names: [name] }));
         return TargetGroups.flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []);
@@ -100,7 +100,7 @@ export class AwsTargetGroups implements TargetGroupsClient {
   }
 
   async #describe(arn: string): Promise<TargetGroupHealth> {
-    const { TargetHealthDescriptions: all = [] } = await callAwsInStep(
+    const { TargetHealthDescriptions: all = [] } = await callAwsOrThrowStepError(
       "find-targets",
       undefined,
       "elasticloadbalancing:DescribeTargetHealth",

@@ -16,7 +16,7 @@ import {
 } from "../../model/control-plane/cluster-target";
 import { omitUndefined } from "../../model/optional-properties";
 import { formatCliCommand } from "../../policy/spelling";
-import { callAwsInStep, getEc2Tag, getErrorName } from "../aws-call";
+import { callAwsOrThrowStepError, getEc2Tag, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { retryUntilConsistent } from "../aws-error";
 import { hasUnfinishedRebuild, isDiskWipeInProgress } from "../incidents/rebuild-progress";
@@ -70,8 +70,11 @@ export class AwsCloud implements CloudOperations {
         { Name: "instance-state-name", Values: EXISTING_INSTANCE_STATES },
       ],
     });
-    const { Reservations = [] } = await callAwsInStep("find-instances", undefined, "ec2:DescribeInstances", () =>
-      this.#ec2.send(command),
+    const { Reservations = [] } = await callAwsOrThrowStepError(
+      "find-instances",
+      undefined,
+      "ec2:DescribeInstances",
+      () => this.#ec2.send(command),
     );
     return Reservations.flatMap(({ Instances = [] }) => Instances).flatMap((instance) => {
       const identity = getEc2Tag(instance, "palisade:identity");
@@ -94,7 +97,7 @@ export class AwsCloud implements CloudOperations {
 
   async backUp(FunctionName: string): Promise<void> {
     const lambda = createClient(LambdaClient, this.#target, { attempts: 1, idleSeconds: BACKUP_SECONDS });
-    const { FunctionError, Payload } = await callAwsInStep("backup", undefined, "lambda:InvokeFunction", () =>
+    const { FunctionError, Payload } = await callAwsOrThrowStepError("backup", undefined, "lambda:InvokeFunction", () =>
       retryUntilConsistent(
         () => lambda.send(new InvokeCommand({ FunctionName, Payload: "{}" })),
         (error) => getErrorName(error) === "TooManyRequestsException",
@@ -117,11 +120,15 @@ export class AwsCloud implements CloudOperations {
         { Name: "tag:palisade:role", Values: ["worker"] },
       ],
     });
-    const { Reservations = [] } = await callAwsInStep("find-instances", undefined, "ec2:DescribeInstances", () =>
-      this.#ec2.send(command).catch((error: unknown) => {
-        if (getErrorName(error) === "InvalidInstanceID.NotFound") return { Reservations: [] };
-        throw error;
-      }),
+    const { Reservations = [] } = await callAwsOrThrowStepError(
+      "find-instances",
+      undefined,
+      "ec2:DescribeInstances",
+      () =>
+        this.#ec2.send(command).catch((error: unknown) => {
+          if (getErrorName(error) === "InvalidInstanceID.NotFound") return { Reservations: [] };
+          throw error;
+        }),
     );
     return Reservations.flatMap(({ Instances = [] }) => Instances).flatMap((instance) => {
       const { InstanceId: id = "", PrivateIpAddress: address, LaunchTime: launched = new Date(0) } = instance;
@@ -151,7 +158,7 @@ export class AwsCloud implements CloudOperations {
       LifecycleHookName: hook,
       LifecycleActionResult: "CONTINUE",
     });
-    await callAwsInStep(step, undefined, "autoscaling:CompleteLifecycleAction", async () => {
+    await callAwsOrThrowStepError(step, undefined, "autoscaling:CompleteLifecycleAction", async () => {
       try {
         await this.#groups.send(command);
       } catch (error) {
@@ -169,7 +176,7 @@ export class AwsCloud implements CloudOperations {
         { Name: "tag-key", Values: ["ebs.csi.aws.com/cluster"] },
       ],
     });
-    const { Volumes = [] } = await callAwsInStep("find-volumes", undefined, "ec2:DescribeVolumes", () =>
+    const { Volumes = [] } = await callAwsOrThrowStepError("find-volumes", undefined, "ec2:DescribeVolumes", () =>
       this.#ec2.send(command),
     );
     return Volumes.map(({ VolumeId = "", Tags = [] }) => {
@@ -182,7 +189,7 @@ export class AwsCloud implements CloudOperations {
   async console({ id, identity }: ControlPlaneInstance): Promise<string> {
     // `Latest` is set because EC2 otherwise returns the console output as of a few minutes after the instance's start.
     const command = new GetConsoleOutputCommand({ InstanceId: id, Latest: true });
-    const { Output = "" } = await callAwsInStep("read-console", identity, "ec2:GetConsoleOutput", () =>
+    const { Output = "" } = await callAwsOrThrowStepError("read-console", identity, "ec2:GetConsoleOutput", () =>
       this.#ec2.send(command),
     );
     return Buffer.from(Output, "base64").toString("latin1");
@@ -190,8 +197,11 @@ export class AwsCloud implements CloudOperations {
 
   async secret(arn: string, node: string): Promise<string> {
     const command = new GetSecretValueCommand({ SecretId: arn });
-    const { SecretString } = await callAwsInStep("read-configuration", node, "secretsmanager:GetSecretValue", () =>
-      this.#secrets.send(command),
+    const { SecretString } = await callAwsOrThrowStepError(
+      "read-configuration",
+      node,
+      "secretsmanager:GetSecretValue",
+      () => this.#secrets.send(command),
     );
     if (SecretString !== undefined) return SecretString;
     throw new StepError(
@@ -204,7 +214,7 @@ export class AwsCloud implements CloudOperations {
 
   async record(key: string): Promise<string | undefined> {
     const command = new GetObjectCommand({ Bucket: this.#target.markerBucket, Key: key });
-    return await callAwsInStep("read-record", undefined, "s3:GetObject", async () => {
+    return await callAwsOrThrowStepError("read-record", undefined, "s3:GetObject", async () => {
       try {
         const { Body } = await this.#s3.send(command);
         return (await Body?.transformToString()) ?? "";
@@ -223,7 +233,7 @@ export class AwsCloud implements CloudOperations {
       ContentType: "application/json",
       IfNoneMatch: "*",
     });
-    return await callAwsInStep("record-start", undefined, "s3:PutObject", async () => {
+    return await callAwsOrThrowStepError("record-start", undefined, "s3:PutObject", async () => {
       try {
         await this.#s3.send(command);
         return true;

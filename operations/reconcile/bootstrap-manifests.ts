@@ -31,7 +31,7 @@ export async function updateBootstrapManifests(
   if (rendered instanceof StepError) return rendered;
   const api = await session.kubernetes(first.target.address);
   let problem: StepError | undefined;
-  for (const object of selectObjectsAllNodesRender(rendered)) {
+  for (const object of selectManifestsSameOnAllNodes(rendered)) {
     const name = describeObject(object);
     try {
       const kept = await updateTalosBootstrapObject(api, object);
@@ -53,7 +53,7 @@ export async function updateBootstrapManifests(
  * has each node's objects in the order of their manifests. If several objects have the same kind and name, the first
  * one counts, as in Talos.
  */
-export function selectObjectsAllNodesRender([
+export function selectManifestsSameOnAllNodes([
   first = [],
   ...others
 ]: readonly (readonly BootstrapManifestObject[])[]): BootstrapManifestObject[] {

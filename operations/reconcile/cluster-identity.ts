@@ -5,13 +5,13 @@
 
 import { createHash } from "node:crypto";
 import { parseAllDocuments } from "yaml";
-import type { ClusterTarget, ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import type { ClusterTarget, DesiredControlPlaneNode } from "../../model/control-plane/cluster-target";
 import { ROTATION_STAGE_ANNOTATION } from "../../model/control-plane/key-rotation";
 import { omitUndefined } from "../../model/optional-properties";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { issueClientCertificateAndKey } from "../../pki/client-certificate";
 import { splitPemCertificates } from "../../pki/issuer";
-import { readAcceptedJoinTokens, readWorkerJoinToken } from "../../pki/join-tokens";
+import { readSecondaryRotationJoinTokens, readWorkerJoinToken } from "../../pki/join-tokens";
 import { computeSecretDigests, type SecretDigestsByPath } from "../../pki/key-digests";
 import { formatCliCommand } from "../../policy/spelling";
 import { findEncryptionKeys } from "../etcd/encryption-keys";
@@ -67,7 +67,7 @@ type YamlMapping = Readonly<Record<string, unknown>>;
 export function parseClusterIdentity(
   text: string,
   target: ClusterTarget,
-  node: ControlPlaneNodeTarget,
+  node: DesiredControlPlaneNode,
 ): ClusterIdentity {
   const invalidConfiguration = (message: string): StepError =>
     new StepError(
@@ -128,7 +128,7 @@ export function parseClusterIdentity(
         : {
             worker,
             controlPlane: String(cluster["token"]),
-            ...omitUndefined({ accepted: readAcceptedJoinTokens(text) }),
+            ...omitUndefined({ accepted: readSecondaryRotationJoinTokens(text) }),
           },
     trusted: {
       kubernetes: joinTrusted("KubeAPIServerCAConfig", kubernetesCa.crt),

@@ -51,7 +51,7 @@ export function toClusterStatus(observation: ControlPlaneObservation, problem?: 
  * Returns the status to report when the cluster couldn't be observed. The state is `degraded`, so that no caller
  * assumes that the cluster never existed.
  */
-export function toUnobservedStatus(problem: StepError): ClusterStatus {
+export function buildStatusForFailedObservation(problem: StepError): ClusterStatus {
   return {
     version: 1,
     cluster: "degraded",

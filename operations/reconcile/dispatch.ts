@@ -2,10 +2,10 @@
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { formatClusterProblem } from "../../model/control-plane/rolling-update";
-import type { SingleNodeReport } from "../../model/control-plane/single-node";
+import type { SoleControlPlaneNodeStatus } from "../../model/control-plane/single-node";
 import { formatErrorMessage, StepError } from "../step-error";
 import { reconcileApiTargets } from "./api-targets";
-import { toUnobservedStatus } from "./cluster-status";
+import { buildStatusForFailedObservation } from "./cluster-status";
 import { createEc2RepairActions, runAutomaticHealing } from "./healing";
 import { pauseHealing } from "./healing-journal";
 import { checkHealth, type HealthCheckResult, toMetricsLogEntry } from "./health";
@@ -14,17 +14,17 @@ import { rejectIfPvcVolumesRemain } from "./leftover-volumes";
 import { runRebuildStep } from "./rebuild-step";
 import { readClusterStatus, reconcile } from "./reconcile";
 import { prepareInstanceDeletion } from "./removal";
-import { parseMemberGuardRequest, parseReconcileRequest, type ReconcileLambdaRequest } from "./request";
+import { parseEtcdMemberGuardRequest, parseReconcileRequest, type ReconcileLambdaRequest } from "./request";
 import type { ReconcileDependencies } from "./session";
-import { runSingleNodeStep } from "./single-node";
-import { admitLateWorkers, admitWorkerWhenReady } from "./worker-arrival";
+import { runSoleControlPlaneUpdateStep } from "./single-node";
+import { completeLaunchHooksOfLateWorkers, completeLaunchHookWhenReady } from "./worker-arrival";
 import { drainSpotInstance, drainTerminatingWorkers } from "./worker-departure";
 
 /** The response of the reconcile Lambda function, whose type depends on the request. */
 export type ReconcileResponse =
   | ClusterStatus
   | HealthCheckResult
-  | SingleNodeReport
+  | SoleControlPlaneNodeStatus
   | KeyRotationReport
   | SecretRewriteResult
   | undefined;
@@ -41,7 +41,7 @@ const EVENT_SECONDS = 45;
  * `StepError`.
  */
 export async function dispatchInvocation(payload: unknown, connect: () => Context): Promise<ReconcileResponse> {
-  const member = parseMemberGuardRequest(payload);
+  const member = parseEtcdMemberGuardRequest(payload);
   try {
     if (member === undefined) {
       const [target, dependencies] = connect();
@@ -51,7 +51,9 @@ export async function dispatchInvocation(payload: unknown, connect: () => Contex
     return undefined;
   } catch (error) {
     // Every problem must fail a member guard's request, because any response lets Pulumi delete the member's instance.
-    return member === undefined && error instanceof StepError ? toUnobservedStatus(error) : failInvocation(error);
+    return member === undefined && error instanceof StepError
+      ? buildStatusForFailedObservation(error)
+      : failInvocation(error);
   }
 }
 
@@ -76,14 +78,14 @@ async function route(request: ReconcileLambdaRequest, ...context: Context): Prom
     case "rebuild":
       return await report(await runRebuildStep(request.step, ...context));
     case "single-node":
-      return await runSingleNodeStep(request.step, ...context);
+      return await runSoleControlPlaneUpdateStep(request.step, ...context);
     case "inspect-keys":
       return await inspectKeyRotation(...context).catch(failInvocation);
     case "rewrite-secrets":
       return await reencryptSecrets(request.from, ...context).catch(failInvocation);
     case "event": {
       if (await shouldSkipEvent(request.instance, dependencies).catch(failInvocation)) return undefined;
-      const admitted = admitLateWorkers(...context).catch((error: unknown) =>
+      const admitted = completeLaunchHooksOfLateWorkers(...context).catch((error: unknown) =>
         dependencies.log({ step: "admit", what: "failed", reason: formatErrorMessage(error) }),
       );
       const [status] = await Promise.all([reconcile(...context, EVENT_SECONDS), admitted]);
@@ -98,7 +100,7 @@ async function route(request: ReconcileLambdaRequest, ...context: Context): Prom
       return health;
     }
     case "arrival":
-      await admitWorkerWhenReady(request.instance, ...context, EVENT_SECONDS).catch(failInvocation);
+      await completeLaunchHookWhenReady(request.instance, ...context, EVENT_SECONDS).catch(failInvocation);
       return undefined;
     case "departure":
       await drainSpotInstance(request.instance, ...context, EVENT_SECONDS).catch(failInvocation);

@@ -6,7 +6,7 @@ import { ETCD_QUOTA_ALARM_PERCENT } from "../../model/monitoring/health";
 import { hasNoSpaceAlarm, isVoterWithLeader } from "../talos/machine-service";
 import { findActivePause } from "./healing-pause";
 import type { HealingRecord } from "./healing-record";
-import { confirmNodeLiveness, type LeaseRenewalTimes } from "./healing-witness";
+import { determineNodeLiveness, type LeaseRenewalTimes } from "./healing-witness";
 import { type ControlPlaneObservation, findEtcdMember, isVotingMember, type NodeObservation } from "./observation";
 
 /** A repair of a control plane node, or an observation about it that is to be added to the healing journal. */
@@ -61,7 +61,7 @@ export function decideHealing(
   renewals: LeaseRenewalTimes = new Map(),
 ): HealingDecision {
   const isBack = (node: NodeObservation): boolean =>
-    isEtcdMemberHealthy(node, observation) || confirmNodeLiveness(node, observation, renewals) === "alive";
+    isEtcdMemberHealthy(node, observation) || determineNodeLiveness(node, observation, renewals) === "alive";
   const recovered = observation.nodes.find((node) => findOutage(node, history) !== undefined && isBack(node));
   if (recovered !== undefined) return { do: "recovered", node: recovered };
   const obstacle = findObstacle(observation, history);
@@ -112,7 +112,7 @@ function decideNodeRepair(
   if (instance.isIsolated === true) return wait(`${identity} is isolated`);
   if (findEtcdMember(node, observation.members ?? [])?.isLearner)
     return wait(`${identity} is a learner, which Talos does not promote after a restart`);
-  const witness = confirmNodeLiveness(node, observation, renewals);
+  const witness = determineNodeLiveness(node, observation, renewals);
   if (witness === "alive")
     return wait(`the API server of ${identity} renews its Lease; check the function's path to ${target.address}:50000`);
   if (witness === "unknown")

@@ -52,7 +52,7 @@ export async function readLeaseRenewalTimes(
  * Returns whether EC2, etcd's member list or the API servers' Leases confirm that a node is down or alive. The result
  * is "unknown" if they confirm neither.
  */
-export function confirmNodeLiveness(
+export function determineNodeLiveness(
   node: NodeObservation,
   observation: ControlPlaneObservation,
   renewals: LeaseRenewalTimes,

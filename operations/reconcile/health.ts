@@ -5,7 +5,7 @@
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import {
-  HAS_VOLUMES_METRIC,
+  HAS_PERSISTENT_VOLUMES_METRIC,
   HEALTH_ALARMS,
   HEALTH_METRICS_NAMESPACE,
   type HealthMetric,
@@ -13,7 +13,7 @@ import {
 } from "../../model/monitoring/health";
 import { omitUndefined } from "../../model/optional-properties";
 import { checkCertificateExpiries } from "../certificates/expiries";
-import { computeBasicReadings, type HealthReadings, toProblemCountReading } from "../health-readings";
+import { computeBasicHealthMetrics, type HealthMetricReadings, toProblemCountMetric } from "../health-readings";
 import { listAddOnOutages } from "../kubernetes/add-ons";
 import { type NodeHealthSummary, summarizeNodeHealth } from "../kubernetes/agents";
 import type { KubernetesApiConnection } from "../kubernetes/api";
@@ -28,7 +28,7 @@ import { toClusterStatus } from "./cluster-status";
 import { readEtcdQuotaBytes } from "./etcd-quota";
 import { isEtcdMemberHealthy } from "./healing-decision";
 import { reconcileTokensAndCsrs } from "./identities";
-import { readKeyStatus } from "./key-rotation";
+import { readKeyRotationStatus } from "./key-rotation";
 import type { ControlPlaneObservation, NodeObservation } from "./observation";
 import { describeEtcdAlarms, findPersistentProblem } from "./persistent-problems";
 import { observeControlPlaneReadiness } from "./readiness";
@@ -43,7 +43,7 @@ export interface HealthCheckResult {
   readonly nodes?: NodeHealthSummary;
   readonly addOnOutages?: readonly string[];
   /** The value and description of each check. Unlike `metrics`, the readings include the problems of a new cluster. */
-  readonly readings?: HealthReadings;
+  readonly readings?: HealthMetricReadings;
   readonly metrics: Readonly<Partial<Record<HealthMetric, number>>>;
   readonly errors: readonly string[];
 }
@@ -90,26 +90,26 @@ export async function checkHealth(
   const etcdAlarms = observation.nodes.some(({ etcd }) => etcd !== undefined)
     ? describeEtcdAlarms(observation)
     : undefined;
-  const readings: HealthReadings = {
-    ...computeBasicReadings(nodes, addOnOutages, findHighest(quotas)),
+  const readings: HealthMetricReadings = {
+    ...computeBasicHealthMetrics(nodes, addOnOutages, findHighest(quotas)),
     ...omitUndefined({
-      StaleControllers: toProblemCountReading(controllers, "controller manager and scheduler have leaders"),
-      EtcdAlarms: toProblemCountReading(etcdAlarms, "none"),
+      StaleControllers: toProblemCountMetric(controllers, "controller manager and scheduler have leaders"),
+      EtcdAlarms: toProblemCountMetric(etcdAlarms, "none"),
       DiskUsedPercent: describeDisks(observation.nodes, disks),
       ExpiringCertificates: certificates,
-      WaitingKubelets: toProblemCountReading(kubelets, "no kubelet waits for a certificate"),
+      WaitingKubelets: toProblemCountMetric(kubelets, "no kubelet waits for a certificate"),
     }),
   };
   const metrics: Partial<Record<HealthMetric, number>> = {
     ...computeControlPlaneMetrics(observation),
     FailedChecks: errors.length,
-    ...(volumes && { [HAS_VOLUMES_METRIC]: Number(volumes.length > 0) }),
+    ...(volumes && { [HAS_PERSISTENT_VOLUMES_METRIC]: Number(volumes.length > 0) }),
   };
   for (const { metric, sparesNewCluster } of HEALTH_ALARMS) {
     const reading = readings[metric];
     if (reading !== undefined) metrics[metric] = sparesNewCluster && nodes?.isNewCluster ? 0 : reading.value;
   }
-  const { rotation } = await readKeyStatus(session);
+  const { rotation } = await readKeyRotationStatus(session);
   const status = {
     ...toClusterStatus(observation, findPersistentProblem(observation)),
     ...omitUndefined({ rotation }),

@@ -8,7 +8,7 @@ import {
   listKubernetesObjects,
   sendKubernetesRequest,
 } from "../kubernetes/api";
-import { applyObjectChange, type BootstrapTokens, planTokenAndBindingChanges } from "../kubernetes/credentials";
+import { type BootstrapTokens, planTokenAndBindingChanges, serverSideApplyObject } from "../kubernetes/credentials";
 import { planCaTrustChanges } from "../kubernetes/trust";
 import { formatErrorMessage, StepError } from "../step-error";
 import {
@@ -33,7 +33,7 @@ export async function reconcileTokensAndCsrs(session: ClusterSession, api: Kuber
     const changes = await planTokenAndBindingChanges(api, tokens);
     if (changes.length > 0 && (await session.isOutdated())) return;
     for (const change of changes) {
-      await applyObjectChange(api, change);
+      await serverSideApplyObject(api, change);
       session.log({ step: "admit", what: "applied", path: change.path });
     }
     await answerCsrs(session, api, tokens);
@@ -53,7 +53,7 @@ async function publishTrustedCas(session: ClusterSession, api: KubernetesApiConn
   const { trusted, rotation } = session.keys;
   const { changes, obsolete } = await planCaTrustChanges(api, trusted, rotation !== undefined);
   if (changes.length + obsolete.length === 0 || (await session.isOutdated())) return;
-  for (const change of changes) await applyObjectChange(api, change);
+  for (const change of changes) await serverSideApplyObject(api, change);
   for (const path of obsolete) await deleteKubernetesObject(api, path);
   session.log({ step: "admit", what: "published the CAs", objects: changes.length });
 }

@@ -12,7 +12,7 @@ import {
 } from "../../model/control-plane/key-rotation";
 import { groupByKey } from "../../model/grouping";
 import { omitUndefined } from "../../model/optional-properties";
-import { deriveBackupSigner } from "../../pki/backup-signature";
+import { deriveBackupSignerPublicKey } from "../../pki/backup-signature";
 import { toPublicJsonWebKey } from "../../pki/json-web-keys";
 import { abbreviateList } from "../health-readings";
 import {
@@ -67,7 +67,7 @@ const SECRETS_AT_ONCE = "10";
 const REWRITE_MILLISECONDS = 20_000;
 
 /** Returns the fields of the cluster's status that contain the digests of its keys and the state of a key rotation. */
-export function buildKeyStatus(
+export function buildKeyRotationStatus(
   { keyDigests: keys, keys: { rotation: stored } }: ClusterSession,
   nodes?: NodesByKeys,
 ): Pick<ClusterStatus, "keys" | "rotation"> {
@@ -78,9 +78,11 @@ export function buildKeyStatus(
  * Returns the key digests and the rotation state for the cluster's status. If the keys were ever rotated and the
  * Kubernetes API responds, the result also shows which keys each node runs with.
  */
-export async function readKeyStatus(session: ClusterSession): Promise<Pick<ClusterStatus, "keys" | "rotation">> {
+export async function readKeyRotationStatus(
+  session: ClusterSession,
+): Promise<Pick<ClusterStatus, "keys" | "rotation">> {
   const api = session.keys.rotation === undefined ? undefined : await session.readyKubernetes();
-  return buildKeyStatus(session, api && (await groupNodesByKeys(session, api).catch(() => undefined)));
+  return buildKeyRotationStatus(session, api && (await groupNodesByKeys(session, api).catch(() => undefined)));
 }
 
 /**
@@ -115,7 +117,9 @@ export async function inspectKeyRotation(
   return {
     stored,
     nodes,
-    signers: secretboxKeys.map((secretboxEncryptionSecret) => deriveBackupSigner({ secretboxEncryptionSecret })),
+    signers: secretboxKeys.map((secretboxEncryptionSecret) =>
+      deriveBackupSignerPublicKey({ secretboxEncryptionSecret }),
+    ),
     obstacles: await listObstacles(stage, session, api, nodes),
     rolled: Math.max(0, ...(await session.cloud.instances()).map(({ launched }) => launched.getTime())),
   };

@@ -2,7 +2,7 @@
  * Defines the observed state of the control plane as plain data, on which the reconcile Lambda function bases its
  * decisions.
  */
-import type { ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import type { DesiredControlPlaneNode } from "../../model/control-plane/cluster-target";
 import { type EtcdMember, type EtcdMemberStatus, isVoterWithLeader } from "../talos/machine-service";
 import type { ControlPlaneInstance } from "./cloud";
 
@@ -18,7 +18,7 @@ export type TalosApiState = "silent" | "waiting" | "configured";
 
 /** The observed state of one planned control plane node. */
 export interface NodeObservation {
-  readonly target: ControlPlaneNodeTarget;
+  readonly target: DesiredControlPlaneNode;
   /** The newest EC2 instance that has this node's identity. */
   readonly instance?: ControlPlaneInstance;
   readonly talos: TalosApiState;
@@ -37,7 +37,7 @@ export interface NodeObservation {
 }
 
 /** A record in S3 that allows one instance to bootstrap etcd. */
-export interface EtcdStartRecord {
+export interface EtcdBootstrapRecord {
   readonly node: string;
   readonly instance: string;
   readonly at: Date;
@@ -59,7 +59,7 @@ export interface ControlPlaneObservation {
   /** Whether an etcd member was ever seen, which means that the cluster has or had data. */
   readonly hadMembers: boolean;
   /** The latest record that allows an instance to bootstrap etcd. It is read only while no member was ever seen. */
-  readonly start?: EtcdStartRecord;
+  readonly start?: EtcdBootstrapRecord;
   /** The SHA-256 fingerprint of the Talos CA. */
   readonly authority: string;
 }

@@ -3,9 +3,9 @@
  * nothing.
  */
 
-import type { ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import type { DesiredControlPlaneNode } from "../../model/control-plane/cluster-target";
 import { omitUndefined } from "../../model/optional-properties";
-import { readVersionIfReady } from "../kubernetes/api";
+import { readApiServerVersionIfReady } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";
 import type { EtcdMember } from "../talos/machine-service";
 import { isEtcdStopped, isVoterWithLeader } from "../talos/machine-service";
@@ -44,7 +44,7 @@ export async function observeControlPlane(session: ClusterSession): Promise<Cont
 /** Returns the most recently launched instance of a node. A node may have two instances while it is being replaced. */
 function findNewestInstance(
   instances: readonly ControlPlaneInstance[],
-  { identity }: ControlPlaneNodeTarget,
+  { identity }: DesiredControlPlaneNode,
 ): ControlPlaneInstance | undefined {
   return instances
     .filter((instance) => instance.identity === identity)
@@ -53,7 +53,7 @@ function findNewestInstance(
 
 async function observeNode(
   session: ClusterSession,
-  target: ControlPlaneNodeTarget,
+  target: DesiredControlPlaneNode,
   instance: ControlPlaneInstance | undefined,
 ): Promise<NodeObservation> {
   const silent = { target, talos: "silent", isReadyForEtcd: false } as const;
@@ -67,7 +67,7 @@ async function observeNode(
     ignoreFailure(session.withTalos(target.address, (talos) => talos.version())),
   ]);
   const apiRelease = isVoterWithLeader(state?.etcd)
-    ? await ignoreFailure(session.kubernetes(target.address).then(readVersionIfReady))
+    ? await ignoreFailure(session.kubernetes(target.address).then(readApiServerVersionIfReady))
     : undefined;
   return {
     target,

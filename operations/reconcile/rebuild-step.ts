@@ -31,7 +31,7 @@ export type RebuildStep = "look" | "configure" | "join";
  * because the marker's bucket may be what was lost. Assuming the marker is safe, because its only effect is to keep an
  * empty etcd from being started.
  */
-export class CloudAssumingEtcdBootstrapped extends AwsCloud {
+export class AwsCloudForExistingCluster extends AwsCloud {
   override async record(key: string): Promise<string | undefined> {
     return key.endsWith(".lives.json") ? "" : await super.record(key);
   }
@@ -43,7 +43,7 @@ export async function runRebuildStep(
   target: ClusterTarget,
   callerDependencies: ReconcileDependencies,
 ): Promise<ClusterStatus> {
-  const dependencies = { ...callerDependencies, cloud: new CloudAssumingEtcdBootstrapped(target) };
+  const dependencies = { ...callerDependencies, cloud: new AwsCloudForExistingCluster(target) };
   if (step === "join") return await reconcile(target, dependencies, 10);
   const session = await ClusterSession.open(target, dependencies);
   const observation = await observeControlPlane(session);

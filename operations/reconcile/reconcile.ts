@@ -6,10 +6,10 @@ import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/clu
 import { StepError } from "../step-error";
 import { ReconcileActionRunner } from "./action-runner";
 import { updateBootstrapManifests } from "./bootstrap-manifests";
-import { isClusterAsPlanned, toClusterStatus, toUnobservedStatus } from "./cluster-status";
+import { buildStatusForFailedObservation, isClusterAsPlanned, toClusterStatus } from "./cluster-status";
 import { decideNextActions, type ReconcileAction } from "./decision";
 import { reconcileTokensAndCsrs } from "./identities";
-import { buildKeyStatus, readKeyStatus } from "./key-rotation";
+import { buildKeyRotationStatus, readKeyRotationStatus } from "./key-rotation";
 import type { ControlPlaneObservation } from "./observation";
 import { findPersistentProblem, isRecentlyLaunched } from "./persistent-problems";
 import { observeControlPlaneReadiness } from "./readiness";
@@ -27,7 +27,10 @@ export async function readClusterStatus(
   return await reportStepErrors(async () => {
     const session = await ClusterSession.open(target, dependencies);
     const observation = await observeControlPlaneReadiness(session);
-    return { ...toClusterStatus(observation, findPersistentProblem(observation)), ...(await readKeyStatus(session)) };
+    return {
+      ...toClusterStatus(observation, findPersistentProblem(observation)),
+      ...(await readKeyRotationStatus(session)),
+    };
   });
 }
 
@@ -43,7 +46,7 @@ export async function reconcile(
   scaleDown = false,
 ): Promise<ClusterStatus> {
   const end = Date.now() + seconds * 1000;
-  let lastStatus = toUnobservedStatus(
+  let lastStatus = buildStatusForFailedObservation(
     new StepError("look", undefined, "there was no time to look at the cluster", "call again"),
   );
   let timer: NodeJS.Timeout | undefined;
@@ -69,7 +72,7 @@ export async function reconcile(
         updateBootstrapManifests(session, observation),
       ]);
       const problem = failed ?? findPersistentProblem(observation) ?? unjoinable ?? outdated;
-      lastStatus = { ...toClusterStatus(observation, problem), ...buildKeyStatus(session) };
+      lastStatus = { ...toClusterStatus(observation, problem), ...buildKeyRotationStatus(session) };
       if ((isClusterAsPlanned(lastStatus) && unjoinable === undefined) || Date.now() >= end) return lastStatus;
       await new Promise((resolve) => setTimeout(resolve, dependencies.pause ?? PAUSE_MILLISECONDS));
     }
@@ -124,7 +127,7 @@ async function reportStepErrors(work: () => Promise<ClusterStatus>): Promise<Clu
   try {
     return await work();
   } catch (error) {
-    if (error instanceof StepError) return toUnobservedStatus(error);
+    if (error instanceof StepError) return buildStatusForFailedObservation(error);
     throw error;
   }
 }

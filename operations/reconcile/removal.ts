@@ -8,7 +8,7 @@ import { formatErrorMessage, type OperationStep, StepError } from "../step-error
 import { describeTalosError } from "../talos/client";
 import type { TargetGroupHealth } from "./cloud";
 import { pauseHealing } from "./healing-journal";
-import { confirmNodeLiveness, readLeaseRenewalTimes } from "./healing-witness";
+import { determineNodeLiveness, readLeaseRenewalTimes } from "./healing-witness";
 import type { ControlPlaneObservation } from "./observation";
 import { observeControlPlane } from "./observe";
 import { decideMemberRemoval, type RemovalDecision } from "./removal-decision";
@@ -183,7 +183,7 @@ async function isServing(
 ): Promise<boolean> {
   const node = observation.nodes.find(({ target }) => target.address === address);
   const renewals = await readLeaseRenewalTimes(session, observation).catch(() => undefined);
-  return node !== undefined && renewals !== undefined && confirmNodeLiveness(node, observation, renewals) === "alive";
+  return node !== undefined && renewals !== undefined && determineNodeLiveness(node, observation, renewals) === "alive";
 }
 
 /**

@@ -108,7 +108,7 @@ const memberRequestSchema = z.object({ identity: z.string().min(1), tf: z.object
  * Parses a request from the member guard (components/nodes/member-guard.ts). Returns undefined for any other payload,
  * and throws if a member request is malformed.
  */
-export function parseMemberGuardRequest(payload: unknown): z.infer<typeof memberRequestSchema> | undefined {
+export function parseEtcdMemberGuardRequest(payload: unknown): z.infer<typeof memberRequestSchema> | undefined {
   const { success } = z.object({ request: z.literal("member") }).safeParse(payload);
   return success ? memberRequestSchema.parse(payload) : undefined;
 }

@@ -4,10 +4,10 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import type { ClusterTarget, ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import type { ClusterTarget, DesiredControlPlaneNode } from "../../model/control-plane/cluster-target";
 import { formatCliCommand } from "../../policy/spelling";
 import type { KubernetesApiConnection } from "../kubernetes/api";
-import { readVersionIfReady } from "../kubernetes/api";
+import { readApiServerVersionIfReady } from "../kubernetes/api";
 import type { OperationLogger } from "../log";
 import type { EndpointResolver, HostAndPort } from "../reach";
 import { StepError } from "../step-error";
@@ -20,7 +20,7 @@ import {
   createAdminCertificates,
   parseClusterIdentity,
 } from "./cluster-identity";
-import { EtcdStartRecordStore } from "./start-records";
+import { EtcdBootstrapRecordStore } from "./start-records";
 
 /** The AWS access, network access and log that the reconcile code gets from its caller. */
 export interface ReconcileDependencies {
@@ -39,7 +39,7 @@ export class ClusterSession {
   readonly target: ClusterTarget;
   readonly cloud: CloudOperations;
   readonly log: OperationLogger;
-  readonly records: EtcdStartRecordStore;
+  readonly records: EtcdBootstrapRecordStore;
   readonly #reach: EndpointResolver;
   readonly #identity: ClusterIdentity;
   readonly #clientCertificates: ClusterClientCertificates;
@@ -56,7 +56,7 @@ export class ClusterSession {
     this.#reach = reach;
     this.#identity = identity;
     this.#clientCertificates = access;
-    this.records = new EtcdStartRecordStore(cloud, `${target.markerPrefix}${identity.key}`);
+    this.records = new EtcdBootstrapRecordStore(cloud, `${target.markerPrefix}${identity.key}`);
   }
 
   /** Opens a session with the CAs from the stored machine configuration of the first control plane node. */
@@ -84,7 +84,7 @@ export class ClusterSession {
    * Returns a node's stored machine configuration. Throws a `StepError` if the configuration has a different cluster ID
    * than that of the first control plane node.
    */
-  async configuration(node: ControlPlaneNodeTarget): Promise<string> {
+  async configuration(node: DesiredControlPlaneNode): Promise<string> {
     const text = await this.cloud.secret(node.configSecret, node.identity);
     if (parseClusterIdentity(text, this.target, node).key === this.#identity.key) return text;
     throw new StepError(
@@ -100,7 +100,7 @@ export class ClusterSession {
    * happens when an `up` that began before `revoke` has stored the revoked CA. If the first node's own configuration
    * has the revoked CA, the Lambda function finds no cluster to join.
    */
-  async requireTrustedAuthority(configuration: string, node: ControlPlaneNodeTarget): Promise<void> {
+  async requireTrustedAuthority(configuration: string, node: DesiredControlPlaneNode): Promise<void> {
     const { publicKey } = new X509Certificate(parseClusterIdentity(configuration, this.target, node).talosCa.crt);
     const stored = await this.#readStored();
     const trusted = [stored.talosCa.crt, ...stored.acceptedCas];
@@ -206,7 +206,7 @@ export class ClusterSession {
   async readyKubernetes(): Promise<KubernetesApiConnection | undefined> {
     for (const { address } of this.target.controlPlanes) {
       const api = await this.kubernetes(address);
-      if ((await readVersionIfReady(api).catch(() => undefined)) !== undefined) return api;
+      if ((await readApiServerVersionIfReady(api).catch(() => undefined)) !== undefined) return api;
     }
     return undefined;
   }
@@ -218,7 +218,7 @@ export class ClusterSession {
 
 async function signClientCertificates(
   identity: ClusterIdentity,
-  { identity: node, configSecret }: ControlPlaneNodeTarget,
+  { identity: node, configSecret }: DesiredControlPlaneNode,
 ): Promise<ClusterClientCertificates> {
   try {
     return await createAdminCertificates(identity, new Date());

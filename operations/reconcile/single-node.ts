@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { status } from "@grpc/grpc-js";
 import { parseAllDocuments } from "yaml";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { readImmutableNodeSettings, type SingleNodeReport } from "../../model/control-plane/single-node";
+import { readImmutableNodeSettings, type SoleControlPlaneNodeStatus } from "../../model/control-plane/single-node";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { STEP_BEGINS } from "../log";
 import { StepError } from "../step-error";
@@ -19,11 +19,11 @@ import { ClusterSession, type ReconcileDependencies } from "./session";
  * Runs one step of changing the only control plane node in place, and returns the node's state from before the step.
  * Throws a `StepError`.
  */
-export async function runSingleNodeStep(
+export async function runSoleControlPlaneUpdateStep(
   step: "inspect" | "backup" | "apply",
   target: ClusterTarget,
   dependencies: ReconcileDependencies,
-): Promise<SingleNodeReport> {
+): Promise<SoleControlPlaneNodeStatus> {
   const session = await ClusterSession.open(target, dependencies);
   const { nodes, extra } = await observeControlPlane(session);
   const [node] = nodes;

@@ -9,12 +9,12 @@
 import { z } from "zod";
 import { StepError } from "../step-error";
 import type { CloudOperations, ControlPlaneInstance } from "./cloud";
-import type { EtcdStartRecord } from "./observation";
+import type { EtcdBootstrapRecord } from "./observation";
 
 const startRecordSchema = z.object({ node: z.string(), instance: z.string(), at: z.iso.datetime() });
 
 /** The S3 records of one cluster that control whether etcd may be bootstrapped. */
-export class EtcdStartRecordStore {
+export class EtcdBootstrapRecordStore {
   readonly #cloud: CloudOperations;
   readonly #prefix: string;
   /** Whether the cluster is known to have had an etcd member. Once true, the value never becomes false again. */
@@ -36,8 +36,8 @@ export class EtcdStartRecordStore {
   }
 
   /** Returns the latest record that allows an instance to bootstrap etcd, or undefined if there is none. */
-  async newest(): Promise<EtcdStartRecord | undefined> {
-    let newest: EtcdStartRecord | undefined;
+  async newest(): Promise<EtcdBootstrapRecord | undefined> {
+    let newest: EtcdBootstrapRecord | undefined;
     for (let attempt = 1; ; attempt += 1) {
       const text = await this.#cloud.record(this.startKey(attempt));
       if (text === undefined) return newest;
@@ -61,7 +61,7 @@ export class EtcdStartRecordStore {
     return `${this.#prefix}.lives.json`;
   }
 
-  #parseRecord(text: string, attempt: number): Omit<EtcdStartRecord, "attempt"> {
+  #parseRecord(text: string, attempt: number): Omit<EtcdBootstrapRecord, "attempt"> {
     try {
       const { node, instance, at } = startRecordSchema.parse(JSON.parse(text));
       return { node, instance, at: new Date(at) };

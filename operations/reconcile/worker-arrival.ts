@@ -15,7 +15,7 @@ import { formatErrorMessage, StepError } from "../step-error";
 import type { TargetGroupsClient, WorkerInstance } from "./cloud";
 import { reconcileTokensAndCsrs } from "./identities";
 import { ClusterSession, type ReconcileDependencies } from "./session";
-import { createWorkerGroupsClient, listGroupsWithOtherHealthyTargets, type WorkerGroup } from "./worker-groups";
+import { createWorkerGroupsClient, listTargetGroupsWithHealthyPeers, type WorkerGroup } from "./worker-groups";
 
 const PAUSE_MILLISECONDS = 5_000;
 /**
@@ -37,7 +37,7 @@ const CSI_DRIVERS_ANNOTATION = "csi.volume.kubernetes.io/nodeid";
  * Waits until a new worker is ready, and then completes its launch lifecycle hook. Throws a `StepError` if the worker
  * isn't ready within `seconds`.
  */
-export async function admitWorkerWhenReady(
+export async function completeLaunchHookWhenReady(
   instanceId: string,
   target: ClusterTarget,
   dependencies: ReconcileDependencies,
@@ -64,7 +64,10 @@ export async function admitWorkerWhenReady(
  * Completes the launch lifecycle hook of recently launched workers that are ready by now. This catches workers that
  * took longer than the Lambda invocations for their launch event.
  */
-export async function admitLateWorkers(target: ClusterTarget, dependencies: ReconcileDependencies): Promise<void> {
+export async function completeLaunchHooksOfLateWorkers(
+  target: ClusterTarget,
+  dependencies: ReconcileDependencies,
+): Promise<void> {
   const since = Date.now() - WORKER_READY_TIMEOUT_SECONDS * 1000;
   const workers = (await dependencies.cloud.workers()).filter(({ launched }) => launched.getTime() > since);
   if (workers.length > 0) await admitReadyWorkers(workers, await ClusterSession.open(target, dependencies));
@@ -124,7 +127,7 @@ async function joinGateways(
   // Only instances in the launch hook are registered, because a recently launched instance may already be terminating,
   // and must then stay deregistered.
   if (!group?.arriving.includes(id)) return undefined;
-  const pendingGroups = (await listGroupsWithOtherHealthyTargets(gateways, group, id)).filter(
+  const pendingGroups = (await listTargetGroupsWithHealthyPeers(gateways, group, id)).filter(
     ({ states }) => states[id] !== "healthy",
   );
   if (pendingGroups.length === 0) return undefined;

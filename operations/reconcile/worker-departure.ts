@@ -13,7 +13,7 @@ import { formatErrorMessage, StepError } from "../step-error";
 import type { WorkerInstance } from "./cloud";
 import { toMetricsLogEntry } from "./health";
 import { ClusterSession, type ReconcileDependencies } from "./session";
-import { createWorkerGroupsClient, listGroupsWithOtherHealthyTargets, type WorkerGroupsClient } from "./worker-groups";
+import { createWorkerGroupsClient, listTargetGroupsWithHealthyPeers, type WorkerGroupsClient } from "./worker-groups";
 
 /**
  * How long a leaving node must be NotReady before it is released without a drain. By then Kubernetes has begun to
@@ -63,7 +63,7 @@ export async function drainSpotInstance(
  */
 async function leaveGateways({ gateways, list }: WorkerGroupsClient, { id, group }: WorkerInstance): Promise<void> {
   const workerGroup = (await list()).find(({ name }) => name === group);
-  for (const { arn } of await listGroupsWithOtherHealthyTargets(gateways, workerGroup, id))
+  for (const { arn } of await listTargetGroupsWithHealthyPeers(gateways, workerGroup, id))
     await gateways.deregister(arn, id);
 }
 

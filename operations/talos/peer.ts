@@ -44,7 +44,7 @@ export function computeTalosFingerprint(certificate: X509Certificate): string {
  * a new certificate when its addresses change. Talos writes `"fingerprint": "..."` for each certificate, and repeats
  * the first one in `--cert-fingerprint '...'`.
  */
-export function findLastConsoleFingerprint(console: string): string | undefined {
+export function findLastCertFingerprintInConsole(console: string): string | undefined {
   return [...console.matchAll(/"fingerprint":\s*"([A-Za-z0-9+/]{43}=)"|--cert-fingerprint '([A-Za-z0-9+/]{43}=)'/g)]
     .map(([, issued, shown]) => issued ?? shown)
     .at(-1);

@@ -17,9 +17,9 @@ import {
 import { CONTROL_PLANE_LOG_FORWARDER_ACCOUNT } from "../../model/add-ons/service-accounts";
 import { planGateways } from "../../model/applications";
 import { getLogGroupName } from "../../model/arns";
-import { VERIFY_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
+import { VERIFY_COMMAND_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
 import type { ByteStream } from "../../pki/age-stream";
-import { callAwsInStep } from "../aws-call";
+import { callAwsOrThrowStepError } from "../aws-call";
 import { createClient, SLOW_CALL_OPTIONS } from "../aws-client";
 import type { ClusterInspectionOptions } from "../certificates/inspect";
 import { checkGatewayTargets } from "../gateways";
@@ -188,7 +188,7 @@ async function listNamespacesWithoutDefaultDeny(api: KubernetesApiConnection): P
     const directions = new Set(
       policies.flatMap(({ metadata, spec }) => (metadata.namespace === name && spec.policyTypes) || []),
     );
-    if (directions.size === 2 || name === "kube-system" || name.startsWith(VERIFY_NAMESPACE_PREFIX)) continue;
+    if (directions.size === 2 || name === "kube-system" || name.startsWith(VERIFY_COMMAND_NAMESPACE_PREFIX)) continue;
     if ((await listKubernetesObjects(api, `/api/v1/namespaces/${name}/pods?limit=1`)).length > 0) open.push(name);
   }
   return open;
@@ -268,7 +268,7 @@ function waitForLogLine({ config, seconds }: VerifyContext, group: string, filte
   const client = createClient(CloudWatchLogsClient, config.account, SLOW_CALL_OPTIONS);
   const query = { logGroupName: group, filterPattern, startTime: Date.now() - 5 * 60_000 };
   return pollUntil(seconds, () =>
-    callAwsInStep("inspect", undefined, "logs:FilterLogEvents", async () => {
+    callAwsOrThrowStepError("inspect", undefined, "logs:FilterLogEvents", async () => {
       for await (const { events = [] } of paginateFilterLogEvents({ client }, { ...query }))
         if (events.length > 0) return true;
       return false;

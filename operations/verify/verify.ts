@@ -2,8 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { KUBE_BENCH_ADD_ON } from "../../model/add-ons/kube-bench";
 import { planGateways } from "../../model/applications";
-import { VERIFY_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
-import { chooseImageName } from "../../model/registries";
+import { VERIFY_COMMAND_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
+import { chooseImageReferenceToPull } from "../../model/registries";
 import { WARNING_DAYS } from "../../model/talos-access";
 import { issueClientCertificateAndKey } from "../../pki/client-certificate";
 import { extractCaPublicData } from "../../pki/issuer";
@@ -44,7 +44,7 @@ export interface VerifyClusterOptions {
 }
 
 /** The access to a cluster that `verify` needs. `api` is undefined if no API server is ready. */
-export type VerifyClusterAccess = Pick<VerifyContext, "config" | "controlPlanes" | "talos"> & {
+export type VerifyCommandConnections = Pick<VerifyContext, "config" | "controlPlanes" | "talos"> & {
   readonly api: KubernetesApiConnection | undefined;
 };
 
@@ -53,14 +53,19 @@ export type VerifyClusterAccess = Pick<VerifyContext, "config" | "controlPlanes"
  * signal.
  */
 export async function verifyCluster(
-  { config, controlPlanes, talos, api }: VerifyClusterAccess,
-  { image = chooseImageName(config, KUBE_BENCH_ADD_ON.image), seconds, tell, cleanUpOnSignal }: VerifyClusterOptions,
+  { config, controlPlanes, talos, api }: VerifyCommandConnections,
+  {
+    image = chooseImageReferenceToPull(config, KUBE_BENCH_ADD_ON.image),
+    seconds,
+    tell,
+    cleanUpOnSignal,
+  }: VerifyClusterOptions,
 ): Promise<readonly VerifyResultRow[]> {
   if (api === undefined)
     throw new ExpectedError(
       `the Kubernetes API does not answer; check it with ${formatCliCommand("status", config.environment)}`,
     );
-  const namespace = `${VERIFY_NAMESPACE_PREFIX}${randomBytes(4).toString("hex")}`;
+  const namespace = `${VERIFY_COMMAND_NAMESPACE_PREFIX}${randomBytes(4).toString("hex")}`;
   const cleanUp = () =>
     deleteKubernetesObject(api, `/api/v1/namespaces/${namespace}`).catch(() =>
       tell(`Could not delete the namespace ${namespace}; delete it with kubectl.`),
@@ -135,12 +140,12 @@ function toResultRow(id: string, check: string, outcome: Promise<VerifyCheckOutc
  * Returns the access for `verify`, with a Talos client certificate that is signed locally with the secrets bundle. The
  * deploy role uses this, because it may read the bundle and so needs no Lambda function to sign.
  */
-export async function createVerifyAccessFromBundle({
+export async function connectForVerifyUsingBundle({
   config,
   target,
   session,
   dependencies: { reach },
-}: RunningEnvironment): Promise<VerifyClusterAccess> {
+}: RunningEnvironment): Promise<VerifyCommandConnections> {
   const api = await (await session()).readyKubernetes();
   const bundle = await new ClusterAccessLookups(config).bundle();
   const client = await issueClientCertificateAndKey({

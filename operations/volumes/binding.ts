@@ -5,7 +5,7 @@ import type { Plan } from "../../model/plan";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "../incidents/procedure";
 import type { KubernetesObjectClient } from "../kubernetes/objects";
-import { type PvcWithSource, RESTORED_NAME_PREFIX } from "./choice";
+import { type PvcWithSource, RESTORED_VOLUME_NAME_PREFIX } from "./choice";
 import { getPvcsApiPath, type PersistentVolume, type PvcManifest } from "./pvcs";
 import type { VolumeSource } from "./sources";
 
@@ -30,7 +30,7 @@ export async function createPvcFromSource(
   const isKeptVolume = id.startsWith("vol-");
   const manifest = fitPvcSizeToSource(claim.manifest, source, isKeptVolume);
   const digest = createHash("sha256").update([environment, claim.title, id].join()).digest("hex");
-  const name = `${RESTORED_NAME_PREFIX}${digest.slice(0, 16)}`;
+  const name = `${RESTORED_VOLUME_NAME_PREFIX}${digest.slice(0, 16)}`;
   if (!isKeptVolume) {
     await createVolumeSnapshot(cluster, name, id, manifest);
     const dataSource = { apiGroup: SNAPSHOT_GROUP, kind: "VolumeSnapshot", name };
@@ -154,7 +154,7 @@ async function createVolumeSnapshot(
       apiVersion,
       kind: "VolumeSnapshot",
       metadata: { name },
-      spec: { source: { volumeSnapshotContentName: `${RESTORED_NAME_PREFIX}${randomUUID()}` } },
+      spec: { source: { volumeSnapshotContentName: `${RESTORED_VOLUME_NAME_PREFIX}${randomUUID()}` } },
     }));
   // `restoreSize` is set to the PVC's request, because the provisioner rejects a smaller request. The snapshot
   // controller fills it in only if it is missing, and would use EBS' whole GiB (updateSnapshotStatus in

@@ -23,7 +23,7 @@ export class NoPvcSourceError extends ExpectedError {}
 export class VolumeStillAttachedError extends ExpectedError {}
 
 /** The name prefix of the PersistentVolumes and VolumeSnapshots that a restore creates. */
-export const RESTORED_NAME_PREFIX = "restored-";
+export const RESTORED_VOLUME_NAME_PREFIX = "restored-";
 
 /**
  * Chooses the source of a PVC: the one whose ID is `wanted`, or else the PVC's volume, or else its newest snapshot. If
@@ -112,7 +112,8 @@ function selectSourcesOfPvc(
   // The volume's tags take precedence. They name the PersistentVolume that the driver created, even if a restore has
   // since given the volume another PersistentVolume.
   const tagged =
-    volume?.persistentVolume ?? (persistentVolume?.startsWith(RESTORED_NAME_PREFIX) ? undefined : persistentVolume);
+    volume?.persistentVolume ??
+    (persistentVolume?.startsWith(RESTORED_VOLUME_NAME_PREFIX) ? undefined : persistentVolume);
   const hasMatchingTags = (source: VolumeSource): boolean =>
     source.pvc === title && (tagged === undefined || source.persistentVolume === tagged);
   return sources.filter((source) => source === volume || hasMatchingTags(source));

@@ -5,7 +5,7 @@
  */
 import { waitFor } from "../incidents/procedure";
 import {
-  ignoreKubernetesStatus,
+  ignoreApiErrorWithStatusCode,
   KubernetesApiError,
   type KubernetesObjectClient,
   RESTORED_FROM_ANNOTATION,
@@ -13,7 +13,7 @@ import {
 import { getPvcsApiPath } from "./pvcs";
 
 /** The settings of an admission policy that rejects empty PVCs during a restore. */
-export interface EmptyPvcGuard {
+export interface EmptyPvcDenyPolicy {
   readonly name: string;
   /** The PVCs to reject, each as "<namespace>/<name>": either only the listed PVC, or all except the listed PVCs. */
   readonly claims: { readonly only: readonly [string] } | { readonly except: readonly string[] };
@@ -31,9 +31,9 @@ const POLICY_BINDINGS_PATH = `/apis/${ADMISSION_API_VERSION}/validatingadmission
 const RECORD_ANNOTATION = "palisade/restore";
 
 /** Creates or updates the admission policy and its binding, and waits until the API server enforces it. */
-export async function createEmptyPvcGuard(
+export async function createEmptyPvcDenyPolicy(
   cluster: KubernetesObjectClient,
-  { name, claims, message, record = {} }: EmptyPvcGuard,
+  { name, claims, message, record = {} }: EmptyPvcDenyPolicy,
 ): Promise<void> {
   const isListed = (titles: readonly string[]): string =>
     titles.length === 0 ? "false" : `request.namespace + '/' + request.name in ${JSON.stringify(titles)}`;
@@ -54,10 +54,10 @@ export async function createEmptyPvcGuard(
     },
   };
   const binding = { metadata: { name }, spec: { policyName: name, validationActions: ["Deny"] } };
-  const created = await cluster.send("POST", ADMISSION_POLICIES_PATH, policy).catch(ignoreKubernetesStatus(409));
+  const created = await cluster.send("POST", ADMISSION_POLICIES_PATH, policy).catch(ignoreApiErrorWithStatusCode(409));
   // An existing admission policy is updated, because this run may have other options than the run that created it.
   if (created === undefined) await cluster.send("PATCH", `${ADMISSION_POLICIES_PATH}/${name}`, policy);
-  await cluster.send("POST", POLICY_BINDINGS_PATH, binding).catch(ignoreKubernetesStatus(409));
+  await cluster.send("POST", POLICY_BINDINGS_PATH, binding).catch(ignoreApiErrorWithStatusCode(409));
 
   const [namespace = "", pvcName] = ("only" in claims ? claims.only[0] : `default/${name}`).split("/");
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1" } } };
@@ -71,7 +71,7 @@ export async function createEmptyPvcGuard(
 }
 
 /** Returns the record that an interrupted run has stored in its admission policy, or undefined if there is none. */
-export async function findPvcGuardResumeRecord<T>(
+export async function findInterruptedRestoreRecord<T>(
   cluster: KubernetesObjectClient,
   name: string,
 ): Promise<T | undefined> {
@@ -82,7 +82,7 @@ export async function findPvcGuardResumeRecord<T>(
   return text === undefined ? undefined : (JSON.parse(text) as T);
 }
 
-export async function deleteEmptyPvcGuard(cluster: KubernetesObjectClient, name: string): Promise<void> {
+export async function deleteEmptyPvcDenyPolicy(cluster: KubernetesObjectClient, name: string): Promise<void> {
   await cluster.delete(`${POLICY_BINDINGS_PATH}/${name}`);
   await cluster.delete(`${ADMISSION_POLICIES_PATH}/${name}`);
 }

@@ -7,7 +7,7 @@ import { formatCliCommand } from "../../policy/spelling";
 import { type ProcedureStep, waitFor } from "../incidents/procedure";
 import type { KubernetesObjectClient } from "../kubernetes/objects";
 import { PERSISTENT_VOLUMES_API_PATH } from "./binding";
-import { createEmptyPvcGuard, deleteEmptyPvcGuard, findPvcGuardResumeRecord } from "./pvc-guard";
+import { createEmptyPvcDenyPolicy, deleteEmptyPvcDenyPolicy, findInterruptedRestoreRecord } from "./pvc-guard";
 import { getPvcsApiPath, type SavedPvc } from "./pvcs";
 
 /** The record of a PVC's replacement. It outlives the PVC, so that an interrupted run can continue. */
@@ -32,7 +32,7 @@ export function findUnfinishedPvcReplacement(
   cluster: KubernetesObjectClient,
   title: string,
 ): Promise<PvcReplacement | undefined> {
-  return findPvcGuardResumeRecord(cluster, toGuardName(title));
+  return findInterruptedRestoreRecord(cluster, toGuardName(title));
 }
 
 /** Returns the steps before and after the creation of the new PVC, and what the user should know about its pods. */
@@ -57,11 +57,11 @@ export async function planPvcReplacement(
     before: [
       {
         text: "Keep controllers from creating an empty PVC with this name",
-        run: () => createEmptyPvcGuard(cluster, { name, claims: { only: [title] }, message, record: replacement }),
+        run: () => createEmptyPvcDenyPolicy(cluster, { name, claims: { only: [title] }, message, record: replacement }),
       },
       { text: `Delete ${title} and its pods, and keep its volume`, run: () => deletePvcAndPods(cluster, replacement) },
     ],
-    after: { text: "Remove the guard of the name", run: () => deleteEmptyPvcGuard(cluster, name) },
+    after: { text: "Remove the guard of the name", run: () => deleteEmptyPvcDenyPolicy(cluster, name) },
   };
 }
 

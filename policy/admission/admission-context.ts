@@ -4,7 +4,7 @@
  */
 import { indexByNamespace, isKind, isNamespace, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { containsUnknownOrSecret, getAtPath, type ResourceValue, toArrayOrEmpty } from "../stack/value";
-import { matchesObjectCreation } from "./matching";
+import { matchRulesApplyToCreateRequest } from "./matching";
 import { isManagedByPalisade, ValidatingPolicyEvaluator } from "./validating-policies";
 
 const GROUP = "admissionregistration.k8s.io";
@@ -15,7 +15,7 @@ const EVERYTHING: ResourceValue = {};
  * Returns whether an object is a mutating webhook configuration or admission policy that isn't Palisade's. A team's own
  * mutation may add a field that validation requires. Palisade's mutations add nothing that validation reads.
  */
-export function isTeamMutatingAdmission(object: KubernetesObject): boolean {
+export function isCustomMutatingWebhookOrPolicy(object: KubernetesObject): boolean {
   return (
     isKind(object, `${GROUP}/MutatingWebhookConfiguration`, `${GROUP}/MutatingAdmissionPolicy`) &&
     !isManagedByPalisade(object)
@@ -65,7 +65,7 @@ export class AdmissionContext {
         one.partial ? `${one.kind} ${String(isNamespace(one) ? one.name : one.namespace)}` : [],
       ),
     );
-    this.mutations = fullObjects.filter(isTeamMutatingAdmission).flatMap(listConstraints);
+    this.mutations = fullObjects.filter(isCustomMutatingWebhookOrPolicy).flatMap(listConstraints);
   }
 
   findNamespace({ namespace }: KubernetesObject): KubernetesObject | undefined {
@@ -85,7 +85,7 @@ export class AdmissionContext {
     if (origin.namespace === "default" && getAtPath(origin.body, "metadata", "namespace") === undefined)
       return "it names no namespace, so its provider chooses one";
     const labels = this.policies.readNamespaceLabels(object.namespace);
-    const isMutated = this.mutations.some((match) => matchesObjectCreation(match, object, labels) !== false);
+    const isMutated = this.mutations.some((match) => matchRulesApplyToCreateRequest(match, object, labels) !== false);
     return isMutated ? "a mutation may change the object first" : undefined;
   }
 

@@ -12,14 +12,14 @@ import { applyLimitRangeDefaults, checkLimitRanges } from "./limit-ranges";
 import { createLabelLookup } from "./matching";
 import {
   type AdmissionObjection,
+  type AdmissionObjectionsByObject,
   type AdmissionUser,
-  markUndecided,
-  type ObjectionsByObject,
+  markObjectionUndecided,
   repeatsObjection,
   toServiceAccountUser,
 } from "./objection";
 import { checkResourceQuotas, type QuotaConsumer } from "./quotas";
-import { isLongLived, listDependentObjects } from "./requests";
+import { isLongLivedKubernetesObject, listControllerCreatedPodsAndPvcs } from "./requests";
 import type { AdmissionRequest } from "./validating-policies";
 
 const REPLICA_SET_CONTROLLER = toServiceAccountUser("kube-system", "replicaset-controller");
@@ -35,7 +35,7 @@ export function evaluateAdmission(
   cluster: readonly KubernetesObject[],
   newObjects: readonly KubernetesObject[],
   user: AdmissionUser,
-): ObjectionsByObject {
+): AdmissionObjectionsByObject {
   const context = new AdmissionContext(cluster);
   const objectionsByObject = new Map(newObjects.map((one): [KubernetesObject, AdmissionObjection[]] => [one, []]));
   const addObjection = (origin: KubernetesObject, objection: AdmissionObjection): void => {
@@ -54,12 +54,12 @@ export function evaluateAdmission(
         ? context.policies.evaluate({ object: origin, origin, user })
         : [];
       for (const one of objections.filter(({ action }) => action !== "undecided"))
-        addObjection(origin, markUndecided(one, "it patches an existing object"));
+        addObjection(origin, markObjectionUndecided(one, "it patches an existing object"));
       continue;
     }
-    const dependents = listDependentObjects(origin, context.list("HorizontalPodAutoscaler", origin));
+    const dependents = listControllerCreatedPodsAndPvcs(origin, context.list("HorizontalPodAutoscaler", origin));
     const requests = [
-      { object: origin, count: Number(isLongLived(origin)), isCertain: true, user },
+      { object: origin, count: Number(isLongLivedKubernetesObject(origin)), isCertain: true, user },
       ...dependents.map((one) => ({ ...one, user: REPLICA_SET_CONTROLLER })),
     ];
     for (const request of requests) {
@@ -68,14 +68,14 @@ export function evaluateAdmission(
       if (!objectionsByObject.has(origin)) continue;
       const reason = request.isCertain ? context.doubtObject(object, origin) : "its operator may change the pod";
       for (const one of evaluateRequest(context, { object, origin, user: request.user }))
-        addObjection(origin, markUndecided(one, reason));
+        addObjection(origin, markObjectionUndecided(one, reason));
     }
     for (const one of findUnknownUsage(context, origin)) addObjection(origin, one);
   }
   for (const inNamespace of consumers.values()) {
     const quotas = inNamespace.slice(0, 1).flatMap(({ origin }) => context.list("ResourceQuota", origin));
     for (const [{ object, origin }, objection] of checkResourceQuotas(inNamespace, quotas))
-      addObjection(origin, markUndecided(objection, context.doubtSettings("ResourceQuota", object)));
+      addObjection(origin, markObjectionUndecided(objection, context.doubtSettings("ResourceQuota", object)));
   }
   return objectionsByObject;
 }
@@ -86,8 +86,8 @@ function evaluateRequest(context: AdmissionContext, request: AdmissionRequest): 
   const limits = checkLimitRanges(object, context.list("LimitRange", object));
   const security = checkPodSecurity(object, context.findNamespace(object));
   return [
-    ...limits.map((objection) => markUndecided(objection, context.doubtSettings("LimitRange", object))),
-    ...security.map((objection) => markUndecided(objection, context.doubtSettings("Namespace", object))),
+    ...limits.map((objection) => markObjectionUndecided(objection, context.doubtSettings("LimitRange", object))),
+    ...security.map((objection) => markObjectionUndecided(objection, context.doubtSettings("Namespace", object))),
     ...context.policies.evaluate(request),
   ];
 }
@@ -105,7 +105,10 @@ function checkPodSecurity(
   return (level === "restricted" ? checkRestrictedPodSecurity(pod) : checkBaselinePodSecurity(pod))
     .filter(({ outcome }) => outcome !== "pass")
     .map(({ outcome, message }) =>
-      markUndecided({ action: outcome === "fail" ? "deny" : "undecided", source: "PodSecurity", message }, reason),
+      markObjectionUndecided(
+        { action: outcome === "fail" ? "deny" : "undecided", source: "PodSecurity", message },
+        reason,
+      ),
     );
 }
 

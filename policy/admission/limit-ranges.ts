@@ -1,6 +1,11 @@
 /** Applies a namespace's LimitRanges to a pod or a PVC (plugin/pkg/admission/limitranger in Kubernetes). */
-import { getObjectField, isKind, type KubernetesObject, listElementFields } from "../kubernetes/kubernetes-objects";
-import { getNestedField, type NamedField } from "../machine-config/machine-config";
+import {
+  getObjectField,
+  isKind,
+  type KubernetesObject,
+  listElementsOrUnknownField,
+} from "../kubernetes/kubernetes-objects";
+import { getNestedField, type ValueWithFieldPath } from "../machine-config/machine-config";
 import {
   containsUnknownOrSecret,
   getAtPath,
@@ -17,9 +22,9 @@ const SOURCE = "LimitRange";
 const CONTAINER_LISTS = ["initContainers", "containers"];
 
 /** Amounts of resources by the resource's name, such as "memory", in base units such as bytes or CPU cores. */
-export type ResourceAmounts = Readonly<Record<string, number>>;
+export type QuantitiesByResourceName = Readonly<Record<string, number>>;
 /** The resource requests and limits of a container, a pod or a PVC. */
-export type RequestsAndLimits = Readonly<Record<"requests" | "limits", ResourceAmounts>>;
+export type RequestsAndLimits = Readonly<Record<"requests" | "limits", QuantitiesByResourceName>>;
 
 /** Returns an object's entries without the null ones, or an empty object for any other value. */
 function asMap(value: ResourceValue | undefined): ResourceProperties {
@@ -27,7 +32,7 @@ function asMap(value: ResourceValue | undefined): ResourceProperties {
 }
 
 /** Parses a map of Kubernetes quantities into numbers, and leaves out entries that are unknown or invalid. */
-export function readResourceAmounts(value: ResourceValue | undefined): ResourceAmounts {
+export function parseResourceQuantities(value: ResourceValue | undefined): QuantitiesByResourceName {
   return Object.fromEntries(
     Object.entries(asMap(value)).flatMap(([name, text]) => {
       const amount = isUnknownOrSecret(text) ? undefined : parseQuantity(text);
@@ -40,8 +45,8 @@ export function readResourceAmounts(value: ResourceValue | undefined): ResourceA
 export function readRequestsAndLimits(holder: ResourceValue | undefined): RequestsAndLimits {
   const resources = getAtPath(holder, "resources");
   return {
-    requests: readResourceAmounts(getAtPath(resources, "requests")),
-    limits: readResourceAmounts(getAtPath(resources, "limits")),
+    requests: parseResourceQuantities(getAtPath(resources, "requests")),
+    limits: parseResourceQuantities(getAtPath(resources, "limits")),
   };
 }
 
@@ -85,12 +90,12 @@ export function applyLimitRangeDefaults(pod: KubernetesObject, ranges: readonly 
 }
 
 /** Returns the init containers and the regular containers of a Pod, each with its field path. */
-export function listPodContainers(pod: KubernetesObject): readonly NamedField[] {
-  return CONTAINER_LISTS.flatMap((name) => listElementFields(getObjectField(pod, "spec", name)));
+export function listPodContainers(pod: KubernetesObject): readonly ValueWithFieldPath[] {
+  return CONTAINER_LISTS.flatMap((name) => listElementsOrUnknownField(getObjectField(pod, "spec", name)));
 }
 
 /** Returns the reason why the requests and limits of a pod or a PVC can't be determined, or undefined if they can. */
-export function explainUnknownAmounts(object: KubernetesObject): string | undefined {
+export function explainUnknownRequestsAndLimits(object: KubernetesObject): string | undefined {
   const specResources = getObjectField(object, "spec", "resources");
   if (!isKind(object, "/Pod"))
     return containsUnknownOrSecret(specResources.value) ? `${specResources.field} is not known` : undefined;
@@ -108,7 +113,7 @@ export function explainUnknownAmounts(object: KubernetesObject): string | undefi
  * running, so its resources add to those of the containers that start after it.
  */
 export function sumPodResources({ body }: KubernetesObject): RequestsAndLimits {
-  const sum = (kind: keyof RequestsAndLimits): ResourceAmounts => {
+  const sum = (kind: keyof RequestsAndLimits): QuantitiesByResourceName => {
     const lasting: Record<string, number> = {};
     const peak: Record<string, number> = {};
     for (const list of CONTAINER_LISTS) {
@@ -142,7 +147,7 @@ export function checkLimitRanges(
   ranges: readonly KubernetesObject[],
 ): readonly AdmissionObjection[] {
   if (!isKind(object, "/Pod", "/PersistentVolumeClaim")) return [];
-  const unknown = explainUnknownAmounts(object);
+  const unknown = explainUnknownRequestsAndLimits(object);
   if (unknown !== undefined)
     return ranges.length > 0 ? [{ action: "undecided", source: SOURCE, message: unknown }] : [];
   const check = (type: string, field: string, resources: RequestsAndLimits): readonly string[] =>
@@ -173,7 +178,7 @@ function checkRequests(field: string, { requests, limits }: RequestsAndLimits): 
 /** Returns a message for each `min`, `max` or `maxLimitRequestRatio` of a LimitRange's entry that is violated. */
 function checkRange(item: ResourceValue, field: string, { requests, limits }: RequestsAndLimits): readonly string[] {
   const listBounds = (key: string): readonly (readonly [string, number])[] =>
-    Object.entries(readResourceAmounts(getAtPath(item, key)));
+    Object.entries(parseResourceQuantities(getAtPath(item, key)));
   return [
     ...listBounds("min")
       .filter(([name, min]) => [requests[name] ?? -1, limits[name] ?? min].some((amount) => exceedsLimit(min, amount)))
@@ -195,11 +200,13 @@ function checkRange(item: ResourceValue, field: string, { requests, limits }: Re
  */
 function warnOfEvictions(pod: KubernetesObject): readonly AdmissionObjection[] {
   const limit = sumPodResources(pod).limits["ephemeral-storage"];
-  return listElementFields(getObjectField(pod, "spec", "volumes")).flatMap((volume): readonly AdmissionObjection[] => {
-    const { field, value } = getNestedField(volume, "emptyDir");
-    const size = readResourceAmounts(value)["sizeLimit"];
-    if (limit === undefined || size === undefined || size <= limit || getAtPath(value, "medium")) return [];
-    const message = `${field} may hold ${formatQuantity(size)}, but the pod is evicted above ${formatQuantity(limit)}; raise resources.limits.ephemeral-storage`;
-    return [{ action: "warn", source: SOURCE, message }];
-  });
+  return listElementsOrUnknownField(getObjectField(pod, "spec", "volumes")).flatMap(
+    (volume): readonly AdmissionObjection[] => {
+      const { field, value } = getNestedField(volume, "emptyDir");
+      const size = parseResourceQuantities(value)["sizeLimit"];
+      if (limit === undefined || size === undefined || size <= limit || getAtPath(value, "medium")) return [];
+      const message = `${field} may hold ${formatQuantity(size)}, but the pod is evicted above ${formatQuantity(limit)}; raise resources.limits.ephemeral-storage`;
+      return [{ action: "warn", source: SOURCE, message }];
+    },
+  );
 }

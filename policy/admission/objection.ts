@@ -26,13 +26,13 @@ export interface AdmissionObjection {
  * Turns an objection into an undecided one, and appends the reason to its message. The objection is returned unchanged
  * if there is no reason, or if it is undecided already.
  */
-export function markUndecided(objection: AdmissionObjection, reason: string | undefined): AdmissionObjection {
+export function markObjectionUndecided(objection: AdmissionObjection, reason: string | undefined): AdmissionObjection {
   if (reason === undefined || objection.action === "undecided") return objection;
   return { ...objection, action: "undecided", message: `${objection.message} (${reason})` };
 }
 
 /**
- * Returns whether an objection repeats an earlier one, possibly with the reason that `markUndecided` appends. Only the
+ * Returns whether an objection repeats an earlier one, possibly with the reason that `markObjectionUndecided` appends. Only the
  * start of the message is compared, and not its wording. The reason has no field of its own, because objections are
  * printed as JSON.
  */
@@ -41,7 +41,7 @@ export function repeatsObjection(objection: AdmissionObjection, earlier: Admissi
 }
 
 /** The objections of admission control to each evaluated object. An empty list means that the object is admitted. */
-export type ObjectionsByObject = ReadonlyMap<KubernetesObject, readonly AdmissionObjection[]>;
+export type AdmissionObjectionsByObject = ReadonlyMap<KubernetesObject, readonly AdmissionObjection[]>;
 
 /** The user who sends a request to the API server, in the form of `request.userInfo`. */
 export interface AdmissionUser {

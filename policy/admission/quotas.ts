@@ -7,16 +7,16 @@ import { getApiGroup, isKind, type KubernetesObject } from "../kubernetes/kubern
 import { getAtPath, toArrayOrEmpty } from "../stack/value";
 import {
   exceedsLimit,
-  explainUnknownAmounts,
+  explainUnknownRequestsAndLimits,
   listPodContainers,
-  type ResourceAmounts,
+  parseResourceQuantities,
+  type QuantitiesByResourceName,
   readRequestsAndLimits,
-  readResourceAmounts,
   sumPodResources,
 } from "./limit-ranges";
 import type { AdmissionObjection } from "./objection";
 import { formatQuantity } from "./quantity";
-import { type DependentObject, toPluralResourceName } from "./requests";
+import { type ControllerCreatedPodOrPvc, toPluralResourceName } from "./requests";
 
 const SOURCE = "ResourceQuota";
 /** Matches the resources whose number a ResourceQuota can also limit without the prefix "count/". */
@@ -32,13 +32,13 @@ const COMPUTE_QUOTA_NAME = /^(?:(requests|limits)\.)?(cpu|memory)$/;
  * An object that counts against a ResourceQuota. The user wrote `origin`, and `object` is either that object or one
  * that a controller creates for it.
  */
-export interface QuotaConsumer extends Pick<DependentObject, "object" | "count"> {
+export interface QuotaConsumer extends Pick<ControllerCreatedPodOrPvc, "object" | "count"> {
   readonly origin: KubernetesObject;
 }
 
 interface MeasuredConsumer extends QuotaConsumer {
   /** The amounts that one copy of the object counts against quotas. */
-  readonly usage: ResourceAmounts;
+  readonly usage: QuantitiesByResourceName;
 }
 
 type QuotaDenial = readonly [consumer: QuotaConsumer, objection: AdmissionObjection];
@@ -54,7 +54,7 @@ export function checkResourceQuotas(
       ({ body }) =>
         toArrayOrEmpty(getAtPath(body, "spec", "scopes")).length === 0 && !getAtPath(body, "spec", "scopeSelector"),
     )
-    .flatMap(({ body }) => Object.entries(readResourceAmounts(getAtPath(body, "spec", "hard"))));
+    .flatMap(({ body }) => Object.entries(parseResourceQuantities(getAtPath(body, "spec", "hard"))));
   if (bounds.length === 0) return [];
   const measured = consumers.map((consumer) => ({ ...consumer, usage: measureUsage(consumer.object) }));
   return bounds.flatMap(([name, hard]) => checkHardLimit(measured, name, hard));
@@ -103,14 +103,14 @@ export function removeNeededQuotaAmount(message: string): string {
 /** Returns the paths of the container requests or limits that a quota requires and that a Pod doesn't set. */
 function listUnsetFields(object: KubernetesObject, quotaName: string): readonly string[] {
   const [, kind = "requests", name] = COMPUTE_QUOTA_NAME.exec(quotaName) ?? [];
-  if (name === undefined || !isKind(object, "/Pod") || explainUnknownAmounts(object) !== undefined) return [];
+  if (name === undefined || !isKind(object, "/Pod") || explainUnknownRequestsAndLimits(object) !== undefined) return [];
   return listPodContainers(object)
     .filter(({ value }) => getAtPath(value, "resources", kind, name) === undefined)
     .map(({ field }) => `${field}.resources.${kind}.${name}`);
 }
 
 /** Returns how much one object counts against quotas, keyed by the names in a ResourceQuota's `spec.hard`. */
-function measureUsage(object: KubernetesObject): ResourceAmounts {
+function measureUsage(object: KubernetesObject): QuantitiesByResourceName {
   const group = getApiGroup(object);
   const resource = toPluralResourceName(object);
   const counts = {
@@ -119,14 +119,14 @@ function measureUsage(object: KubernetesObject): ResourceAmounts {
   };
   if (isKind(object, "/Service")) return { ...counts, ...measureService(object) };
   if (isKind(object, "/PersistentVolumeClaim")) return { ...counts, ...measurePvc(object) };
-  if (!isKind(object, "/Pod") || explainUnknownAmounts(object) !== undefined) return counts;
+  if (!isKind(object, "/Pod") || explainUnknownRequestsAndLimits(object) !== undefined) return counts;
   const { requests, limits } = sumPodResources(object);
-  const addPrefix = (prefix: string, amounts: ResourceAmounts): ResourceAmounts =>
+  const addPrefix = (prefix: string, amounts: QuantitiesByResourceName): QuantitiesByResourceName =>
     Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [`${prefix}.${name}`, amount]));
   return { ...counts, ...requests, ...addPrefix("requests", requests), ...addPrefix("limits", limits) };
 }
 
-function measureService({ body }: KubernetesObject): ResourceAmounts {
+function measureService({ body }: KubernetesObject): QuantitiesByResourceName {
   const type = getAtPath(body, "spec", "type");
   if (type !== "NodePort" && type !== "LoadBalancer") return {};
   const isAllocated = getAtPath(body, "spec", "allocateLoadBalancerNodePorts") !== false;
@@ -136,7 +136,7 @@ function measureService({ body }: KubernetesObject): ResourceAmounts {
   return { "services.nodeports": ports.length, "services.loadbalancers": Number(type === "LoadBalancer") };
 }
 
-function measurePvc({ body }: KubernetesObject): ResourceAmounts {
+function measurePvc({ body }: KubernetesObject): QuantitiesByResourceName {
   const storage = readRequestsAndLimits(body["spec"]).requests["storage"] ?? 0;
   const storageClass = getAtPath(body, "spec", "storageClassName");
   const prefix = `${String(storageClass)}.storageclass.storage.k8s.io/`;

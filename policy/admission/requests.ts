@@ -8,7 +8,7 @@ import {
   getObjectField,
   isKind,
   type KubernetesObject,
-  listElementFields,
+  listElementsOrUnknownField,
 } from "../kubernetes/kubernetes-objects";
 import { getNestedField } from "../machine-config/machine-config";
 import {
@@ -25,7 +25,7 @@ import {
 /**
  * A pod or a PVC that a controller creates for an owner. The object's `field` is the path of its template in the owner.
  */
-export interface DependentObject {
+export interface ControllerCreatedPodOrPvc {
   readonly object: KubernetesObject;
   /**
    * The minimum number of copies that exist at the same time. It is 0 for short-lived objects, such as the pods of a
@@ -47,10 +47,10 @@ const BUILT_IN_WORKLOAD_KINDS = [...REPLICATED_KINDS, "apps/DaemonSet", "batch/C
  *
  * @param autoscalers The HorizontalPodAutoscalers of the owner's namespace.
  */
-export function listDependentObjects(
+export function listControllerCreatedPodsAndPvcs(
   owner: KubernetesObject,
   autoscalers: readonly KubernetesObject[],
-): readonly DependentObject[] {
+): readonly ControllerCreatedPodOrPvc[] {
   const pod = findPodSpec(owner);
   if (pod === undefined || owner.partial || isKind(owner, "/PodTemplate")) return [];
   const replicas = isKind(owner, ...REPLICATED_KINDS) ? countReplicas(owner, autoscalers) : 1;
@@ -58,17 +58,17 @@ export function listDependentObjects(
   // The replicas of a deployed workload don't count for quotas. An autoscaler or a user may have changed their number
   // since, and that must not fail an update.
   const isDeployed = typeof getAtPath(owner.body, "status", "observedGeneration") === "number";
-  const isCounted = isKind(owner, "/Pod", ...REPLICATED_KINDS) && isLongLived(owner) && !isDeployed;
-  const create = (kind: string, field: string, template: ResourceValue | undefined): DependentObject => ({
+  const isCounted = isKind(owner, "/Pod", ...REPLICATED_KINDS) && isLongLivedKubernetesObject(owner) && !isDeployed;
+  const create = (kind: string, field: string, template: ResourceValue | undefined): ControllerCreatedPodOrPvc => ({
     object: { ...owner, apiVersion: "v1", kind, name: UNKNOWN, body: buildDependentBody(owner, kind, template), field },
     count: isCounted && replicas !== UNKNOWN ? replicas : 0,
     isCertain: isKind(owner, "/Pod", ...BUILT_IN_WORKLOAD_KINDS),
   });
   const pvcs = [
     ...(isKind(owner, "apps/StatefulSet")
-      ? listElementFields(getObjectField(owner, "spec", "volumeClaimTemplates"))
+      ? listElementsOrUnknownField(getObjectField(owner, "spec", "volumeClaimTemplates"))
       : []),
-    ...listElementFields(getNestedField(pod.spec, "volumes")).map((volume) =>
+    ...listElementsOrUnknownField(getNestedField(pod.spec, "volumes")).map((volume) =>
       getNestedField(volume, "ephemeral", "volumeClaimTemplate"),
     ),
   ].flatMap(({ field, value }) => (isObjectValue(value) ? create("PersistentVolumeClaim", field, value) : []));
@@ -106,7 +106,7 @@ function buildDependentBody(
 /**
  * Returns whether an object stays in the cluster, which is false for a Pod that runs to completion and for a Helm hook.
  */
-export function isLongLived(object: KubernetesObject): boolean {
+export function isLongLivedKubernetesObject(object: KubernetesObject): boolean {
   const runsToCompletion =
     isKind(object, "/Pod") && (getAtPath(object.body, "spec", "restartPolicy") ?? "Always") !== "Always";
   return !runsToCompletion && getAtPath(object.body, "metadata", "annotations", "helm.sh/hook") === undefined;
@@ -138,8 +138,8 @@ export function buildCreateRequestBody(object: KubernetesObject): ResourceProper
   const named = isObjectValue(metadata)
     ? {
         ...metadata,
-        name: toNameInCluster(object.name),
-        ...(namespace !== undefined && { namespace: toNameInCluster(namespace) }),
+        name: predictObjectNameInCluster(object.name),
+        ...(namespace !== undefined && { namespace: predictObjectNameInCluster(namespace) }),
       }
     : (metadata ?? {});
   const created: ResourceProperties = { ...rest, apiVersion, kind, metadata: named };
@@ -169,7 +169,7 @@ function addWeights(spec: ResourceProperties): ResourceProperties {
  * Returns the name that an object would have in the cluster. An object that Pulumi has yet to auto-name has its URN as
  * its name, and will get the resource's name and a random suffix, for which zeros are used here.
  */
-export function toNameInCluster(name: KubernetesObject["name"]): KubernetesObject["name"] {
+export function predictObjectNameInCluster(name: KubernetesObject["name"]): KubernetesObject["name"] {
   return typeof name === "string" && name.startsWith("urn:") ? `${name.split("::").at(-1)}-00000000` : name;
 }
 

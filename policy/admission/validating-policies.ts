@@ -11,9 +11,9 @@ import {
   UNKNOWN,
 } from "../stack/value";
 import { addCelVariables, type CelScope, convertToCel, evaluateCelExpression } from "./cel";
-import { createLabelLookup, type LabelLookup, matchesLabelSelector, matchesObjectCreation } from "./matching";
-import { type AdmissionObjection, type AdmissionUser, markUndecided } from "./objection";
-import { buildCreateRequestBody, toNameInCluster, toPluralResourceName } from "./requests";
+import { createLabelLookup, type LabelLookup, matchesLabelSelector, matchRulesApplyToCreateRequest } from "./matching";
+import { type AdmissionObjection, type AdmissionUser, markObjectionUndecided } from "./objection";
+import { buildCreateRequestBody, predictObjectNameInCluster, toPluralResourceName } from "./requests";
 
 export const ADMISSION_POLICY_KIND = "admissionregistration.k8s.io/ValidatingAdmissionPolicy";
 const NAME_LABEL = "kubernetes.io/metadata.name";
@@ -73,7 +73,7 @@ export class ValidatingPolicyEvaluator {
         const paramKind = getAtPath(policy.body, "spec", "paramKind", "kind");
         return [
           {
-            name: String(toNameInCluster(policy.name)),
+            name: String(predictObjectNameInCluster(policy.name)),
             spec: getAtPath(policy.body, "spec"),
             binding: getAtPath(body, "spec"),
             action: actions.includes("Deny") ? "deny" : "warn",
@@ -89,17 +89,17 @@ export class ValidatingPolicyEvaluator {
     const labels = this.readNamespaceLabels(isNamespace(object) ? object.name : object.namespace);
     const scopes = new Map<boolean, CelScope>();
     return this.policies.flatMap((policy) => {
-      const matchesPolicy = matchesObjectCreation(getAtPath(policy.spec, "matchConstraints"), object, labels);
+      const matchesPolicy = matchRulesApplyToCreateRequest(getAtPath(policy.spec, "matchConstraints"), object, labels);
       if (matchesPolicy === false) return [];
       const matches = areAllTrue([
         matchesPolicy,
-        matchesObjectCreation(getAtPath(policy.binding, "matchResources"), object, labels),
+        matchRulesApplyToCreateRequest(getAtPath(policy.binding, "matchResources"), object, labels),
       ]);
       if (matches === false) return [];
       const scope = getOrCompute(scopes, policy.isPalisades, () => this.createScope(request, policy.isPalisades));
       const objections = this.evaluateWithParameters(policy, request, scope);
       return objections.map((one) =>
-        markUndecided(one, matches === UNKNOWN ? "it is not known whether the policy applies" : undefined),
+        markObjectionUndecided(one, matches === UNKNOWN ? "it is not known whether the policy applies" : undefined),
       );
     });
   }
@@ -112,20 +112,20 @@ export class ValidatingPolicyEvaluator {
     if (name === undefined) return undefined;
     const namespace = this.namespaces.get(name);
     return (key) => {
-      if (key === NAME_LABEL) return toNameInCluster(name);
+      if (key === NAME_LABEL) return predictObjectNameInCluster(name);
       return namespace ? createLabelLookup(namespace)(key) : UNKNOWN;
     };
   }
 
   private createScope({ object, user }: AdmissionRequest, isPalisadesPolicy: boolean): CelScope {
-    const name = toNameInCluster(object.namespace ?? "");
+    const name = predictObjectNameInCluster(object.namespace ?? "");
     const group = getApiGroup(object);
     const version = object.apiVersion.split("/").at(-1) ?? "";
     const request: ResourceProperties = {
       operation: "CREATE",
       kind: { group, version, kind: object.kind },
       resource: { group, version, resource: toPluralResourceName(object) },
-      name: toNameInCluster(object.name),
+      name: predictObjectNameInCluster(object.name),
       namespace: name,
       // For a team's admission policy, the user who creates a pod or PVC from a template is unknown, because each kind
       // of workload has its own controller. Palisade's policies don't tell the controllers apart.
@@ -159,7 +159,9 @@ export class ValidatingPolicyEvaluator {
       );
     const reference = getAtPath(policy.binding, "paramRef");
     if (reference === undefined || getAtPath(policy.spec, "paramKind") === undefined) return evaluate();
-    const parameters = policy.candidates.filter((one) => isSelectedParameter(reference, one, request.object.namespace));
+    const parameters = policy.candidates.filter((one) =>
+      isSelectedByParamRef(reference, one, request.object.namespace),
+    );
     if (parameters.length > 0) return parameters.flatMap(evaluate);
     if (getAtPath(reference, "parameterNotFoundAction") === "Allow") return [];
     return [{ action: "undecided", source: policy.name, message: "only the cluster has the policy's parameters" }];
@@ -171,7 +173,7 @@ export function isManagedByPalisade(object: KubernetesObject): boolean {
 }
 
 /** Returns whether a binding's `paramRef` selects the candidate as the parameter for a request in a namespace. */
-export function isSelectedParameter(
+export function isSelectedByParamRef(
   reference: ResourceValue,
   candidate: KubernetesObject,
   namespace: KubernetesObject["namespace"],
@@ -216,7 +218,7 @@ function evaluateValidations(
       messageResult !== undefined && "value" in messageResult
         ? redact(String(messageResult.value))
         : String(getAtPath(validation, "message") ?? `failed expression: ${readExpression(validation)}`);
-    return [markUndecided({ action, source, message, validation: index }, obstacle)];
+    return [markObjectionUndecided({ action, source, message, validation: index }, obstacle)];
   });
 }
 

@@ -3,7 +3,7 @@
 import {
   type CheckResult,
   defineStackPolicy,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   PASS,
   requireThat,
@@ -21,7 +21,7 @@ import {
   isUnknownOrSecret,
   type MaybeUnknown,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   UNKNOWN,
 } from "../stack/value";
 import {
@@ -54,7 +54,7 @@ export const backupsLockedAndRetainedPolicy = defineStackPolicy({
   evaluate: (stack) => {
     const { home, all } = findBackupBuckets(stack);
     return [
-      ...evaluateEach(all, (bucket) => [
+      ...evaluateEachResource(all, (bucket) => [
         checkBucketIsPrivate(stack, bucket),
         checkBucketVersioning(stack, bucket),
         requireThat(hasObjectLock(stack, bucket), "must have object lock"),
@@ -186,7 +186,7 @@ export const secretsBundleReplicatedPolicy = defineStackPolicy({
     "Set palisade:backups, or add replicas to the aws.secretsmanager.Secret, each with a kmsKeyId of its region.",
   evaluate: (stack) =>
     listSecretsBundleSecrets(stack).flatMap((secret) => {
-      const replicas = toListOrHidden(getAtPath(secret.props, "replicas"));
+      const replicas = toListUnlessUnknownOrSecret(getAtPath(secret.props, "replicas"));
       if (isUnknownOrSecret(replicas)) return toPolicyResults(secret.urn, [undecided("replicas is not known")]);
       // A secrets bundle that is saved with the backups needs no replica. It is copied with them, which
       // `backupsReplicatedPolicy` checks.

@@ -21,13 +21,13 @@ import {
   type MaybeUnknown,
   parseBooleanValue,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   UNKNOWN,
 } from "../stack/value";
 import {
+  listJobEnvVarValues,
   listJobsWithPurpose,
-  listJobVariableValues,
-  listResourcesNamedInVariables,
+  listResourcesNamedInJobEnvVars,
   type ScheduledJobTarget,
 } from "./jobs";
 
@@ -139,7 +139,7 @@ export function listEnabledBucketRulePaths(
   setting: MaybeUnknown<ResourceView | undefined>,
 ): readonly PropertyPath[] | undefined {
   if (setting === UNKNOWN) return undefined;
-  const rules = toListOrHidden(getAtPath(setting?.props, "rules"));
+  const rules = toListUnlessUnknownOrSecret(getAtPath(setting?.props, "rules"));
   if (isUnknownOrSecret(rules)) return undefined;
   return rules.flatMap((rule, index) => (getAtPath(rule, "status") === "Disabled" ? [] : [["rules", index]]));
 }
@@ -204,13 +204,13 @@ export function listAuditBuckets(stack: StackView): readonly ResourceView[] {
 }
 
 /** Returns the buckets that a job target's environment variables refer to, by name, S3 URL or ARN. */
-export function listJobTargetBuckets(stack: StackView, target: ScheduledJobTarget): readonly ResourceView[] {
-  const names = listJobVariableValues(target).map(
+export function listBucketsNamedInJobEnvVars(stack: StackView, target: ScheduledJobTarget): readonly ResourceView[] {
+  const names = listJobEnvVarValues(target).map(
     (value) => value.replace(/^(?:s3:\/\/|arn:[\w-]+:s3:::)/, "").split("/")[0] ?? "",
   );
   return [
     ...names.flatMap((name) => stack.identified(name, [S3_BUCKET]) ?? []),
-    ...listResourcesNamedInVariables(stack, target, S3_BUCKET),
+    ...listResourcesNamedInJobEnvVars(stack, target, S3_BUCKET),
   ];
 }
 
@@ -220,7 +220,7 @@ export function listJobTargetBuckets(stack: StackView, target: ScheduledJobTarge
  */
 export const findBackupBuckets = memoizePerStack((stack) => {
   const written = listJobsWithPurpose(stack, "etcd-backup").flatMap((job) =>
-    job.targets.flatMap((target) => listJobTargetBuckets(stack, target)),
+    job.targets.flatMap((target) => listBucketsNamedInJobEnvVars(stack, target)),
   );
   const named = new Set([...listBucketsWithRole(stack, "backups"), ...written]);
   const copies = new Set(

@@ -15,15 +15,15 @@ import { formatDocsPath } from "../spelling";
 import { findEnvironmentComponent } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
 import { isUnknownOrSecret } from "../stack/value";
-import { checkBucketUsesCustomerKey, findBackupBuckets, listJobTargetBuckets } from "./buckets";
+import { checkBucketUsesCustomerKey, findBackupBuckets, listBucketsNamedInJobEnvVars } from "./buckets";
 import {
   checkBestJob,
   checkJobRaisesAlarm,
-  evaluateBestJob,
   evaluateJobSchedule,
-  findJobVariable,
+  findJobEnvVar,
+  listJobEnvVarValues,
   listJobsWithPurpose,
-  listJobVariableValues,
+  requireOnePassingScheduledJob,
   type ScheduledJobTarget,
 } from "./jobs";
 
@@ -80,7 +80,7 @@ export const etcdSnapshotsEncryptedPolicy = defineStackPolicy({
   evaluate: (stack) => {
     const backups = evaluateBackupJobs(stack, (target) => [
       checkAgeRecipients(target),
-      listJobTargetBuckets(stack, target).length > 0
+      listBucketsNamedInJobEnvVars(stack, target).length > 0
         ? PASS
         : undecided("the bucket that it writes to is not in the stack"),
     ]);
@@ -94,7 +94,7 @@ export const etcdSnapshotsEncryptedPolicy = defineStackPolicy({
 });
 
 function checkAgeRecipients(target: ScheduledJobTarget): CheckResult {
-  const [name, value] = findJobVariable(target, RECIPIENTS_VARIABLE) ?? [];
+  const [name, value] = findJobEnvVar(target, RECIPIENTS_VARIABLE) ?? [];
   if (name === undefined)
     return target.mayHaveMoreVariables
       ? undecided("its age recipients are not known")
@@ -116,7 +116,7 @@ export const backupUsesOnlyTalosBackupRolePolicy = defineStackPolicy({
   remediation: `Give the backup a client certificate with the role ${TALOS_BACKUP_ROLE}, and set TALOS_ROLE to it.`,
   evaluate: (stack) =>
     evaluateBackupJobs(stack, (target) => {
-      const roles = listJobVariableValues(target).flatMap((text) => text.match(/\bos:[a-z:]+/g) ?? []);
+      const roles = listJobEnvVarValues(target).flatMap((text) => text.match(/\bos:[a-z:]+/g) ?? []);
       if (roles.length === 0) return [undecided("its role in the Talos API is not known")];
       const isAlone = roles.every((role) => role === TALOS_BACKUP_ROLE);
       return [requireThat(isAlone, `its role in the Talos API must be ${TALOS_BACKUP_ROLE} alone`)];
@@ -197,7 +197,7 @@ export const caExpiryMonitoredPolicy = defineStackPolicy({
   references: ["AWS FSBP ACM.1"],
   remediation: `Set WARNING_DAYS of the monitor to ${WARNING_DAYS} or more.`,
   evaluate: (stack) =>
-    evaluateBestJob(stack, "certificate-monitor", ({ targets }) =>
+    requireOnePassingScheduledJob(stack, "certificate-monitor", ({ targets }) =>
       targets.map((target) =>
         checkMonitorVariable(
           target,
@@ -226,7 +226,7 @@ export const caFingerprintPinnedPolicy = defineStackPolicy({
     const monitors = checkBestJob(stack, "certificate-monitor", ({ targets }) => [
       // A stack output for the fingerprint isn't required while the fingerprint is hidden, because the engine leaves
       // out an output that isn't known yet.
-      targets.some((target) => isUnknownOrSecret(findJobVariable(target, /FINGERPRINT/i)?.[1])) ? PASS : outputCheck,
+      targets.some((target) => isUnknownOrSecret(findJobEnvVar(target, /FINGERPRINT/i)?.[1])) ? PASS : outputCheck,
       ...targets.map((target) =>
         checkMonitorVariable(target, /FINGERPRINT/i, "CA_FINGERPRINTS", areFingerprints, "list SHA-256 fingerprints"),
       ),
@@ -265,7 +265,7 @@ function checkMonitorVariable(
   isValid: (text: string) => boolean,
   requirement: string,
 ): CheckResult {
-  const [name, value] = findJobVariable(target, namePattern) ?? [];
+  const [name, value] = findJobEnvVar(target, namePattern) ?? [];
   if (name === undefined)
     return target.mayHaveMoreVariables ? undecided(`${defaultName} is not known`) : fail(`must have ${defaultName}`);
   // A hidden CA_FINGERPRINTS passes, because a fingerprint cannot be known before its certificate is created.

@@ -4,10 +4,10 @@ import {
   type CheckResult,
   fail,
   type PolicyResult,
-  pickBestChecks,
+  pickChecksOfBestCandidate,
   requireThat,
   toPolicyResults,
-  toResultsIfApplicable,
+  toPolicyResultsIfApplicable,
   undecided,
 } from "../definition";
 import {
@@ -144,7 +144,7 @@ export function listJobsWithPurpose(stack: StackView, purpose: ScheduledJobPurpo
  * Returns the resources of a type that a job target's environment variables refer to. Resources that don't exist yet
  * are found through the engine's dependencies.
  */
-export function listResourcesNamedInVariables(
+export function listResourcesNamedInJobEnvVars(
   stack: StackView,
   target: ScheduledJobTarget,
   type: string,
@@ -152,17 +152,17 @@ export function listResourcesNamedInVariables(
   const { resource, variables } = target;
   const paths = resource === undefined ? [] : Object.keys(variables).map((name) => ["environment", "variables", name]);
   return [
-    ...listJobVariableValues(target).flatMap((value) => stack.identified(value, [type]) ?? []),
+    ...listJobEnvVarValues(target).flatMap((value) => stack.identified(value, [type]) ?? []),
     ...paths.flatMap((path) => (resource === undefined ? [] : stack.refer(resource, path, type).resources)),
   ];
 }
 
-export function listJobVariableValues({ variables }: ScheduledJobTarget): readonly string[] {
+export function listJobEnvVarValues({ variables }: ScheduledJobTarget): readonly string[] {
   return Object.values(variables).filter((value) => typeof value === "string");
 }
 
 /** Returns the first environment variable of a job target whose name matches the pattern. */
-export function findJobVariable(
+export function findJobEnvVar(
   { variables }: ScheduledJobTarget,
   name: RegExp,
 ): readonly [name: string, value: ResourceValue] | undefined {
@@ -181,8 +181,8 @@ export function evaluateJobSchedule(
   check: (job: ScheduledJob) => readonly CheckResult[] = () => [],
 ): readonly PolicyResult[] {
   if (listJobsWithPurpose(stack, purpose).length === 0)
-    return toResultsIfApplicable(findClusterResource(stack), [fail(`has no scheduled ${JOB_NAMES[purpose]}`)]);
-  return evaluateBestJob(stack, purpose, (job) => [
+    return toPolicyResultsIfApplicable(findClusterResource(stack), [fail(`has no scheduled ${JOB_NAMES[purpose]}`)]);
+  return requireOnePassingScheduledJob(stack, purpose, (job) => [
     job.enabled === UNKNOWN
       ? undecided("it is not known whether it is on")
       : requireThat(job.enabled, "is switched off"),
@@ -199,7 +199,7 @@ function checkInterval(job: ScheduledJob, maxHours: number): CheckResult {
 }
 
 /** Checks every job with the given purpose, and returns the results of the best one, because one good job is enough. */
-export function evaluateBestJob(
+export function requireOnePassingScheduledJob(
   stack: StackView,
   purpose: ScheduledJobPurpose,
   check: (job: ScheduledJob) => readonly CheckResult[],
@@ -214,7 +214,7 @@ export function checkBestJob(
   check: (job: ScheduledJob) => readonly CheckResult[],
 ): readonly { readonly urn: string; readonly checks: readonly CheckResult[] }[] {
   const jobs = listJobsWithPurpose(stack, purpose).map((job) => ({ urn: job.resource.urn, checks: check(job) }));
-  const bestChecks = pickBestChecks(jobs.map(({ checks }) => checks));
+  const bestChecks = pickChecksOfBestCandidate(jobs.map(({ checks }) => checks));
   return jobs.filter(({ checks }) => checks === bestChecks);
 }
 
@@ -226,13 +226,13 @@ export function checkJobRaisesAlarm(stack: StackView, { targets }: ScheduledJob)
   return targets.map((target) => {
     if (target.resource === undefined)
       return undecided("what it runs is not in the stack, so its alarms are not known");
-    const topics = listResourcesNamedInVariables(stack, target, SNS_TOPIC);
+    const topics = listResourcesNamedInJobEnvVars(stack, target, SNS_TOPIC);
     const name = getAtPath(target.resource.props, "name");
     const alarms = stack
       .ofType("aws:cloudwatch/metricAlarm:MetricAlarm")
       .filter(({ props }) => name !== undefined && getAtPath(props, "dimensions", "FunctionName") === name);
     const isElsewhere =
-      target.mayHaveMoreVariables || listJobVariableValues(target).some((value) => /^arn:[^:]+:sns:/.test(value));
+      target.mayHaveMoreVariables || listJobEnvVarValues(target).some((value) => /^arn:[^:]+:sns:/.test(value));
     return pickCheckClosestToPass(
       [
         ...topics.map((topic) => checkTopicHasSubscriber(stack, topic)),

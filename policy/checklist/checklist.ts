@@ -163,7 +163,7 @@ export const UNSUPPORTED_CHECKLIST_ITEMS: Readonly<Partial<Record<ChecklistItemI
  * one of them has nothing to evaluate, as with a trail outside the stack or without a backup region, the item's other
  * policies don't make it pass.
  */
-export const POLICIES_REQUIRED_FOR_ITEM_PASS: ReadonlySet<string> = new Set([
+export const POLICIES_REQUIRED_BY_CHECKLIST: ReadonlySet<string> = new Set([
   "backups-must-be-copied-to-another-region",
   "isolated-nodes-must-pull-from-mirrors",
   "production-deploy-role-must-be-bounded",

@@ -38,7 +38,7 @@ export const PUBLIC_ENTRY_POINT_TYPES: Readonly<Record<string, readonly string[]
 const USE_EXPIRES_ADVICE = "replace public with expires";
 
 /** Returns the errors of a suppression with `public: true` that can be found without the stack. */
-export function validatePublicDeclaration(policy: string | undefined, urn: string): readonly string[] {
+export function validatePublicAccessSuppression(policy: string | undefined, urn: string): readonly string[] {
   const policies = Object.keys(PUBLIC_ENTRY_POINT_TYPES);
   const types = policy !== undefined && policies.includes(policy) ? PUBLIC_ENTRY_POINT_TYPES[policy] : undefined;
   const [stack = "", , path = "", ...name] = urn.split("::");
@@ -61,11 +61,12 @@ export function validatePublicDeclaration(policy: string | undefined, urn: strin
 }
 
 /** Returns the reason why a resource of this stack cannot be declared public, or undefined if it can. */
-export function explainWhyNotDeclarablePublic(stack: StackView, policy: string, urn: string): string | undefined {
+export function explainWhyCannotBeDeclaredPublic(stack: StackView, policy: string, urn: string): string | undefined {
   const resource = stack.resources.find((candidate) => candidate.urn === urn);
   // The resource's real URN is validated again, because a "*" for the project also matches "::", and so can match the
   // name of another resource.
-  if (resource === undefined || validatePublicDeclaration(policy, urn).length > 0) return "it is another resource";
+  if (resource === undefined || validatePublicAccessSuppression(policy, urn).length > 0)
+    return "it is another resource";
   if (SECURITY_GROUP_PARTS.includes(resource.type))
     return isUsedOnlyByLoadBalancers(stack, resource)
       ? undefined

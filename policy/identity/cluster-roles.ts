@@ -5,7 +5,7 @@
 import { type CheckResult, defineStackPolicyForEach, fail, PASS, undecided } from "../definition";
 import { formatDocsPath } from "../spelling";
 import { IAM_ROLE } from "../stack/aws-types";
-import { readPolicyFacts } from "../stack/environment";
+import { readSettingsForPolicies } from "../stack/environment";
 import { isAddedByTeam, isFromStackFile } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
 import { getAtPath } from "../stack/value";
@@ -51,7 +51,9 @@ function checkTargetRole(stack: StackView, resource: ResourceView): readonly Che
     )
     .map(({ name }) => name);
   // The deploy role is recognized by its name, because the `bootstrap` command creates it outside the stack.
-  const deploy = externalRoleNames.has(`palisade-${readPolicyFacts(stack).environment}-deploy`) ? ["deploy"] : [];
+  const deploy = externalRoleNames.has(`palisade-${readSettingsForPolicies(stack).environment}-deploy`)
+    ? ["deploy"]
+    : [];
   const changed = [...palisadeRoles, ...deploy];
   if (changed.length > 0) return [fail(`changes the permissions of Palisade's role ${changed.join(", ")}`)];
   return [unknown && resources.length === 0 ? undecided(`${property} is not known, and may be Palisade's`) : PASS];

@@ -6,7 +6,7 @@ import { findBackupBuckets, listAuditBuckets } from "../backups/buckets";
 import {
   type CheckResult,
   defineStackPolicy,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   PASS,
   type PolicyResult,
@@ -24,7 +24,7 @@ import {
   deniesEveryPrincipal,
   isBoolCondition,
   matchesEveryAction,
-  matchesWholeService,
+  matchesEveryActionOfService,
   type ParsedIamCondition,
   type ParsedIamStatement,
   parseIamStatements,
@@ -42,8 +42,8 @@ export const dataRequiresTlsAndOwnAccountPolicy = defineStackPolicy({
   remediation:
     "Remove statements that allow everybody or another account. The cluster's stores also need two Deny statements: one where aws:SecureTransport is false, one where aws:PrincipalAccount is not the environment's account.",
   evaluate: (stack) => [
-    ...evaluateEach(stack.ofType(S3_BUCKET, SECRETS_MANAGER_SECRET), (store) => checkStore(stack, store)),
-    ...evaluateEach(stack.ofType(...KMS_KEY_TYPES, SNS_TOPIC, SQS_QUEUE), (resource) => [
+    ...evaluateEachResource(stack.ofType(S3_BUCKET, SECRETS_MANAGER_SECRET), (store) => checkStore(stack, store)),
+    ...evaluateEachResource(stack.ofType(...KMS_KEY_TYPES, SNS_TOPIC, SQS_QUEUE), (resource) => [
       checkNoOtherAccountNamed(stack, resource),
     ]),
     ...evaluateExternalResourcePolicies(stack),
@@ -203,7 +203,7 @@ function allowsOnlyReadingNamedObjects({
 function deniesEverything(statement: ParsedIamStatement, store: ResourceView): boolean {
   const { actions, allBut, resources, allResourcesBut } = statement;
   if (allBut || allResourcesBut || !deniesEveryPrincipal(statement)) return false;
-  if (!actions.some((action) => matchesEveryAction(action) || matchesWholeService(action))) return false;
+  if (!actions.some((action) => matchesEveryAction(action) || matchesEveryActionOfService(action))) return false;
   if (store.type === SECRETS_MANAGER_SECRET) return statementAppliesToSecret(statement, store);
   // "<bucket>*" covers the bucket and its objects. "<bucket>/*" covers only the objects, so the bucket must be listed
   // too. A longer path covers only some of the objects.

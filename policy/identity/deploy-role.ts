@@ -4,7 +4,7 @@
  */
 import { defineStackPolicyForEach, requireThat, undecided } from "../definition";
 import { formatDocsPath } from "../spelling";
-import { ENVIRONMENT_COMPONENT_TYPE, isInProductionStack, readPolicyFacts } from "../stack/environment";
+import { ENVIRONMENT_COMPONENT_TYPE, isInProductionStack, readSettingsForPolicies } from "../stack/environment";
 import { matchesIamWildcard } from "../stack/wildcard";
 import { type ParsedIamCondition, type ParsedIamStatement, parseAllowStatements, statementCoversAction } from "./iam";
 import { listEscalatingActions, matchesEveryResourceOfType } from "./role-permissions";
@@ -18,7 +18,7 @@ export const deployRoleHasBoundaryPolicy = defineStackPolicyForEach({
   remediation: `Set account.permissionsBoundaryArn, and run bootstrap (${formatDocsPath("docs/guides/iam.md#permissions-boundaries")}).`,
   types: [ENVIRONMENT_COMPONENT_TYPE],
   check: ({ urn }, stack) => {
-    const { deployRole } = readPolicyFacts(stack);
+    const { deployRole } = readSettingsForPolicies(stack);
     if (deployRole === undefined || !isInProductionStack(urn)) return undefined;
     return [
       requireThat(
@@ -38,7 +38,7 @@ export const deployRoleCannotEscalatePolicy = defineStackPolicyForEach({
   remediation: `Name the actions and resources, and change roles only with a condition on iam:PermissionsBoundary (${formatDocsPath("docs/guides/iam.md#your-own-aws-resources")}).`,
   types: [ENVIRONMENT_COMPONENT_TYPE],
   check: (_, stack) => {
-    const { deployRole } = readPolicyFacts(stack);
+    const { deployRole } = readSettingsForPolicies(stack);
     if (deployRole?.policy === undefined) return deployRole && [];
     const statements = parseAllowStatements(deployRole.policy);
     if (statements === undefined) return [undecided("account.deployPermissions is not known")];

@@ -122,7 +122,7 @@ export function matchesEveryAction(action: string): boolean {
 }
 
 /** Returns whether an IAM action pattern covers every action of one service ("s3:*") or of several ("s*:*"). */
-export function matchesWholeService(action: string): boolean {
+export function matchesEveryActionOfService(action: string): boolean {
   return /^[a-z0-9*?-]+:[*?]*\*[*?]*$/i.test(action);
 }
 

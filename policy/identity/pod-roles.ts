@@ -4,14 +4,14 @@
  */
 import { type CheckResult, defineStackPolicy, fail, toPolicyResults } from "../definition";
 import { IAM_ROLE, LAMBDA_FUNCTION } from "../stack/aws-types";
-import { readPolicyFacts } from "../stack/environment";
+import { readSettingsForPolicies } from "../stack/environment";
 import { isFromStackFile } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
 import { getAtPath } from "../stack/value";
 import {
   deniesActionEverywhere,
   EQUALITY_OPERATOR_PATTERN,
-  matchesWholeService,
+  matchesEveryActionOfService,
   type ParsedIamStatement,
   parseAllowStatements,
   statementCoversAction,
@@ -20,12 +20,12 @@ import { collectRolePermissions, isOverlyBroadStatement } from "./role-permissio
 import {
   arnPatternMatchesName,
   LAMBDA_CODE_UPDATE_ACTIONS,
+  NAME_MATCHED_ONLY_BY_WILDCARD,
   SENSITIVE_ACTIONS,
   type SensitiveActionGroup,
-  WILDCARD_PROBE_NAME,
 } from "./sensitive-actions";
 
-export const podRolesNameResourcesPolicy = defineStackPolicy({
+export const podRolesScopedToResourcesPolicy = defineStackPolicy({
   id: "ACC-04",
   name: "pod-roles-must-name-their-resources",
   since: "0.3.0",
@@ -189,12 +189,12 @@ function describeReach(
   const { resources, allResourcesBut } = statement;
   const reaches = (name: string): boolean =>
     group.formats.some((format) => resources.some((pattern) => arnPatternMatchesName(pattern, format, name)));
-  if (allResourcesBut || reaches(WILDCARD_PROBE_NAME)) return `every ${group.noun}`;
-  const { environment } = readPolicyFacts(stack);
+  if (allResourcesBut || reaches(NAME_MATCHED_ONLY_BY_WILDCARD)) return `every ${group.noun}`;
+  const { environment } = readSettingsForPolicies(stack);
   // Palisade's resource names start with these prefixes (see model/names.ts). The ARN of an SSM parameter drops the
   // leading slash of its name.
   const prefixes = [`palisade-${environment}-`, `palisade/${environment}/`, `/palisade/${environment}/`];
-  if (environment !== undefined && prefixes.some((prefix) => reaches(`${prefix}${WILDCARD_PROBE_NAME}`)))
+  if (environment !== undefined && prefixes.some((prefix) => reaches(`${prefix}${NAME_MATCHED_ONLY_BY_WILDCARD}`)))
     return `every ${group.noun} of Palisade`;
   const functions =
     group === LAMBDA_CODE_UPDATE_ACTIONS ? stack.ofType(LAMBDA_FUNCTION).filter(({ urn }) => isFromStackFile(urn)) : [];
@@ -206,7 +206,7 @@ function describeReach(
  * "database/*". This covers the services that `SENSITIVE_ACTIONS` does not list.
  */
 function allowsServiceOnEntireType({ actions, resources }: ParsedIamStatement): boolean {
-  const services = actions.filter(matchesWholeService).map((action) => action.toLowerCase().split(":")[0]);
+  const services = actions.filter(matchesEveryActionOfService).map((action) => action.toLowerCase().split(":")[0]);
   return resources.some((pattern) => {
     const [, , service, , , ...rest] = pattern.split(":");
     // S3 is excluded, because its ARNs have a bucket name where other services have the resource type.

@@ -2,21 +2,27 @@
 import { type CheckResult, defineResourcePolicy, fail, requireThat, undecided } from "../definition";
 import { IAM_ROLE } from "../stack/aws-types";
 import type { ResourceView, StackView } from "../stack/stack";
-import { getAtPath, isUnknownOrSecret, type ResourceValue, toListOrHidden, toValueList } from "../stack/value";
+import {
+  getAtPath,
+  isUnknownOrSecret,
+  type ResourceValue,
+  toListUnlessUnknownOrSecret,
+  toValueList,
+} from "../stack/value";
 import { matchesIamWildcard } from "../stack/wildcard";
 import {
   deniesActionEverywhere,
   isRestrictedByConditionKey,
   matchesEveryAction,
+  matchesEveryActionOfService,
   matchesEveryResource,
-  matchesWholeService,
   type ParsedIamStatement,
   parseAllowStatements,
   parseAwsManagedPolicyName,
   parseIamStatements,
   statementCoversAction,
 } from "./iam";
-import { WILDCARD_PROBE_NAME } from "./sensitive-actions";
+import { NAME_MATCHED_ONLY_BY_WILDCARD } from "./sensitive-actions";
 
 /** The resource types whose `policy` property is an identity-based IAM policy document. */
 const POLICY_DOCUMENT_TYPES = [
@@ -48,7 +54,7 @@ export const noBroadIamPermissionsPolicy = defineResourcePolicy({
   check: (resource) => {
     const { type, props } = resource;
     if (POLICY_DOCUMENT_TYPES.includes(type)) return checkDocument(getAtPath(props, "policy"), "policy");
-    const inline = toListOrHidden(getAtPath(props, "inlinePolicies"));
+    const inline = toListUnlessUnknownOrSecret(getAtPath(props, "inlinePolicies"));
     if (isUnknownOrSecret(inline)) return [undecided("inlinePolicies is not known")];
     return [
       ...inline.flatMap((item, index) => checkDocument(getAtPath(item, "policy"), `inlinePolicies.${index}.policy`)),
@@ -75,7 +81,8 @@ function checkStatement(statement: ParsedIamStatement, path: string): readonly C
   const { actions, allBut, resources, allResourcesBut } = statement;
   if (allBut) return [fail(`${path} allows every action but a few (NotAction); list those that are needed`)];
   if (actions.some(matchesEveryAction)) return [fail(`${path} allows every action`)];
-  const services = allResourcesBut || resources.some(matchesEveryResource) ? actions.filter(matchesWholeService) : [];
+  const services =
+    allResourcesBut || resources.some(matchesEveryResource) ? actions.filter(matchesEveryActionOfService) : [];
   const named = { ...statement, actions: actions.filter((action) => !services.includes(action)) };
   const escalating = listEscalatingActions(named);
   const reading = listSecretReadingActions(named);
@@ -123,7 +130,7 @@ const ESCALATING_ACTIONS = [
 export function matchesEveryResourceOfType(pattern: string, kind: string): boolean {
   const [arn, , service, , , ...name] = pattern.split(":");
   const anywhere = name.length === 0 ? pattern : [arn, "*", service, "*", "*", ...name].join(":");
-  return matchesIamWildcard(anywhere, `arn:aws:${kind}${WILDCARD_PROBE_NAME}`);
+  return matchesIamWildcard(anywhere, `arn:aws:${kind}${NAME_MATCHED_ONLY_BY_WILDCARD}`);
 }
 
 /**
@@ -171,7 +178,7 @@ const BROAD_AWS_POLICY_PATTERN =
 
 /** Checks that a resource attaches no overly broad AWS managed policy. `property` holds the policy ARNs. */
 function checkAttachedPolicies({ props }: ResourceView, property: string): readonly CheckResult[] {
-  const arns = toListOrHidden(getAtPath(props, property));
+  const arns = toListUnlessUnknownOrSecret(getAtPath(props, property));
   if (isUnknownOrSecret(arns) || arns.some(isUnknownOrSecret)) return [undecided(`${property} is not known`)];
   return arns.map((arn) => {
     const name = parseAwsManagedPolicyName(arn) ?? "";

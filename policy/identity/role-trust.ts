@@ -67,7 +67,7 @@ export const noIamUsersPolicy = defineResourcePolicy({
   },
 });
 
-export const roleTrustNamesCallersPolicy = defineResourcePolicy({
+export const roleTrustRestrictsCallersPolicy = defineResourcePolicy({
   id: "ACC-05",
   name: "trust-must-name-who-and-when",
   since: "0.2.0",

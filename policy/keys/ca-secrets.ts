@@ -6,7 +6,7 @@
 import {
   type CheckResult,
   defineStackPolicy,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   PASS,
   requireThat,
@@ -30,7 +30,7 @@ import {
   pickWorstCheck,
   summarizeMissingAlarms,
 } from "../monitoring/security-alarms";
-import { buildSecretReadEvents, OWN_ACCOUNT_VALUE } from "../monitoring/security-events";
+import { ACCOUNT_SPECIFIC_PLACEHOLDER, buildSecretReadEvents } from "../monitoring/security-events";
 import { isTrailLogging, recordsAllManagementEvents } from "../monitoring/trail";
 import { CLOUDTRAIL_TRAIL, IAM_ROLE, SECRET_VERSION, SECRETS_MANAGER_SECRET } from "../stack/aws-types";
 import { findClusterResource } from "../stack/cluster";
@@ -97,7 +97,9 @@ export const caSecretReadsRaiseAlarmPolicy = defineStackPolicy({
     const cluster = findClusterResource(stack);
     const secrets = listCaKeySecrets(stack);
     if (cluster === undefined || secrets.length === 0) return [];
-    const rules = buildSecretReadEvents(OWN_ACCOUNT_VALUE).flatMap((event) => listMatchingEventRules(stack, event));
+    const rules = buildSecretReadEvents(ACCOUNT_SPECIFIC_PLACEHOLDER).flatMap((event) =>
+      listMatchingEventRules(stack, event),
+    );
     const checks = secrets.map((secret) => ({
       what: secret.name,
       check: checkAlarmOnReads(stack, secret, [...new Set(rules)]),
@@ -151,7 +153,7 @@ export const caSecretReadableByNamedRolesPolicy = defineStackPolicy({
   remediation:
     "Deny secretsmanager:GetSecretValue unless aws:PrincipalArn is one of the listed roles. In the key's policy let only these roles decrypt, and leave administration to the account root.",
   evaluate: (stack) =>
-    evaluateEach(listCaKeySecrets(stack), (secret) => [
+    evaluateEachResource(listCaKeySecrets(stack), (secret) => [
       ...checkReaders(stack, secret),
       ...checkSecretKeyPolicy(stack, secret),
     ]),

@@ -8,17 +8,22 @@ import {
   defineResourcePolicy,
   defineStackPolicy,
   defineStackPolicyForEach,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   PASS,
   type PolicyMetadata,
   requireThat,
   undecided,
 } from "../definition";
-import { getNestedField, listItemFields, type MachineConfig, type NamedField } from "../machine-config/machine-config";
+import {
+  getNestedField,
+  listElementsWithFieldPaths,
+  type MachineConfig,
+  type ValueWithFieldPath,
+} from "../machine-config/machine-config";
 import { defineMachineConfigPolicy, evaluateMachineConfigs } from "../machine-config/machine-config-evaluation";
 import { blockContains, parseSingleAddressBlock } from "../network/cidr-block";
-import type { MachineConfigPolicyFacts } from "../stack/environment";
+import type { MachineConfigPolicySettings } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
 import { getAtPath, parseBooleanValue, type ResourceValue, toValueList } from "../stack/value";
 
@@ -47,17 +52,17 @@ export function parseCertificate(pem: string | Buffer): X509Certificate | undefi
 function forEachCaCertificate(check: (certificate: X509Certificate, field: string) => CheckResult) {
   return (config: MachineConfig): readonly CheckResult[] => {
     const main = (...path: readonly string[]) => config.main(...path);
-    const sections: readonly NamedField[] = [
+    const sections: readonly ValueWithFieldPath[] = [
       main("machine", "ca", "crt"),
       main("cluster", "ca", "crt"),
       main("cluster", "aggregatorCA", "crt"),
       main("cluster", "etcd", "ca", "crt"),
       ...["machine", "cluster"].flatMap((part) =>
-        listItemFields(main(part, "acceptedCAs")).map((element) => getNestedField(element, "crt")),
+        listElementsWithFieldPaths(main(part, "acceptedCAs")).map((element) => getNestedField(element, "crt")),
       ),
       ...["KubeAPIServerCAConfig", "KubeAggregatorCAConfig"].flatMap((kind) => [
         getNestedField(config.document(kind), "issuingCA", "cert"),
-        ...listItemFields(getNestedField(config.document(kind), "acceptedCAs")),
+        ...listElementsWithFieldPaths(getNestedField(config.document(kind), "acceptedCAs")),
       ]),
     ];
     return sections.flatMap(({ field, value }) =>
@@ -141,7 +146,7 @@ export const caLifetimeLimitedPolicy = defineStackPolicy({
   severity: "medium",
   remediation: "Lower validityPeriodHours, or rotate the CA.",
   evaluate: (stack) => [
-    ...evaluateEach(stack.ofType(SELF_SIGNED, LOCALLY_SIGNED).filter(isCaCertificate), (certificate) => {
+    ...evaluateEachResource(stack.ofType(SELF_SIGNED, LOCALLY_SIGNED).filter(isCaCertificate), (certificate) => {
       const isShort = (hours: ResourceValue | undefined) => Number(hours) <= MAX_CA_LIFETIME_YEARS * YEAR_HOURS;
       return [checkProperty(certificate, "validityPeriodHours", isShort, `be ${MAX_CA_LIFETIME_YEARS} years or less`)];
     }),
@@ -221,11 +226,14 @@ export const certificateSansInOwnZonePolicy = defineMachineConfigPolicy({
       config.main("cluster", "apiServer", "certSANs"),
       getNestedField(config.document("KubeAPIServerConfig"), "certExtraSANs"),
     ]
-      .flatMap(listItemFields)
+      .flatMap(listElementsWithFieldPaths)
       .map((name) => checkName(name, facts)),
 });
 
-function checkName({ field, value }: NamedField, { apiName, vpcBlock }: MachineConfigPolicyFacts): CheckResult {
+function checkName(
+  { field, value }: ValueWithFieldPath,
+  { apiName, vpcBlock }: MachineConfigPolicySettings,
+): CheckResult {
   const name = typeof value === "string" ? value.toLowerCase().replace(/\.$/, "") : "";
   if (name === "localhost" || name.startsWith("127.") || name === "::1") return PASS;
   const address = parseSingleAddressBlock(name);

@@ -117,7 +117,7 @@ function canRotate(props: ResourceProperties): boolean {
   );
 }
 
-export const kmsKeyPrincipalsNamedPolicy = defineStackPolicyForEach({
+export const kmsKeyRestrictsPrincipalsPolicy = defineStackPolicyForEach({
   id: "INF-18",
   name: "key-policies-must-name-who-is-let-in",
   since: "0.2.0",

@@ -8,7 +8,7 @@ import {
   type CheckResult,
   defineResourcePolicy,
   defineStackPolicy,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   type PolicyMetadataArgs,
   undecided,
@@ -170,7 +170,7 @@ export const noPrivateKeyInOutputsPolicy = defineStackPolicy({
   name: "private-key-must-not-be-in-outputs",
   since: "0.2.0",
   statement: "No resource or component has a private key in its outputs",
-  evaluate: (stack) => evaluateEach(stack.resources, checkNoPrivateKeys),
+  evaluate: (stack) => evaluateEachResource(stack.resources, checkNoPrivateKeys),
 });
 
 /** The messages for a widely readable text that can't be searched. Each follows the text's path. */

@@ -6,7 +6,7 @@ import { findBackupBuckets, locateBucketEncryptionKey } from "../backups/buckets
 import {
   type CheckResult,
   defineStackPolicy,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   PASS,
   type PolicyResult,
@@ -18,7 +18,7 @@ import { formatCliCommand } from "../spelling";
 import { SECRET_VERSION, SECRETS_MANAGER_SECRET } from "../stack/aws-types";
 import { findClusterResource } from "../stack/cluster";
 import { getResourceTag, getValueAtLocation, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
-import { getAtPath, isUnknownOrSecret, type ResourceValue, toListOrHidden, UNKNOWN } from "../stack/value";
+import { getAtPath, isUnknownOrSecret, type ResourceValue, toListUnlessUnknownOrSecret, UNKNOWN } from "../stack/value";
 import { checkCustomerManagedKey, isAwsManagedKey, resolveKmsKeyReference } from "./kms-keys";
 
 /** Matches the key `trustdinfo`, which only a Talos secrets bundle has. */
@@ -58,7 +58,9 @@ export const secretsBundleSeparateFromBackupsPolicy = defineStackPolicy({
     const cluster = findClusterResource(stack);
     if (secrets.length === 0 && cluster !== undefined)
       return toPolicyResults(cluster.urn, [fail("has no secret that keeps its secrets bundle")]);
-    return evaluateEach(secrets, (secret) => backups.map((bucket) => checkDifferentKeys(stack, secret, bucket)));
+    return evaluateEachResource(secrets, (secret) =>
+      backups.map((bucket) => checkDifferentKeys(stack, secret, bucket)),
+    );
   },
 });
 
@@ -91,8 +93,8 @@ export const secretsUseCustomerKeyPolicy = defineStackPolicy({
   references: ["AWS FSBP S3.17"],
   remediation: `Set kmsKeyId (keyId of a parameter) to the environment's secrets key; encrypt the bundle with ${formatCliCommand("secrets encrypt")} before it is stored elsewhere.`,
   evaluate: (stack) => [
-    ...evaluateEach(stack.ofType(SECRETS_MANAGER_SECRET), (secret) => {
-      const replicas = toListOrHidden(getAtPath(secret.props, "replicas"));
+    ...evaluateEachResource(stack.ofType(SECRETS_MANAGER_SECRET), (secret) => {
+      const replicas = toListUnlessUnknownOrSecret(getAtPath(secret.props, "replicas"));
       const keys = isUnknownOrSecret(replicas)
         ? [["replicas"]]
         : replicas.map((_, index) => ["replicas", index, "kmsKeyId"]);

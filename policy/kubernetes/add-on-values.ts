@@ -11,7 +11,7 @@ import {
   undecided,
 } from "../definition";
 import { formatDocsPath } from "../spelling";
-import { findEnvironmentComponent, readPolicyFacts } from "../stack/environment";
+import { findEnvironmentComponent, readSettingsForPolicies } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
 import { getAtPath, isObjectValue, type ResourceValue, tryParseJson } from "../stack/value";
 import { computeDigest } from "./helm-digest";
@@ -74,7 +74,7 @@ function reportPin(key: string, pin: string): CheckResult {
 
 /** Reports the overridden pins of images and of etcd's archive, which are also used outside of Helm releases. */
 function evaluateOtherPins(stack: StackView): readonly PolicyResult[] {
-  const checks = Object.entries(readPolicyFacts(stack).pins ?? {}).map(([key, pin]) => reportPin(key, pin));
+  const checks = Object.entries(readSettingsForPolicies(stack).pins ?? {}).map(([key, pin]) => reportPin(key, pin));
   return checks.length === 0 ? [] : toPolicyResults(findEnvironmentComponent(stack)?.urn ?? "", checks);
 }
 

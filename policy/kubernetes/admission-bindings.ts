@@ -5,8 +5,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { ADMISSION_POLICY_KIND } from "../admission/validating-policies";
 import { type CheckResult, defineStackPolicy, fail, requireThat, toPolicyResults } from "../definition";
-import { DEFAULT_REQUIREMENTS_PIN, isEnforcedUnderPin, type RequirementsVersion } from "../requirements";
-import { ENVIRONMENT_COMPONENT_TYPE, readPolicyFacts } from "../stack/environment";
+import { DEFAULT_REQUIREMENTS_PIN, isEnforcedUnderRequirementsPin, type RequirementsVersion } from "../requirements";
+import { ENVIRONMENT_COMPONENT_TYPE, readSettingsForPolicies } from "../stack/environment";
 import { isFromStackFile } from "../stack/origin";
 import type { StackView } from "../stack/stack";
 import { getAtPath, isObjectValue, toValueList } from "../stack/value";
@@ -52,12 +52,13 @@ export const admissionPoliciesEnforcedPolicy = defineStackPolicy({
 });
 
 function checkAdmission(stack: StackView): readonly CheckResult[] {
-  const { requirements = DEFAULT_REQUIREMENTS_PIN, imageSources = [], portMatrix } = readPolicyFacts(stack);
+  const { requirements = DEFAULT_REQUIREMENTS_PIN, imageSources = [], portMatrix } = readSettingsForPolicies(stack);
   const objects = collectKubernetesObjects(stack).objects.filter(({ resource }) => isFromStackFile(resource.urn));
   const present = new Set(objects.map(({ kind, name }) => `${kind} ${String(name)}`));
   if (portMatrix?.destinations?.some(({ peer }) => peer === "internet")) present.add("destination hosts");
   const required = REQUIRED_ADMISSION_POLICIES.filter(
-    ([, since, guarded]) => isEnforcedUnderPin(since, requirements) && (guarded === undefined || present.has(guarded)),
+    ([, since, guarded]) =>
+      isEnforcedUnderRequirementsPin(since, requirements) && (guarded === undefined || present.has(guarded)),
   );
   return required.flatMap(([name]) => {
     const policy = objects.find((object) => isKind(object, ADMISSION_POLICY_KIND) && object.name === name);

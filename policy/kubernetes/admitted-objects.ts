@@ -5,10 +5,10 @@
 import { evaluateAdmission } from "../admission/admission";
 import {
   type AdmissionObjection,
+  type AdmissionObjectionsByObject,
   type AdmissionUser,
   formatObjection,
-  markUndecided,
-  type ObjectionsByObject,
+  markObjectionUndecided,
 } from "../admission/objection";
 import { ADMISSION_POLICY_KIND } from "../admission/validating-policies";
 import { type CheckResult, defineStackPolicy, fail, PASS, undecided } from "../definition";
@@ -35,7 +35,7 @@ const PLACEMENT_ADMISSION_POLICY = "pods-stay-off-control-plane-nodes";
  * Evaluates the admission of objects. Objections are undecided for an object with a team's own Kubernetes provider,
  * which may connect to another cluster.
  */
-function evaluateAdmissionInStack(stack: StackView, objects: readonly KubernetesObject[]): ObjectionsByObject {
+function evaluateAdmissionInStack(stack: StackView, objects: readonly KubernetesObject[]): AdmissionObjectionsByObject {
   const providers = new Map(stack.resources.map(({ urn, provider }) => [urn, provider]));
   const hasOwnProvider = ({ resource }: KubernetesObject): boolean => {
     // The objects of a Helm chart are not resources of the stack, so they use the provider of their parent.
@@ -45,7 +45,7 @@ function evaluateAdmissionInStack(stack: StackView, objects: readonly Kubernetes
   const entries = [...evaluateAdmission(objects, objects, DEPLOYER)].map(([object, objections]) => {
     const reason =
       objections.length > 0 && hasOwnProvider(object) ? "its provider may lead to another cluster" : undefined;
-    return [object, objections.map((objection) => markUndecided(objection, reason))] as const;
+    return [object, objections.map((objection) => markObjectionUndecided(objection, reason))] as const;
   });
   return new Map(entries);
 }
@@ -72,7 +72,7 @@ const evaluatePlacement = memoizePerStack((stack) => {
 
 /** Converts the selected objections to an object into check results. */
 function toCheckResults(
-  objectionsByObject: ObjectionsByObject,
+  objectionsByObject: AdmissionObjectionsByObject,
   object: KubernetesObject,
   isSelected: (objection: AdmissionObjection) => boolean,
 ): readonly CheckResult[] {

@@ -2,7 +2,7 @@
 
 import { type CheckResult, defineStackPolicy, fail, PASS } from "../definition";
 import type { CidrBlock } from "../network/cidr-block";
-import { readRoleTag } from "../network/security-group-rules";
+import { readPalisadeRoleTag } from "../network/security-group-rules";
 import {
   describePathStep,
   findBlockingStep,
@@ -118,7 +118,7 @@ function findBlockingNetworkHop(
     // Destinations in the VPC share their subnets, and differ in their security groups.
     /** Named destinations in the VPC share their subnets, so they are told apart by their security groups. */
     if (destination !== undefined && "place" in end) {
-      return end.place.groups?.some((group) => readRoleTag(group) === `destination:${destination}`) === true;
+      return end.place.groups?.some((group) => readPalisadeRoleTag(group) === `destination:${destination}`) === true;
     }
     if (!isAnywhere) return network.addresses.has(peer, end.address);
     return "place" in end ? end.place.role === "endpoint" && port === 443 : end.isPublic;

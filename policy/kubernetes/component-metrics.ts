@@ -4,14 +4,18 @@
  */
 
 import { type CheckResult, defineStackPolicy, type PolicyResult, requireThat, toPolicyResults } from "../definition";
-import { listSecurityGroupRules, readRoleTag } from "../network/security-group-rules";
+import { listSecurityGroupRules, readPalisadeRoleTag } from "../network/security-group-rules";
 import { allowsAnyPortOf, portRangeToTraffic } from "../reachability/traffic";
-import { type EnvironmentPolicyFacts, findEnvironmentComponent, readPolicyFacts } from "../stack/environment";
+import {
+  type EnvironmentSettingsForPolicies,
+  findEnvironmentComponent,
+  readSettingsForPolicies,
+} from "../stack/environment";
 import type { StackView } from "../stack/stack";
 import { deniesFlow, type PodSelection } from "./network-policies";
 import { listObjectsOfKind } from "./object-evaluation";
 
-type Scraper = NonNullable<EnvironmentPolicyFacts["componentScraper"]>;
+type Scraper = NonNullable<EnvironmentSettingsForPolicies["componentScraper"]>;
 
 /**
  * The metrics ports of each component. They aren't read from the port matrix, so that a wrong matrix can't make the
@@ -40,7 +44,7 @@ export const metricsOnlyForScraperPolicy = defineStackPolicy({
   remediation:
     "Remove the security group rule, or the transform that changes Palisade's cluster-wide network policies.",
   evaluate: (stack) => {
-    const { componentScraper: scraper } = readPolicyFacts(stack);
+    const { componentScraper: scraper } = readSettingsForPolicies(stack);
     const urn = findEnvironmentComponent(stack)?.urn;
     if (scraper === undefined || urn === undefined) return [];
     const scraped = scraper.components.flatMap((component) => METRICS_PORTS[component] ?? []);
@@ -78,12 +82,14 @@ function selectServiceAccountPods(namespace: string, serviceAccount: string): Po
  */
 function checkSecurityGroups(stack: StackView, scraped: readonly number[]): readonly PolicyResult[] {
   return listSecurityGroupRules(stack)
-    .filter(({ direction, group }) => direction === "ingress" && NODE_ROLES.includes(readRoleTag(group)))
+    .filter(({ direction, group }) => direction === "ingress" && NODE_ROLES.includes(readPalisadeRoleTag(group)))
     .flatMap(({ resource, ports: opened, peers }) => {
       const exposed = scraped.filter(
         (port) => allowsAnyPortOf(opened, portRangeToTraffic("tcp", port, port)) !== false,
       );
-      const isFromWorkers = peers.every((peer) => peer.kind === "group" && readRoleTag(peer.group) === "worker");
+      const isFromWorkers = peers.every(
+        (peer) => peer.kind === "group" && readPalisadeRoleTag(peer.group) === "worker",
+      );
       const checks = exposed.map((port) =>
         requireThat(isFromWorkers, `must open ${port}/tcp only to the workers' group`),
       );

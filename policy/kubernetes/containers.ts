@@ -12,8 +12,13 @@ import {
   toPolicyResults,
   undecided,
 } from "../definition";
-import { checkFieldIs, checkFieldIsTrue, getNestedField, type NamedField } from "../machine-config/machine-config";
-import { ENVIRONMENT_COMPONENT_TYPE, readPolicyFacts } from "../stack/environment";
+import {
+  checkFieldIs,
+  checkFieldIsTrue,
+  getNestedField,
+  type ValueWithFieldPath,
+} from "../machine-config/machine-config";
+import { ENVIRONMENT_COMPONENT_TYPE, readSettingsForPolicies } from "../stack/environment";
 import { getImageRepository, hasImageDigest, isFromAllowedImageSource } from "../stack/image-references";
 import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../stack/value";
 import {
@@ -21,12 +26,12 @@ import {
   HELM_RELEASE_TYPE,
   indexByNamespace,
   type KubernetesObject,
-  listElementFields,
+  listElementsOrUnknownField,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
 import { definePodPolicy, evaluatePodSpecs, listObjectsOfKind } from "./object-evaluation";
 
-export const imagesPinnedAndListedPolicy = defineStackPolicy({
+export const imagesPinnedAndAllowlistedPolicy = defineStackPolicy({
   id: "K8S-11",
   name: "images-must-be-pinned-and-from-listed-registries",
   since: "0.2.0",
@@ -37,7 +42,7 @@ export const imagesPinnedAndListedPolicy = defineStackPolicy({
     "Name the image as registry/name:tag@sha256:...; name registries that you trust in applications.images of the stack file.",
   evaluate: (stack) => {
     const isOutsidePalisade = stack.ofType(ENVIRONMENT_COMPONENT_TYPE).length === 0;
-    const { imageSources = [] } = readPolicyFacts(stack);
+    const { imageSources = [] } = readSettingsForPolicies(stack);
     const isKnown = (image: string) =>
       isFromAllowedImageSource(image, isOutsidePalisade) ||
       imageSources.some((source) => getImageRepository(image).startsWith(source));
@@ -55,12 +60,12 @@ export const imagesPinnedAndListedPolicy = defineStackPolicy({
 });
 
 /** Returns the image fields of a pod's containers and image volumes. */
-function listImageFields({ object, spec, containers }: WorkloadPodSpec): readonly NamedField[] {
+function listImageFields({ object, spec, containers }: WorkloadPodSpec): readonly ValueWithFieldPath[] {
   // A patch that doesn't set a container's image leaves it unchanged, so there is nothing to check.
   const containerFields = containers
     .map((container) => getNestedField(container, "image"))
     .filter(({ value }) => value !== undefined || !object.partial);
-  const volumeFields = listElementFields(getNestedField(spec, "volumes"))
+  const volumeFields = listElementsOrUnknownField(getNestedField(spec, "volumes"))
     .map((volume) => getNestedField(volume, "image", "reference"))
     .filter(({ value }) => value !== undefined);
   return [...containerFields, ...volumeFields];
@@ -101,7 +106,7 @@ function checkResources(
   ranges: readonly KubernetesObject[],
 ): readonly CheckResult[] {
   const defaults = ranges
-    .flatMap((range) => listElementFields(getObjectField(range, "spec", "limits")))
+    .flatMap((range) => listElementsOrUnknownField(getObjectField(range, "spec", "limits")))
     .filter(({ value }) => getAtPath(value, "type") === "Container");
   return containers
     .filter(({ field }) => !field.includes("ephemeralContainers"))
@@ -160,10 +165,12 @@ export const noSecretsInEnvVarsPolicy = definePodPolicy({
   check: ({ containers }) =>
     containers.flatMap((container) =>
       [
-        ...listElementFields(getNestedField(container, "env")).map((item) =>
+        ...listElementsOrUnknownField(getNestedField(container, "env")).map((item) =>
           getNestedField(item, "valueFrom", "secretKeyRef"),
         ),
-        ...listElementFields(getNestedField(container, "envFrom")).map((item) => getNestedField(item, "secretRef")),
+        ...listElementsOrUnknownField(getNestedField(container, "envFrom")).map((item) =>
+          getNestedField(item, "secretRef"),
+        ),
       ].map((section) => checkFieldIs(section, "absent: mount the Secret as a file", (value) => value === undefined)),
     ),
 });
@@ -194,7 +201,7 @@ export const kubeletTlsVerifiedPolicy = defineStackPolicy({
   ],
 });
 
-function checkNoInsecureKubeletTls({ field, value = null }: NamedField): CheckResult {
+function checkNoInsecureKubeletTls({ field, value = null }: ValueWithFieldPath): CheckResult {
   const isInsecure = /--kubelet-insecure-tls(?!=false)/.test(JSON.stringify(value));
   return requireThat(!isInsecure, `${field} must be without --kubelet-insecure-tls`);
 }

@@ -6,7 +6,7 @@ import type { PolicyMetadata } from "../definition";
 import { memoizePerStack, type StackView } from "../stack/stack";
 import { HELM_CHART_TYPE, HELM_RELEASE_TYPE } from "./helm-render";
 import { collectKubernetesObjects } from "./kubernetes-objects";
-import { objectsVisibleInStackPolicy } from "./object-evaluation";
+import { kubernetesObjectsEvaluablePolicy } from "./object-evaluation";
 
 /** Identifies a finding by its checklist item, its policy's name and its resource's URN. */
 export interface FindingIdentity {
@@ -39,7 +39,7 @@ export function findLegacyChartFinding(
   stack: StackView,
   { policy, urn }: FindingIdentity,
 ): FindingIdentity | undefined {
-  const { id, name } = objectsVisibleInStackPolicy;
+  const { id, name } = kubernetesObjectsEvaluablePolicy;
   const isUnchecked = (type: string): boolean =>
     policy === name && stack.ofType(type).some((resource) => resource.urn === urn);
   if (isUnchecked(HELM_CHART_TYPE)) return { id, policy: name, urn };

@@ -29,18 +29,18 @@ const SWITCH_VALUES = /^(?:true|false|LoadBalancer|NodePort|internet-facing|Unco
  * "LoadBalancer". The keys, booleans, numbers and switches that remain are part of a chart's digest even if they come
  * from a Pulumi output.
  */
-export function blankOutStrings(value: ResourceValue): ResourceValue {
-  if (Array.isArray(value)) return value.map(blankOutStrings);
+export function blankOutStringsInHelmValues(value: ResourceValue): ResourceValue {
+  if (Array.isArray(value)) return value.map(blankOutStringsInHelmValues);
   if (typeof value === "string" && SWITCH_VALUES.test(value)) return value;
   if (!isObjectValue(value)) return typeof value === "string" || typeof value === "symbol" ? "" : value;
-  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, blankOutStrings(child)]));
+  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, blankOutStringsInHelmValues(child)]));
 }
 
 /**
- * Lists the values that `blankOutStrings` removes, each with its path. A value at or below one of the `outputs` paths
+ * Lists the values that `blankOutStringsInHelmValues` removes, each with its path. A value at or below one of the `outputs` paths
  * is listed as null, because it may be a secret, and differs between an offline preview and a deployment.
  */
-export function listBlankedStrings(
+export function listBlankedHelmValueStrings(
   value: ResourceValue,
   outputs: readonly ResourceValue[],
   path: readonly string[] = [],
@@ -48,9 +48,9 @@ export function listBlankedStrings(
   if (typeof value === "object") {
     return Object.entries(value ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .flatMap(([name, child]) => listBlankedStrings(child, outputs, [...path, name]));
+      .flatMap(([name, child]) => listBlankedHelmValueStrings(child, outputs, [...path, name]));
   }
-  if (blankOutStrings(value) !== "") return [];
+  if (blankOutStringsInHelmValues(value) !== "") return [];
   const isOutput = outputs.some((output) => toValueList(output).every((name, index) => name === path[index]));
   return [[path, isOutput ? null : value]];
 }

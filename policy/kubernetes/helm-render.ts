@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { devNull } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
-import { readPolicyFacts } from "../stack/environment";
+import { readSettingsForPolicies } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
 import {
   containsUnknownOrSecret,
@@ -21,7 +21,7 @@ import {
   toValueList,
 } from "../stack/value";
 import { parseYamlDocuments } from "../stack/yaml-documents";
-import { blankOutStrings, computeDigest, hashChartFiles, listBlankedStrings } from "./helm-digest";
+import { blankOutStringsInHelmValues, computeDigest, hashChartFiles, listBlankedHelmValueStrings } from "./helm-digest";
 
 export const HELM_RELEASE_TYPE = "kubernetes:helm.sh/v3:Release";
 export const HELM_CHART_TYPE = "kubernetes:helm.sh/v4:Chart";
@@ -54,7 +54,7 @@ const PINNED_REFERENCE = /@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/;
  * digests for a suppression if the chart's contents are pinned.
  */
 export function renderLocalChart(resource: ResourceView, stack: StackView): ChartRenderResult {
-  const { kubernetesVersion } = readPolicyFacts(stack);
+  const { kubernetesVersion } = readSettingsForPolicies(stack);
   const { chart, version } = resource.props;
   const namespace = getAtPath(resource.props, "namespace") || "default";
   if (typeof chart !== "string" || typeof namespace !== "string") {
@@ -65,9 +65,9 @@ export function renderLocalChart(resource: ResourceView, stack: StackView): Char
   const repository = getAtPath(resource.props, "repositoryOpts", "repo") || null;
   const path = resolve(findProjectFolder(), chart);
   const computeChartDigests = (source: ResourceValue): ChartDigests => {
-    const parts: readonly ResourceValue[] = [source, namespace, blankOutStrings(values)];
+    const parts: readonly ResourceValue[] = [source, namespace, blankOutStringsInHelmValues(values)];
     const outputs = findOutputPaths(stack, resource);
-    const strings = outputs === undefined ? [] : listBlankedStrings(values, outputs);
+    const strings = outputs === undefined ? [] : listBlankedHelmValueStrings(values, outputs);
     return { digest: computeDigest([...parts, ...strings]), earlierDigest: computeDigest(parts) };
   };
   if (repository === null && existsSync(path)) {

@@ -3,8 +3,13 @@
  */
 
 import { type CheckResult, defineStackPolicy, fail, PASS, requireThat, undecided } from "../definition";
-import { checkFieldIs, getNestedField, type NamedField, parseTalosBoolean } from "../machine-config/machine-config";
-import { readPolicyFacts } from "../stack/environment";
+import {
+  checkFieldIs,
+  getNestedField,
+  parseTalosBoolean,
+  type ValueWithFieldPath,
+} from "../machine-config/machine-config";
+import { readSettingsForPolicies } from "../stack/environment";
 import type { StackView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, toValueList } from "../stack/value";
 import {
@@ -12,10 +17,10 @@ import {
   getObjectField,
   isKind,
   type KubernetesObject,
-  listElementFields,
+  listElementsOrUnknownField,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
-import { defineObjectPolicy, evaluateObjects, evaluateObjectsRequiringAddOns } from "./object-evaluation";
+import { defineObjectPolicy, evaluateObjects, evaluateObjectsAndRequireAddOns } from "./object-evaluation";
 import { isFromAddOnsComponent, REVIEWED_CHARTS } from "./reviewed-charts";
 import {
   BindingScope,
@@ -25,7 +30,7 @@ import {
   ROLE_BINDING_KINDS,
   ROLE_KINDS,
 } from "./role-bindings";
-import { checkScopedPermissions } from "./scoped-permissions";
+import { checkRolePermissionsInBindingScope } from "./scoped-permissions";
 
 /** The Kubernetes group of the administrators who signed in with a second factor. */
 const ADMINISTRATORS = "palisade:administrators";
@@ -64,7 +69,7 @@ const ESCALATING_BEYOND_TEAMS = [
   ...Object.values(REVIEWED_CHARTS).flatMap(({ escalatingRoles }) => escalatingRoles),
 ];
 
-export const clusterAdminsListedPolicy = defineStackPolicy({
+export const clusterAdminsRequireMfaPolicy = defineStackPolicy({
   id: "ACC-08",
   name: "cluster-administrators-must-be-listed",
   since: "0.2.0",
@@ -89,7 +94,7 @@ export const noRolesForEverybodyPolicy = defineStackPolicy({
   evaluate: (stack) => evaluateObjects(stack, (object) => checkBinding(object, checkSubjectIsNotEverybody)),
 });
 
-type CheckSubject = (subject: NamedField, role: NamedField) => CheckResult;
+type CheckSubject = (subject: ValueWithFieldPath, role: ValueWithFieldPath) => CheckResult;
 
 /** Runs a check on each subject of a RoleBinding or ClusterRoleBinding. Returns no results for other kinds. */
 function checkBinding(object: KubernetesObject, check: CheckSubject): readonly CheckResult[] {
@@ -97,7 +102,7 @@ function checkBinding(object: KubernetesObject, check: CheckSubject): readonly C
   const role = getObjectField(object, "roleRef", "name");
   return [
     PASS,
-    ...listElementFields(getObjectField(object, "subjects")).map((subject) => {
+    ...listElementsOrUnknownField(getObjectField(object, "subjects")).map((subject) => {
       // A missing role counts as unknown, because only a patch of a binding can leave `roleRef` out.
       const hidden = [getNestedField(subject, "name"), role].find(
         ({ value }) => isUnknownOrSecret(value) || value === undefined,
@@ -107,16 +112,16 @@ function checkBinding(object: KubernetesObject, check: CheckSubject): readonly C
   ];
 }
 
-function isAdministrator(stack: StackView, { value }: NamedField): boolean {
-  const groups: readonly unknown[] = [ADMINISTRATORS, ...(readPolicyFacts(stack).administratorGroups ?? [])];
+function isAdministrator(stack: StackView, { value }: ValueWithFieldPath): boolean {
+  const groups: readonly unknown[] = [ADMINISTRATORS, ...(readSettingsForPolicies(stack).administratorGroups ?? [])];
   return getAtPath(value, "kind") === "Group" && groups.includes(getAtPath(value, "name"));
 }
 
 function checkAdministrator(
   stack: StackView,
   binding: KubernetesObject,
-  subject: NamedField,
-  role: NamedField,
+  subject: ValueWithFieldPath,
+  role: ValueWithFieldPath,
 ): CheckResult {
   const name = String(getAtPath(subject.value, "name"));
   const roleName = String(role.value);
@@ -142,7 +147,7 @@ function reachesBeyondTeam(stack: StackView, binding: KubernetesObject): boolean
   );
 }
 
-function checkSubjectIsNotEverybody(subject: NamedField, role: NamedField): CheckResult {
+function checkSubjectIsNotEverybody(subject: ValueWithFieldPath, role: ValueWithFieldPath): CheckResult {
   const { field, value } = getNestedField(subject, "name");
   const name = String(value);
   if (name === MASTERS) return fail(`${field} must not be ${MASTERS}: nothing limits its members`);
@@ -227,10 +232,10 @@ export const noRbacEscalationPolicy = defineStackPolicy({
   remediation:
     "List groups, resources and verbs, and bind the role with a RoleBinding in each team's namespace that needs it. Suppress the finding for a component that does not work without.",
   evaluate: (stack) =>
-    evaluateObjectsRequiringAddOns(stack, (object) => {
+    evaluateObjectsAndRequireAddOns(stack, (object) => {
       if (!isKind(object, ...ROLE_KINDS)) return [];
       const excepted = EXCEPTIONS.get(String(object.name));
-      const rules = listElementFields(getObjectField(object, "rules"));
+      const rules = listElementsOrUnknownField(getObjectField(object, "rules"));
       return [PASS, ...rules.flatMap((rule) => checkRule(rule, excepted)), ...checkWhereBound(stack, object)];
     }),
 });
@@ -243,19 +248,21 @@ function checkWhereBound(stack: StackView, role: KubernetesObject): readonly Che
   if (isFromAddOnsComponent(role.resource)) return [];
   const [widest] = (indexBindingsByRole(stack).get(role) ?? [])
     .filter((binding) =>
-      listElementFields(getObjectField(binding, "subjects")).some((subject) => !isAdministrator(stack, subject)),
+      listElementsOrUnknownField(getObjectField(binding, "subjects")).some(
+        (subject) => !isAdministrator(stack, subject),
+      ),
     )
     .toSorted((a, b) => findBindingScope(stack, b) - findBindingScope(stack, a));
-  return widest === undefined ? [] : checkScopedPermissions(role, widest, findBindingScope(stack, widest));
+  return widest === undefined ? [] : checkRolePermissionsInBindingScope(role, widest, findBindingScope(stack, widest));
 }
 
 /** Checks that an RBAC rule has no wildcard and grants no dangerous permission other than the `excepted` one. */
-function checkRule(rule: NamedField, excepted: DangerousPermission | undefined): readonly CheckResult[] {
+function checkRule(rule: ValueWithFieldPath, excepted: DangerousPermission | undefined): readonly CheckResult[] {
   const parts = ["apiGroups", "resources", "verbs", "nonResourceURLs"].map((name) => getNestedField(rule, name));
   const hidden = parts
     .filter(({ value }) => toValueList(value).some(isUnknownOrSecret))
     .map(({ field }) => undecided(`${field} is not known`));
-  const listValues = ({ value }: NamedField) => toValueList(value).map(String);
+  const listValues = ({ value }: ValueWithFieldPath) => toValueList(value).map(String);
   const [groups = [], resources = [], verbs = []] = parts.map(listValues);
   // A wildcard before a subresource counts too, because it selects that subresource, such as "scale", of every
   // resource.
@@ -294,7 +301,10 @@ export const boundServiceAccountTokensPolicy = defineObjectPolicy({
     if (isKind(object, "/ServiceAccount")) return [checkDefaultAccountToken(object)];
     if (isKind(object, "/Secret")) return [checkSecretType(object)];
     if (!isKind(object, ...ROLE_BINDING_KINDS)) return [];
-    return [PASS, ...listElementFields(getObjectField(object, "subjects")).map(checkSubjectIsNotDefaultAccount)];
+    return [
+      PASS,
+      ...listElementsOrUnknownField(getObjectField(object, "subjects")).map(checkSubjectIsNotDefaultAccount),
+    ];
   },
 });
 
@@ -318,7 +328,7 @@ function checkSecretType(secret: KubernetesObject): CheckResult {
   );
 }
 
-function checkSubjectIsNotDefaultAccount(subject: NamedField): CheckResult {
+function checkSubjectIsNotDefaultAccount(subject: ValueWithFieldPath): CheckResult {
   const isAccount = getAtPath(subject.value, "kind") === "ServiceAccount";
   const pattern = isAccount ? /^default$/ : /^system:serviceaccount:.+:default$/;
   return checkFieldIs(

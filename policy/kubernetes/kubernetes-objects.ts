@@ -4,7 +4,7 @@
  */
 
 import { type CheckResult, undecided } from "../definition";
-import { getNestedField, type NamedField, parseDecimalInteger } from "../machine-config/machine-config";
+import { getNestedField, parseDecimalInteger, type ValueWithFieldPath } from "../machine-config/machine-config";
 import { appendToMapList, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
 import {
   areAllTrue,
@@ -14,7 +14,7 @@ import {
   type MaybeUnknown,
   type ResourceProperties,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   toValueList,
   UNKNOWN,
 } from "../stack/value";
@@ -113,7 +113,10 @@ export function isNamespace(object: KubernetesObject): boolean {
 }
 
 /** Returns the value at a path in a Kubernetes object, with its field path in the Pulumi resource for messages. */
-export function getObjectField({ field, body }: KubernetesObject, ...path: readonly (string | number)[]): NamedField {
+export function getObjectField(
+  { field, body }: KubernetesObject,
+  ...path: readonly (string | number)[]
+): ValueWithFieldPath {
   return getNestedField({ field, value: body }, ...path);
 }
 
@@ -121,8 +124,8 @@ export function getObjectField({ field, body }: KubernetesObject, ...path: reado
  * Returns the elements of a list, each with its field path. An unknown or secret list is returned as one hidden
  * element, so that every check of it is undecided.
  */
-export function listElementFields(section: NamedField): readonly NamedField[] {
-  const list = toListOrHidden(section.value);
+export function listElementsOrUnknownField(section: ValueWithFieldPath): readonly ValueWithFieldPath[] {
+  const list = toListUnlessUnknownOrSecret(section.value);
   return isUnknownOrSecret(list)
     ? [section]
     : list.map((value, index) => ({ ...getNestedField(section, index), value }));
@@ -155,7 +158,7 @@ export interface ObjectLocation {
  * Reads a value as one Kubernetes object, or as the items of a Kubernetes List. For a value that can't be read as an
  * object, the result has a string with the reason instead.
  */
-export function readObjectsInValue(
+export function parseKubernetesObjectOrList(
   value: ResourceValue,
   location: ObjectLocation,
 ): readonly (KubernetesObject | string)[] {
@@ -169,9 +172,9 @@ export function readObjectsInValue(
     return [toKubernetesObject(value, { ...location, apiVersion, kind })];
   // The items of a typed list, such as a PodList, may leave out their API version and kind.
   const own = kind === "List" ? {} : { apiVersion, kind: kind.slice(0, -"List".length) };
-  return listElementFields(getNestedField({ field: location.field, value }, "items")).flatMap(
+  return listElementsOrUnknownField(getNestedField({ field: location.field, value }, "items")).flatMap(
     ({ field, value: item }) =>
-      readObjectsInValue(item ?? null, { stack: location.stack, resource: location.resource, field, ...own }),
+      parseKubernetesObjectOrList(item ?? null, { stack: location.stack, resource: location.resource, field, ...own }),
   );
 }
 
@@ -223,7 +226,7 @@ function findReferencedNamespace(
 /**
  * Returns the objects that a resource of the Kubernetes provider declares, or an empty list for other resource types.
  */
-export function readObjectsOfResource(
+export function readObjectsDeclaredByResource(
   stack: StackView,
   resource: ResourceView,
 ): readonly (KubernetesObject | string)[] {
@@ -232,7 +235,7 @@ export function readObjectsOfResource(
   // A custom kind may itself end in "Patch". It is then no patch, and its `kind` property has the suffix too.
   const partial = kind.endsWith("Patch") && resource.props["kind"] !== kind;
   const location = { stack, resource, field: "", apiVersion, kind: partial ? kind.slice(0, -"Patch".length) : kind };
-  return readObjectsInValue(resource.props, { ...location, partial });
+  return parseKubernetesObjectOrList(resource.props, { ...location, partial });
 }
 
 export interface CollectedKubernetesObjects {
@@ -274,7 +277,7 @@ function readResource(stack: StackView, resource: ResourceView, hasChildren: boo
   if (resource.type === HELM_RELEASE_TYPE) return findReviewedChart(resource) ? [] : readChart(stack, resource);
   if (resource.type === HELM_CHART_TYPE && !hasChildren) return readChart(stack, resource);
   if (!GROUP_COMPONENT_TYPES.test(resource.type))
-    return readObjectsOfResource(stack, resource).map((item) => toObjectOrUndecided("the object", item));
+    return readObjectsDeclaredByResource(stack, resource).map((item) => toObjectOrUndecided("the object", item));
   return hasChildren ? [] : readGroup(stack, resource);
 }
 
@@ -297,7 +300,7 @@ function readChart(stack: StackView, resource: ResourceView): readonly ObjectOrU
     !stack.ofType(NAMESPACE_RESOURCE_TYPE).some(({ props }) => getAtPath(props, "metadata", "name") === namespace);
   const created = createsNamespace ? [{ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }] : [];
   return [...created, ...documents]
-    .flatMap((document) => readObjectsInValue(document, { stack, resource, field: "" }))
+    .flatMap((document) => parseKubernetesObjectOrList(document, { stack, resource, field: "" }))
     .map((item) =>
       typeof item === "string" ? toObjectOrUndecided("a document", item) : adoptObject(stack, item, namespace),
     );
@@ -344,8 +347,8 @@ function readGroup(stack: StackView, resource: ResourceView): readonly ObjectOrU
 }
 
 function readObjectList(value: ResourceValue | undefined, location: ObjectLocation): readonly ObjectOrUndecided[] {
-  return listElementFields({ field: location.field, value }).flatMap(({ field, value: item = null }) =>
-    readObjectsInValue(item, { ...location, field }).map((object) => toObjectOrUndecided(field, object)),
+  return listElementsOrUnknownField({ field: location.field, value }).flatMap(({ field, value: item = null }) =>
+    parseKubernetesObjectOrList(item, { ...location, field }).map((object) => toObjectOrUndecided(field, object)),
   );
 }
 
@@ -370,9 +373,9 @@ function readYamlObjects(value: ResourceValue | undefined, location: ObjectLocat
 /** The pod spec of a Pod or of a workload's template, with the object that contains it. */
 export interface WorkloadPodSpec {
   readonly object: KubernetesObject;
-  readonly spec: NamedField;
+  readonly spec: ValueWithFieldPath;
   /** All containers of the pod, from `initContainers`, `containers` and `ephemeralContainers`. */
-  readonly containers: readonly NamedField[];
+  readonly containers: readonly ValueWithFieldPath[];
 }
 
 /**
@@ -395,7 +398,11 @@ export function findPodSpec(object: KubernetesObject): WorkloadPodSpec | undefin
   const isPod =
     kind in POD_TEMPLATE_PATHS || WORKLOAD_KINDS.test(kind) || Array.isArray(getNestedField(spec, "containers").value);
   return isPod
-    ? { object, spec, containers: CONTAINER_LISTS.flatMap((name) => listElementFields(getNestedField(spec, name))) }
+    ? {
+        object,
+        spec,
+        containers: CONTAINER_LISTS.flatMap((name) => listElementsOrUnknownField(getNestedField(spec, name))),
+      }
     : undefined;
 }
 
@@ -410,12 +417,12 @@ export const CONTROL_PLANE_ROLE_LABEL = "node-role.kubernetes.io/control-plane";
  * Returns whether a pod spec can run on control plane nodes: it tolerates their taint, and no `nodeSelector` keeps it
  * on workers.
  */
-export function canRunOnControlPlaneNodes(spec: NamedField): MaybeUnknown<boolean> {
+export function canRunOnControlPlaneNodes(spec: ValueWithFieldPath): MaybeUnknown<boolean> {
   const tolerations = getNestedField(spec, "tolerations");
   const selector = getNestedField(spec, "nodeSelector").value;
   const toleratesTaint: MaybeUnknown<boolean> = isUnknownOrSecret(tolerations.value)
     ? UNKNOWN
-    : listElementFields(tolerations).some(({ value }) => toleratesControlPlaneTaint(value));
+    : listElementsOrUnknownField(tolerations).some(({ value }) => toleratesControlPlaneTaint(value));
   const selectsControlPlaneNodes: MaybeUnknown<boolean> = isUnknownOrSecret(selector)
     ? UNKNOWN
     : Object.keys(selector ?? {}).every((key) => /^kubernetes\.io\/|control-plane$/.test(key));

@@ -5,7 +5,12 @@
 
 import { type CheckResult, defineStackPolicy, fail, PASS, requireThat, undecided } from "../definition";
 import { isWidePublicCidr } from "../exposure/public-network";
-import { getNestedField, listStringItems, type NamedField, parseTalosBoolean } from "../machine-config/machine-config";
+import {
+  getNestedField,
+  listStringsInArray,
+  parseTalosBoolean,
+  type ValueWithFieldPath,
+} from "../machine-config/machine-config";
 import { parseCidrBlock } from "../network/cidr-block";
 import {
   containsUnknownOrSecret,
@@ -22,7 +27,7 @@ import {
   isKind,
   isNamespace,
   type KubernetesObject,
-  listElementFields,
+  listElementsOrUnknownField,
   parseIntegerValue,
 } from "./kubernetes-objects";
 import {
@@ -31,7 +36,7 @@ import {
   TRAFFIC_DIRECTIONS,
   type TrafficDirection,
 } from "./network-policies";
-import { evaluateObjects, evaluateObjectsRequiringAddOns, listObjectsOfKind } from "./object-evaluation";
+import { evaluateObjects, evaluateObjectsAndRequireAddOns, listObjectsOfKind } from "./object-evaluation";
 
 /** The names of databases, caches and queues, by the port on which they listen by default. */
 const DATABASES_BY_PORT: ReadonlyMap<number, string> = new Map([
@@ -64,7 +69,7 @@ export const noPublicDatabaseServicesPolicy = defineStackPolicy({
 
 function checkServicePorts(object: KubernetesObject): readonly CheckResult[] {
   if (!isInternetFacingService(object)) return [PASS];
-  return listElementFields(getObjectField(object, "spec", "ports")).map(({ field, value }) => {
+  return listElementsOrUnknownField(getObjectField(object, "spec", "ports")).map(({ field, value }) => {
     const database = ["port", "targetPort"]
       .map((name) => DATABASES_BY_PORT.get(parseIntegerValue(getAtPath(value, name))))
       .find(Boolean);
@@ -85,8 +90,8 @@ export function isInternetFacingService(object: KubernetesObject): boolean {
   const scheme =
     annotation("scheme") ??
     (annotation("internal") === "true" || usesLoadBalancerController ? "internal" : "internet-facing");
-  const clients = listElementFields(getObjectField(object, "spec", "loadBalancerSourceRanges")).map(({ value }) =>
-    parseCidrBlock(value),
+  const clients = listElementsOrUnknownField(getObjectField(object, "spec", "loadBalancerSourceRanges")).map(
+    ({ value }) => parseCidrBlock(value),
   );
   const isOpen = clients.length === 0 || clients.some((client) => client !== undefined && isWidePublicCidr(client));
   return getAtPath(spec, "type") === "LoadBalancer" && scheme === "internet-facing" && isOpen;
@@ -102,7 +107,7 @@ export const namespacesDenyByDefaultPolicy = defineStackPolicy({
   remediation: "Add a NetworkPolicy with an empty podSelector for both directions, and one for each flow needed.",
   evaluate: (stack) => {
     const policiesIn = indexByNamespace(listObjectsOfKind(stack, NETWORK_POLICY_KIND, ...CILIUM_POLICY_KINDS));
-    return evaluateObjectsRequiringAddOns(stack, (object) => {
+    return evaluateObjectsAndRequireAddOns(stack, (object) => {
       if (isNamespace(object)) {
         if (object.partial) return [];
         return checkDefaultDeny(object, [...policiesIn(object.name), ...policiesIn(undefined), ...policiesIn(UNKNOWN)]);
@@ -139,7 +144,7 @@ function listDefaultDenyDirections(policy: KubernetesObject): readonly TrafficDi
 
 /** Returns whether a NetworkPolicy's spec selects every pod of its namespace, and applies to the direction. */
 function isKubernetesDefaultDeny(spec: ResourceValue | undefined, direction: TrafficDirection): boolean {
-  const types = listStringItems(getAtPath(spec, "policyTypes"));
+  const types = listStringsInArray(getAtPath(spec, "policyTypes"));
   // A NetworkPolicy without `policyTypes` applies to ingress, and also to egress if it has egress rules.
   const appliesToDirection =
     types.length > 0
@@ -157,9 +162,9 @@ function isCiliumDefaultDeny(spec: ResourceValue | undefined, direction: Traffic
 }
 
 /** Returns the specs of a network policy. A Cilium policy can have one in `spec` and several in `specs`. */
-function listPolicySpecs(policy: KubernetesObject): readonly NamedField[] {
+function listPolicySpecs(policy: KubernetesObject): readonly ValueWithFieldPath[] {
   if (isKind(policy, NETWORK_POLICY_KIND)) return [getObjectField(policy, "spec")];
-  return [getObjectField(policy, "spec"), ...listElementFields(getObjectField(policy, "specs"))].filter(
+  return [getObjectField(policy, "spec"), ...listElementsOrUnknownField(getObjectField(policy, "specs"))].filter(
     ({ value }) => value !== undefined,
   );
 }
@@ -172,7 +177,7 @@ function checkNoAllowAllRule(policy: KubernetesObject): readonly CheckResult[] {
   const isKubernetesPolicy = isKind(policy, NETWORK_POLICY_KIND);
   return listPolicySpecs(policy).flatMap((spec) =>
     TRAFFIC_DIRECTIONS.flatMap((direction) =>
-      listElementFields(getNestedField(spec, direction)).map((rule) => {
+      listElementsOrUnknownField(getNestedField(spec, direction)).map((rule) => {
         const isOpen = isKubernetesPolicy ? isOpenRule(rule.value, direction) : isOpenCiliumRule(rule.value, policy);
         if (isOpen) return fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
         // Only unknown values in the top four levels of a rule, which select its peers, make it undecided. A label's

@@ -15,7 +15,7 @@ import {
   type KubernetesObject,
   NAMESPACE_RESOURCE_TYPE,
 } from "./kubernetes-objects";
-import { defineObjectPolicy, evaluateObjectsRequiringAddOns, listObjectsOfKind } from "./object-evaluation";
+import { defineObjectPolicy, evaluateObjectsAndRequireAddOns, listObjectsOfKind } from "./object-evaluation";
 import { checkBaselinePodSecurity } from "./restricted-workloads";
 
 /**
@@ -69,7 +69,7 @@ export const podSecurityLabelsSetPolicy = defineStackPolicy({
         return pod !== undefined && checkBaselinePodSecurity(pod).some(({ outcome }) => outcome === "fail");
       }),
     );
-    return evaluateObjectsRequiringAddOns(stack, (object) =>
+    return evaluateObjectsAndRequireAddOns(stack, (object) =>
       isNamespace(object) ? checkLabels(object, hostWorkloadsIn(object.name)[0]) : [],
     );
   },
@@ -133,7 +133,7 @@ export const namespacesHaveQuotaPolicy = defineStackPolicy({
   remediation: "Add a ResourceQuota with spec.hard to the namespace.",
   evaluate: (stack) => {
     const quotasIn = indexByNamespace(listObjectsOfKind(stack, "/ResourceQuota"));
-    return evaluateObjectsRequiringAddOns(stack, (object) => {
+    return evaluateObjectsAndRequireAddOns(stack, (object) => {
       if (!isNamespace(object) || object.partial) return [];
       // kube-system and falco need no quota, because the pods that a node needs in order to work must not be limited.
       if (HOST_ACCESS_NAMESPACES.includes(String(object.name))) return [PASS];

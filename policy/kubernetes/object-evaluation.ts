@@ -42,7 +42,7 @@ export function evaluateObjects(
  * Runs a check on every Kubernetes object like `evaluateObjects`, and also fails a Palisade cluster that has no add-ons
  * yet.
  */
-export function evaluateObjectsRequiringAddOns(
+export function evaluateObjectsAndRequireAddOns(
   stack: StackView,
   check: (object: KubernetesObject) => readonly CheckResult[],
 ): readonly PolicyResult[] {
@@ -54,7 +54,7 @@ export function evaluatePodSpecs(
   stack: StackView,
   check: (pod: WorkloadPodSpec) => readonly CheckResult[],
 ): readonly PolicyResult[] {
-  return evaluateObjectsRequiringAddOns(stack, (object) => {
+  return evaluateObjectsAndRequireAddOns(stack, (object) => {
     const pod = findPodSpec(object);
     return pod === undefined ? [] : [PASS, ...check(pod)];
   });
@@ -64,7 +64,7 @@ type PolicyWithCheck<Checked> = PolicyMetadataArgs & { readonly check: (checked:
 
 /** Defines a stack policy that runs its check on every Kubernetes object. */
 export function defineObjectPolicy({ check, ...metadata }: PolicyWithCheck<KubernetesObject>): StackScopedPolicy {
-  return defineStackPolicy({ ...metadata, evaluate: (stack) => evaluateObjectsRequiringAddOns(stack, check) });
+  return defineStackPolicy({ ...metadata, evaluate: (stack) => evaluateObjectsAndRequireAddOns(stack, check) });
 }
 
 /** Defines a stack policy that runs its check on every Pod and pod template. */
@@ -90,7 +90,7 @@ export function reportMissingAddOns(stack: StackView): readonly PolicyResult[] {
  * Reports the Kubernetes objects and Helm charts that can't be evaluated, so that the other policies need not repeat
  * it.
  */
-export const objectsVisibleInStackPolicy = defineStackPolicy({
+export const kubernetesObjectsEvaluablePolicy = defineStackPolicy({
   id: "K8S-10",
   name: "kubernetes-objects-must-be-in-the-stack",
   since: "0.2.0",

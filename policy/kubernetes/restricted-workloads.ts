@@ -11,15 +11,21 @@ import {
   checkFieldIsFalseOrUnset,
   checkFieldIsTrue,
   getNestedField,
-  type NamedField,
   parseTalosBoolean,
+  type ValueWithFieldPath,
 } from "../machine-config/machine-config";
-import { getAtPath, isObjectValue, isUnknownOrSecret, type ResourceValue, toListOrHidden } from "../stack/value";
+import {
+  getAtPath,
+  isObjectValue,
+  isUnknownOrSecret,
+  type ResourceValue,
+  toListUnlessUnknownOrSecret,
+} from "../stack/value";
 import {
   collectKubernetesObjects,
   isNamespace,
   type KubernetesObject,
-  listElementFields,
+  listElementsOrUnknownField,
   parseIntegerValue,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
@@ -69,7 +75,10 @@ export interface PodFieldCheck extends CheckResult {
 }
 
 /** Runs a check on a field, and adds the field's path to the result. */
-function checkPodField(section: NamedField, check: (section: NamedField) => CheckResult): PodFieldCheck {
+function checkPodField(
+  section: ValueWithFieldPath,
+  check: (section: ValueWithFieldPath) => CheckResult,
+): PodFieldCheck {
   return { ...check(section), field: section.field };
 }
 
@@ -123,14 +132,17 @@ const DEFAULT_CAPABILITIES =
 const ADDED_CAPABILITIES_REQUIREMENT = "have nothing but NET_BIND_SERVICE";
 const SECCOMP_PROFILES = ["RuntimeDefault", "Localhost"];
 
-const mustBeOneOf = (section: NamedField, allowed: readonly string[]) =>
+const mustBeOneOf = (section: ValueWithFieldPath, allowed: readonly string[]) =>
   checkFieldIs(section, allowed.join(" or "), (value) => allowed.some((item) => item === value));
 
-const checkIfSet = (section: NamedField, check: (section: NamedField) => CheckResult) =>
+const checkIfSet = (section: ValueWithFieldPath, check: (section: ValueWithFieldPath) => CheckResult) =>
   checkPodField(section, section.value === undefined ? () => PASS : check);
 
-const checkPodFieldIs = (section: NamedField, wanted: string, isValid: (value: ResourceValue | undefined) => boolean) =>
-  checkPodField(section, () => checkFieldIs(section, wanted, isValid));
+const checkPodFieldIs = (
+  section: ValueWithFieldPath,
+  wanted: string,
+  isValid: (value: ResourceValue | undefined) => boolean,
+) => checkPodField(section, () => checkFieldIs(section, wanted, isValid));
 
 /** Checks a pod against the Pod Security level "baseline", which forbids access to the host and its kernel. */
 export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadPodSpec): readonly PodFieldCheck[] {
@@ -139,7 +151,7 @@ export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadP
     ...["hostNetwork", "hostPID", "hostIPC"]
       .filter((name) => !isAllowedHostAccess(object, name))
       .map((name) => checkPodField(getNestedField(spec, name), checkFieldIsFalseOrUnset)),
-    ...listElementFields(getNestedField(spec, "volumes")).map((volume) =>
+    ...listElementsOrUnknownField(getNestedField(spec, "volumes")).map((volume) =>
       checkPodFieldIs(
         getNestedField(volume, "hostPath"),
         "absent",
@@ -161,7 +173,7 @@ export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadP
         // `hostPort` is not checked for a pod on the host's network, where every port is a host port anyway.
         ...(parseTalosBoolean(getAtPath(spec.value, "hostNetwork")) === true
           ? []
-          : listElementFields(getNestedField(container, "ports"))
+          : listElementsOrUnknownField(getNestedField(container, "ports"))
         ).map((port) =>
           checkPodFieldIs(
             getNestedField(port, "hostPort"),
@@ -178,11 +190,11 @@ export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadP
 export function checkRestrictedPodSecurity(pod: WorkloadPodSpec): readonly PodFieldCheck[] {
   const { object, spec, containers } = pod;
   // A patch leaves the fields that it doesn't set unchanged, so only the fields that it sets are checked.
-  const unlessPatch = (section: NamedField, check: (section: NamedField) => CheckResult) =>
+  const unlessPatch = (section: ValueWithFieldPath, check: (section: ValueWithFieldPath) => CheckResult) =>
     object.partial ? checkIfSet(section, check) : checkPodField(section, check);
   return [
     ...checkBaselinePodSecurity(pod),
-    ...listElementFields(getNestedField(spec, "volumes")).map(({ field, value }) => {
+    ...listElementsOrUnknownField(getNestedField(spec, "volumes")).map(({ field, value }) => {
       const kinds = Object.keys(isObjectValue(value) ? value : {}).filter((key) => !["name", "hostPath"].includes(key));
       const check = requireThat(
         kinds.every((key) => RESTRICTED_VOLUME_TYPES.includes(key)),
@@ -226,11 +238,11 @@ function checkNonRootUser(pod: WorkloadPodSpec): readonly PodFieldCheck[] {
 
 /** Checks a list with a predicate. `wanted` completes the message "<field> must ...". */
 function checkList(
-  { field, value }: NamedField,
+  { field, value }: ValueWithFieldPath,
   wanted: string,
   isValid: (list: readonly ResourceValue[]) => boolean,
 ): PodFieldCheck {
-  const list = toListOrHidden(value);
+  const list = toListUnlessUnknownOrSecret(value);
   if (!isUnknownOrSecret(list) && isValid(list)) return { ...PASS, field };
   const isHidden = isUnknownOrSecret(list) || list.some(isUnknownOrSecret);
   const check = isHidden ? undecided(`${field} is not known`) : fail(`${field} must ${wanted}`);
@@ -244,7 +256,7 @@ function checkList(
 function checkInheritedField(
   { object, spec, containers }: WorkloadPodSpec,
   path: readonly string[],
-  check: (section: NamedField) => CheckResult,
+  check: (section: ValueWithFieldPath) => CheckResult,
 ): readonly PodFieldCheck[] {
   const podField = getNestedField(spec, "securityContext", ...path);
   const own = containers.map((section) => getNestedField(section, "securityContext", ...path));

@@ -4,9 +4,9 @@
  */
 
 import { type CheckResult, fail } from "../definition";
-import type { NamedField } from "../machine-config/machine-config";
+import type { ValueWithFieldPath } from "../machine-config/machine-config";
 import { getAtPath, isObjectValue, type ResourceValue, toValueList } from "../stack/value";
-import { getObjectField, type KubernetesObject, listElementFields } from "./kubernetes-objects";
+import { getObjectField, type KubernetesObject, listElementsOrUnknownField } from "./kubernetes-objects";
 import { BindingScope, readAggregationSelectors } from "./role-bindings";
 
 const UPDATE_VERBS = ["update", "patch"];
@@ -98,7 +98,7 @@ const SCOPED_PERMISSIONS: readonly ScopedPermission[] = [
  * Checks that a role has no permission that is dangerous in the scope of its widest binding. Wildcards are not
  * expanded, because a rule with a wildcard is already a finding in any scope.
  */
-export function checkScopedPermissions(
+export function checkRolePermissionsInBindingScope(
   role: KubernetesObject,
   binding: KubernetesObject,
   scope: BindingScope,
@@ -106,7 +106,7 @@ export function checkScopedPermissions(
   const name = binding.field === "" ? binding.resource.name : String(binding.name);
   const where = `${describeScope(scope, binding)}, where ${binding.kind} ${name} grants it`;
   const permissions = SCOPED_PERMISSIONS.filter(({ from }) => from <= scope);
-  const checks = listElementFields(getObjectField(role, "rules")).flatMap((rule) => {
+  const checks = listElementsOrUnknownField(getObjectField(role, "rules")).flatMap((rule) => {
     const allowed = permissions.filter((permission) => grantsPermission(rule, permission)).map(({ what }) => what);
     return allowed.length === 0 ? [] : fail(`${rule.field} must not allow to ${allowed.join(" or ")} ${where}`);
   });
@@ -122,7 +122,7 @@ function describeScope(scope: BindingScope, binding: KubernetesObject): string {
 }
 
 function grantsPermission(
-  { value: rule }: NamedField,
+  { value: rule }: ValueWithFieldPath,
   { resources, verbs, isDangerous = () => true }: ScopedPermission,
 ): boolean {
   const read = (field: string): readonly string[] => toValueList(getAtPath(rule, field)).map(String);

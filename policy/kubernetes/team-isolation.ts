@@ -6,14 +6,14 @@
 import { defineStackPolicy, fail, PASS } from "../definition";
 import { blockContains, parseCidrBlock } from "../network/cidr-block";
 import { formatDocsPath } from "../spelling";
-import { type EnvironmentPolicyFacts, readPolicyFacts } from "../stack/environment";
+import { type EnvironmentSettingsForPolicies, readSettingsForPolicies } from "../stack/environment";
 import { getOrCompute } from "../stack/stack";
 import { getAtPath } from "../stack/value";
 import { collectKubernetesObjects, indexByNamespace, isKind, isNamespace } from "./kubernetes-objects";
 import { isPodSelection, listAllowedFlows, NETWORK_POLICY_KIND, type NetworkPolicyFlow } from "./network-policies";
 import { evaluateObjects } from "./object-evaluation";
 
-export const destinationsNeedAllowPolicy = defineStackPolicy({
+export const destinationEgressNeedsOptInPolicy = defineStackPolicy({
   id: "K8S-23",
   name: "destinations-must-be-opened-only-by-their-allow",
   since: "0.4.0",
@@ -21,7 +21,7 @@ export const destinationsNeedAllowPolicy = defineStackPolicy({
   severity: "high",
   remediation: `Add an allow for the destination, or give destinations with the same addresses different ports in network.destinations (${formatDocsPath("docs/guides/applications.md#network-policies")}).`,
   evaluate: (stack) => {
-    const facts = readPolicyFacts(stack);
+    const facts = readSettingsForPolicies(stack);
     const { objects } = collectKubernetesObjects(stack);
     const policiesIn = indexByNamespace(objects.filter((object) => isKind(object, NETWORK_POLICY_KIND)));
     const unrestricted = objects
@@ -55,7 +55,7 @@ export const destinationsNeedAllowPolicy = defineStackPolicy({
  * addresses.
  */
 function listOpenedDestinations(
-  { portMatrix, vpcCidr }: Partial<EnvironmentPolicyFacts>,
+  { portMatrix, vpcCidr }: Partial<EnvironmentSettingsForPolicies>,
   flow: NetworkPolicyFlow,
 ): readonly string[] {
   const { destinations = [], networks = {}, segments = {} } = portMatrix ?? {};

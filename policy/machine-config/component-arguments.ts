@@ -9,15 +9,15 @@
 
 import { type CheckResult, fail, PASS, requireThat } from "../definition";
 import { isPrivateBlock, parseCidrBlock } from "../network/cidr-block";
-import type { MachineConfigPolicyFacts } from "../stack/environment";
+import type { MachineConfigPolicySettings } from "../stack/environment";
 import { isObjectValue, type ResourceValue } from "../stack/value";
 import {
   checkFieldIsFalseOrUnset,
   checkFieldIsTrue,
   getNestedField,
   type MachineConfig,
-  type NamedField,
   type TalosMinorVersion,
+  type ValueWithFieldPath,
 } from "./machine-config";
 import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 
@@ -158,7 +158,10 @@ export const requireBoolean = (on: boolean, why = ""): ArgumentRequirement => ({
   allows: (value) => parseBooleanArgument(value) === on,
 });
 /** Builds the requirement that every element of a comma-separated argument passes a test. */
-export const requireEveryElement = (message: string, allows: (element: string) => boolean): ArgumentRequirement => ({
+export const requireEachCommaSeparatedValue = (
+  message: string,
+  allows: (element: string) => boolean,
+): ArgumentRequirement => ({
   message,
   allows: (value) => value.split(",").every(allows),
 });
@@ -177,7 +180,7 @@ export function readComponentArguments(config: MachineConfig, component: Cluster
  * Returns the part of a machine configuration that configures a component: its own document, or its field in the
  * v1alpha1 document.
  */
-export function getComponentConfig(config: MachineConfig, component: ClusterComponentName): NamedField {
+export function getComponentConfig(config: MachineConfig, component: ClusterComponentName): ValueWithFieldPath {
   return config.section(...CONFIG_LOCATIONS[component]);
 }
 
@@ -221,7 +224,7 @@ const CHECKED_BY_OTHER_POLICIES =
  */
 const STRONG_SUITE =
   /^TLS_(?:ECDHE_(?:ECDSA|RSA)_WITH_)?(?:AES_128_GCM_SHA256|AES_256_GCM_SHA384|CHACHA20_POLY1305(?:_SHA256)?)$/;
-export const STRONG_CIPHERS_REQUIREMENT = requireEveryElement(
+export const STRONG_CIPHERS_REQUIREMENT = requireEachCommaSeparatedValue(
   "has a suite without forward secrecy or authenticated encryption",
   (suite) => STRONG_SUITE.test(suite),
 );
@@ -239,7 +242,7 @@ const HARMLESS_GATES = [
   "RotateKubeletServerCertificate",
   "UserNamespacesSupport",
 ];
-export const HARMLESS_FEATURE_GATES_REQUIREMENT = requireEveryElement(
+export const HARMLESS_FEATURE_GATES_REQUIREMENT = requireEachCommaSeparatedValue(
   "has a feature gate that may remove a protection",
   (gate) => {
     const [name = "", on] = gate.split("=").map((word) => word.trim());
@@ -259,7 +262,7 @@ const SET_BY_TALOS: ArgumentRequirement = { message: "must not be set: Talos set
 const ARGUMENT_REQUIREMENTS: Readonly<Record<string, ArgumentRequirement>> = {
   "audit-log-format": requireOneOf("json"),
   "audit-log-mode": requireOneOf("blocking", "blocking-strict"),
-  "authorization-always-allow-paths": requireEveryElement(
+  "authorization-always-allow-paths": requireEachCommaSeparatedValue(
     "must name health checks only: nobody has to sign in for these paths",
     (path) => /^\/(?:healthz|livez|readyz)$/.test(path),
   ),
@@ -270,7 +273,7 @@ const ARGUMENT_REQUIREMENTS: Readonly<Record<string, ArgumentRequirement>> = {
       return hours !== undefined && Number(hours) <= 8760;
     },
   },
-  controllers: requireEveryElement("must not switch off a controller", (name) => !name.startsWith("-")),
+  controllers: requireEachCommaSeparatedValue("must not switch off a controller", (name) => !name.startsWith("-")),
   "service-account-lookup": requireBoolean(true, "a token would outlive its account"),
   "experimental-watch-progress-notify-interval": SET_BY_TALOS,
   "watch-progress-notify-interval": SET_BY_TALOS,
@@ -282,9 +285,9 @@ const ARGUMENT_REQUIREMENTS: Readonly<Record<string, ArgumentRequirement>> = {
  * authentication. If etcd is scraped, a private address with port 2381 passes too, because that port is closed to all
  * but the scraper.
  */
-function buildMetricsUrlRequirement({ scraped = [] }: MachineConfigPolicyFacts): ArgumentRequirement {
+function buildMetricsUrlRequirement({ scraped = [] }: MachineConfigPolicySettings): ArgumentRequirement {
   const message = "must be on loopback; for Prometheus, remove it and list etcd in applications.scraper.components";
-  return requireEveryElement(message, (url) => {
+  return requireEachCommaSeparatedValue(message, (url) => {
     if (/^https?:\/\/(?:127\.0\.0\.1|\[::1\]):\d+$/.test(url)) return true;
     const address = parseCidrBlock(`${/^http:\/\/([\d.]+):2381$/.exec(url)?.[1]}/32`);
     return scraped.includes("etcd") && address !== undefined && isPrivateBlock(address);
@@ -296,7 +299,7 @@ const UNKNOWN_SETTING = "must not be set: no policy knows what it does";
 /**
  * Returns what is wrong with a component's setting, as text that follows its name, or undefined if the setting is safe.
  */
-export function findSettingProblem(
+export function findComponentSettingProblem(
   name: string,
   values: readonly string[],
   required: Readonly<Record<string, ArgumentRequirement>>,
@@ -325,13 +328,13 @@ export const componentArgumentsSafePolicy = defineMachineConfigPolicy({
  * Returns a message for each unsafe or unknown argument of every component except the kubelet, whose arguments K8S-15
  * checks. Each message begins with its field.
  */
-export function listArgumentProblems(config: MachineConfig, facts: MachineConfigPolicyFacts): readonly string[] {
+export function listArgumentProblems(config: MachineConfig, facts: MachineConfigPolicySettings): readonly string[] {
   const required = { ...ARGUMENT_REQUIREMENTS, "listen-metrics-urls": buildMetricsUrlRequirement(facts) };
   return CLUSTER_COMPONENT_NAMES.filter((component) => component !== "kubelet").flatMap((component) => {
     const args = readComponentArguments(config, component);
     const hasOwnPolicy = (name: string) => component !== "etcd" && CHECKED_BY_OTHER_POLICIES.test(name);
     return Object.keys(args.given).flatMap((name) => {
-      const message = hasOwnPolicy(name) ? undefined : findSettingProblem(name, args.values(name), required);
+      const message = hasOwnPolicy(name) ? undefined : findComponentSettingProblem(name, args.values(name), required);
       return message === undefined ? [] : [`${args.nameOf(name)} ${message}`];
     });
   });
@@ -419,7 +422,7 @@ export const kubeletHardenedPolicy = defineMachineConfigPolicy({
 });
 
 function checkKubeletSetting(field: string, name: string, values: readonly string[]): CheckResult {
-  const problem = findSettingProblem(name, values, KUBELET_REQUIREMENTS);
+  const problem = findComponentSettingProblem(name, values, KUBELET_REQUIREMENTS);
   return requireThat(problem === undefined, `${field} ${problem}`);
 }
 

@@ -1,6 +1,6 @@
 /** Defines the policies for the settings of the API server, the controller manager and the scheduler. */
 import { type CheckResult, fail, PASS, requireThat } from "../definition";
-import type { MachineConfigPolicyFacts } from "../stack/environment";
+import type { MachineConfigPolicySettings } from "../stack/environment";
 import { getAtPath, isObjectValue, type ResourceValue, toArrayOrEmpty } from "../stack/value";
 import {
   type ArgumentRequirement,
@@ -16,11 +16,11 @@ import {
   checkFieldIs,
   checkFieldIsFalse,
   getNestedField,
-  listItemFields,
-  listStringItems,
+  listElementsWithFieldPaths,
+  listStringsInArray,
   type MachineConfig,
-  type NamedField,
   parseDecimalInteger,
+  type ValueWithFieldPath,
 } from "./machine-config";
 import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 
@@ -82,7 +82,9 @@ export const nodeAndRbacAuthorizersPolicy = defineMachineConfigPolicy({
   check: (config) => {
     const documents = config.all("KubeAuthorizerConfig");
     const list =
-      documents.length > 0 ? documents : listItemFields(config.main("cluster", "apiServer", "authorizationConfig"));
+      documents.length > 0
+        ? documents
+        : listElementsWithFieldPaths(config.main("cluster", "apiServer", "authorizationConfig"));
     const types = list.map((authorizer) => getNestedField(authorizer, "type"));
     const checks = types.map((type) => checkFieldIs(type, "Node or RBAC", (value) => AUTHORIZERS.includes(value)));
     if (config.has("KubeAPIServerConfig")) {
@@ -271,8 +273,8 @@ export const auditCoversAllRequestsPolicy = defineMachineConfigPolicy({
  * Checks that an audit policy records all but routine requests, and no credentials. The first rule that matches a
  * request sets its level, and a request that no rule matches is not recorded.
  */
-function checkAuditPolicy(policy: NamedField): readonly CheckResult[] {
-  const allRules = listItemFields(getNestedField(policy, "rules"));
+function checkAuditPolicy(policy: ValueWithFieldPath): readonly CheckResult[] {
+  const allRules = listElementsWithFieldPaths(getNestedField(policy, "rules"));
   const catchAllIndex = allRules.findIndex(({ value }) => hasOnlyConditions(value, []));
   const rules = catchAllIndex < 0 ? allRules : allRules.slice(0, catchAllIndex + 1);
 
@@ -283,7 +285,7 @@ function checkAuditPolicy(policy: NamedField): readonly CheckResult[] {
     ),
     requireThat(
       [policy, ...rules].every(
-        ({ value }) => !listStringItems(getAtPath(value, "omitStages")).includes("ResponseComplete"),
+        ({ value }) => !listStringsInArray(getAtPath(value, "omitStages")).includes("ResponseComplete"),
       ),
       `${policy.field} must not leave out the stage ResponseComplete, which says how a request ended`,
     ),
@@ -299,13 +301,13 @@ function checkAuditPolicy(policy: NamedField): readonly CheckResult[] {
   ];
 }
 
-function hasAuditLevel(rule: NamedField, level: string): boolean {
+function hasAuditLevel(rule: ValueWithFieldPath, level: string): boolean {
   return getAtPath(rule.value, "level") === level;
 }
 
 /** Checks that no audit rule records an API resource's content, unless an earlier rule limits it to metadata. */
 function checkContentIsNotRecorded(
-  rules: readonly NamedField[],
+  rules: readonly ValueWithFieldPath[],
   credential: (typeof CREDENTIAL_RESOURCES)[number],
 ): CheckResult {
   const decidingRule = rules
@@ -326,7 +328,7 @@ const CONDITIONS = ["users", "userGroups", "verbs", "namespaces", "nonResourceUR
  * because the content is then only in the response.
  */
 function recordsContent(rule: ResourceValue | undefined): boolean {
-  const verbs = listStringItems(getAtPath(rule, "verbs"));
+  const verbs = listStringsInArray(getAtPath(rule, "verbs"));
   const isReading = verbs.length > 0 && verbs.every((verb) => ["get", "list", "watch"].includes(verb));
   return getAtPath(rule, "level") !== "None" && !(getAtPath(rule, "level") === "Request" && isReading);
 }
@@ -343,14 +345,14 @@ function matchesResource(
   rule: ResourceValue | undefined,
   { group, resource }: (typeof CREDENTIAL_RESOURCES)[number],
 ): boolean {
-  if (listStringItems(getAtPath(rule, "nonResourceURLs")).length > 0) return false;
+  if (listStringsInArray(getAtPath(rule, "nonResourceURLs")).length > 0) return false;
   const [base, part] = resource.split("/");
   const names = ["*", resource, `${base}/*`, `*/${part}`];
   const resources = toArrayOrEmpty(getAtPath(rule, "resources"));
   return (
     resources.length === 0 ||
     resources.some((item) => {
-      const named = listStringItems(getAtPath(item, "resources"));
+      const named = listStringsInArray(getAtPath(item, "resources"));
       return (
         (getAtPath(item, "group") ?? "") === group && (named.length === 0 || named.some((name) => names.includes(name)))
       );
@@ -363,16 +365,19 @@ function matchesResource(
  * components.
  */
 function isRoutine(rule: ResourceValue | undefined): boolean {
-  const paths = listStringItems(getAtPath(rule, "nonResourceURLs"));
+  const paths = listStringsInArray(getAtPath(rule, "nonResourceURLs"));
   if (paths.length > 0) return paths.every((path) => HEALTH_CHECK_PATHS.test(path));
   const named = toArrayOrEmpty(getAtPath(rule, "resources")).map((item) =>
-    listStringItems(getAtPath(item, "resources")),
+    listStringsInArray(getAtPath(item, "resources")),
   );
   const isOnly = (pattern: RegExp) =>
     named.length > 0 && named.every((names) => names.length > 0 && names.every((name) => pattern.test(name)));
   if (isOnly(/^events$/)) return true;
-  const requesters = [...listStringItems(getAtPath(rule, "users")), ...listStringItems(getAtPath(rule, "userGroups"))];
-  const verbs = listStringItems(getAtPath(rule, "verbs"));
+  const requesters = [
+    ...listStringsInArray(getAtPath(rule, "users")),
+    ...listStringsInArray(getAtPath(rule, "userGroups")),
+  ];
+  const verbs = listStringsInArray(getAtPath(rule, "verbs"));
   const isOnlyForControllers = requesters.length > 0 && requesters.every((name) => CONTROLLERS.test(name));
   const hasOnlyRoutineVerbs = verbs.length > 0 && verbs.every((verb) => ROUTINE_VERBS.includes(verb));
   return isOnly(ROUTINE_RESOURCES) && isOnlyForControllers && hasOnlyRoutineVerbs;
@@ -385,7 +390,7 @@ function isRoutine(rule: ResourceValue | undefined): boolean {
 function checkBindAddress(
   config: MachineConfig,
   component: ClusterComponentName,
-  { scraped = [] }: MachineConfigPolicyFacts,
+  { scraped = [] }: MachineConfigPolicySettings,
 ): CheckResult {
   const allowed = ["127.0.0.1", "::1", ...(scraped.includes(component) ? ["0.0.0.0"] : [])];
   return readComponentArguments(config, component).needs("bind-address", {
@@ -452,7 +457,7 @@ export const podSecurityDefaultSetPolicy = defineMachineConfigPolicy({
     const file = "admission-control-config-file";
     const kind = "KubeAdmissionControlConfig";
     const legacy = config.main("cluster", "apiServer", "admissionControl");
-    const plugins = config.has(kind) ? config.all(kind) : listItemFields(legacy);
+    const plugins = config.has(kind) ? config.all(kind) : listElementsWithFieldPaths(legacy);
     const podSecurityPlugins = plugins.filter((plugin) => getNestedField(plugin, "name").value === "PodSecurity");
     const field = config.has("KubeAPIServerConfig") ? kind : legacy.field;
     const image = String(getNestedField(getComponentConfig(config, "kube-apiserver"), "image").value);
@@ -471,11 +476,11 @@ export const podSecurityDefaultSetPolicy = defineMachineConfigPolicy({
 /**
  * Checks the PodSecurity plugin's defaults and exemptions. `minor` is the minor release in kube-apiserver's image tag.
  */
-function checkPodSecurityPlugin(configuration: NamedField, minor: number): readonly CheckResult[] {
+function checkPodSecurityPlugin(configuration: ValueWithFieldPath, minor: number): readonly CheckResult[] {
   const exempt = (name: string, allowed: readonly string[], message: string) => {
     const { field, value } = getNestedField(configuration, "exemptions", name);
     return requireThat(
-      listStringItems(value).every((item) => allowed.includes(item)),
+      listStringsInArray(value).every((item) => allowed.includes(item)),
       `${field} ${message}`,
     );
   };

@@ -9,11 +9,11 @@ import { hasImageDigest, isFromAllowedImageSource } from "../stack/image-referen
 import { getAtPath, type ResourceValue } from "../stack/value";
 import {
   getNestedField,
-  listItemFields,
-  listStringItems,
+  listElementsWithFieldPaths,
+  listStringsInArray,
   type MachineConfig,
-  type NamedField,
   parseTalosBoolean,
+  type ValueWithFieldPath,
 } from "./machine-config";
 import { REVIEWED_DOCUMENT_KINDS } from "./reviewed-kinds";
 
@@ -198,19 +198,20 @@ export function checkDangerousSettings(config: MachineConfig): readonly CheckRes
 }
 
 /** Returns the documents of a kind. If there is only one, its field path has no index. */
-function listDocumentsOfKind(config: MachineConfig, kind: string): readonly NamedField[] {
+function listDocumentsOfKind(config: MachineConfig, kind: string): readonly ValueWithFieldPath[] {
   const all = config.all(kind);
   return all.length === 1 ? [config.document(kind)] : all;
 }
 
 /** Returns a failure for each dangerous setting in a field or below it. */
-function findDangerousSettings(section: NamedField, isRotating: boolean): readonly CheckResult[] {
+function findDangerousSettings(section: ValueWithFieldPath, isRotating: boolean): readonly CheckResult[] {
   const { field, value = null } = section;
   const path = field.replaceAll(/\.\d+/g, "");
   const setting = isEmpty(value) ? undefined : DANGEROUS_SETTINGS.find(({ pathPattern }) => pathPattern.test(path));
   if (setting !== undefined && setting.allows?.(value, isRotating) !== true)
     return [fail(`${field} ${setting.message}`)];
-  if (Array.isArray(value)) return listItemFields(section).flatMap((item) => findDangerousSettings(item, isRotating));
+  if (Array.isArray(value))
+    return listElementsWithFieldPaths(section).flatMap((item) => findDangerousSettings(item, isRotating));
   return typeof value === "object" && value !== null
     ? Object.keys(value).flatMap((key) => findDangerousSettings(getNestedField(section, key), isRotating))
     : [];
@@ -226,7 +227,7 @@ function isEmpty(value: ResourceValue): boolean {
  */
 function hasSingleCa(document: ResourceValue, isRotating: boolean): boolean {
   const issuer = getAtPath(document, "issuingCA", "cert");
-  const accepted = listStringItems(getAtPath(document, "acceptedCAs"));
+  const accepted = listStringsInArray(getAtPath(document, "acceptedCAs"));
   const certificates = typeof issuer === "string" ? [...accepted, issuer] : accepted;
   const distinctCount = new Set(certificates.map((text) => text.trim())).size;
   return distinctCount <= (isRotating ? 2 : 1);

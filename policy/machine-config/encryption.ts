@@ -4,12 +4,12 @@ import { isObjectValue, type ResourceValue } from "../stack/value";
 import {
   checkFieldIs,
   getNestedField,
-  listItemFields,
-  listStringItems,
+  listElementsWithFieldPaths,
+  listStringsInArray,
   type MachineConfig,
-  type NamedField,
   parseDecimalInteger,
   parseTalosBoolean,
+  type ValueWithFieldPath,
 } from "./machine-config";
 import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 
@@ -51,8 +51,8 @@ function checkLegacyEncryptionKey(config: MachineConfig): CheckResult {
 
 function checkEncryptionDocument(config: MachineConfig): CheckResult {
   const resources = getNestedField(config.document("KubeEtcdEncryptionConfig"), "config", "resources");
-  const entry = listItemFields(resources).find((candidate) =>
-    listStringItems(getNestedField(candidate, "resources").value).some((resource) =>
+  const entry = listElementsWithFieldPaths(resources).find((candidate) =>
+    listStringsInArray(getNestedField(candidate, "resources").value).some((resource) =>
       SECRET_RESOURCE_NAMES.includes(resource),
     ),
   );
@@ -64,7 +64,7 @@ function checkEncryptionDocument(config: MachineConfig): CheckResult {
   );
 }
 
-function isEncryptingProvider(provider: NamedField): boolean {
+function isEncryptingProvider(provider: ValueWithFieldPath): boolean {
   const [name = "", ...others] = Object.keys(isObjectValue(provider.value) ? provider.value : {});
   if (others.length > 0) return false;
   if (name === "kms")
@@ -97,7 +97,7 @@ export interface SystemVolume {
    * The volume's encryption settings, at a path such as "VolumeConfig.0.encryption" or
    * "machine.systemDiskEncryption.state".
    */
-  readonly encryption: NamedField;
+  readonly encryption: ValueWithFieldPath;
 }
 
 /** The two volumes on which Talos keeps all its data, unless a document moves a directory to a partition of its own. */
@@ -127,7 +127,7 @@ export function listSystemVolumes(config: MachineConfig): readonly SystemVolume[
  */
 function listOtherVolumes(config: MachineConfig): readonly SystemVolume[] {
   // The IMAGECACHE volume is skipped, because it comes with the boot image and holds no data of the cluster.
-  const isOtherVolume = (volume: NamedField): boolean =>
+  const isOtherVolume = (volume: ValueWithFieldPath): boolean =>
     ![...MAIN_VOLUME_NAMES, "IMAGECACHE"].includes(String(getNestedField(volume, "name").value));
   return [
     ...config.all("VolumeConfig").filter(isOtherVolume),
@@ -137,8 +137,8 @@ function listOtherVolumes(config: MachineConfig): readonly SystemVolume[] {
     .map((volume) => ({ encryption: getNestedField(volume, "encryption") }));
 }
 
-export function listVolumeKeys({ encryption }: SystemVolume): readonly NamedField[] {
-  return listItemFields(getNestedField(encryption, "keys"));
+export function listVolumeEncryptionKeys({ encryption }: SystemVolume): readonly ValueWithFieldPath[] {
+  return listElementsWithFieldPaths(getNestedField(encryption, "keys"));
 }
 
 const SHARED_METADATA = { id: "K8S-18", references: ["AWS FSBP EC2.3"] } as const;
@@ -188,7 +188,7 @@ export const noNodeIdVolumeKeysPolicy = defineMachineConfigPolicy({
   remediation: "Seal the keys with the instance's TPM, where the image and the instance type have one.",
   check: (config) =>
     listSystemVolumes(config)
-      .flatMap(listVolumeKeys)
+      .flatMap(listVolumeEncryptionKeys)
       .map((key) => getNestedField(key, "nodeID"))
       .map(({ field, value }) => requireThat(value === undefined, `${field} is no secret: AWS shows the node's id`)),
 });
@@ -202,7 +202,7 @@ function checkEncryption(volume: SystemVolume): readonly CheckResult[] {
   const provider = getNestedField(encryption, "provider");
   const cipher = getNestedField(encryption, "cipher");
   const size = getNestedField(encryption, "keySize");
-  const keys = listVolumeKeys(volume);
+  const keys = listVolumeEncryptionKeys(volume);
   return [
     requireThat(provider.value === "luks2", `${provider.field} must be luks2`),
     requireThat(
@@ -215,7 +215,7 @@ function checkEncryption(volume: SystemVolume): readonly CheckResult[] {
   ];
 }
 
-function checkKey(key: NamedField): readonly CheckResult[] {
+function checkKey(key: ValueWithFieldPath): readonly CheckResult[] {
   const staticKey = getNestedField(key, "static");
   const endpoint = getNestedField(key, "kms", "endpoint");
   const pcrs = getNestedField(key, "tpm", "options", "pcrs");
@@ -235,7 +235,7 @@ function checkKey(key: NamedField): readonly CheckResult[] {
       `${endpoint.field} must be an https:// address`,
     ),
     requireThat(
-      !has("tpm", "options") || listStringItems(pcrs.value).includes("7"),
+      !has("tpm", "options") || listStringsInArray(pcrs.value).includes("7"),
       `${pcrs.field} must have 7, the state of Secure Boot`,
     ),
   ];

@@ -1,13 +1,13 @@
 import { type CheckResult, defineStackPolicy, requireThat } from "../definition";
 import { blockContains, type CidrBlock, isPrivateBlock, parseCidrBlock } from "../network/cidr-block";
-import { readAccessAndDeletionFacts } from "../stack/environment";
+import { readAccessAndDeletionSettings } from "../stack/environment";
 import type { ResourceValue } from "../stack/value";
 import {
   getNestedField,
-  listItemFields,
+  listElementsWithFieldPaths,
   type MachineConfig,
-  type NamedField,
   parseDecimalInteger,
+  type ValueWithFieldPath,
 } from "./machine-config";
 import { evaluateMachineConfigs } from "./machine-config-evaluation";
 
@@ -28,7 +28,7 @@ export const hostFirewallBlocksByDefaultPolicy = defineStackPolicy({
   references: ["NSA Kubernetes Hardening Guide: network separation"],
   remediation: "Add a NetworkDefaultActionConfig with ingress: block, and name private networks in the rules.",
   evaluate: (stack) => {
-    const clients = readAccessAndDeletionFacts(stack)?.apiClientBlocks ?? [];
+    const clients = readAccessAndDeletionSettings(stack)?.apiClientBlocks ?? [];
     return evaluateMachineConfigs(stack, { of: "any", check: (config) => checkHostFirewall(config, clients) });
   },
 });
@@ -43,7 +43,7 @@ function checkHostFirewall(config: MachineConfig, clients: readonly CidrBlock[])
 }
 
 function checkRule(
-  rule: NamedField,
+  rule: ValueWithFieldPath,
   role: MachineConfig["role"],
   clients: readonly CidrBlock[],
 ): readonly CheckResult[] {
@@ -61,7 +61,7 @@ function checkRule(
       role !== "worker" || !hasEtcd,
       `${rule.field} must not open etcd's ports on a worker, which has no etcd`,
     ),
-    ...listItemFields(getNestedField(rule, "ingress")).map((source) => {
+    ...listElementsWithFieldPaths(getNestedField(rule, "ingress")).map((source) => {
       const subnet = getNestedField(source, "subnet");
       const block = parseCidrBlock(subnet.value);
       if (block === undefined) return requireThat(false, `${subnet.field} must be a network`);

@@ -3,14 +3,14 @@
  * signatures.
  */
 import { type CheckResult, defineStackPolicy, requireThat } from "../definition";
-import { readMachineConfigPolicyFacts } from "../stack/environment";
+import { readMachineConfigPolicySettings } from "../stack/environment";
 import { isObjectValue } from "../stack/value";
 import {
   checkFieldIsTrue,
   getNestedField,
-  listItemFields,
+  listElementsWithFieldPaths,
   type MachineConfig,
-  type NamedField,
+  type ValueWithFieldPath,
 } from "./machine-config";
 import { defineMachineConfigPolicy, evaluateMachineConfigs } from "./machine-config-evaluation";
 
@@ -31,7 +31,7 @@ export const isolatedNodesUseMirrorsPolicy = defineStackPolicy({
   severity: "high",
   remediation: "Name a mirror for each registry in registryMirrors (RegistryMirrorConfig with skipFallback).",
   evaluate: (stack) =>
-    readMachineConfigPolicyFacts(stack).isolated === true
+    readMachineConfigPolicySettings(stack).isolated === true
       ? evaluateMachineConfigs(stack, { of: "complete", check: checkMirrors })
       : [],
 });
@@ -59,7 +59,7 @@ function checkMirrors(config: MachineConfig): readonly CheckResult[] {
     // values.
     ...Object.entries(isObjectValue(legacy.value) ? legacy.value : {}).map(([of, value]) => ({
       of,
-      mirror: { field: `${legacy.field}.*`, value } satisfies NamedField,
+      mirror: { field: `${legacy.field}.*`, value } satisfies ValueWithFieldPath,
     })),
   ];
   const hasMirror = (registry: string) => mirrors.some(({ of }) => of === registry || of === "*");
@@ -69,17 +69,17 @@ function checkMirrors(config: MachineConfig): readonly CheckResult[] {
   ];
 }
 
-function checkMirror(mirror: NamedField): readonly CheckResult[] {
+function checkMirror(mirror: ValueWithFieldPath): readonly CheckResult[] {
   const endpoints = getNestedField(mirror, "endpoints");
   return [
     checkFieldIsTrue(getNestedField(mirror, "skipFallback"), ": otherwise the node asks the public registry next"),
-    requireThat(listItemFields(endpoints).length > 0, `${endpoints.field} must name the mirror`),
+    requireThat(listElementsWithFieldPaths(endpoints).length > 0, `${endpoints.field} must name the mirror`),
   ];
 }
 
 function checkSigners(config: MachineConfig): CheckResult {
   const rules = getNestedField(config.document("ImageVerificationConfig"), "rules");
-  const hasSigner = (rule: NamedField) =>
+  const hasSigner = (rule: ValueWithFieldPath) =>
     ["keyless", "publicKey"].some((signerField) => getNestedField(rule, signerField).value !== undefined);
-  return requireThat(listItemFields(rules).some(hasSigner), `${rules.field} must name who signs images`);
+  return requireThat(listElementsWithFieldPaths(rules).some(hasSigner), `${rules.field} must name who signs images`);
 }

@@ -11,7 +11,7 @@ import {
   undecided,
 } from "../definition";
 import { EC2_INSTANCE, LAUNCH_TEMPLATE } from "../stack/aws-types";
-import { type MachineConfigPolicyFacts, readMachineConfigPolicyFacts } from "../stack/environment";
+import { type MachineConfigPolicySettings, readMachineConfigPolicySettings } from "../stack/environment";
 import { getOrCompute, getResourceTag, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
 import { isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/value";
 import { MachineConfig, parseMachineConfigText, type TalosMinorVersion } from "./machine-config";
@@ -51,7 +51,7 @@ const configs = new Map<TalosMinorVersion | undefined, WeakMap<object, MachineCo
 
 /** Returns the machine configurations of a stack, grouped by resource. The result is cached per stack. */
 export const listMachineConfigsByResource = memoizePerStack((stack): readonly ResourceMachineConfigs[] => {
-  const facts = readMachineConfigPolicyFacts(stack);
+  const facts = readMachineConfigPolicySettings(stack);
   const shown = stack.ofType(MACHINE_CONFIGS_COMPONENT_TYPE);
   const carriers: ResourceMachineConfigs[] = [
     ...stack.resources
@@ -91,7 +91,7 @@ function findConfigsInValue(
  */
 function listHiddenConfigs(
   resource: ResourceView,
-  { shown }: MachineConfigPolicyFacts,
+  { shown }: MachineConfigPolicySettings,
 ): readonly EmbeddedMachineConfig[] {
   const { type, props } = resource;
   const hidden = (names: readonly string[]) =>
@@ -138,7 +138,7 @@ function bootsWithoutFirewall(props: ResourceView["props"]): boolean {
  */
 function readShownConfigs(
   { urn, props }: ResourceView,
-  { shown, contract }: MachineConfigPolicyFacts,
+  { shown, contract }: MachineConfigPolicySettings,
 ): ResourceMachineConfigs {
   const { documents } = props;
   if (!isObjectValue(documents)) return { urn, configs: [{ name: "documents", problem: HIDDEN_PROBLEM }] };
@@ -185,7 +185,7 @@ export interface MachineConfigCheck {
   /**
    * Checks one configuration. Its messages begin with the field, and the configuration's name is put before them later.
    */
-  check(config: MachineConfig, facts: MachineConfigPolicyFacts): readonly CheckResult[];
+  check(config: MachineConfig, facts: MachineConfigPolicySettings): readonly CheckResult[];
 }
 
 /**
@@ -196,7 +196,7 @@ export function evaluateMachineConfigs(
   stack: StackView,
   { of, contract, check }: MachineConfigCheck,
 ): readonly PolicyResult[] {
-  const facts = readMachineConfigPolicyFacts(stack);
+  const facts = readMachineConfigPolicySettings(stack);
   const resultsByConfig = new Map<MachineConfig, readonly CheckResult[]>();
   const checkOnce = (config: MachineConfig) => getOrCompute(resultsByConfig, config, () => check(config, facts));
   const isSelected = (config: MachineConfig): boolean => {

@@ -21,7 +21,7 @@ export type TalosMinorVersion = "1.13" | "1.14";
  * A value in a machine configuration or a Kubernetes object, with the field path that names it in messages, such as
  * "machine.features" or "spec.containers.0".
  */
-export interface NamedField {
+export interface ValueWithFieldPath {
   readonly field: string;
   readonly value: ResourceValue | undefined;
 }
@@ -74,18 +74,18 @@ export class MachineConfig {
   }
 
   /** Returns the field at a path in the v1alpha1 document. */
-  main(...path: readonly string[]): NamedField {
+  main(...path: readonly string[]): ValueWithFieldPath {
     const body = this.documents.find(({ kind }) => kind === "")?.body;
     return { field: path.join("."), value: getAtPath(body, ...path) };
   }
 
   /** Returns the document of a kind that occurs at most once. Its value is undefined if the document is missing. */
-  document(kind: string): NamedField {
+  document(kind: string): ValueWithFieldPath {
     return { field: kind, value: this.documents.find((document) => document.kind === kind)?.body };
   }
 
   /** Returns all documents of a kind that may occur several times. Each is named by the kind and its index. */
-  all(kind: string): readonly NamedField[] {
+  all(kind: string): readonly ValueWithFieldPath[] {
     return this.documents
       .filter((document) => document.kind === kind)
       .map(({ body }, index) => ({ field: `${kind}.${index}`, value: body }));
@@ -95,7 +95,7 @@ export class MachineConfig {
    * Returns the document of a kind if there is one, because Talos prefers it. Otherwise it returns the field of the
    * v1alpha1 document that the kind replaces.
    */
-  section(kind: string, ...legacy: readonly string[]): NamedField {
+  section(kind: string, ...legacy: readonly string[]): ValueWithFieldPath {
     return this.has(kind) ? this.document(kind) : this.main(...legacy);
   }
 }
@@ -104,14 +104,14 @@ export class MachineConfig {
  * Returns the field at a path below another field. If the outer field is unknown or secret, it is returned itself, so
  * that messages name the field that is hidden.
  */
-export function getNestedField(section: NamedField, ...path: readonly (string | number)[]): NamedField {
+export function getNestedField(section: ValueWithFieldPath, ...path: readonly (string | number)[]): ValueWithFieldPath {
   const { field, value } = section;
   if (isUnknownOrSecret(value)) return section;
   return { field: [...(field === "" ? [] : [field]), ...path].join("."), value: getAtPath(value, ...path) };
 }
 
 /** Returns the elements of a list, each with its field path, or an empty list if the value is not a list. */
-export function listItemFields(section: NamedField): readonly NamedField[] {
+export function listElementsWithFieldPaths(section: ValueWithFieldPath): readonly ValueWithFieldPath[] {
   return Array.isArray(section.value) ? section.value.map((_, index) => getNestedField(section, index)) : [];
 }
 
@@ -136,7 +136,7 @@ export function parseDecimalInteger(value: ResourceValue | undefined): number {
 }
 
 /** Returns the strings in a list, or an empty list if the value is not a list. */
-export function listStringItems(value: ResourceValue | undefined): readonly string[] {
+export function listStringsInArray(value: ResourceValue | undefined): readonly string[] {
   return Array.isArray(value) ? value.filter((item) => typeof item === "string") : [];
 }
 
@@ -144,7 +144,7 @@ export function listStringItems(value: ResourceValue | undefined): readonly stri
  * Checks a field's value with a predicate, and is undecided for a hidden value. `wanted` completes "<field> must be …".
  */
 export function checkFieldIs(
-  { field, value }: NamedField,
+  { field, value }: ValueWithFieldPath,
   wanted: string,
   isValid: (value: ResourceValue | undefined) => boolean,
 ): CheckResult {
@@ -154,15 +154,15 @@ export function checkFieldIs(
 }
 
 /** Checks that a boolean field is set to true. `why` is appended to the message. */
-export const checkFieldIsTrue = (section: NamedField, why = ""): CheckResult =>
+export const checkFieldIsTrue = (section: ValueWithFieldPath, why = ""): CheckResult =>
   checkFieldIs(section, `true${why}`, (value) => parseTalosBoolean(value) === true);
 
 /** Checks that a boolean field is explicitly set to false. */
-export const checkFieldIsFalse = (section: NamedField): CheckResult =>
+export const checkFieldIsFalse = (section: ValueWithFieldPath): CheckResult =>
   checkFieldIs(section, "false", (value) => parseTalosBoolean(value) === false);
 
 /** Checks that a boolean field is false or not set. `why` is appended to the message. */
-export const checkFieldIsFalseOrUnset = (section: NamedField, why = ""): CheckResult =>
+export const checkFieldIsFalseOrUnset = (section: ValueWithFieldPath, why = ""): CheckResult =>
   checkFieldIs(section, `false${why}`, (value) => (parseTalosBoolean(value) ?? false) === false);
 
 /** One YAML document of a Talos machine configuration. The v1alpha1 document has no kind, so its `kind` is "". */

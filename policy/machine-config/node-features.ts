@@ -12,10 +12,10 @@ import {
   checkFieldIsFalseOrUnset,
   checkFieldIsTrue,
   getNestedField,
-  listStringItems,
+  listStringsInArray,
   type MachineConfig,
-  type NamedField,
   parseTalosBoolean,
+  type ValueWithFieldPath,
 } from "./machine-config";
 import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 
@@ -65,7 +65,7 @@ export const installerPinnedPolicy = defineMachineConfigPolicy({
  */
 const OLDEST_SUPPORTED_MINOR = { Talos: 13, Kubernetes: 35 };
 
-export const releasesSupportedPolicy = defineMachineConfigPolicy({
+export const talosAndKubernetesSupportedPolicy = defineMachineConfigPolicy({
   ...SHARED_METADATA,
   name: "releases-must-be-supported",
   since: "0.2.0",
@@ -91,7 +91,7 @@ export const releasesSupportedPolicy = defineMachineConfigPolicy({
   },
 });
 
-function getInstallerImage(config: MachineConfig): NamedField {
+function getInstallerImage(config: MachineConfig): ValueWithFieldPath {
   const document = "UnattendedInstallConfig";
   return config.has(document)
     ? getNestedField(config.document(document), "installer", "image")
@@ -137,7 +137,7 @@ export const unusedFeaturesOffPolicy = defineMachineConfigPolicy({
   },
 });
 
-function checkHostDnsForwarding({ field, value }: NamedField): CheckResult {
+function checkHostDnsForwarding({ field, value }: ValueWithFieldPath): CheckResult {
   const forwardsWhileOff =
     parseTalosBoolean(getAtPath(value, "forwardKubeDNSToHost")) === true &&
     parseTalosBoolean(getAtPath(value, "enabled")) !== true;
@@ -228,10 +228,10 @@ export const podTalosApiAccessLimitedPolicy = defineMachineConfigPolicy({
     if (!config.has(kind) && (parseTalosBoolean(getNestedField(access, "enabled").value) ?? false) === false) return [];
     const roles = getNestedField(access, "allowedRoles");
     const namespaces = getNestedField(access, "allowedKubernetesNamespaces");
-    const named = listStringItems(namespaces.value);
+    const named = listStringsInArray(namespaces.value);
     return [
       requireThat(
-        listStringItems(roles.value).every((role) => ALLOWED_TALOS_ROLES.includes(role)),
+        listStringsInArray(roles.value).every((role) => ALLOWED_TALOS_ROLES.includes(role)),
         `${roles.field} must have no other than ${ALLOWED_TALOS_ROLES.join(" and ")}`,
       ),
       requireThat(named.length > 0 && !named.includes("*"), `${namespaces.field} must name the namespaces`),

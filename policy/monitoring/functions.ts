@@ -9,7 +9,7 @@ import {
   defineResourcePolicy,
   defineStackPolicy,
   defineStackPolicyForEach,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   PASS,
   requireThat,
@@ -41,7 +41,7 @@ const MAINTAINED_RUNTIME_PATTERN =
   /^(?:nodejs(?:22|24|26)\.x|python3\.1[1-5]|java(?:8\.al2(?:023)?|11|11\.al2023|17|17\.al2023|21|25)|dotnet10|ruby(?:3\.[34]|4\.0)|provided\.al2023)$/;
 const FUNCTION_URL_TYPE = "aws:lambda/functionUrl:FunctionUrl";
 
-export const lambdaMaintainedAndPrivatePolicy = defineResourcePolicy({
+export const lambdaRuntimeAndAuthPolicy = defineResourcePolicy({
   id: "MON-11",
   name: "functions-must-be-maintained-and-not-public",
   since: "0.2.0",
@@ -68,7 +68,7 @@ export const lambdaMaintainedAndPrivatePolicy = defineResourcePolicy({
   },
 });
 
-export const lambdaEncryptedWithNamedCallersPolicy = defineStackPolicy({
+export const lambdaEncryptionAndInvokersPolicy = defineStackPolicy({
   id: "MON-11",
   name: "functions-must-be-encrypted-and-called-by-named-sources",
   since: "0.2.0",
@@ -77,8 +77,8 @@ export const lambdaEncryptedWithNamedCallersPolicy = defineStackPolicy({
   references: ["AWS FSBP Lambda.1"],
   remediation: "Set kmsKeyArn on functions with sensitive variables, and sourceArn on permissions of services.",
   evaluate: (stack) => [
-    ...evaluateEach(stack.ofType(LAMBDA_FUNCTION), (resource) => [checkEnvironmentEncryption(resource)]),
-    ...evaluateEach(stack.ofType("aws:lambda/permission:Permission"), (resource) => {
+    ...evaluateEachResource(stack.ofType(LAMBDA_FUNCTION), (resource) => [checkEnvironmentEncryption(resource)]),
+    ...evaluateEachResource(stack.ofType("aws:lambda/permission:Permission"), (resource) => {
       // A permission that is limited to an AWS organization may name other accounts, because its members are trusted.
       const names =
         isPropertySet(resource, "principalOrgId") === true ? [] : ["principal", "sourceArn", "sourceAccount"];

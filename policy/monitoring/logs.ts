@@ -6,7 +6,7 @@ import {
   defineResourcePolicy,
   defineStackPolicyForEach,
   fail,
-  pickBestChecks,
+  pickChecksOfBestCandidate,
   requireThat,
   undecided,
 } from "../definition";
@@ -29,7 +29,7 @@ export const vpcHasFlowLogPolicy = defineStackPolicyForEach({
   check: (vpc, stack) => {
     const { resources, unknown } = stack.referrers(vpc, "aws:ec2/flowLog:FlowLog", "vpcId");
     // One compliant flow log is enough, so the VPC's other flow logs may record less.
-    if (resources.length > 0) return pickBestChecks(resources.map((log) => checkFlowLog(stack, log)));
+    if (resources.length > 0) return pickChecksOfBestCandidate(resources.map((log) => checkFlowLog(stack, log)));
     return [
       unknown ? undecided("it is not known which VPC a flow log of the stack belongs to") : fail("it has no flow log"),
     ];

@@ -10,17 +10,17 @@ import {
   PASS,
   requireThat,
   toPolicyResults,
-  toResultsIfApplicable,
+  toPolicyResultsIfApplicable,
 } from "../definition";
 import {
   canRunOnControlPlaneNodes,
   collectKubernetesObjects,
   findPodSpec,
   HELM_RELEASE_TYPE,
-  listElementFields,
+  listElementsOrUnknownField,
   type WorkloadPodSpec,
 } from "../kubernetes/kubernetes-objects";
-import { getNestedField, type NamedField } from "../machine-config/machine-config";
+import { getNestedField, type ValueWithFieldPath } from "../machine-config/machine-config";
 import { findClusterResource } from "../stack/cluster";
 import { getImageRepository, hasImageDigest } from "../stack/image-references";
 import type { StackView } from "../stack/stack";
@@ -50,7 +50,7 @@ export const runtimeSensorOnEveryNodePolicy = defineStackPolicy({
     const passing = sensors.filter(({ checks }) => checks.every(({ outcome }) => outcome === "pass"));
     const reported = passing.length > 0 ? passing : sensors;
     if (reported.length > 0) return reported.flatMap(({ urn, checks }) => toPolicyResults(urn, checks));
-    return toResultsIfApplicable(findClusterResource(stack), [
+    return toPolicyResultsIfApplicable(findClusterResource(stack), [
       fail("the cluster has no runtime sensor (Falco or Tetragon)"),
     ]);
   },
@@ -85,7 +85,7 @@ function findRuntimeSensors(
 /**
  * Returns the `image` field of the pod's first container whose repository matches `images`, ignoring init containers.
  */
-function findContainerImage({ containers }: WorkloadPodSpec, images: RegExp): NamedField | undefined {
+function findContainerImage({ containers }: WorkloadPodSpec, images: RegExp): ValueWithFieldPath | undefined {
   return containers
     .filter(({ field }) => !field.includes("initContainers"))
     .map((container) => getNestedField(container, "image"))
@@ -94,7 +94,7 @@ function findContainerImage({ containers }: WorkloadPodSpec, images: RegExp): Na
 
 function checkSensor(
   { object, spec }: WorkloadPodSpec,
-  { field, value }: NamedField,
+  { field, value }: ValueWithFieldPath,
   isCollected: boolean,
 ): readonly CheckResult[] {
   return [
@@ -126,7 +126,7 @@ export const auditLogShippedOverTlsPolicy = defineStackPolicy({
     const shippers = findAuditLogShippers(stack);
     if (shippers.length > 0)
       return shippers.flatMap((pod) => toPolicyResults(pod.object.resource.urn, checkShipper(stack, pod)));
-    return toResultsIfApplicable(findClusterResource(stack), [
+    return toPolicyResultsIfApplicable(findClusterResource(stack), [
       fail("has no workload that sends the API's audit log off its nodes"),
     ]);
   },
@@ -142,9 +142,9 @@ const AUDIT_LOG_FOLDER = "/var/log/audit/kube/";
 function findAuditLogShippers(stack: StackView): readonly WorkloadPodSpec[] {
   return collectKubernetesObjects(stack).objects.flatMap((object) => {
     const pod = object.kind === "DaemonSet" ? findPodSpec(object) : undefined;
-    const folders = listElementFields(getNestedField(pod?.spec ?? { field: "", value: undefined }, "volumes")).map(
-      ({ value }) => `${String(getAtPath(value, "hostPath", "path")).replace(/\/+$/, "")}/`,
-    );
+    const folders = listElementsOrUnknownField(
+      getNestedField(pod?.spec ?? { field: "", value: undefined }, "volumes"),
+    ).map(({ value }) => `${String(getAtPath(value, "hostPath", "path")).replace(/\/+$/, "")}/`);
     const containingFolders = folders.filter((folder) => AUDIT_LOG_FOLDER.startsWith(folder));
     const isForAuditLog =
       containingFolders.some((folder) => folder.includes("/audit/")) ||
@@ -159,7 +159,7 @@ function findAuditLogShippers(stack: StackView): readonly WorkloadPodSpec[] {
  */
 function listConfigurationStrings(stack: StackView, pod: WorkloadPodSpec | undefined): readonly string[] {
   if (pod === undefined) return [];
-  const mounted = listElementFields(getNestedField(pod.spec, "volumes")).map(
+  const mounted = listElementsOrUnknownField(getNestedField(pod.spec, "volumes")).map(
     (volume) => getNestedField(volume, "configMap", "name").value,
   );
   const maps = collectKubernetesObjects(stack).objects.filter(

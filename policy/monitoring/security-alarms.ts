@@ -23,7 +23,7 @@ import {
 } from "../stack/accounts";
 import { LAMBDA_FUNCTION, SNS_TOPIC } from "../stack/aws-types";
 import { findClusterResource } from "../stack/cluster";
-import { readAccessAndDeletionFacts } from "../stack/environment";
+import { readAccessAndDeletionSettings } from "../stack/environment";
 import { appendToMapList, memoizePerStack, type PropertyPath, type ResourceView, type StackView } from "../stack/stack";
 import {
   getAtPath,
@@ -117,7 +117,7 @@ const listDefaultBusRules = memoizePerStack((stack): readonly ParsedEventRule[] 
 
 /**
  * Returns the EventBridge rules whose pattern may match a sample event. For many events that differ only in one detail,
- * call it once with `OWN_ACCOUNT_VALUE` in the place of that detail.
+ * call it once with `ACCOUNT_SPECIFIC_PLACEHOLDER` in the place of that detail.
  */
 export function listMatchingEventRules(stack: StackView, event: SampleEvent): readonly ParsedEventRule[] {
   return listDefaultBusRules(stack).filter(({ pattern }) => matchesEventPattern(pattern, event) !== false);
@@ -303,7 +303,7 @@ export function checkTopicHasSubscriber(stack: StackView, topic: ResourceView): 
     return undecided(`what subscriptions of topic ${topic.name} leave out is not known (filterPolicy)`);
   if (unknown) return undecided(`who subscribes to topic ${topic.name} is not known`);
   return requireThat(
-    readAccessAndDeletionFacts(stack)?.disposable === true,
+    readAccessAndDeletionSettings(stack)?.disposable === true,
     `nobody subscribes to topic ${topic.name}`,
   );
 }

@@ -15,12 +15,12 @@ import {
  * A placeholder in a sample event for a value that is specific to the account, such as its ID or region. It matches
  * whichever value an event pattern names there, because the pattern is assumed to name the right one.
  */
-export const OWN_ACCOUNT_VALUE: unique symbol = Symbol("own");
+export const ACCOUNT_SPECIFIC_PLACEHOLDER: unique symbol = Symbol("own");
 
-/** A sample EventBridge event, or a part of one, in which `OWN_ACCOUNT_VALUE` may take the place of a value. */
+/** A sample EventBridge event, or a part of one, in which `ACCOUNT_SPECIFIC_PLACEHOLDER` may take the place of a value. */
 export type SampleEvent =
   | ResourceValue
-  | typeof OWN_ACCOUNT_VALUE
+  | typeof ACCOUNT_SPECIFIC_PLACEHOLDER
   | readonly SampleEvent[]
   | { readonly [key: string]: SampleEvent };
 
@@ -52,13 +52,13 @@ export function getEventField(event: SampleEvent | undefined, key: string): Samp
 /** Returns whether one entry of an event pattern's list, a literal value or a filter, matches the event's value. */
 function matchesValue(expected: ResourceValue, actual: SampleEvent | undefined): MaybeUnknown<boolean> {
   if (isUnknownOrSecret(expected)) return UNKNOWN;
-  if (!isObjectValue(expected)) return actual === OWN_ACCOUNT_VALUE || actual === expected;
+  if (!isObjectValue(expected)) return actual === ACCOUNT_SPECIFIC_PLACEHOLDER || actual === expected;
   const [firstEntry, ...others] = Object.entries(expected);
   const name = firstEntry?.[0] ?? "";
   const value = firstEntry?.[1] ?? null;
   if (name === "exists") return value === (actual !== undefined);
   if (actual === undefined) return false;
-  if (actual === OWN_ACCOUNT_VALUE) return true;
+  if (actual === ACCOUNT_SPECIFIC_PLACEHOLDER) return true;
   if (others.length > 0) return UNKNOWN;
   if (name === "prefix" && typeof value === "string") return String(actual).startsWith(value);
   if (name === "anything-but" && !isObjectValue(value)) {
@@ -83,10 +83,16 @@ type Fields = Readonly<Record<string, SampleEvent>>;
 
 /** Wraps a service's own record in the envelope of an EventBridge event. */
 function buildEvent(source: string, type: string, detail: Fields): SampleEvent {
-  return { source, "detail-type": type, account: OWN_ACCOUNT_VALUE, region: OWN_ACCOUNT_VALUE, detail };
+  return {
+    source,
+    "detail-type": type,
+    account: ACCOUNT_SPECIFIC_PLACEHOLDER,
+    region: ACCOUNT_SPECIFIC_PLACEHOLDER,
+    detail,
+  };
 }
 
-const ACCOUNT_FIELDS: Fields = { accountId: OWN_ACCOUNT_VALUE, principalId: "AIDAEXAMPLE" };
+const ACCOUNT_FIELDS: Fields = { accountId: ACCOUNT_SPECIFIC_PLACEHOLDER, principalId: "AIDAEXAMPLE" };
 /** The CloudTrail identity of an arbitrary assumed role, which no EventBridge rule could have excluded on purpose. */
 const ASSUMED_ROLE_IDENTITY: Fields = {
   ...ACCOUNT_FIELDS,
@@ -114,8 +120,8 @@ const ROOT_USER_IDENTITY: Fields = { ...ACCOUNT_FIELDS, type: "Root", arn: "arn:
 const buildCloudTrailRecord = (service: string, eventName: string, userIdentity: Fields, more: Fields): Fields => ({
   eventSource: `${service}.amazonaws.com`,
   eventName,
-  awsRegion: OWN_ACCOUNT_VALUE,
-  recipientAccountId: OWN_ACCOUNT_VALUE,
+  awsRegion: ACCOUNT_SPECIFIC_PLACEHOLDER,
+  recipientAccountId: ACCOUNT_SPECIFIC_PLACEHOLDER,
   userIdentity,
   ...more,
 });
@@ -169,8 +175,8 @@ export const SECURITY_EVENTS: readonly SecurityEvent[] = [
     when: "GuardDuty finds a threat",
     events: [
       buildEvent("aws.guardduty", "GuardDuty Finding", {
-        accountId: OWN_ACCOUNT_VALUE,
-        region: OWN_ACCOUNT_VALUE,
+        accountId: ACCOUNT_SPECIFIC_PLACEHOLDER,
+        region: ACCOUNT_SPECIFIC_PLACEHOLDER,
         type: "UnauthorizedAccess:EC2/MaliciousIPCaller.Custom",
         severity: 8,
         service: { archived: false },
@@ -183,7 +189,7 @@ export const SECURITY_EVENTS: readonly SecurityEvent[] = [
  * Builds sample events for reading a secret: one by an assumed role, and one by an IAM user, whose record has no
  * session. Both readers are arbitrary, so no EventBridge rule could have excluded them on purpose.
  */
-export function buildSecretReadEvents(secretId: string | typeof OWN_ACCOUNT_VALUE): readonly SampleEvent[] {
+export function buildSecretReadEvents(secretId: string | typeof ACCOUNT_SPECIFIC_PLACEHOLDER): readonly SampleEvent[] {
   return [ASSUMED_ROLE_IDENTITY, IAM_USER_IDENTITY].map((reader) =>
     buildApiCallEvent("secretsmanager", "GetSecretValue", reader, { requestParameters: { secretId } }),
   );

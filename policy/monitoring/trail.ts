@@ -14,16 +14,16 @@ import {
   defineStackPolicy,
   fail,
   isTrueValue,
-  pickBestChecks,
+  pickChecksOfBestCandidate,
   requireThat,
   toPolicyResults,
-  toResultsIfApplicable,
+  toPolicyResultsIfApplicable,
   undecided,
 } from "../definition";
 import { checkCustomerManagedKey } from "../keys/kms-keys";
 import { CLOUDTRAIL_TRAIL } from "../stack/aws-types";
 import { findClusterResource } from "../stack/cluster";
-import { readPolicyFacts } from "../stack/environment";
+import { readSettingsForPolicies } from "../stack/environment";
 import { isPropertySet, type ResourceView, type StackView } from "../stack/stack";
 import {
   areAllTrue,
@@ -33,7 +33,7 @@ import {
   type MaybeUnknown,
   parseBooleanValue,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   toValueList,
   UNKNOWN,
 } from "../stack/value";
@@ -56,7 +56,7 @@ interface FieldSelector {
  * known, or if the trail uses the older `eventSelectors`, which are not parsed.
  */
 function readEventSelectors({ props }: ResourceView): MaybeUnknown<readonly (readonly FieldSelector[])[]> {
-  const selectors = toListOrHidden(props["advancedEventSelectors"]);
+  const selectors = toListUnlessUnknownOrSecret(props["advancedEventSelectors"]);
   if (isUnknownOrSecret(selectors) || toValueList(props["eventSelectors"]).length > 0) return UNKNOWN;
   return selectors.map((selector) =>
     toValueList(getAtPath(selector, "fieldSelectors")).map((field) => ({
@@ -132,7 +132,7 @@ function recordsObjectEvents(stack: StackView, cloudTrail: ResourceView, bucket:
   );
 }
 
-export const cloudTrailRecordsAccountPolicy = defineStackPolicy({
+export const cloudTrailCoversAllRegionsPolicy = defineStackPolicy({
   id: "MON-02",
   name: "trail-must-record-the-account",
   since: "0.2.0",
@@ -146,17 +146,17 @@ export const cloudTrailRecordsAccountPolicy = defineStackPolicy({
     if (trails.length === 0) {
       // The stack file may declare that the trail exists elsewhere, for example in the organization. Such a trail can't
       // be checked here.
-      const isElsewhere = readPolicyFacts(stack).trail === "existing";
+      const isElsewhere = readSettingsForPolicies(stack).trail === "existing";
       return isElsewhere
         ? []
-        : toResultsIfApplicable(findClusterResource(stack), [fail("has no trail that is switched on")]);
+        : toPolicyResultsIfApplicable(findClusterResource(stack), [fail("has no trail that is switched on")]);
     }
     const checkedTrails = trails.map((cloudTrail) => ({
       urn: cloudTrail.urn,
       checks: checkTrail(stack, cloudTrail, trails),
     }));
     // One compliant trail is enough, so only the best one is reported and the other trails may record less.
-    const bestChecks = pickBestChecks(checkedTrails.map(({ checks }) => checks));
+    const bestChecks = pickChecksOfBestCandidate(checkedTrails.map(({ checks }) => checks));
     return checkedTrails
       .filter(({ checks }) => checks === bestChecks)
       .flatMap(({ urn, checks }) => toPolicyResults(urn, checks));

@@ -6,9 +6,9 @@
 import { fail, type PolicyResult, toPolicyResults, undecided } from "../definition";
 import {
   findServicePort,
-  listDestinationRoles,
   listDestinationServiceInterfaces,
   listManagedServiceInterfaces,
+  listSecurityGroupDestinationTags,
   SUBNET_GROUP_TYPES,
 } from "../reachability/managed-services";
 import type { DeclaredPortMatrix } from "../stack/environment";
@@ -25,7 +25,8 @@ export function evaluateDatabaseSubnetResources(stack: StackView): readonly Poli
     "is in the database subnets without a destination's security group; attach cluster.network.destinations[NAME].securityGroupId";
   return listManagedServiceInterfaces(stack).flatMap(({ resources: [resource], subnets, groups }) => {
     const isInside = subnets.resources.some((subnet) => isSubnetInTier(subnet, "database"));
-    if (resource === undefined || !isInside || listDestinationRoles(groups?.resources).length > 0) return [];
+    if (resource === undefined || !isInside || listSecurityGroupDestinationTags(groups?.resources).length > 0)
+      return [];
     return toPolicyResults(resource.urn, [
       groups?.unknown ? undecided("its security groups are not known") : fail(message),
     ]);
@@ -49,7 +50,7 @@ export function reportEmptySubnetGroups(stack: StackView): readonly PolicyResult
  * Checks that the resources with a destination's security group are in its subnets and listen on its ports, and that it
  * declares no unused port. Network policies allow only those subnets and ports, so pods can't reach anything else.
  */
-export function evaluateDeclaredDestinations(
+export function evaluateDestinationSubnetsAndPorts(
   stack: StackView,
   { destinations = [], segments }: DeclaredPortMatrix,
 ): readonly PolicyResult[] {
@@ -58,7 +59,7 @@ export function evaluateDeclaredDestinations(
     const key = `network.destinations[${index}]`;
     const tier = segments.get(peer);
     const members = interfaces.flatMap(({ resources: [resource], groups, subnets }) => {
-      const peers = listDestinationRoles(groups?.resources);
+      const peers = listSecurityGroupDestinationTags(groups?.resources);
       return resource === undefined || !peers.includes(peer)
         ? []
         : { resource, subnets, peers, port: findServicePort(resource) };

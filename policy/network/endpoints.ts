@@ -7,7 +7,7 @@ import {
   type CheckResult,
   defineStackPolicy,
   defineStackPolicyForEach,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   PASS,
   requireThat,
@@ -16,15 +16,15 @@ import {
 import {
   appliesToAnyPrincipal,
   matchesEveryAction,
+  matchesEveryActionOfService,
   matchesEveryResource,
-  matchesWholeService,
   type ParsedIamStatement,
   parseAllowStatements,
 } from "../identity/iam";
 import { VPC, VPC_ENDPOINT } from "../stack/aws-types";
 import type { ResourceView, StackView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, parseBooleanValue } from "../stack/value";
-import { listClusterPartInterfaces } from "./interfaces";
+import { listInterfacesWithClusterRole } from "./interfaces";
 import { indexRouteTables } from "./routes";
 
 /** The AWS services that always need a VPC endpoint. Nodes read image layers from S3, and backups are written there. */
@@ -44,7 +44,7 @@ export const vpcHasServiceEndpointsPolicy = defineStackPolicy({
   references: ["AWS FSBP EC2.10"],
   remediation: "Add an aws.ec2.VpcEndpoint for the service, an interface endpoint with privateDnsEnabled: true.",
   evaluate: (stack) => {
-    const nodes = listClusterPartInterfaces(stack).filter(
+    const nodes = listInterfacesWithClusterRole(stack).filter(
       ({ part }) => part === "control plane nodes" || part === "workers",
     );
     const subnets = [...new Set(nodes.flatMap((node) => node.subnets.resources))];
@@ -53,7 +53,7 @@ export const vpcHasServiceEndpointsPolicy = defineStackPolicy({
       : SERVICES_REQUIRED_WITHOUT_NAT;
     const vpcs = new Set(subnets.flatMap((subnet) => stack.refer(subnet, ["vpcId"], VPC).resources));
     const own = [...vpcs].filter(({ isExisting }) => !isExisting);
-    return evaluateEach(own, (vpc) => services.map((service) => checkService(stack, vpc, service)));
+    return evaluateEachResource(own, (vpc) => services.map((service) => checkService(stack, vpc, service)));
   },
 });
 
@@ -122,7 +122,7 @@ function allowsEverything(statement: ParsedIamStatement): boolean {
   );
   const isForEveryPrincipal = principals.length === 0 || appliesToAnyPrincipal(statement);
   const isForEveryAction =
-    allBut || actions.some((action) => matchesEveryAction(action) || matchesWholeService(action));
+    allBut || actions.some((action) => matchesEveryAction(action) || matchesEveryActionOfService(action));
   const isForEveryResource = allResourcesBut || resources.some(matchesEveryResource);
   return !isNarrowed && isForEveryPrincipal && isForEveryAction && isForEveryResource;
 }

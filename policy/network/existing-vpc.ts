@@ -1,7 +1,7 @@
 /** Checks that a stack in an existing VPC leaves that VPC as its owner configured it. */
 import { type CheckResult, defineStackPolicy, fail, PASS, toPolicyResults, undecided } from "../definition";
 import { SUBNET, VPC } from "../stack/aws-types";
-import { findEnvironmentComponent, readPolicyFacts } from "../stack/environment";
+import { findEnvironmentComponent, readSettingsForPolicies } from "../stack/environment";
 import type { ResourceView } from "../stack/stack";
 import { isUnknownOrSecret, toValueList } from "../stack/value";
 
@@ -55,7 +55,7 @@ export const existingVpcUnchangedPolicy = defineStackPolicy({
   remediation: "Remove the resource, and request the change from the owner of the VPC.",
   evaluate: (stack) => {
     const environment = findEnvironmentComponent(stack);
-    const vpcId = readPolicyFacts(stack).existingVpc?.id;
+    const vpcId = readSettingsForPolicies(stack).existingVpc?.id;
     if (environment === undefined || vpcId === undefined) return [];
     // Every output of a VPC that the stack creates counts as the stack's own, because the outputs include the IDs of
     // its default resources. The existing VPC doesn't count, even if the stack imports it.

@@ -31,7 +31,7 @@ import { isSubnetInTier } from "../stack/existing-vpc";
 import {
   appendToMapList,
   getResourceTag,
-  listElementPaths,
+  listArrayElementPropertyPaths,
   memoizePerStack,
   type PropertyPath,
   type ResolvedReference,
@@ -45,13 +45,13 @@ import {
   type MaybeUnknown,
   parseBooleanValue,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   toValueList,
   UNKNOWN,
 } from "../stack/value";
 import { type CidrBlock, parseCidrBlocks, parseSingleAddressBlock } from "./cidr-block";
 import { indexRouteTables } from "./routes";
-import { readRoleTag } from "./security-group-rules";
+import { readPalisadeRoleTag } from "./security-group-rules";
 
 const INTERFACE_ATTACHMENT_TYPE = "aws:ec2/networkInterfaceAttachment:NetworkInterfaceAttachment";
 /**
@@ -128,7 +128,7 @@ function mergeReferences(references: readonly ResolvedReference[]): ResolvedRefe
 
 /** Returns the network interface resources that an instance names, or that are attached to it separately. */
 function listAttachedInterfaces(stack: StackView, instance: ResourceView): readonly ResourceView[] {
-  const named = [["primaryNetworkInterface"], ...listElementPaths(instance, "networkInterfaces")];
+  const named = [["primaryNetworkInterface"], ...listArrayElementPropertyPaths(instance, "networkInterfaces")];
   const paths = named.map((path) => [...path, "networkInterfaceId"]);
   const attachments = stack.referrers(instance, INTERFACE_ATTACHMENT_TYPE, "instanceId").resources;
   const attached = [
@@ -175,7 +175,7 @@ function describeStandaloneInterface(stack: StackView, networkInterface: Resourc
 /** Returns the network interface that EC2 creates for an instance, unless the instance names its own interfaces. */
 function describeInstanceInterface(stack: StackView, instance: ResourceView): readonly ResourceNetworkInterfaces[] {
   const { props } = instance;
-  const listed = toListOrHidden(getAtPath(props, "networkInterfaces"));
+  const listed = toListUnlessUnknownOrSecret(getAtPath(props, "networkInterfaces"));
   // An instance that names its network interfaces is skipped, because those are listed as resources of their own.
   if (getAtPath(props, "primaryNetworkInterface") !== undefined || (!isUnknownOrSecret(listed) && listed.length > 0))
     return [];
@@ -206,9 +206,9 @@ function describeInstanceInterface(stack: StackView, instance: ResourceView): re
  * Returns the property paths at which an Auto Scaling group names a launch template, including mixed instances
  * overrides.
  */
-export function listLaunchTemplatePaths({ props }: ResourceView): readonly PropertyPath[] {
+export function listLaunchTemplatePropertyPaths({ props }: ResourceView): readonly PropertyPath[] {
   const mixed = ["mixedInstancesPolicy", "launchTemplate"];
-  const overrides = toListOrHidden(getAtPath(props, ...mixed, "overrides"));
+  const overrides = toListUnlessUnknownOrSecret(getAtPath(props, ...mixed, "overrides"));
   const inner = isUnknownOrSecret(overrides) ? [] : overrides.map((_, index) => [...mixed, "overrides", index]);
   return [
     ["launchTemplate"],
@@ -218,7 +218,7 @@ export function listLaunchTemplatePaths({ props }: ResourceView): readonly Prope
 
 function listLaunchTemplates(stack: StackView, group: ResourceView): readonly ResourceView[] {
   const names = ["id", "name", "launchTemplateId", "launchTemplateName"];
-  const paths = listLaunchTemplatePaths(group).flatMap((path) => names.map((name) => [...path, name]));
+  const paths = listLaunchTemplatePropertyPaths(group).flatMap((path) => names.map((name) => [...path, name]));
   return resolveReferencesAt(stack, group, [LAUNCH_TEMPLATE], ...paths).resources;
 }
 
@@ -233,7 +233,7 @@ function describeScalingGroupInterfaces(stack: StackView, group: ResourceView): 
     ];
   }
   return templates.flatMap((template) => {
-    const listed = toListOrHidden(getAtPath(template.props, "networkInterfaces"));
+    const listed = toListUnlessUnknownOrSecret(getAtPath(template.props, "networkInterfaces"));
     const interfacePaths: readonly PropertyPath[] =
       isUnknownOrSecret(listed) || listed.length === 0 ? [[]] : listed.map((_, index) => ["networkInterfaces", index]);
     return interfacePaths.map((path): ResourceNetworkInterfaces => {
@@ -264,10 +264,10 @@ function describeLambdaInterfaces(
 }
 
 function describeLoadBalancerInterfaces(stack: StackView, balancer: ResourceView): ResourceNetworkInterfaces {
-  const mapped = listElementPaths(balancer, "subnetMappings").map((path) => [...path, "subnetId"]);
+  const mapped = listArrayElementPropertyPaths(balancer, "subnetMappings").map((path) => [...path, "subnetId"]);
   const hasNoSecurityGroups =
     getAtPath(balancer.props, "loadBalancerType") === "network" &&
-    listElementPaths(balancer, "securityGroups").length === 0;
+    listArrayElementPropertyPaths(balancer, "securityGroups").length === 0;
   const internal = parseBooleanValue(balancer.props["internal"]);
   return {
     ...INTERFACE_DEFAULTS,
@@ -337,10 +337,10 @@ function readFixedAddresses(props: ResourceValue, ...keys: readonly string[]): r
 }
 
 /** A part of the cluster that needs its own subnets and security group. The values appear in messages. */
-export type ClusterNetworkPart = "control plane nodes" | "workers" | "administration" | "load balancers";
+export type ClusterNetworkRole = "control plane nodes" | "workers" | "administration" | "load balancers";
 
 /** The part of the cluster for each value of the `palisade:role` tag. */
-const PART_BY_ROLE: Readonly<Record<string, ClusterNetworkPart>> = {
+const PART_BY_ROLE: Readonly<Record<string, ClusterNetworkRole>> = {
   "control-plane": "control plane nodes",
   worker: "workers",
   admin: "administration",
@@ -348,7 +348,7 @@ const PART_BY_ROLE: Readonly<Record<string, ClusterNetworkPart>> = {
   "management-function": "administration",
 };
 /** The role that a security group without a `palisade:role` tag gets from the part of the cluster that uses it. */
-const ROLE_BY_PART: Readonly<Record<ClusterNetworkPart, string>> = {
+const ROLE_BY_PART: Readonly<Record<ClusterNetworkRole, string>> = {
   "control plane nodes": "control-plane",
   workers: "worker",
   administration: "admin",
@@ -367,12 +367,12 @@ export function isBastion({ type, name, props }: ResourceView): boolean {
 }
 
 /** The network interfaces of one resource, with the part of the cluster that it belongs to. */
-export interface ClusterPartInterfaces extends ResourceNetworkInterfaces {
-  readonly part: ClusterNetworkPart;
+export interface InterfacesWithClusterRole extends ResourceNetworkInterfaces {
+  readonly part: ClusterNetworkRole;
 }
 
 /** Returns the network interfaces of control plane nodes, workers, administration and load balancers. */
-export const listClusterPartInterfaces = memoizePerStack((stack): readonly ClusterPartInterfaces[] =>
+export const listInterfacesWithClusterRole = memoizePerStack((stack): readonly InterfacesWithClusterRole[] =>
   listNetworkInterfaces(stack).flatMap((interfaces) => {
     const part = findClusterPart(stack, interfaces);
     return part === undefined ? [] : [{ ...interfaces, part }];
@@ -386,7 +386,7 @@ export const listClusterPartInterfaces = memoizePerStack((stack): readonly Clust
 function findClusterPart(
   stack: StackView,
   { kind, resources }: ResourceNetworkInterfaces,
-): ClusterNetworkPart | undefined {
+): ClusterNetworkRole | undefined {
   if (kind === "balancer") return "load balancers";
   if (kind === "vpn-clients") return "administration";
   if (kind !== "node") return undefined;
@@ -400,8 +400,8 @@ function findClusterPart(
 
 /** Maps each security group to the parts of the cluster that use it. */
 const indexPartsBySecurityGroup = memoizePerStack((stack) => {
-  const parts = new Map<ResourceView, Set<ClusterNetworkPart>>();
-  for (const { part, groups } of listClusterPartInterfaces(stack))
+  const parts = new Map<ResourceView, Set<ClusterNetworkRole>>();
+  for (const { part, groups } of listInterfacesWithClusterRole(stack))
     for (const group of groups?.resources ?? []) parts.set(group, (parts.get(group) ?? new Set()).add(part));
   return parts;
 });
@@ -412,7 +412,7 @@ const indexPartsBySecurityGroup = memoizePerStack((stack) => {
  */
 export function inferSecurityGroupRole(stack: StackView, group: ResourceView | undefined): string | undefined {
   const [only, ...others] = (group && indexPartsBySecurityGroup(stack).get(group)) ?? [];
-  return readRoleTag(group) ?? (only === undefined || others.length > 0 ? undefined : ROLE_BY_PART[only]);
+  return readPalisadeRoleTag(group) ?? (only === undefined || others.length > 0 ? undefined : ROLE_BY_PART[only]);
 }
 
 /**
@@ -420,10 +420,12 @@ export function inferSecurityGroupRole(stack: StackView, group: ResourceView | u
  * control plane nodes.
  */
 export function isUsedByWorkers(stack: StackView, group: ResourceView): boolean {
-  return indexPartsBySecurityGroup(stack).get(group)?.has("workers") === true || readRoleTag(group) === "worker";
+  return (
+    indexPartsBySecurityGroup(stack).get(group)?.has("workers") === true || readPalisadeRoleTag(group) === "worker"
+  );
 }
 
-export const clusterPartsSeparatedPolicy = defineStackPolicy({
+export const clusterNetworkSeparationPolicy = defineStackPolicy({
   id: "INF-02",
   name: "parts-of-a-cluster-must-be-apart",
   since: "0.2.0",
@@ -432,7 +434,7 @@ export const clusterPartsSeparatedPolicy = defineStackPolicy({
   references: ["NSA Kubernetes Hardening Guide: network separation"],
   remediation: "Give each of them its own subnets and security group.",
   evaluate: (stack) => {
-    const parts = listClusterPartInterfaces(stack);
+    const parts = listInterfacesWithClusterRole(stack);
     if (!parts.some(({ part }) => part === "control plane nodes" || part === "workers")) return [];
     return [
       ...evaluateSharing(parts, "subnet", listUnsharedSubnets),
@@ -449,7 +451,7 @@ export const clusterPartsSeparatedPolicy = defineStackPolicy({
  * Returns the subnets that a part of the cluster must have to itself. Load balancers may share an existing subnet that
  * is declared for both the management and the endpoints tier, because they belong there.
  */
-function listUnsharedSubnets({ part, subnets }: ClusterPartInterfaces): ResolvedReference {
+function listUnsharedSubnets({ part, subnets }: InterfacesWithClusterRole): ResolvedReference {
   if (part !== "load balancers") return subnets;
   const isBoth = (subnet: ResourceView) => isSubnetInTier(subnet, "management") && isSubnetInTier(subnet, "endpoints");
   return { ...subnets, resources: subnets.resources.filter((subnet) => !isBoth(subnet)) };
@@ -460,11 +462,11 @@ function listUnsharedSubnets({ part, subnets }: ClusterPartInterfaces): Resolved
  * or group, or on the first resource that uses it if it is not in the stack.
  */
 function evaluateSharing(
-  parts: readonly ClusterPartInterfaces[],
+  parts: readonly InterfacesWithClusterRole[],
   what: string,
-  getReference: (interfaces: ClusterPartInterfaces) => ResolvedReference | undefined,
+  getReference: (interfaces: InterfacesWithClusterRole) => ResolvedReference | undefined,
 ): readonly PolicyResult[] {
-  const users = new Map<string, ClusterPartInterfaces[]>();
+  const users = new Map<string, InterfacesWithClusterRole[]>();
   for (const interfaces of parts) {
     const { resources = [], externalIds = [] } = getReference(interfaces) ?? {};
     for (const id of [...resources.map(({ urn }) => urn), ...externalIds]) appendToMapList(users, id, interfaces);

@@ -8,12 +8,12 @@ import {
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   isTrueValue,
   PASS,
   toPolicyResults,
-  toResultsIfApplicable,
+  toPolicyResultsIfApplicable,
   undecided,
 } from "../definition";
 import { portRangeToTraffic } from "../reachability/traffic";
@@ -26,7 +26,11 @@ import {
   TARGET_GROUP,
   TARGET_GROUP_ATTACHMENT,
 } from "../stack/aws-types";
-import { type AccessAndDeletionFacts, isInProductionStack, readAccessAndDeletionFacts } from "../stack/environment";
+import {
+  type AccessAndDeletionSettings,
+  isInProductionStack,
+  readAccessAndDeletionSettings,
+} from "../stack/environment";
 import {
   appendToMapList,
   getResourceTag,
@@ -35,7 +39,13 @@ import {
   type ResourceView,
   type StackView,
 } from "../stack/stack";
-import { getAtPath, isUnknownOrSecret, parseBooleanValue, type ResourceValue, toListOrHidden } from "../stack/value";
+import {
+  getAtPath,
+  isUnknownOrSecret,
+  parseBooleanValue,
+  type ResourceValue,
+  toListUnlessUnknownOrSecret,
+} from "../stack/value";
 import { listNetworkInterfaces } from "./interfaces";
 import { listSecurityGroupRules } from "./security-group-rules";
 import { checkRestrictedPortSources, KUBERNETES_API_CALLER_ROLES } from "./security-groups";
@@ -68,10 +78,10 @@ export const listLoadBalancerListeners = memoizePerStack((stack): readonly LoadB
 
 /** Returns the target groups that the actions of a listener or listener rule forward to. */
 function listActionTargetGroups(stack: StackView, from: ResourceView, property: string): readonly ResourceView[] {
-  const actions = toListOrHidden(getAtPath(from.props, property));
+  const actions = toListUnlessUnknownOrSecret(getAtPath(from.props, property));
   if (isUnknownOrSecret(actions)) return stack.refer(from, [property], TARGET_GROUP).resources;
   return actions.flatMap((action, index) => {
-    const listed = toListOrHidden(getAtPath(action, "forward", "targetGroups"));
+    const listed = toListUnlessUnknownOrSecret(getAtPath(action, "forward", "targetGroups"));
     const several = isUnknownOrSecret(listed)
       ? []
       : listed.map((_, position) => ["forward", "targetGroups", position, "arn"]);
@@ -152,7 +162,7 @@ function checkPort(stack: StackView, groups: readonly ResourceView[], port: numb
     traffic: portRangeToTraffic("tcp", port, port),
     allowed: "listed networks",
     roles: KUBERNETES_API_CALLER_ROLES,
-    blocks: ({ apiClientBlocks }: AccessAndDeletionFacts) => apiClientBlocks,
+    blocks: ({ apiClientBlocks }: AccessAndDeletionSettings) => apiClientBlocks,
   };
   return listSecurityGroupRules(stack)
     .filter(({ group }) => group !== undefined && groups.includes(group))
@@ -185,13 +195,13 @@ export const loadBalancerProtectedPolicy = defineStackPolicy({
     "Give it a subnet in each zone of the cluster, enableCrossZoneLoadBalancing: true and enableDeletionProtection: true; leave loadBalancingCrossZoneEnabled out of its target groups.",
   evaluate: (stack) => {
     // Deletion protection is required unless the environment is disposable or turns that protection off.
-    const deletable = readAccessAndDeletionFacts(stack)?.deletable === true;
+    const deletable = readAccessAndDeletionSettings(stack)?.deletable === true;
     const balancers = listNetworkInterfaces(stack).filter(({ kind }) => kind === "balancer");
     return [
       ...balancers.flatMap(({ resources: [balancer], subnets }) =>
-        toResultsIfApplicable(balancer, balancer && checkBalancerProtection(stack, balancer, subnets, deletable)),
+        toPolicyResultsIfApplicable(balancer, balancer && checkBalancerProtection(stack, balancer, subnets, deletable)),
       ),
-      ...evaluateEach(stack.ofType(TARGET_GROUP), (group) => {
+      ...evaluateEachResource(stack.ofType(TARGET_GROUP), (group) => {
         const isNotOff = (across: ResourceValue | undefined) => !/^false$/.test(String(across));
         return [checkProperty(group, "loadBalancingCrossZoneEnabled", isNotOff, "not be false")];
       }),

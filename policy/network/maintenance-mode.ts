@@ -1,22 +1,22 @@
 /** Checks the firewall that protects a control plane node while it is in Talos' maintenance mode. */
 
 import { type CheckResult, defineStackPolicy, requireThat, toPolicyResults } from "../definition";
-import { getNestedField, listItemFields, type MachineConfig } from "../machine-config/machine-config";
+import { getNestedField, listElementsWithFieldPaths, type MachineConfig } from "../machine-config/machine-config";
 import { listMachineConfigsByResource } from "../machine-config/machine-config-evaluation";
 import { readResourceCidrBlocks } from "../reachability/network";
 import { LAMBDA_FUNCTION, SUBNET, VPC } from "../stack/aws-types";
-import { readPolicyFacts } from "../stack/environment";
+import { readSettingsForPolicies } from "../stack/environment";
 import { getResourceTag, type StackView } from "../stack/stack";
 import { blockContains, parseCidrBlock, parseCidrBlocks } from "./cidr-block";
 import { listNetworkInterfaces } from "./interfaces";
-import { readRoleTag } from "./security-group-rules";
+import { readPalisadeRoleTag } from "./security-group-rules";
 
 /**
  * Requires that only the provisioning subnets can reach a control plane node in maintenance mode. Such a node accepts a
  * configuration from any client, which then controls the console output that the reconcile function trusts. Security
  * groups can't tell it from a configured node, so the firewall in its user data has to protect it.
  */
-export const maintenanceModeOnlyProvisioningPolicy = defineStackPolicy({
+export const maintenanceModeFirewalledPolicy = defineStackPolicy({
   id: "INF-03",
   name: "maintenance-mode-must-admit-only-provisioning",
   since: "0.2.0",
@@ -27,7 +27,7 @@ export const maintenanceModeOnlyProvisioningPolicy = defineStackPolicy({
     "Admit only the provisioning subnets in the user data, and put nothing but the reconcile function there. If a subnet of your own is in their block, move them with network.provisioningCidr.",
   evaluate: (stack) => {
     const nodes = new Map(
-      stack.resources.filter((item) => readRoleTag(item) === "control-plane").map((item) => [item.urn, item]),
+      stack.resources.filter((item) => readPalisadeRoleTag(item) === "control-plane").map((item) => [item.urn, item]),
     );
     return listMachineConfigsByResource(stack)
       .filter(({ urn }) => nodes.has(urn))
@@ -58,23 +58,25 @@ function checkBootFirewallSources(
     listNetworkInterfaces(stack)
       .filter(
         ({ resources }) =>
-          !resources.some((resource) => resource.type === LAMBDA_FUNCTION && readRoleTag(resource) === "provisioning"),
+          !resources.some(
+            (resource) => resource.type === LAMBDA_FUNCTION && readPalisadeRoleTag(resource) === "provisioning",
+          ),
       )
       .flatMap(({ subnets }) => subnets.resources),
   );
   // In an existing VPC only the declared provisioning subnets are allowed, because the rest has hosts that the stack
   // doesn't show.
-  const declared = readPolicyFacts(stack).existingVpc?.provisioningCidrs;
+  const declared = readSettingsForPolicies(stack).existingVpc?.provisioningCidrs;
   const allowedBlocks =
     declared === undefined ? stack.ofType(VPC).flatMap(readResourceCidrBlocks) : (parseCidrBlocks(declared) ?? []);
   const forbiddenBlocks = stack
     .ofType(SUBNET)
     .filter((subnet) => !keepsOldUserData || getResourceTag(subnet, "palisade:segment") !== "management")
-    .filter((subnet) => shared.has(subnet) || readRoleTag(subnet) !== "provisioning")
+    .filter((subnet) => shared.has(subnet) || readPalisadeRoleTag(subnet) !== "provisioning")
     .flatMap(readResourceCidrBlocks);
   return config
     .all("NetworkRuleConfig")
-    .flatMap((rule) => listItemFields(getNestedField(rule, "ingress")))
+    .flatMap((rule) => listElementsWithFieldPaths(getNestedField(rule, "ingress")))
     .map((source) => {
       const { field, value } = getNestedField(source, "subnet");
       const block = parseCidrBlock(value);

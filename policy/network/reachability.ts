@@ -17,9 +17,9 @@ import {
   findBlockingStep,
   findReachableHostPairs,
   type HostPair,
-  listStepsThatOpenPath,
+  listStepsThatAllowTraffic,
   type NetworkPathStep,
-  pickStepToChange,
+  pickStepToCloseNetworkPath,
   traceStepsBetweenHosts,
 } from "../reachability/host-pairs";
 import type { NetworkModel } from "../reachability/network";
@@ -32,7 +32,11 @@ import {
 import { describeTrafficSet, portRangeToTraffic, type TrafficSet, trafficOverlaps } from "../reachability/traffic";
 import { SECURITY_GROUP } from "../stack/aws-types";
 import { appendToMapList, type ResourceView } from "../stack/stack";
-import { evaluateDatabaseSubnetResources, evaluateDeclaredDestinations, reportEmptySubnetGroups } from "./destinations";
+import {
+  evaluateDatabaseSubnetResources,
+  evaluateDestinationSubnetsAndPorts,
+  reportEmptySubnetGroups,
+} from "./destinations";
 
 export const networkMatchesPortMatrixPolicy = defineStackPolicy({
   id: "INF-08",
@@ -57,7 +61,7 @@ export const networkMatchesPortMatrixPolicy = defineStackPolicy({
       ...[environment, ...stack.ofType(SECURITY_GROUP)].map(({ urn }): PolicyResult => ({ urn, ...PASS })),
       ...reportEmptySubnetGroups(stack),
       ...evaluateDatabaseSubnetResources(stack),
-      ...evaluateDeclaredDestinations(stack, matrix),
+      ...evaluateDestinationSubnetsAndPorts(stack, matrix),
       ...analysis.differences.map((difference) => evaluateDifference(analysis, environment, difference)),
     ];
   },
@@ -91,11 +95,11 @@ function evaluateDifference(
     const why = blockingStep === undefined ? "" : `: ${describePathStep(blockingStep)}`;
     return toResult(undecided(`${from} may reach ${flow}, which the port matrix does not have${why}`), blockingStep);
   }
-  const opened = listStepsThatOpenPath(steps);
+  const opened = listStepsThatAllowTraffic(steps);
   const names = opened.map(({ by }) => by?.name).join(", ");
   return toResult(
     fail(`${from} reaches ${flow}, which the port matrix does not have, by ${names}`),
-    pickStepToChange(opened),
+    pickStepToCloseNetworkPath(opened),
   );
 }
 
@@ -150,7 +154,7 @@ export const internetCannotReachClusterPortsPolicy = defineStackPolicy({
 function checkPort(network: NetworkModel, pairs: readonly HostPair[], title: string, traffic: TrafficSet): CheckResult {
   const open = pairs.find(({ outcome }) => trafficOverlaps(outcome.can.sure, traffic));
   if (open !== undefined) {
-    const names = listStepsThatOpenPath(traceStepsBetweenHosts(network, open, traffic)).map(({ by }) => by?.name);
+    const names = listStepsThatAllowTraffic(traceStepsBetweenHosts(network, open, traffic)).map(({ by }) => by?.name);
     return fail(`the internet reaches ${title} by ${names.join(", ")}`);
   }
   const possiblyOpen = pairs.find(({ outcome }) => trafficOverlaps(outcome.can.maybe, traffic));

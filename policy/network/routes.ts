@@ -1,7 +1,7 @@
 /** Finds where a subnet's packets go, from its route table and the most specific route that contains the address. */
-import type { AddressClassIndex, AddressClassifier } from "../reachability/addresses";
+import type { IpAddressPartition, IpEquivalenceClassIndex } from "../reachability/addresses";
 import { PREFIX_LIST, VPC } from "../stack/aws-types";
-import { readPolicyFacts } from "../stack/environment";
+import { readSettingsForPolicies } from "../stack/environment";
 import { isSubnetInTier } from "../stack/existing-vpc";
 import {
   appendToMapList,
@@ -11,7 +11,13 @@ import {
   type ResourceView,
   type StackView,
 } from "../stack/stack";
-import { getAtPath, isNonEmptyValue, isUnknownOrSecret, type ResourceValue, toListOrHidden } from "../stack/value";
+import {
+  getAtPath,
+  isNonEmptyValue,
+  isUnknownOrSecret,
+  type ResourceValue,
+  toListUnlessUnknownOrSecret,
+} from "../stack/value";
 import { ALL_IPV4_ADDRESSES, type CidrBlock, parseCidrBlocks } from "./cidr-block";
 import { readPrefixListBlocks } from "./security-group-rules";
 
@@ -87,7 +93,7 @@ export class RouteTableIndex {
   private readonly anywhere: Route[] = [];
   private readonly defaultTables = new Map<ResourceView, ResourceView>();
   private readonly bySubnet = new Map<ResourceView, SubnetRouteTables>();
-  private readonly hops = new Map<ResourceView, Map<AddressClassIndex, readonly NextHop[]>>();
+  private readonly hops = new Map<ResourceView, Map<IpEquivalenceClassIndex, readonly NextHop[]>>();
 
   constructor(stack: StackView) {
     this.stack = stack;
@@ -96,7 +102,7 @@ export class RouteTableIndex {
       if (vpc !== undefined) this.defaultTables.set(vpc, table);
     }
     for (const table of stack.ofType(...TABLE_TYPES)) {
-      const inline = toListOrHidden(getAtPath(table.props, "routes"));
+      const inline = toListUnlessUnknownOrSecret(getAtPath(table.props, "routes"));
       const unknown = { exit: "unknown", route: table, gateway: undefined, by: "routes", blocks: undefined } as const;
       const routes = isUnknownOrSecret(inline)
         ? [unknown]
@@ -147,7 +153,7 @@ export class RouteTableIndex {
       route: from,
       gateway,
       by,
-      isAssumed: isCentral && readPolicyFacts(this.stack).hasCentralEgress === true,
+      isAssumed: isCentral && readSettingsForPolicies(this.stack).hasCentralEgress === true,
       blocks: isNonEmptyValue(list) ? readPrefixListBlocks(this.stack, lists[0]) : parseCidrBlocks(texts),
     };
   }
@@ -218,7 +224,11 @@ export class RouteTableIndex {
    * Returns the next hops that a subnet's packets to an address outside the VPC may take. There is exactly one if all
    * of the subnet's routes are known.
    */
-  from(subnet: ResourceView | undefined, addresses: AddressClassifier, to: AddressClassIndex): readonly NextHop[] {
+  from(
+    subnet: ResourceView | undefined,
+    addresses: IpAddressPartition,
+    to: IpEquivalenceClassIndex,
+  ): readonly NextHop[] {
     const unknown: NextHop = { exit: "unknown", route: subnet, gateway: undefined, by: "" };
     if (subnet === undefined) return [unknown];
     if (this.isAssumed(subnet))
@@ -230,7 +240,7 @@ export class RouteTableIndex {
     return hidden ? [...hops, unknown] : hops;
   }
 
-  private hopsOf(table: ResourceView, addresses: AddressClassifier, to: AddressClassIndex): readonly NextHop[] {
+  private hopsOf(table: ResourceView, addresses: IpAddressPartition, to: IpEquivalenceClassIndex): readonly NextHop[] {
     const known = getOrCompute(this.hops, table, () => new Map());
     return getOrCompute(known, to, () => this.narrowest(table, addresses, to));
   }
@@ -239,7 +249,11 @@ export class RouteTableIndex {
    * Returns the most specific route of a table for an address, followed by the routes that may apply because their
    * destination or their table is not known.
    */
-  private narrowest(table: ResourceView, addresses: AddressClassifier, to: AddressClassIndex): readonly NextHop[] {
+  private narrowest(
+    table: ResourceView,
+    addresses: IpAddressPartition,
+    to: IpEquivalenceClassIndex,
+  ): readonly NextHop[] {
     let best: Route = { exit: "nowhere", route: table, gateway: undefined, by: "", blocks: [] };
     let narrowest = -1;
     const routes = [...(this.byTable.get(table) ?? []), ...this.anywhere];

@@ -8,7 +8,7 @@ import { type AllowedTraffic, parseAllowedTraffic } from "../reachability/traffi
 import { PREFIX_LIST, SECURITY_GROUP_TYPES, VPC_ENDPOINT } from "../stack/aws-types";
 import {
   getResourceTag,
-  listElementPaths,
+  listArrayElementPropertyPaths,
   memoizePerStack,
   type PropertyPath,
   type ResourceView,
@@ -19,7 +19,7 @@ import {
   isUnknownOrSecret,
   parseBooleanValue,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   toValueList,
 } from "../stack/value";
 import { type CidrBlock, parseCidrBlock, parseCidrBlocks } from "./cidr-block";
@@ -59,7 +59,7 @@ export interface ParsedSecurityGroupRule {
  * Returns the `palisade:role` tag of a resource, or undefined if it is missing or not known. On a security group, the
  * tag gives the role of the group's members.
  */
-export function readRoleTag(group: ResourceView | undefined): string | undefined {
+export function readPalisadeRoleTag(group: ResourceView | undefined): string | undefined {
   const role = getResourceTag(group, "palisade:role");
   return typeof role === "string" ? role : undefined;
 }
@@ -77,7 +77,7 @@ export const listSecurityGroupRules = memoizePerStack((stack): readonly ParsedSe
 
 function parseInlineRules(stack: StackView, group: ResourceView): readonly ParsedSecurityGroupRule[] {
   return (["ingress", "egress"] as const).flatMap((direction) =>
-    listElementPaths(group, direction).map((path) => parseRuleAt(stack, group, path, direction, group)),
+    listArrayElementPropertyPaths(group, direction).map((path) => parseRuleAt(stack, group, path, direction, group)),
   );
 }
 
@@ -101,7 +101,9 @@ function parseRuleAt(
     ...["prefixListIds", "prefixListId"].flatMap((name) =>
       // The prefix list of the public gateway's load balancer is not in the stack, so it counts as the worst case: the
       // entire internet.
-      direction === "ingress" && readRoleTag(group) === "web-public-load-balancer" && typeof value(name) === "string"
+      direction === "ingress" &&
+      readPalisadeRoleTag(group) === "web-public-load-balancer" &&
+      typeof value(name) === "string"
         ? parseCidrPeers("0.0.0.0/0")
         : parsePrefixListPeers(stack, resource, [...path, name]),
     ),
@@ -162,7 +164,7 @@ export function readPrefixListBlocks(
   list: ResourceView | undefined,
 ): readonly CidrBlock[] | undefined {
   if (list?.type !== PREFIX_LIST) return undefined;
-  const inline = toListOrHidden(getAtPath(list.props, "entries"));
+  const inline = toListUnlessUnknownOrSecret(getAtPath(list.props, "entries"));
   const separate = stack.referrers(list, PREFIX_LIST_ENTRY_TYPE, "prefixListId");
   if (isUnknownOrSecret(inline) || separate.unknown) return undefined;
   const texts = [

@@ -15,7 +15,7 @@ import {
   requireThat,
   type StackScopedPolicy,
   toPolicyResults,
-  toResultsIfApplicable,
+  toPolicyResultsIfApplicable,
   undecided,
 } from "../definition";
 import {
@@ -26,16 +26,20 @@ import {
   type TrafficSet,
 } from "../reachability/traffic";
 import { DEFAULT_SECURITY_GROUP, SECURITY_GROUP, SECURITY_GROUP_TYPES, VPC } from "../stack/aws-types";
-import { type AccessAndDeletionFacts, readAccessAndDeletionFacts, readPolicyFacts } from "../stack/environment";
+import {
+  type AccessAndDeletionSettings,
+  readAccessAndDeletionSettings,
+  readSettingsForPolicies,
+} from "../stack/environment";
 import { appendToMapList, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
-import { getAtPath, isUnknownOrSecret, type ResourceValue, toListOrHidden } from "../stack/value";
+import { getAtPath, isUnknownOrSecret, type ResourceValue, toListUnlessUnknownOrSecret } from "../stack/value";
 import { blockContains, type CidrBlock, isPrivateBlock } from "./cidr-block";
 import { inferSecurityGroupRole, isUsedByWorkers } from "./interfaces";
 import {
   listSecurityGroupRules,
   type ParsedRulePeer,
   type ParsedSecurityGroupRule,
-  readRoleTag,
+  readPalisadeRoleTag,
   STANDALONE_RULE_TYPES,
 } from "./security-group-rules";
 
@@ -157,7 +161,7 @@ function listDescriptions({ type, props }: ResourceView): readonly (readonly [st
   if (STANDALONE_RULE_TYPES.includes(type)) return [own];
   const inline = ["ingress", "egress"].flatMap(
     (direction): readonly (readonly [string, ResourceValue | undefined])[] => {
-      const rules = toListOrHidden(getAtPath(props, direction));
+      const rules = toListUnlessUnknownOrSecret(getAtPath(props, direction));
       if (isUnknownOrSecret(rules)) return [[direction, rules]];
       return rules.map((rule, index) => [`${direction}.${index}.description`, getAtPath(rule, "description")]);
     },
@@ -230,7 +234,7 @@ export interface RestrictedPort {
   /** The role that a security group must have to open the port. If it is undefined, any group may open the port. */
   readonly destination?: string;
   /** Returns the CIDR blocks that a rule may open the port to. Without this function, no CIDR block is allowed. */
-  readonly blocks?: (facts: AccessAndDeletionFacts, rule: ParsedSecurityGroupRule) => readonly CidrBlock[];
+  readonly blocks?: (facts: AccessAndDeletionSettings, rule: ParsedSecurityGroupRule) => readonly CidrBlock[];
 }
 
 /**
@@ -266,7 +270,7 @@ function definePortPolicy(definition: PortPolicyMetadata & RestrictedPort): Stac
     remediation: `Remove the rule, or make its source the security group of ${roles.join(" or ")}${where}${orListedNetwork}.`,
     evaluate: (stack) =>
       listSecurityGroupRules(stack).flatMap((rule) =>
-        toResultsIfApplicable(rule.resource, checkRestrictedPortSources(stack, rule, definition)),
+        toPolicyResultsIfApplicable(rule.resource, checkRestrictedPortSources(stack, rule, definition)),
       ),
   });
 }
@@ -297,7 +301,7 @@ export const kubernetesApiIngressRestrictedPolicy = definePortPolicy({
   // The API allowlist applies only to the internet-facing load balancer, because no security group behind it needs an
   // internet client as a source.
   blocks: ({ adminBlocks, apiClientBlocks }, rule) =>
-    readRoleTag(rule.group) === "api-public-load-balancer" ? apiClientBlocks : adminBlocks,
+    readPalisadeRoleTag(rule.group) === "api-public-load-balancer" ? apiClientBlocks : adminBlocks,
 });
 
 export const etcdControlPlaneOnlyPolicy = definePortPolicy({
@@ -374,7 +378,7 @@ function checkPeer(
       // in a stack whose groups have no role.
       const isOwn = peer.self && role === undefined && !isUsedByWorkers(stack, peer.group);
       if (isOwn && port.roles.includes("control-plane")) return PASS;
-      if (role === "worker" && port.isScraped && readPolicyFacts(stack).hasScraper === true) return PASS;
+      if (role === "worker" && port.isScraped && readSettingsForPolicies(stack).hasScraper === true) return PASS;
       if (role === undefined || !port.roles.includes(role)) return reportSource(fail, describeGroupRole(role));
       if (port.destination === undefined || inferSecurityGroupRole(stack, rule.group) === port.destination) return PASS;
       return rule.group === undefined
@@ -391,7 +395,7 @@ function checkPeer(
       if (block.prefix < MIN_LISTED_PREFIX_LENGTH)
         return reportSource(fail, `${kind} wider than /${MIN_LISTED_PREFIX_LENGTH}`);
       if (port.blocks === undefined) return reportSource(fail, kind);
-      const facts = readAccessAndDeletionFacts(stack);
+      const facts = readAccessAndDeletionSettings(stack);
       if (facts === undefined)
         return reportSource(undecided, `${kind}, and the stack does not say which networks are meant`);
       return port.blocks(facts, rule).some((allowed) => blockContains(allowed, block))

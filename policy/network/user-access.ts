@@ -5,7 +5,7 @@ import {
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   isNotTrueValue,
   isTrueValue,
@@ -18,7 +18,7 @@ import {
 import { readResourceCidrBlocks } from "../reachability/network";
 import { allowsAlmostAllPorts, allowsAnyPortOf, portRangeToTraffic } from "../reachability/traffic";
 import { CLIENT_VPN_ENDPOINT, EC2_INSTANCE, VPC, VPN_AUTHORIZATION } from "../stack/aws-types";
-import { readMachineConfigPolicyFacts } from "../stack/environment";
+import { readMachineConfigPolicySettings } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
 import {
   getAtPath,
@@ -31,7 +31,7 @@ import {
 } from "../stack/value";
 import { parseYamlDocuments } from "../stack/yaml-documents";
 import { blockContains, parseCidrBlock } from "./cidr-block";
-import { isBastion, listClusterPartInterfaces } from "./interfaces";
+import { isBastion, listInterfacesWithClusterRole } from "./interfaces";
 import { listSecurityGroupRules, type ParsedSecurityGroupRule } from "./security-group-rules";
 
 const SSM_DOCUMENT_TYPE = "aws:ssm/document:Document";
@@ -145,7 +145,7 @@ const REMOTE_LOGIN_PORTS = [
   { name: "Remote Desktop (3389/tcp)", port: 3389 },
 ] as const;
 
-export const userAccessLimitedPolicy = defineStackPolicy({
+export const vpnBastionAndSshRestrictedPolicy = defineStackPolicy({
   id: "INF-15",
   name: "way-in-must-be-narrow",
   since: "0.2.0",
@@ -156,7 +156,7 @@ export const userAccessLimitedPolicy = defineStackPolicy({
   evaluate: (stack) => {
     const rules = listSecurityGroupRules(stack).filter(({ direction }) => direction === "ingress");
     return [
-      ...evaluateEach(stack.ofType(VPN_AUTHORIZATION), (rule) => [
+      ...evaluateEachResource(stack.ofType(VPN_AUTHORIZATION), (rule) => [
         checkAuthorizedNetwork(stack, rule),
         checkAuthorizedGroup(stack, rule),
       ]),
@@ -173,7 +173,7 @@ function checkAuthorizedNetwork(stack: StackView, rule: ResourceView): CheckResu
   const block = parseCidrBlock(rule.props["targetNetworkCidr"]);
   if (block === undefined) return undecided("targetNetworkCidr is not known");
   const vpcs = [
-    readMachineConfigPolicyFacts(stack).vpcBlock ?? [],
+    readMachineConfigPolicySettings(stack).vpcBlock ?? [],
     ...stack.ofType(VPC).map(readResourceCidrBlocks),
   ].flat();
   return requireThat(
@@ -202,7 +202,7 @@ function checkAuthorizedGroup(stack: StackView, rule: ResourceView): CheckResult
  */
 function evaluateBastionIngress(stack: StackView, rules: readonly ParsedSecurityGroupRule[]): readonly PolicyResult[] {
   const open = new Set(rules.filter(({ peers }) => peers.length > 0).map(({ group }) => group));
-  return listClusterPartInterfaces(stack)
+  return listInterfacesWithClusterRole(stack)
     .filter(({ part, kind }) => part === "administration" && kind === "node")
     .flatMap(({ resources, groups }) =>
       toPolicyResults(resources.at(-1)?.urn ?? "", [

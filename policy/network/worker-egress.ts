@@ -6,9 +6,9 @@
 import { defineStackPolicy, requireThat, toPolicyResults } from "../definition";
 import { NO_TRAFFIC, trafficContains, unionTraffic } from "../reachability/traffic";
 import { formatDocsPath } from "../spelling";
-import { listSecurityGroupRules, readRoleTag } from "./security-group-rules";
+import { listSecurityGroupRules, readPalisadeRoleTag } from "./security-group-rules";
 
-export const workerEgressMatchesIngressPolicy = defineStackPolicy({
+export const ingressFromWorkersHasEgressPolicy = defineStackPolicy({
   id: "INF-10",
   name: "ingress-from-workers-must-match-their-egress",
   since: "0.2.0",
@@ -19,12 +19,14 @@ export const workerEgressMatchesIngressPolicy = defineStackPolicy({
   remediation: `Declare the port in network.destinations, and attach cluster.network.destinations[NAME].securityGroupId instead of your own group (${formatDocsPath("docs/guides/network.md")}).`,
   evaluate: (stack) => {
     const rules = listSecurityGroupRules(stack);
-    const egress = rules.filter(({ direction, group }) => direction === "egress" && readRoleTag(group) === "worker");
+    const egress = rules.filter(
+      ({ direction, group }) => direction === "egress" && readPalisadeRoleTag(group) === "worker",
+    );
     return rules
       .filter(
         ({ direction, peers }) =>
           direction === "ingress" &&
-          peers.some((peer) => peer.kind === "group" && readRoleTag(peer.group) === "worker"),
+          peers.some((peer) => peer.kind === "group" && readPalisadeRoleTag(peer.group) === "worker"),
       )
       .flatMap(({ resource, group, ports }) => {
         // Egress rules for CIDR blocks and prefix lists count too, because those may contain the target group's

@@ -7,12 +7,12 @@ import { ALL_IPV4_ADDRESSES, blockContains, type CidrBlock, parseCidrBlock } fro
 import { getOrCompute } from "../stack/stack";
 
 /** The index of an address class: the IP addresses that have the same narrowest CIDR block among those in the stack. */
-export type AddressClassIndex = number;
+export type IpEquivalenceClassIndex = number;
 
 /** The consecutive address classes in a CIDR block, from `from` up to but not including `end`. */
-export interface AddressClassRange {
-  readonly from: AddressClassIndex;
-  readonly end: AddressClassIndex;
+export interface IpEquivalenceClassRange {
+  readonly from: IpEquivalenceClassIndex;
+  readonly end: IpEquivalenceClassIndex;
 }
 
 const parseKnownBlocks = (texts: readonly string[]) => texts.flatMap((text) => parseCidrBlock(text) ?? []);
@@ -36,10 +36,10 @@ const NON_PUBLIC_BLOCKS = parseKnownBlocks([
 ]);
 
 /** Divides IP addresses into classes, by the narrowest of a set of CIDR blocks that contains each address. */
-export class AddressClassifier {
+export class IpAddressPartition {
   /** The CIDR block of each address class, sorted so that a block comes before the blocks that it contains. */
   private readonly blocks: readonly CidrBlock[];
-  private readonly rangesByBlock = new Map<string, AddressClassRange>();
+  private readonly rangesByBlock = new Map<string, IpEquivalenceClassRange>();
   private readonly isPublicByClass: readonly boolean[];
   /**
    * For each address class, whether it has any address. It has none if narrower blocks fill its CIDR block completely.
@@ -89,7 +89,7 @@ export class AddressClassifier {
    * Returns the range of address classes in a CIDR block. For a block that the constructor didn't get, it returns the
    * class of the narrowest known block that contains it.
    */
-  of(block: CidrBlock): AddressClassRange {
+  of(block: CidrBlock): IpEquivalenceClassRange {
     return getOrCompute(this.rangesByBlock, block.text, () => {
       const addressClass = this.blocks.findLastIndex((candidate) => blockContains(candidate, block));
       return { from: addressClass, end: addressClass + 1 };
@@ -97,25 +97,25 @@ export class AddressClassifier {
   }
 
   /** Returns whether a CIDR block contains the addresses of a class. */
-  has(block: CidrBlock, addressClass: AddressClassIndex): boolean {
+  has(block: CidrBlock, addressClass: IpEquivalenceClassIndex): boolean {
     const { from, end } = this.of(block);
     return from <= addressClass && addressClass < end;
   }
 
   /** Returns the address classes in a CIDR block that have at least one address. */
-  in(block: CidrBlock): readonly AddressClassIndex[] {
+  in(block: CidrBlock): readonly IpEquivalenceClassIndex[] {
     const { from, end } = this.of(block);
     return Array.from({ length: end - from }, (_, index) => from + index).filter(
       (addressClass) => this.hasAddressesByClass[addressClass],
     );
   }
 
-  isPublic(addressClass: AddressClassIndex): boolean {
+  isPublic(addressClass: IpEquivalenceClassIndex): boolean {
     return this.isPublicByClass[addressClass] === true;
   }
 
   /** Returns the narrowest CIDR block that contains the addresses of a class. */
-  blockOf(addressClass: AddressClassIndex): CidrBlock | undefined {
+  blockOf(addressClass: IpEquivalenceClassIndex): CidrBlock | undefined {
     return this.blocks[addressClass];
   }
 }

@@ -10,9 +10,9 @@ import type { ExternalHost, InternalHost, NetworkModel } from "./network";
 import {
   buildGatewayEndpointPath,
   buildInboundPaths,
-  buildInternalPath,
   buildLoadBalancerPaths,
   buildOutboundPaths,
+  buildPathBetweenInternalHosts,
 } from "./paths";
 import type { RemoteHost } from "./security-groups";
 import {
@@ -75,7 +75,7 @@ export function listPathsBetweenHosts(
   to: NetworkHost,
 ): readonly NetworkPath[] {
   if ("place" in from) {
-    if ("place" in to) return [buildInternalPath(network, from, to)];
+    if ("place" in to) return [buildPathBetweenInternalHosts(network, from, to)];
     return to.far.service === undefined
       ? buildOutboundPaths(network, from, to)
       : [buildGatewayEndpointPath(network, from, to)];
@@ -315,7 +315,7 @@ function traceFurthestPath(
  * Returns the steps whose rules, routes or listeners open a path, each resource once. Steps for replies are left out,
  * and so are network ACLs if something more specific also opens the path.
  */
-export function listStepsThatOpenPath(steps: readonly NetworkPathStep[]): readonly NetworkPathStep[] {
+export function listStepsThatAllowTraffic(steps: readonly NetworkPathStep[]): readonly NetworkPathStep[] {
   const seen = new Set<ResourceView>();
   const opened: NetworkPathStep[] = [];
   for (const candidate of steps) {
@@ -329,7 +329,7 @@ export function listStepsThatOpenPath(steps: readonly NetworkPathStep[]): readon
 }
 
 /** Returns the step that a user should change to close a path: the last security group rule, or else the last step. */
-export function pickStepToChange(opened: readonly NetworkPathStep[]): NetworkPathStep | undefined {
+export function pickStepToCloseNetworkPath(opened: readonly NetworkPathStep[]): NetworkPathStep | undefined {
   return opened.findLast(({ kind }) => kind === "security-group") ?? opened.at(-1);
 }
 

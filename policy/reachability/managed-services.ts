@@ -3,7 +3,7 @@
  * brokers.
  */
 import type { ResourceNetworkInterfaces } from "../network/interfaces";
-import { readRoleTag } from "../network/security-group-rules";
+import { readPalisadeRoleTag } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES, SUBNET } from "../stack/aws-types";
 import {
   memoizePerStack,
@@ -76,8 +76,10 @@ const ENGINE_PORTS: readonly (readonly [engine: RegExp, port: number])[] = [
 ];
 
 /** Returns the port matrix names of the declared destinations that any of the given security groups belongs to. */
-export function listDestinationRoles(groups: readonly ResourceView[] = []): readonly string[] {
-  return groups.flatMap((group) => readRoleTag(group) ?? []).filter((role) => role.startsWith(DESTINATION_ROLE_PREFIX));
+export function listSecurityGroupDestinationTags(groups: readonly ResourceView[] = []): readonly string[] {
+  return groups
+    .flatMap((group) => readPalisadeRoleTag(group) ?? [])
+    .filter((role) => role.startsWith(DESTINATION_ROLE_PREFIX));
 }
 
 /**
@@ -85,7 +87,9 @@ export function listDestinationRoles(groups: readonly ResourceView[] = []): read
  * services are left out, because the port matrix doesn't cover them.
  */
 export function listDestinationServiceInterfaces(stack: StackView): readonly ResourceNetworkInterfaces[] {
-  return listManagedServiceInterfaces(stack).filter(({ groups }) => listDestinationRoles(groups?.resources).length > 0);
+  return listManagedServiceInterfaces(stack).filter(
+    ({ groups }) => listSecurityGroupDestinationTags(groups?.resources).length > 0,
+  );
 }
 
 /** Returns the network interfaces of all managed services in a stack, such as databases, caches and brokers. */

@@ -12,15 +12,15 @@ import {
   isUnknownOrSecret,
   parseBooleanValue,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   UNKNOWN,
 } from "../stack/value";
-import type { AddressClassIndex, AddressClassifier } from "./addresses";
+import type { IpAddressPartition, IpEquivalenceClassIndex } from "./addresses";
 import {
   ALL_TRAFFIC,
   type AllowedTraffic,
   buildAllOrNothingFilter,
-  buildAssumedOpenFilter,
+  buildAssumedAllowAllFilter,
   intersectTraffic,
   NO_TRAFFIC,
   NOTHING_ALLOWED,
@@ -84,7 +84,7 @@ export class NetworkAclIndex {
   /** Returns the inline rules of a network ACL, and marks the ACL as incomplete if a list of rules is not known. */
   private parseInlineRules(acl: ResourceView): AclRule[] {
     return (["ingress", "egress"] as const).flatMap((direction) => {
-      const rules = toListOrHidden(getAtPath(acl.props, direction));
+      const rules = toListUnlessUnknownOrSecret(getAtPath(acl.props, direction));
       if (!isUnknownOrSecret(rules))
         return rules.map((rule) =>
           parseAclRule(acl, direction, getAtPath(rule, "ruleNo"), getAtPath(rule, "action"), rule),
@@ -123,8 +123,8 @@ export class NetworkAclIndex {
   gate(
     subnet: ResourceView | undefined,
     direction: TrafficDirection,
-    addresses: AddressClassifier,
-    far: AddressClassIndex,
+    addresses: IpAddressPartition,
+    far: IpEquivalenceClassIndex,
   ): TrafficFilter {
     const key = `${direction} ${far} ${subnet?.urn}`;
     const build = (): TrafficFilter => ({
@@ -138,15 +138,15 @@ export class NetworkAclIndex {
   private buildFilter(
     subnet: ResourceView | undefined,
     direction: TrafficDirection,
-    addresses: AddressClassifier,
-    far: AddressClassIndex,
+    addresses: IpAddressPartition,
+    far: IpEquivalenceClassIndex,
   ): TrafficFilter {
     const what = `${direction} rules of network ACL`;
     const acl =
       subnet === undefined ? undefined : getOrCompute(this.bySubnet, subnet, () => this.findSubnetAcl(subnet));
     if (acl === "standard")
       return buildAllOrNothingFilter("network ACL that AWS made with the VPC", undefined, true, "");
-    if (acl === "assumed") return buildAssumedOpenFilter(`${what} of subnet`, subnet);
+    if (acl === "assumed") return buildAssumedAllowAllFilter(`${what} of subnet`, subnet);
     if (acl === undefined || this.hidden.has(acl)) {
       const reason = "the stack does not show which network ACL the subnet has, or all of its rules";
       return buildAllOrNothingFilter(what, subnet, UNKNOWN, reason);
@@ -181,8 +181,8 @@ export class NetworkAclIndex {
 function ruleAppliesTo(
   entry: AclRule,
   direction: TrafficDirection,
-  addresses: AddressClassifier,
-  far: AddressClassIndex,
+  addresses: IpAddressPartition,
+  far: IpEquivalenceClassIndex,
 ): boolean | undefined {
   if (entry.direction !== direction) return false;
   return entry.blocks?.some((block) => addresses.has(block, far));

@@ -5,7 +5,7 @@
 import { ALL_IPV4_ADDRESSES, type CidrBlock, parseCidrBlock, parseCidrBlocks } from "../network/cidr-block";
 import { listNetworkInterfaces, type ResourceNetworkInterfaces } from "../network/interfaces";
 import { indexRouteTables, type RouteTableIndex } from "../network/routes";
-import { readRoleTag } from "../network/security-group-rules";
+import { readPalisadeRoleTag } from "../network/security-group-rules";
 import {
   CLIENT_VPN_ENDPOINT,
   DEFAULT_SECURITY_GROUP,
@@ -19,20 +19,20 @@ import type { DeclaredPortMatrix } from "../stack/environment";
 import { isSubnetInTier } from "../stack/existing-vpc";
 import { getOrCompute, getResourceTag, type ResourceView, type StackView } from "../stack/stack";
 import { getAtPath, toValueList } from "../stack/value";
-import { type AddressClassIndex, AddressClassifier } from "./addresses";
+import { IpAddressPartition, type IpEquivalenceClassIndex } from "./addresses";
 import {
   type ListenerForwardingRoute,
   listIndividuallyRegisteredTargets,
   listListenerForwardingRoutes,
 } from "./balancers";
-import { listDestinationRoles, listDestinationServiceInterfaces } from "./managed-services";
+import { listDestinationServiceInterfaces, listSecurityGroupDestinationTags } from "./managed-services";
 import { NetworkAclIndex } from "./network-acls";
 import { type AttachedSecurityGroups, type RemoteHost, SecurityGroupIndex } from "./security-groups";
 
 /**
  * Network interfaces that the network treats alike, because they are in one subnet and have the same security groups.
  */
-export interface NetworkInterfaceGroup
+export interface EquivalentNetworkInterfaces
   extends AttachedSecurityGroups,
     Pick<ResourceNetworkInterfaces, "kind" | "resources" | "addresses" | "publicAddress" | "several"> {
   /**
@@ -54,8 +54,8 @@ export interface NetworkInterfaceGroup
  * addresses that they may have.
  */
 export interface InternalHost {
-  readonly place: NetworkInterfaceGroup;
-  readonly address: AddressClassIndex;
+  readonly place: EquivalentNetworkInterfaces;
+  readonly address: IpEquivalenceClassIndex;
   readonly far: RemoteHost;
 }
 
@@ -66,7 +66,7 @@ export interface ExternalHost {
    * VPC, "other-networks", or the AWS service behind a gateway endpoint.
    */
   readonly name: string;
-  readonly address: AddressClassIndex;
+  readonly address: IpEquivalenceClassIndex;
   readonly isPublic: boolean;
   readonly far: RemoteHost;
   /** The subnet of an existing VPC that contains the host's address, if any. */
@@ -94,7 +94,7 @@ export class NetworkModel {
   readonly groups: SecurityGroupIndex;
   readonly acls: NetworkAclIndex;
   readonly routes: RouteTableIndex;
-  readonly addresses: AddressClassifier;
+  readonly addresses: IpAddressPartition;
   readonly forwards: readonly ListenerForwardingRoute[];
   readonly authorizations: readonly VpnAuthorizationRule[];
   readonly spots: readonly InternalHost[];
@@ -123,7 +123,7 @@ export class NetworkModel {
     ];
     const inside = stack.ofType(VPC, SUBNET).flatMap(readResourceCidrBlocks);
     const networks = matrix?.networks ?? new Map<string, readonly CidrBlock[]>();
-    this.addresses = new AddressClassifier([
+    this.addresses = new IpAddressPartition([
       ...this.groups.blocks(),
       ...this.acls.blocks(),
       ...this.routes.blocks(),
@@ -141,7 +141,7 @@ export class NetworkModel {
   }
 
   /** Returns one host for each address class that a group of network interfaces may have. */
-  private listInternalHosts(place: NetworkInterfaceGroup): readonly InternalHost[] {
+  private listInternalHosts(place: EquivalentNetworkInterfaces): readonly InternalHost[] {
     const groups = new Set((place.groups ?? []).map(({ urn }) => urn));
     const own = place.addresses.map((address) => this.addresses.of(address).from);
     const others = (place.subnet === undefined ? [] : readResourceCidrBlocks(place.subnet))
@@ -173,7 +173,7 @@ export class NetworkModel {
         .filter(({ type }) => type === SUBNET)
         .flatMap((subnet) => listKinds(readResourceCidrBlocks(subnet)).map((kind) => [kind, subnet] as const)),
     );
-    const toExternalHost = (name: string, address: AddressClassIndex): ExternalHost => ({
+    const toExternalHost = (name: string, address: IpEquivalenceClassIndex): ExternalHost => ({
       name,
       address,
       isPublic: addresses.isPublic(address),
@@ -240,13 +240,13 @@ function listFutureInterfaces(
 ): readonly ResourceNetworkInterfaces[] {
   const used = new Set(stackInterfaces.flatMap(({ groups }) => groups?.resources ?? []));
   return stack.ofType(SECURITY_GROUP).flatMap((group): readonly ResourceNetworkInterfaces[] => {
-    const tier = segments.get(readRoleTag(group) ?? "");
+    const tier = segments.get(readPalisadeRoleTag(group) ?? "");
     if (tier === undefined || used.has(group)) return [];
     const reference = { external: false, externalIds: [], unknown: false };
     const subnets = stack.ofType(SUBNET).filter((subnet) => isSubnetInTier(subnet, tier));
     return [
       {
-        kind: listDestinationRoles([group]).length > 0 ? "endpoint" : "caller",
+        kind: listSecurityGroupDestinationTags([group]).length > 0 ? "endpoint" : "caller",
         resources: [group],
         subnets: { ...reference, resources: subnets },
         groups: { ...reference, resources: [group] },
@@ -267,12 +267,12 @@ function groupSimilarInterfaces(
   stack: StackView,
   interfaces: readonly ResourceNetworkInterfaces[],
   matrix: DeclaredPortMatrix | undefined,
-): readonly NetworkInterfaceGroup[] {
-  const roles = new Set(stack.ofType(SECURITY_GROUP).map(readRoleTag));
+): readonly EquivalentNetworkInterfaces[] {
+  const roles = new Set(stack.ofType(SECURITY_GROUP).map(readPalisadeRoleTag));
   const single = listIndividuallyRegisteredTargets(stack);
   const groupsByKey = new Map<
     string,
-    { readonly place: NetworkInterfaceGroup; readonly parts: ResourceNetworkInterfaces[] }
+    { readonly place: EquivalentNetworkInterfaces; readonly parts: ResourceNetworkInterfaces[] }
   >();
   for (const resourceInterfaces of interfaces) {
     const { kind, resources, addresses, publicAddress } = resourceInterfaces;
@@ -299,7 +299,7 @@ function groupSimilarInterfaces(
         attachedGroups.moreGroups,
       ]);
       const { subnets: _, ...facts } = resourceInterfaces;
-      const place: NetworkInterfaceGroup = {
+      const place: EquivalentNetworkInterfaces = {
         ...facts,
         ...attachedGroups,
         name,
@@ -359,5 +359,7 @@ function findInterfaceRole(
     .find((role) => typeof role === "string" && roles.has(role));
   if (typeof own === "string") return own;
   const [group] = groups ?? [];
-  return listDestinationRoles(groups)[0] ?? readRoleTag(group) ?? group?.name ?? resources[0]?.name ?? "";
+  return (
+    listSecurityGroupDestinationTags(groups)[0] ?? readPalisadeRoleTag(group) ?? group?.name ?? resources[0]?.name ?? ""
+  );
 }

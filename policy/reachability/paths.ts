@@ -6,12 +6,12 @@ import type { NextHop } from "../network/routes";
 import { LAMBDA_FUNCTION, SUBNET } from "../stack/aws-types";
 import type { ResourceView } from "../stack/stack";
 import { type MaybeUnknown, UNKNOWN } from "../stack/value";
-import type { AddressClassIndex } from "./addresses";
+import type { IpEquivalenceClassIndex } from "./addresses";
 import type { ListenerForwardingRoute } from "./balancers";
 import {
+  type EquivalentNetworkInterfaces,
   type ExternalHost,
   type InternalHost,
-  type NetworkInterfaceGroup,
   type NetworkModel,
   readResourceCidrBlocks,
 } from "./network";
@@ -19,7 +19,7 @@ import type { RemoteHost } from "./security-groups";
 import {
   type AllowedTraffic,
   buildAllOrNothingFilter,
-  buildAssumedOpenFilter,
+  buildAssumedAllowAllFilter,
   buildFilterFromRules,
   CLIENT_EPHEMERAL_PORTS,
   EVERYTHING_ALLOWED,
@@ -75,7 +75,7 @@ interface ForwardedRequest {
 }
 
 /** Builds the network path between two network interfaces of the stack. */
-export function buildInternalPath(
+export function buildPathBetweenInternalHosts(
   network: NetworkModel,
   from: InternalHost,
   to: InternalHost,
@@ -119,11 +119,11 @@ function listCrossSubnetFilters(
   network: NetworkModel,
   from: Host,
   to: Host,
-  seen: AddressClassIndex = from.address,
+  seen: IpEquivalenceClassIndex = from.address,
 ): Pick<NetworkPath, "requests" | "answers"> {
   // Network ACLs don't apply to packets that stay inside one subnet.
   if (from.subnet !== undefined && from.subnet === to.subnet) return { requests: [], answers: [] };
-  const acl = ({ subnet }: Host, direction: "ingress" | "egress", far: AddressClassIndex) =>
+  const acl = ({ subnet }: Host, direction: "ingress" | "egress", far: IpEquivalenceClassIndex) =>
     network.acls.gate(subnet, direction, network.addresses, far);
   return {
     requests: [
@@ -146,7 +146,7 @@ function listCrossSubnetFilters(
 function listLocalRouteFilters(
   { routes, addresses }: NetworkModel,
   { subnet }: Host,
-  to: AddressClassIndex,
+  to: IpEquivalenceClassIndex,
 ): readonly TrafficFilter[] {
   if (subnet?.isExisting !== true) return [];
   // Only the first route counts. Any further one is to a prefix list that could not be read, and such a route doesn't
@@ -161,7 +161,7 @@ function listLocalRouteFilters(
  * Returns the ephemeral ports that a client connects from. Nodes use the range of Linux. Lambda functions, load
  * balancers and VPN clients use a wider range (AWS documentation: "Ephemeral ports").
  */
-function getEphemeralPorts({ kind, resources }: NetworkInterfaceGroup) {
+function getEphemeralPorts({ kind, resources }: EquivalentNetworkInterfaces) {
   return kind === "node" || (kind === "caller" && resources[0]?.type !== LAMBDA_FUNCTION)
     ? LINUX_EPHEMERAL_PORTS
     : CLIENT_EPHEMERAL_PORTS;
@@ -174,7 +174,7 @@ function getEphemeralPorts({ kind, resources }: NetworkInterfaceGroup) {
 function listVpnAuthorizationFilters(
   network: NetworkModel,
   { place }: InternalHost,
-  to: AddressClassIndex,
+  to: IpEquivalenceClassIndex,
 ): readonly TrafficFilter[] {
   if (place.kind !== "vpn-clients") return [];
   const openers = network.authorizations.flatMap(({ resource, vpns, block }): readonly TrafficFilterRule[] => {
@@ -242,7 +242,10 @@ export function buildLoadBalancerPaths(
   ];
   const via = [`load balancer ${balancer.place.resources[0]?.name}`];
   return forwardedRequests.map(
-    (forwardedRequest): NetworkPath => ({ ...buildInternalPath(network, balancer, target, forwardedRequest), via }),
+    (forwardedRequest): NetworkPath => ({
+      ...buildPathBetweenInternalHosts(network, balancer, target, forwardedRequest),
+      via,
+    }),
   );
 }
 
@@ -268,8 +271,8 @@ const NO_TRANSIT: TransitFilters = { out: [], into: [], shared: false };
  */
 function buildTransitFilters(
   { acls, addresses, stack }: NetworkModel,
-  { subnet, vpc }: Pick<NetworkInterfaceGroup, "subnet" | "vpc">,
-  address: AddressClassIndex,
+  { subnet, vpc }: Pick<EquivalentNetworkInterfaces, "subnet" | "vpc">,
+  address: IpEquivalenceClassIndex,
 ) {
   const attachments = vpc === undefined ? [] : stack.referrers(vpc, TRANSIT_GATEWAY_ATTACHMENT_TYPE, "vpcId").resources;
   const attached = attachments.flatMap((resource) => stack.refer(resource, ["subnetIds"], SUBNET).resources);
@@ -339,7 +342,7 @@ function buildRouteFilter(
   hop: NextHop,
   subnet: ResourceView | undefined,
   isOpen: MaybeUnknown<boolean>,
-  far: AddressClassIndex,
+  far: IpEquivalenceClassIndex,
 ): TrafficFilter {
   const what = "routes of subnet";
   const isBlackhole = hop.route?.isExisting === true && hop.by !== "";
@@ -354,7 +357,7 @@ function buildRouteFilter(
   const reason = `the route leads to ${describeGateway(hop)}`;
   const trafficFilter: TrafficFilter =
     hop.isAssumed && isOpen === true
-      ? buildAssumedOpenFilter(assumedPart, subnet)
+      ? buildAssumedAllowAllFilter(assumedPart, subnet)
       : { ...buildAllOrNothingFilter(what, subnet, isOpen, reason), far, ...natTarget };
   return hop.route === undefined
     ? trafficFilter
@@ -430,7 +433,7 @@ function listNatFilters(
 }
 
 /** Returns a filter that is open only if the network interface has a public IP address. */
-function buildPublicAddressFilter({ resources, publicAddress: has }: NetworkInterfaceGroup): TrafficFilter {
+function buildPublicAddressFilter({ resources, publicAddress: has }: EquivalentNetworkInterfaces): TrafficFilter {
   const reason = has === UNKNOWN ? "it is not known whether it has one" : "it has none";
   return buildAllOrNothingFilter("public address", resources[0], has, reason);
 }
@@ -480,7 +483,7 @@ export function buildInboundPaths(network: NetworkModel, from: ExternalHost, to:
  */
 function listVpcEntryFilters(
   { stack, routes }: NetworkModel,
-  place: NetworkInterfaceGroup,
+  place: EquivalentNetworkInterfaces,
   isPublic: boolean,
   hop: NextHop,
 ): readonly TrafficFilter[] {
@@ -534,7 +537,7 @@ export function buildGatewayEndpointPath(
       groups.gate(place, "egress", far),
       acls.gate(place.subnet, "egress", addresses, address),
       routes.isAssumed(place.subnet)
-        ? buildAssumedOpenFilter("routes of subnet", place.subnet)
+        ? buildAssumedAllowAllFilter("routes of subnet", place.subnet)
         : buildAllOrNothingFilter("routes of subnet", place.subnet, leadsThere, "none leads there"),
     ],
     answers: [acls.gate(place.subnet, "ingress", addresses, address)],

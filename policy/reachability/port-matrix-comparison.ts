@@ -6,7 +6,7 @@ import {
   type DeclaredPortMatrix,
   findEnvironmentComponent,
   readDeclaredPortMatrix,
-  readPolicyFacts,
+  readSettingsForPolicies,
 } from "../stack/environment";
 import { getOrCompute, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
 import {
@@ -18,8 +18,8 @@ import {
   listSourceHosts,
   type NetworkHost,
 } from "./host-pairs";
-import { listDestinationRoles } from "./managed-services";
-import { type ExternalHost, type NetworkInterfaceGroup, NetworkModel } from "./network";
+import { listSecurityGroupDestinationTags } from "./managed-services";
+import { type EquivalentNetworkInterfaces, type ExternalHost, NetworkModel } from "./network";
 import {
   intersectTraffic,
   isTrafficEmpty,
@@ -114,7 +114,7 @@ function isReportedForInternet(candidate: PortMatrixDifference, all: readonly Po
 }
 
 /** Returns the ports of an entry of `network.destinations` as a traffic set. */
-export function toDestinationTraffic({
+export function destinationPortsToTrafficSet({
   protocol,
   ports: numbers,
 }: NonNullable<DeclaredPortMatrix["destinations"]>[number]): TrafficSet {
@@ -125,8 +125,8 @@ export function toDestinationTraffic({
  * Returns the port matrix roles of a group of network interfaces. It has several if its resource has the security
  * groups of several destinations.
  */
-function listRoles({ role, groups }: NetworkInterfaceGroup): readonly string[] {
-  const peers = listDestinationRoles(groups);
+function listRoles({ role, groups }: EquivalentNetworkInterfaces): readonly string[] {
+  const peers = listSecurityGroupDestinationTags(groups);
   return peers.includes(role) ? peers : [role];
 }
 
@@ -168,7 +168,7 @@ export class PortMatrixLookup {
     if (!("place" in to)) return this.findSideEffects(String(from.place.role), to);
     // Two resources that have the same destination's security group may connect to each other on its ports.
     const shared = destinations.filter(({ peer }) => this.isPeer(from, peer) && this.isPeer(to, peer));
-    return shared.map(toDestinationTraffic).reduce(unionTraffic, NO_TRAFFIC);
+    return shared.map(destinationPortsToTrafficSet).reduce(unionTraffic, NO_TRAFFIC);
   }
 
   /**
@@ -186,7 +186,7 @@ export class PortMatrixLookup {
     if (to.isPublic || networks.length === 0) return NO_TRAFFIC;
     const open = this.findListedTraffic([role], [INTERNET]);
     if (destinations.some(({ peer }) => networks.includes(peer))) return open;
-    return intersectTraffic(open, destinations.map(toDestinationTraffic).reduce(unionTraffic, NO_TRAFFIC));
+    return intersectTraffic(open, destinations.map(destinationPortsToTrafficSet).reduce(unionTraffic, NO_TRAFFIC));
   }
 
   /**
@@ -195,7 +195,7 @@ export class PortMatrixLookup {
    * possible with private addresses, on the same ports.
    */
   findPrivateInternet(from: NetworkHost, to: NetworkHost): TrafficSet {
-    const { existingVpc, hasCentralEgress } = readPolicyFacts(this.network.stack);
+    const { existingVpc, hasCentralEgress } = readSettingsForPolicies(this.network.stack);
     if (existingVpc === undefined && hasCentralEgress !== true) return NO_TRAFFIC;
     const widen = (end: NetworkHost) => ("place" in end ? listRoles(end.place) : [INTERNET]);
     return "place" in from && "place" in to ? NO_TRAFFIC : this.findListedTraffic(widen(from), widen(to));

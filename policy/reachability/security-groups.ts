@@ -10,7 +10,7 @@ import {
 } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES, VPC_ENDPOINT } from "../stack/aws-types";
 import { appendToMapList, getOrCompute, type ResourceView, type StackView } from "../stack/stack";
-import type { AddressClassIndex, AddressClassifier } from "./addresses";
+import type { IpAddressPartition, IpEquivalenceClassIndex } from "./addresses";
 import {
   type AllowedTraffic,
   buildFilterFromRules,
@@ -33,7 +33,7 @@ export interface RemoteHost {
   readonly groups: ReadonlySet<string>;
   /** True if the remote host may have more security groups, which the stack does not show. */
   readonly moreGroups: boolean;
-  readonly address: AddressClassIndex;
+  readonly address: IpEquivalenceClassIndex;
   /** The gateway endpoint, if the remote host is the AWS service behind one. */
   readonly service?: ResourceView;
 }
@@ -64,14 +64,14 @@ interface IndexedRule {
 class RuleIndex {
   private readonly all: IndexedRule[] = [];
   private readonly byGroup = new Map<string, IndexedRule[]>();
-  private readonly byAddress = new Map<AddressClassIndex, IndexedRule[]>();
+  private readonly byAddress = new Map<IpEquivalenceClassIndex, IndexedRule[]>();
   private readonly others: IndexedRule[] = [];
 
   add(
     rule: IndexedRule,
     peers: readonly ParsedRulePeer[],
     blocksOf: (peer: ParsedRulePeer) => readonly CidrBlock[] | undefined,
-    all: AddressClassifier,
+    all: IpAddressPartition,
   ) {
     this.all.push(rule);
     for (const peer of peers) {
@@ -133,7 +133,7 @@ export class SecurityGroupIndex {
    * Indexes the rules by address class. This is separate from the constructor, because the classes exist only after
    * every CIDR block of the stack has been collected.
    */
-  bind(addresses: AddressClassifier): void {
+  bind(addresses: IpAddressPartition): void {
     const blocksOf = (peer: ParsedRulePeer) => this.blocksOf(peer);
     for (const [order, { resource, direction, group, ports, peers }] of this.parsedRules.entries()) {
       const tests = peers.map((peer) => buildRemoteHostTest(peer, blocksOf(peer), addresses));
@@ -204,7 +204,7 @@ function findNamedUrn(peer: ParsedRulePeer): string | undefined {
 function buildRemoteHostTest(
   peer: ParsedRulePeer,
   blocks: readonly CidrBlock[] | undefined,
-  addresses: AddressClassifier,
+  addresses: IpAddressPartition,
 ): RemoteHostTest {
   const named = findNamedUrn(peer);
   if (named !== undefined)

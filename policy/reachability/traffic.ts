@@ -5,7 +5,7 @@
  */
 import type { ResourceView } from "../stack/stack";
 import { isUnknownOrSecret, type MaybeUnknown, type ResourceValue, UNKNOWN } from "../stack/value";
-import type { AddressClassIndex } from "./addresses";
+import type { IpEquivalenceClassIndex } from "./addresses";
 
 /**
  * A set of TCP ports, UDP ports and other protocols, stored as the ascending bounds of its ranges. Each pair of numbers
@@ -258,7 +258,7 @@ export interface TrafficFilter {
   /**
    * The remote address that a network ACL rule or a route would have to name. Only those two kinds of filter set it.
    */
-  readonly far?: AddressClassIndex;
+  readonly far?: IpEquivalenceClassIndex;
 }
 
 /** A path from one host to another, as the filters that requests and replies must pass. */
@@ -302,7 +302,7 @@ export function buildAllOrNothingFilter(
 }
 
 /** Creates a filter that somebody else manages, and that is assumed to allow all traffic. */
-export function buildAssumedOpenFilter(what: string, resource: ResourceView | undefined): TrafficFilter {
+export function buildAssumedAllowAllFilter(what: string, resource: ResourceView | undefined): TrafficFilter {
   return { what, resource, passes: EVERYTHING_ALLOWED, openers: [], isAssumed: true };
 }
 

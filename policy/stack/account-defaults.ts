@@ -18,13 +18,17 @@ export function isS3PublicAccessBlockedInAccount(stack: StackView, setting: stri
  * false`.
  */
 export function isEbsEncryptedByDefault(stack: StackView, resource: ResourceView): boolean {
-  return findRegionalSettings(stack, resource, "aws:ebs/encryptionByDefault:EncryptionByDefault").some(
+  return findAccountSettingsInSameRegion(stack, resource, "aws:ebs/encryptionByDefault:EncryptionByDefault").some(
     ({ props }) => (getAtPath(props, "enabled") ?? true) === true,
   );
 }
 
 /** Returns the stack's resources of a regional setting's `type` that are in the same region as `resource`. */
-export function findRegionalSettings(stack: StackView, resource: ResourceView, type: string): readonly ResourceView[] {
+export function findAccountSettingsInSameRegion(
+  stack: StackView,
+  resource: ResourceView,
+  type: string,
+): readonly ResourceView[] {
   return stack
     .ofType(type)
     .filter((setting) => getResourceRegion(stack, setting) === getResourceRegion(stack, resource));

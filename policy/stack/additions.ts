@@ -82,7 +82,7 @@ function listRules(
 }
 
 /** The resource types that can get entries outside Pulumi, each with the functions that list its entries. */
-export const RULE_CONTAINER_TYPES: Readonly<Record<string, Container>> = {
+export const TYPES_WITH_OUT_OF_BAND_RULES: Readonly<Record<string, Container>> = {
   [SECURITY_GROUP]: {
     list: (group) =>
       TRAFFIC_DIRECTIONS.flatMap((direction) =>
@@ -139,16 +139,16 @@ export const RULE_CONTAINER_TYPES: Readonly<Record<string, Container>> = {
  * In the pack it would reject an `up` that removes a rule, because the rule's group keeps the outputs of the last
  * refresh. Its messages may quote values, because these come from AWS and not from the program.
  */
-export const noUndeclaredAdditionsPolicy = defineStackPolicyForEach({
+export const noRulesAddedOutsidePulumiPolicy = defineStackPolicyForEach({
   id: "INF-25",
   name: "resources-must-have-no-additions",
   since: "0.4.0",
   statement: "Palisade's security groups, route tables, network ACLs and roles have only what the stack declares",
   severity: "high",
   remediation: "Delete it in AWS, or import it: up leaves it in place. If it is already gone, run pulumi refresh.",
-  types: Object.keys(RULE_CONTAINER_TYPES),
+  types: Object.keys(TYPES_WITH_OUT_OF_BAND_RULES),
   check: (resource, stack) => {
-    const container = RULE_CONTAINER_TYPES[resource.type];
+    const container = TYPES_WITH_OUT_OF_BAND_RULES[resource.type];
     const isInPalisadeComponent = /(?:^|\$)palisade:/.test(resource.urn.split("::")[2] ?? "");
     if (container === undefined || !isInPalisadeComponent) return undefined;
     const declared = container.members.flatMap(([type, property, list]) =>

@@ -119,7 +119,7 @@ const POLICY_FACT_SCHEMAS = {
 };
 
 /** The settings of an environment that the program registers for the policies. */
-export type EnvironmentPolicyFacts = {
+export type EnvironmentSettingsForPolicies = {
   readonly [Fact in keyof typeof POLICY_FACT_SCHEMAS]: z.infer<(typeof POLICY_FACT_SCHEMAS)[Fact]>;
 };
 
@@ -132,7 +132,7 @@ export function findEnvironmentComponent(stack: StackView): ResourceView | undef
  * Returns the stack's policy facts that are known and valid. Returns none if the stack has several environments,
  * because its resources can't be attributed to one of them.
  */
-export const readPolicyFacts = memoizePerStack((stack): Partial<EnvironmentPolicyFacts> => {
+export const readSettingsForPolicies = memoizePerStack((stack): Partial<EnvironmentSettingsForPolicies> => {
   const [environment, ...others] = stack.ofType(ENVIRONMENT_COMPONENT_TYPE);
   if (environment === undefined || others.length > 0) return {};
   return Object.fromEntries(
@@ -153,7 +153,7 @@ export function readRequirementsPin(stack: StackView): RequirementsVersion {
 }
 
 /** The policy facts about who may access an environment, and whether it may be deleted. */
-export interface AccessAndDeletionFacts {
+export interface AccessAndDeletionSettings {
   readonly adminBlocks: readonly CidrBlock[];
   readonly apiClientBlocks: readonly CidrBlock[];
   /** True if losing the environment is acceptable. It is never true for production, whatever the stack file sets. */
@@ -169,13 +169,13 @@ export interface AccessAndDeletionFacts {
  * Returns the access and deletion facts of the environment. Returns undefined for a stack that Palisade did not create,
  * and if the admin networks, the API's allowlist or `disposable` are not known.
  */
-export const readAccessAndDeletionFacts = memoizePerStack((stack): AccessAndDeletionFacts | undefined => {
+export const readAccessAndDeletionSettings = memoizePerStack((stack): AccessAndDeletionSettings | undefined => {
   const {
     adminCidrs,
     apiAllowListCidrs,
     disposable: isDeclaredDisposable,
     deletionProtection,
-  } = readPolicyFacts(stack);
+  } = readSettingsForPolicies(stack);
   const adminBlocks = adminCidrs && parseCidrBlocks(adminCidrs);
   const apiClientBlocks = apiAllowListCidrs && parseCidrBlocks(apiAllowListCidrs);
   if (adminBlocks === undefined || apiClientBlocks === undefined || isDeclaredDisposable === undefined)
@@ -185,7 +185,7 @@ export const readAccessAndDeletionFacts = memoizePerStack((stack): AccessAndDele
 });
 
 /** The policy facts that are needed to evaluate machine configurations. */
-export interface MachineConfigPolicyFacts {
+export interface MachineConfigPolicySettings {
   readonly contract?: TalosMinorVersion;
   readonly apiName?: string;
   readonly vpcBlock?: CidrBlock | undefined;
@@ -203,8 +203,14 @@ function selectContract(talosMinor: number): TalosMinorVersion {
   return talosMinor < FIRST_MINOR_WITH_KUBERNETES_DOCUMENTS ? "1.13" : "1.14";
 }
 
-export const readMachineConfigPolicyFacts = memoizePerStack((stack): MachineConfigPolicyFacts => {
-  const { talosVersion = "", apiEndpoint = "", vpcCidr = "", machineConfigNames, isolated } = readPolicyFacts(stack);
+export const readMachineConfigPolicySettings = memoizePerStack((stack): MachineConfigPolicySettings => {
+  const {
+    talosVersion = "",
+    apiEndpoint = "",
+    vpcCidr = "",
+    machineConfigNames,
+    isolated,
+  } = readSettingsForPolicies(stack);
   const minor = /^v?1\.(\d+)\./.exec(talosVersion)?.[1];
   const environment = findEnvironmentComponent(stack);
   return {
@@ -212,7 +218,7 @@ export const readMachineConfigPolicyFacts = memoizePerStack((stack): MachineConf
     ...(URL.canParse(apiEndpoint) ? { apiName: new URL(apiEndpoint).hostname } : {}),
     vpcBlock: parseCidrBlock(vpcCidr),
     isolated,
-    scraped: readPolicyFacts(stack).componentScraper?.components,
+    scraped: readSettingsForPolicies(stack).componentScraper?.components,
     ...(machineConfigNames === undefined || environment === undefined
       ? {}
       : { shown: { urn: environment.urn, names: machineConfigNames } }),
@@ -220,15 +226,15 @@ export const readMachineConfigPolicyFacts = memoizePerStack((stack): MachineConf
 });
 
 export interface DeclaredPortMatrix {
-  readonly flows: EnvironmentPolicyFacts["portMatrix"]["flows"];
+  readonly flows: EnvironmentSettingsForPolicies["portMatrix"]["flows"];
   readonly networks: ReadonlyMap<string, readonly CidrBlock[]>;
   readonly segments: ReadonlyMap<string, string>;
-  readonly destinations?: EnvironmentPolicyFacts["portMatrix"]["destinations"];
+  readonly destinations?: EnvironmentSettingsForPolicies["portMatrix"]["destinations"];
 }
 
 /** Returns the port matrix that the program registers, or undefined if there is none or a part of it is not known. */
 export function readDeclaredPortMatrix(stack: StackView): DeclaredPortMatrix | undefined {
-  const { portMatrix: matrix } = readPolicyFacts(stack);
+  const { portMatrix: matrix } = readSettingsForPolicies(stack);
   const networks = Object.entries(matrix?.networks ?? {}).map(
     ([name, texts]) => [name, parseCidrBlocks(texts)] as const,
   );

@@ -25,7 +25,7 @@ import {
   SUBNET,
   VPC,
 } from "./aws-types";
-import { readAccessAndDeletionFacts } from "./environment";
+import { readAccessAndDeletionSettings } from "./environment";
 import { memoizePerStack, type ResourceView, type StackView } from "./stack";
 import { TAGGABLE_TYPES } from "./taggable-types";
 import { getAtPath, isObjectValue, isUnknownOrSecret, type MaybeUnknown, type ResourceValue, UNKNOWN } from "./value";
@@ -133,7 +133,7 @@ export const statefulResourcesProtectedPolicy = defineStackPolicyForEach({
   types: STATEFUL_TYPES,
   check: (resource, stack) => {
     // An environment is exempt only if it is known to be disposable.
-    if (readAccessAndDeletionFacts(stack)?.disposable === true) return undefined;
+    if (readAccessAndDeletionSettings(stack)?.disposable === true) return undefined;
     return [
       checkProtectOption(stack, resource),
       checkProperty(resource, "forceDestroy", isNotTrueValue, "be false: it deletes what the bucket holds"),

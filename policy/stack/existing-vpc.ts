@@ -3,7 +3,7 @@
  * subnets by ID, and the views let policies follow those references as in a VPC of the stack's own.
  */
 import { SUBNET, VPC, VPC_ENDPOINT } from "./aws-types";
-import { findEnvironmentComponent, readPolicyFacts } from "./environment";
+import { findEnvironmentComponent, readSettingsForPolicies } from "./environment";
 import { getResourceTag, type ResourceView, StackView } from "./stack";
 import type { ResourceProperties } from "./value";
 
@@ -42,7 +42,7 @@ export function createExistingResourceView(
  * because policies treat the routes and ACLs of these subnets as assumptions.
  */
 function listExistingVpcViews(stack: StackView): readonly ResourceView[] {
-  const { existingVpc, vpcCidr = null } = readPolicyFacts(stack);
+  const { existingVpc, vpcCidr = null } = readSettingsForPolicies(stack);
   if (existingVpc === undefined) return [];
   const { id: vpcId, subnets } = existingVpc;
   const prefixListId = stack.ofType(EXISTING_NETWORK)[0]?.props["s3PrefixListId"] ?? null;

@@ -8,7 +8,7 @@ import {
   defineResourcePolicy,
   defineStackPolicy,
   defineStackPolicyForEach,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   isTrueValue,
   PASS,
@@ -16,10 +16,10 @@ import {
   undecided,
 } from "../definition";
 import { checkCustomerManagedKey } from "../keys/kms-keys";
-import { listLaunchTemplatePaths } from "../network/interfaces";
-import { findRegionalSettings, isEbsEncryptedByDefault } from "./account-defaults";
+import { listLaunchTemplatePropertyPaths } from "../network/interfaces";
+import { findAccountSettingsInSameRegion, isEbsEncryptedByDefault } from "./account-defaults";
 import { AUTO_SCALING_GROUP, EC2_INSTANCE, LAUNCH_TEMPLATE } from "./aws-types";
-import { listElementPaths, type PropertyPath, type ResourceView, type StackView } from "./stack";
+import { listArrayElementPropertyPaths, type PropertyPath, type ResourceView, type StackView } from "./stack";
 import { getAtPath, isNonEmptyValue, isUnknownOrSecret, type ResourceValue } from "./value";
 
 const METADATA_DEFAULTS = "aws:ec2/instanceMetadataDefaults:InstanceMetadataDefaults";
@@ -127,13 +127,13 @@ export const changedNodesReplacedPolicy = defineStackPolicy({
   severity: "medium",
   remediation: "Set userDataReplaceOnChange; give scaling groups the template's latestVersion and an instanceRefresh.",
   evaluate: (stack) => [
-    ...evaluateEach(stack.ofType(EC2_INSTANCE), (instance) => {
+    ...evaluateEachResource(stack.ofType(EC2_INSTANCE), (instance) => {
       const hasUserData = ["userData", "userDataBase64"].some((name) => getAtPath(instance.props, name) !== undefined);
       const requirement = "be true: a running instance doesn't read changed user data";
       return [hasUserData ? checkProperty(instance, "userDataReplaceOnChange", isTrueValue, requirement) : PASS];
     }),
-    ...evaluateEach(stack.ofType(AUTO_SCALING_GROUP), (group) => [
-      ...listLaunchTemplatePaths(group).map((path) => checkVersion(stack, group, [...path, "version"])),
+    ...evaluateEachResource(stack.ofType(AUTO_SCALING_GROUP), (group) => [
+      ...listLaunchTemplatePropertyPaths(group).map((path) => checkVersion(stack, group, [...path, "version"])),
       requireThat(
         getAtPath(group.props, "instanceRefresh") !== undefined,
         "must have an instanceRefresh: without it only new instances get a changed template",
@@ -177,17 +177,19 @@ export const ebsVolumesUseCustomerKeyPolicy = defineStackPolicy({
   references: ["AWS FSBP EC2.3", "AWS FSBP EC2.7"],
   remediation: "Set encrypted: true and kmsKeyId to the environment's volumes key, for the root device too.",
   evaluate: (stack) => [
-    ...evaluateEach(stack.ofType(EC2_INSTANCE), (instance) => {
+    ...evaluateEachResource(stack.ofType(EC2_INSTANCE), (instance) => {
       const hasRoot = getAtPath(instance.props, "rootBlockDevice") !== undefined;
       return [
         ...(hasRoot ? checkVolume(stack, instance, ["rootBlockDevice"]) : checkUnnamedRoot(stack, instance)),
-        ...listElementPaths(instance, "ebsBlockDevices").flatMap((path) => checkVolume(stack, instance, path)),
+        ...listArrayElementPropertyPaths(instance, "ebsBlockDevices").flatMap((path) =>
+          checkVolume(stack, instance, path),
+        ),
       ];
     }),
-    ...evaluateEach(stack.ofType(LAUNCH_TEMPLATE), (template) => {
+    ...evaluateEachResource(stack.ofType(LAUNCH_TEMPLATE), (template) => {
       // A mapping without an EBS volume is skipped, because it removes a device, or names instance storage, which is
       // deleted with the instance.
-      const volumes = listElementPaths(template, "blockDeviceMappings").filter(
+      const volumes = listArrayElementPropertyPaths(template, "blockDeviceMappings").filter(
         (path) => getAtPath(template.props, ...path, "ebs") !== undefined,
       );
       const names = volumes.map((path) => getAtPath(template.props, ...path, "deviceName"));
@@ -197,7 +199,7 @@ export const ebsVolumesUseCustomerKeyPolicy = defineStackPolicy({
         ...(hasRoot ? [] : checkUnnamedRoot(stack, template)),
       ];
     }),
-    ...evaluateEach(stack.ofType("aws:ebs/volume:Volume"), (volume) => checkVolume(stack, volume, [])),
+    ...evaluateEachResource(stack.ofType("aws:ebs/volume:Volume"), (volume) => checkVolume(stack, volume, [])),
   ],
 });
 
@@ -226,7 +228,7 @@ function checkUnnamedRoot(stack: StackView, resource: ResourceView): readonly Ch
  * that region.
  */
 function checkDefaultKey(stack: StackView, resource: ResourceView): CheckResult | undefined {
-  const [on] = findRegionalSettings(stack, resource, "aws:ebs/defaultKmsKey:DefaultKmsKey");
+  const [on] = findAccountSettingsInSameRegion(stack, resource, "aws:ebs/defaultKmsKey:DefaultKmsKey");
   return on === undefined
     ? undefined
     : checkCustomerManagedKey(stack, { on, path: ["keyArn"] }, "the default key of EBS");

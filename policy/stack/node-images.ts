@@ -8,26 +8,27 @@ import {
   type PolicyMetadataArgs,
   requireThat,
   type StackScopedPolicy,
-  toResultsIfApplicable,
+  toPolicyResultsIfApplicable,
 } from "../definition";
 import { formatCliCommand, formatDocsPath } from "../spelling";
-import { type EnvironmentPolicyFacts, findEnvironmentComponent, readPolicyFacts } from "./environment";
+import { type EnvironmentSettingsForPolicies, findEnvironmentComponent, readSettingsForPolicies } from "./environment";
 
 /**
  * Defines a stack policy that checks the environment's policy facts, and reports on the Environment component. `check`
  * returns undefined if a fact is missing, as in the state of an earlier release.
  */
-export function defineEnvironmentFactsPolicy({
+export function defineEnvironmentSettingsPolicy({
   check,
   ...metadata
 }: PolicyMetadataArgs & { readonly check: PolicyFactsCheck }): StackScopedPolicy {
   return defineStackPolicy({
     ...metadata,
-    evaluate: (stack) => toResultsIfApplicable(findEnvironmentComponent(stack), check(readPolicyFacts(stack))),
+    evaluate: (stack) =>
+      toPolicyResultsIfApplicable(findEnvironmentComponent(stack), check(readSettingsForPolicies(stack))),
   });
 }
 
-type PolicyFactsCheck = (facts: Partial<EnvironmentPolicyFacts>) => readonly CheckResult[] | undefined;
+type PolicyFactsCheck = (facts: Partial<EnvironmentSettingsForPolicies>) => readonly CheckResult[] | undefined;
 
 /**
  * The Talos bugs that stop a cluster, each with the patch release that fixes it. The sources are Talos'
@@ -38,7 +39,7 @@ const KNOWN_BUGS = [
   { minor: "v1.13", fixedIn: 9, effect: "nodes with many firewall rules never finish booting" },
 ];
 
-export const noKnownTalosBugsPolicy = defineEnvironmentFactsPolicy({
+export const noKnownTalosBugsPolicy = defineEnvironmentSettingsPolicy({
   id: "K8S-20",
   name: "talos-release-must-not-have-known-bugs",
   since: "0.2.0",
@@ -54,7 +55,7 @@ export const noKnownTalosBugsPolicy = defineEnvironmentFactsPolicy({
   },
 });
 
-export const schematicMatchesAmiPolicy = defineEnvironmentFactsPolicy({
+export const schematicMatchesAmiPolicy = defineEnvironmentSettingsPolicy({
   id: "K8S-20",
   name: "schematic-must-match-the-image",
   since: "0.2.0",
@@ -75,7 +76,7 @@ export const schematicMatchesAmiPolicy = defineEnvironmentFactsPolicy({
  * Rejects disk keys that are sealed with a TPM on an official Talos AMI. Talos' hack/cloud-image-uploader/aws.go
  * registers those AMIs without TpmSupport.
  */
-export const amiSupportsTpmDiskKeyPolicy = defineEnvironmentFactsPolicy({
+export const amiSupportsTpmDiskKeyPolicy = defineEnvironmentSettingsPolicy({
   id: "K8S-18",
   name: "image-must-support-the-disk-key",
   since: "0.2.0",
@@ -91,7 +92,7 @@ export const amiSupportsTpmDiskKeyPolicy = defineEnvironmentFactsPolicy({
     ),
 });
 
-export const amiHasGpuDriversPolicy = defineEnvironmentFactsPolicy({
+export const amiHasGpuDriversPolicy = defineEnvironmentSettingsPolicy({
   id: "K8S-20",
   name: "image-must-have-drivers-for-the-gpu",
   since: "0.2.0",

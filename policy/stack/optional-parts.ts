@@ -1,7 +1,7 @@
 import { fail } from "../definition";
-import { defineEnvironmentFactsPolicy } from "./node-images";
+import { defineEnvironmentSettingsPolicy } from "./node-images";
 
-export const optionalPartsEnabledPolicy = defineEnvironmentFactsPolicy({
+export const optionalPartsEnabledPolicy = defineEnvironmentSettingsPolicy({
   id: "CMP-11",
   name: "optional-parts-must-be-enabled",
   since: "0.4.0",

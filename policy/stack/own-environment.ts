@@ -4,7 +4,7 @@ import {
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
-  evaluateEach,
+  evaluateEachResource,
   fail,
   PASS,
   type PolicyResult,
@@ -15,7 +15,7 @@ import {
 import { getAllowedAccountIds, getStackAccountIds, parseAccountId } from "./accounts";
 import { AWS_PROVIDER, SUBNET, VPC } from "./aws-types";
 import { findClusterResource } from "./cluster";
-import { ENVIRONMENT_COMPONENT_TYPE, isInProductionStack, readPolicyFacts } from "./environment";
+import { ENVIRONMENT_COMPONENT_TYPE, isInProductionStack, readSettingsForPolicies } from "./environment";
 import type { ResourceView, StackView } from "./stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue } from "./value";
 
@@ -65,8 +65,8 @@ export const oneStackPerEnvironmentPolicy = defineStackPolicy({
       ...evaluateEnvironmentCount(stack),
       ...evaluateProviderAccounts(stack),
       ...evaluateEnvironmentTags(stack),
-      ...evaluateEach(stack.ofType(SUBNET), (subnet) => [checkOwnVpc(stack, subnet)]),
-      ...evaluateEach(stack.ofType("pulumi:pulumi:StackReference"), (reference) => [
+      ...evaluateEachResource(stack.ofType(SUBNET), (subnet) => [checkOwnVpc(stack, subnet)]),
+      ...evaluateEachResource(stack.ofType("pulumi:pulumi:StackReference"), (reference) => [
         checkStackReference(stack, reference),
       ]),
     ];
@@ -109,7 +109,7 @@ function evaluateEnvironmentTags(stack: StackView): readonly PolicyResult[] {
     const [tagValue] = values.filter((value) => typeof value === "string");
     return tagValue === undefined ? [] : [{ urn: resource.urn, tagValue }];
   });
-  const environment = readPolicyFacts(stack).environment ?? tagged[0]?.tagValue;
+  const environment = readSettingsForPolicies(stack).environment ?? tagged[0]?.tagValue;
   return tagged.flatMap(({ urn, tagValue }) =>
     toPolicyResults(urn, [requireThat(tagValue === environment, "has the tag of another environment")]),
   );
@@ -127,7 +127,7 @@ function checkStackReference(stack: StackView, { urn, props }: ResourceView): Ch
   const referencedStack = name.split("/").at(-1) ?? "";
   const areBothProduction = isInProductionStack(urn) && isInProductionStack(`::${referencedStack}`);
   const isOtherEnvironment =
-    referencedStack !== readPolicyFacts(stack).environment &&
+    referencedStack !== readSettingsForPolicies(stack).environment &&
     ENVIRONMENT_NAME.test(referencedStack) &&
     !areBothProduction;
   return requireThat(!isOtherEnvironment, "reads the state of another environment");
@@ -142,7 +142,7 @@ export const noCrossEnvironmentReferencesPolicy = defineStackPolicy({
   remediation: "Make a secret, key or bucket for each environment, and name that one.",
   evaluate: (stack) => {
     const accounts = getStackAccountIds(stack);
-    const ownEnvironment = readPolicyFacts(stack).environment;
+    const ownEnvironment = readSettingsForPolicies(stack).environment;
     const check = ({ path, kind, name }: DataStoreReference): CheckResult => {
       if (name === undefined) return undecided(`${path} is not known, and with it whose ${kind} it names`);
       const account = parseAccountId(name);
@@ -154,7 +154,7 @@ export const noCrossEnvironmentReferencesPolicy = defineStackPolicy({
       );
     };
     const resources = stack.resources.filter(({ type }) => !/^(?:pulumi|palisade):/.test(type));
-    return evaluateEach(resources, (resource) => {
+    return evaluateEachResource(resources, (resource) => {
       const references = Object.entries(resource.props).flatMap(([name, value]) =>
         listDataStoreReferences(resource, value, [name]),
       );
@@ -169,7 +169,7 @@ export const noCrossEnvironmentReferencesPolicy = defineStackPolicy({
  * in a role's IAM policy, and in a replication rule for that account's bucket.
  */
 function isBackupCopy(stack: StackView, { type, props }: ResourceView, { path, name }: DataStoreReference): boolean {
-  const { backupCopy } = readPolicyFacts(stack);
+  const { backupCopy } = readSettingsForPolicies(stack);
   if (backupCopy === undefined || (name !== backupCopy.keyArn && name !== backupCopy.id)) return false;
   if (type === "aws:iam/rolePolicy:RolePolicy") return true;
   const rule = /^rules\.(\d+)\.destination\./.exec(path)?.[1];

@@ -5,7 +5,7 @@ import {
   listNestedStrings,
   type ResourceProperties,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   toValueList,
   UNKNOWN,
 } from "./value";
@@ -61,8 +61,8 @@ export function getValueAtLocation({ on, path }: PropertyLocation): ResourceValu
  * Returns the path of each element of a list property. If the list is unknown or secret, returns only the path of the
  * list itself.
  */
-export function listElementPaths({ props }: ResourceView, name: string): readonly PropertyPath[] {
-  const list = toListOrHidden(getAtPath(props, name));
+export function listArrayElementPropertyPaths({ props }: ResourceView, name: string): readonly PropertyPath[] {
+  const list = toListUnlessUnknownOrSecret(getAtPath(props, name));
   return isUnknownOrSecret(list) ? [[name]] : list.map((_, index) => [name, index]);
 }
 

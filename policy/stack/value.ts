@@ -167,7 +167,7 @@ export function getAtPath(
  * Returns the elements of a list, or the marker if the list is unknown or secret. A single value counts as a list of
  * one, because some provider versions write blocks that way.
  */
-export function toListOrHidden(
+export function toListUnlessUnknownOrSecret(
   value: ResourceValue | undefined,
 ): readonly ResourceValue[] | typeof UNKNOWN | typeof HIDDEN_SECRET {
   if (value === undefined || value === null) return [];
@@ -176,11 +176,11 @@ export function toListOrHidden(
 }
 
 /**
- * Returns the elements of a list, as `toListOrHidden` does. If the list is unknown or secret, its marker is the only
+ * Returns the elements of a list, as `toListUnlessUnknownOrSecret` does. If the list is unknown or secret, its marker is the only
  * element.
  */
 export function toValueList(value: ResourceValue | undefined): readonly ResourceValue[] {
-  const list = toListOrHidden(value);
+  const list = toListUnlessUnknownOrSecret(value);
   return isUnknownOrSecret(list) ? [list] : list;
 }
 

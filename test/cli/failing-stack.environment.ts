@@ -2,7 +2,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { EvaluationFinding, PolicySummary, StackEvaluation } from "../../cli/evaluate/evaluation";
-import type { recordProgram } from "../../cli/evaluate/program";
+import type { recordProgramResourcesOffline } from "../../cli/evaluate/program";
 import { formatEvaluationSummary, renderPolicyEvaluation } from "../../cli/lib/render/evaluation";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import type { RecordedResource } from "../../cli/offline/deployment";
@@ -23,11 +23,13 @@ function openedTalosApi(resource: RecordedResource): RecordedResource {
 
 it("exits with 1, names the rule, the resource and what to do, and shows no value", async () => {
   jest.doMock("../../cli/evaluate/program", () => {
-    const actual = jest.requireActual<{ recordProgram: typeof recordProgram }>("../../cli/evaluate/program");
+    const actual = jest.requireActual<{ recordProgramResourcesOffline: typeof recordProgramResourcesOffline }>(
+      "../../cli/evaluate/program",
+    );
     return {
       ...actual,
-      recordProgram: async (...args: Parameters<typeof recordProgram>) => {
-        const recorded = await actual.recordProgram(...args);
+      recordProgramResourcesOffline: async (...args: Parameters<typeof recordProgramResourcesOffline>) => {
+        const recorded = await actual.recordProgramResourcesOffline(...args);
         const resources = recorded.withSecrets.deployment.resources.map(openedTalosApi);
         return {
           ...recorded,

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalogue";
-import { noUndeclaredAdditionsPolicy } from "../../policy/stack/additions";
+import { noRulesAddedOutsidePulumiPolicy } from "../../policy/stack/additions";
 import { parseSuppressions } from "../../policy/suppressions";
 import { runCliCommand } from "../support/cli/command";
 import { getResourcesWithSecrets } from "../support/stack/recorded-environment";
@@ -80,7 +80,7 @@ it("rejects an incomplete log, and a log without a state", async () => {
 
 it("a suppression accepts one addition, and gets no warning where additions aren't evaluated", async () => {
   const state = { deployment: { resources: await refresh("arn:aws:iam::aws:policy/Other", ADMIN) } };
-  const { id, urn, digest } = evaluateState(state, [noUndeclaredAdditionsPolicy]).findings[0] ?? {};
+  const { id, urn, digest } = evaluatePoliciesOnState(state, [noRulesAddedOutsidePulumiPolicy]).findings[0] ?? {};
   const day = "2026-12-01";
   const entry = {
     id,
@@ -93,7 +93,9 @@ it("a suppression accepts one addition, and gets no warning where additions aren
   };
   const accepted = parseSuppressions(JSON.stringify({ suppressions: [entry] }), POLICIES, day);
   expect(
-    evaluateState(state, [noUndeclaredAdditionsPolicy], accepted).findings.map((one) => one.suppression?.owner),
+    evaluatePoliciesOnState(state, [noRulesAddedOutsidePulumiPolicy], accepted).findings.map(
+      (one) => one.suppression?.owner,
+    ),
   ).toEqual(["a", undefined]);
-  expect(evaluateState(state, [], accepted).warnings.join()).not.toContain("INF-25");
+  expect(evaluatePoliciesOnState(state, [], accepted).warnings.join()).not.toContain("INF-25");
 });

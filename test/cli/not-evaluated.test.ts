@@ -4,7 +4,7 @@ import { buildGateReport } from "../../cli/commands/gate/report";
 import { renderGateReport } from "../../cli/commands/gate/report-formats";
 import { buildOscalAssessmentResults } from "../../cli/commands/report/oscal";
 import { renderReportPage } from "../../cli/commands/report/page";
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../cli/evaluate/state-view";
 import { POLICIES } from "../../policy/catalogue";
 import { toCrossGuardPolicies } from "../../policy/pack";
@@ -29,7 +29,7 @@ const state = createState(
   createResource("shop:index:Service", "component", {}, { id: null }),
   { ...custom(ZONE), urn: `urn:pulumi:test::palisade::palisade:index:Environment$${ZONE}::own` },
 );
-const evaluation = evaluateState(state);
+const evaluation = evaluatePoliciesOnState(state);
 const report = buildGateReport("test", "Pulumi.test.yaml", state, evaluation);
 const SENTENCES = [
   `No policy for ${RECORD}`,

@@ -1,7 +1,7 @@
 import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
 import { checkRegionAccess } from "../../cli/commands/doctor/regions";
-import { mayContinueOnError, reportFailedParts } from "../../cli/commands/up/optional-parts";
-import { overrideContinueOnError, runUpCommand } from "../../cli/commands/up/up";
+import { isContinueOnErrorFlagSafe, reportFailedOptionalParts } from "../../cli/commands/up/optional-parts";
+import { buildArgsToDisableContinueOnError, runUpCommand } from "../../cli/commands/up/up";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { buildPlan } from "../../model/plan";
 import { AwsError } from "../../operations/aws-error";
@@ -21,10 +21,10 @@ test("up rejects the variable for --exclude", async () => {
 test("up accepts --continue-on-error, and overrides it with a warning where nodes exist", async () => {
   await expect(runUpCommand("absent", ["--continue-on-error"], {})).rejects.toThrow("Pulumi.absent.yaml");
   const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
-  expect(overrideContinueOnError([])).toEqual([]);
-  expect(overrideContinueOnError(["--continue-on-error"])).toEqual(["--continue-on-error=false"]);
+  expect(buildArgsToDisableContinueOnError([])).toEqual([]);
+  expect(buildArgsToDisableContinueOnError(["--continue-on-error"])).toEqual(["--continue-on-error=false"]);
   jest.replaceProperty(process, "env", { ...process.env, PULUMI_CONTINUE_ON_ERROR: "true" });
-  expect(overrideContinueOnError([])).toEqual(["--continue-on-error=false"]);
+  expect(buildArgsToDisableContinueOnError([])).toEqual(["--continue-on-error=false"]);
   expect(write.mock.calls.join()).toContain("PULUMI_CONTINUE_ON_ERROR is ignored");
 });
 
@@ -34,7 +34,7 @@ test.each([
   ["kubernetes:AddOns$kubernetes:helm.sh/v3:Release", false],
 ])("with %s in the state, up continues on errors: %s", (type, expected) => {
   const urn = `urn:pulumi:dev::palisade::palisade:index:Environment$palisade:${type}::a`;
-  expect(mayContinueOnError([{ urn, type, inputs: { tags: { "kubernetes.io/cluster/dev": "owned" } } }])).toBe(
+  expect(isContinueOnErrorFlagSafe([{ urn, type, inputs: { tags: { "kubernetes.io/cluster/dev": "owned" } } }])).toBe(
     expected,
   );
 });
@@ -55,7 +55,7 @@ describe("a part that fails", () => {
     ["after it has been in use", [flux, guard], false],
   ])("%s", async (_, before, isOffered) => {
     const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
-    await reportFailedParts("dev", [{ urn: flux.urn, message: "timeout" }], before, {
+    await reportFailedOptionalParts("dev", [{ urn: flux.urn, message: "timeout" }], before, {
       readState: async () => undefined,
     });
     expect(write.mock.calls.join().includes("gitOps.repositories")).toBe(isOffered);

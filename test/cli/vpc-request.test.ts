@@ -7,9 +7,9 @@ import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../cli/li
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { parseStackFile, readStackFile, type StackFile } from "../../config/read/stack-file";
 import { REQUIRED_SUBNET_TIERS } from "../../config/schema/vpc-schema";
-import { computeAclOpeningsByTier } from "../../model/network/acl-openings";
+import { computeAclAllowedTrafficByTier } from "../../model/network/acl-openings";
 import { cidrContains } from "../../model/network/cidr";
-import { planRequestedAcls } from "../../model/network/requested-acls";
+import { planAclsRequestedFromVpcOwner } from "../../model/network/requested-acls";
 import { choosePodOrServiceCidr, proposeSubnets } from "../../model/network/vpc-layout";
 
 const EXAMPLE = join(PALISADE_ROOT, "examples", "existing-vpc", "Pulumi.prod.yaml");
@@ -66,11 +66,11 @@ const CASES: Readonly<Record<string, () => LoadedEnvironment>> = {
 
 describe.each(Object.entries(CASES))("%s", (_, load) => {
   const { config, plan } = load();
-  const acls = planRequestedAcls(config, plan.network, plan.flows);
+  const acls = planAclsRequestedFromVpcOwner(config, plan.network, plan.flows);
 
   it("has ACLs within the quota that allow every flow of the port matrix", () => {
     expect(Math.max(...acls.flatMap(({ ingress, egress }) => [ingress.length, egress.length]))).toBeLessThan(20);
-    const openings = [...computeAclOpeningsByTier(config, plan.network, plan.flows)];
+    const openings = [...computeAclAllowedTrafficByTier(config, plan.network, plan.flows)];
     expect(openings.length).toBeGreaterThanOrEqual(4);
     const closed = openings.flatMap(([segment, needed]) => {
       const acl = acls.find(({ tiers }) => tiers.some((tier) => tier === segment));
@@ -105,7 +105,9 @@ describe.each(Object.entries(CASES))("%s", (_, load) => {
 
 it("opens the endpoints tier for the interface endpoints in it", () => {
   const { config, plan } = planWithProposedSubnets(prod, "10.60.0.0/22");
-  const acl = planRequestedAcls(config, plan.network, plan.flows).find(({ tiers }) => tiers.includes("endpoints"));
+  const acl = planAclsRequestedFromVpcOwner(config, plan.network, plan.flows).find(({ tiers }) =>
+    tiers.includes("endpoints"),
+  );
   const admitted = acl?.ingress.filter(({ fromPort }) => fromPort === 443) ?? [];
   const callers = config.network.subnets?.filter(({ tier }) => tier !== "endpoints") ?? [];
   expect(callers).toHaveLength(12);

@@ -4,7 +4,7 @@ import { buildGateReport } from "../../cli/commands/gate/report";
 import { renderGateReport } from "../../cli/commands/gate/report-formats";
 import { buildOscalAssessmentResults } from "../../cli/commands/report/oscal";
 import { renderReportPage } from "../../cli/commands/report/page";
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { createResource, createState } from "../support/policy/fixture";
 
 const TYPE = "palisade:kubernetes:ApplicationNamespace";
@@ -15,7 +15,7 @@ function evaluate(warning: string) {
     { ...createResource(TYPE, "shop"), outputs: { warnings: [warning] } },
     { ...createResource("shop:index:Service", "own"), outputs: { warnings: ["an output of the team"] } },
   );
-  const verdict = evaluateState(state);
+  const verdict = evaluatePoliciesOnState(state);
   const report = buildGateReport("test", "Pulumi.test.yaml", state, verdict);
   return { report, verdict, difference: undefined, passed: true, disposable: false };
 }

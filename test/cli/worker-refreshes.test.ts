@@ -1,6 +1,6 @@
 /** The AWS SDK against a loopback Auto Scaling. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { waitForWorkerRefreshes } from "../../cli/commands/up/workers";
+import { waitForWorkerInstanceRefreshes } from "../../cli/commands/up/workers";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { buildPlan } from "../../model/plan";
 import { AwsApi, awsVariables, nest, reject } from "../rigs/aws-api/aws-api";
@@ -51,7 +51,7 @@ test.each([
   [["Cancelled"], 1, 0],
 ])("after the refresh states %j, up exits with %i", async (states, code, pauses) => {
   statuses = [...states];
-  expect(await waitForWorkerRefreshes(plan, undefined, true)).toBe(code);
+  expect(await waitForWorkerInstanceRefreshes(plan, undefined, true)).toBe(code);
   expect(sleep).toHaveBeenCalledTimes(pauses);
   expect(/not fully deployed.*#a-failed-instance-refresh/.test(printed)).toBe(code === 1);
   expect(printed.includes(`${group?.key} ${states[0]}`)).toBe(code + pauses > 0);
@@ -62,7 +62,7 @@ test.each([
   ["Failed", 1],
 ])("with --no-wait and a refresh that is %s, up exits with %i", async (status, code) => {
   statuses = [status];
-  expect(await waitForWorkerRefreshes(plan, undefined, false)).toBe(code);
+  expect(await waitForWorkerInstanceRefreshes(plan, undefined, false)).toBe(code);
   expect(sleep).not.toHaveBeenCalled();
   expect(printed).toContain(status);
 });
@@ -70,12 +70,12 @@ test.each([
 test("a group in an unavailable zone is not awaited", async () => {
   statuses = ["Failed"];
   const account = { ...config.account, unavailableZone: group?.zone ?? "" };
-  expect(await waitForWorkerRefreshes(buildPlan({ ...config, account }), undefined, true)).toBe(0);
+  expect(await waitForWorkerInstanceRefreshes(buildPlan({ ...config, account }), undefined, true)).toBe(0);
 });
 
 test("a refresh that cannot be read is no success", async () => {
   statuses = ["denied"];
-  expect(await waitForWorkerRefreshes(plan, undefined, true)).toBe(2);
+  expect(await waitForWorkerInstanceRefreshes(plan, undefined, true)).toBe(2);
   expect(printed).toMatch(/Pulumi has succeeded.*autoscaling:DescribeInstanceRefreshes/);
 });
 
@@ -86,6 +86,6 @@ test("the role's session is renewed before it ends", async () => {
     expiration: new Date(Date.now() + minutes * 60_000),
   });
   const renew = jest.fn().mockResolvedValueOnce(issue("SECOND", 1)).mockResolvedValue(issue("THIRD", 60));
-  expect(await waitForWorkerRefreshes(plan, { role: "", first: issue("FIRST", -1), renew }, true)).toBe(0);
+  expect(await waitForWorkerInstanceRefreshes(plan, { role: "", first: issue("FIRST", -1), renew }, true)).toBe(0);
   expect([keys, renew.mock.calls.length]).toEqual([["SECOND", "THIRD", "THIRD"], 2]);
 });

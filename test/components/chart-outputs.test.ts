@@ -2,9 +2,9 @@
 import { Release, type ReleaseArgs } from "@pulumi/kubernetes/helm/v3/release";
 import { Chart } from "@pulumi/kubernetes/helm/v4/chart";
 import * as pulumi from "@pulumi/pulumi";
-import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
-import { recordChartOutputs } from "../../components/kubernetes/chart-outputs";
-import { objectsVisibleInStackPolicy } from "../../policy/kubernetes/object-evaluation";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
+import { recordOutputsUsedInHelmValues } from "../../components/kubernetes/chart-outputs";
+import { kubernetesObjectsEvaluablePolicy } from "../../policy/kubernetes/object-evaluation";
 import { toCrossGuardPolicies } from "../../policy/pack";
 import { parseSuppressions, type Suppressions } from "../../policy/suppressions";
 import { ProgramRecording } from "../support/components/recording";
@@ -14,26 +14,26 @@ const REMOTE = { chart: "shop", version: "1.2.3", namespace: "shop", repositoryO
 /** What 7b8e0db computes for that chart with one string in `image.tag`. */
 const RELEASED_DIGEST = "sha256:732d0a57c2f04b835c06f7fb30f1a1e6";
 
-async function run(create: () => unknown): Promise<EvaluatedState> {
+async function run(create: () => unknown): Promise<PulumiStateForPolicies> {
   const { stack } = await ProgramRecording.of(() => {
-    pulumi.runtime.registerStackTransformation(recordChartOutputs);
+    pulumi.runtime.registerStackTransformation(recordOutputsUsedInHelmValues);
     create();
   });
   return stack.withSecrets;
 }
 
-function release(args: Partial<ReleaseArgs>): Promise<EvaluatedState> {
+function release(args: Partial<ReleaseArgs>): Promise<PulumiStateForPolicies> {
   return run(() => new Release("shop", { ...REMOTE, ...args }));
 }
 
-function listDigests(state: EvaluatedState): readonly unknown[] {
-  return evaluateState(state, [objectsVisibleInStackPolicy]).findings.map(({ digest }) => digest);
+function listDigests(state: PulumiStateForPolicies): readonly unknown[] {
+  return evaluatePoliciesOnState(state, [kubernetesObjectsEvaluablePolicy]).findings.map(({ digest }) => digest);
 }
 
 function accept(digest: unknown): Suppressions {
   const entry = { id: "K8S-10", urn: "urn:pulumi:*::*::shop", digest, reason: "the platform team has read it" };
   const suppressions = [{ ...entry, owner: "platform", created: "2026-12-01", expires: "2027-02-28" }];
-  return parseSuppressions(JSON.stringify({ suppressions }), [objectsVisibleInStackPolicy], "2026-12-02");
+  return parseSuppressions(JSON.stringify({ suppressions }), [kubernetesObjectsEvaluablePolicy], "2026-12-02");
 }
 
 type ReleaseArgsFactory = (text: string) => Partial<ReleaseArgs>;
@@ -62,7 +62,7 @@ test.each<[string, ReleaseArgsFactory]>([
 });
 
 test("charts with one name each have their own record", async () => {
-  const create = (text: string): Promise<EvaluatedState> =>
+  const create = (text: string): Promise<PulumiStateForPolicies> =>
     run(() => {
       const parent = new pulumi.ComponentResource("shop:index:Site", "site");
       new Release("shop", { ...REMOTE, values: { tag: pulumi.secret(text) } });
@@ -77,24 +77,24 @@ test("charts with one name each have their own record", async () => {
 test.each(["1.0.0", "", Promise.resolve("1.0.0")])("a chart accepted with the tag %j takes no other", async (tag) => {
   const accepted = await release({ values: { image: { tag } } });
   const suppressions = accept(listDigests(accepted)[0]);
-  expect(evaluateState(accepted, [objectsVisibleInStackPolicy], suppressions)).toMatchObject({
+  expect(evaluatePoliciesOnState(accepted, [kubernetesObjectsEvaluablePolicy], suppressions)).toMatchObject({
     passed: true,
     warnings: [],
   });
   const changed = await release({ values: { image: { tag: "latest" } } });
-  expect(evaluateState(changed, [objectsVisibleInStackPolicy], suppressions).passed).toBe(false);
+  expect(evaluatePoliciesOnState(changed, [kubernetesObjectsEvaluablePolicy], suppressions).passed).toBe(false);
 });
 
 describe("the digest of a released version", () => {
   it("still accepts its chart, with a warning that has the new digest", async () => {
     const state = await release({ values: { image: { tag: "1.0.0" } } });
     const warning = expect.stringMatching(`any image.*write digest: ${String(listDigests(state)[0])}$`);
-    expect(evaluateState(state, [objectsVisibleInStackPolicy], accept(RELEASED_DIGEST))).toMatchObject({
+    expect(evaluatePoliciesOnState(state, [kubernetesObjectsEvaluablePolicy], accept(RELEASED_DIGEST))).toMatchObject({
       passed: true,
       warnings: [warning],
     });
     const notices: string[] = [];
-    const policies = toCrossGuardPolicies([objectsVisibleInStackPolicy], accept(RELEASED_DIGEST), (notice) =>
+    const policies = toCrossGuardPolicies([kubernetesObjectsEvaluablePolicy], accept(RELEASED_DIGEST), (notice) =>
       notices.push(notice),
     );
     const handler = policySdkServer.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
@@ -106,6 +106,8 @@ describe("the digest of a released version", () => {
 
   it("accepts no more than it did", async () => {
     const state = await release({ values: { image: { tag: "1.0.0" }, hostNetwork: true } });
-    expect(evaluateState(state, [objectsVisibleInStackPolicy], accept(RELEASED_DIGEST)).passed).toBe(false);
+    expect(evaluatePoliciesOnState(state, [kubernetesObjectsEvaluablePolicy], accept(RELEASED_DIGEST)).passed).toBe(
+      false,
+    );
   });
 });

@@ -17,9 +17,9 @@ import { omitUndefined } from "../../model/optional-properties";
 import { buildPlan } from "../../model/plan";
 import { findEncryptionKeys } from "../../operations/etcd/encryption-keys";
 import { parseClusterIdentity } from "../../operations/reconcile/cluster-identity";
-import { retireAcceptedKeySet, type SecretsBundle } from "../../pki/bundle";
+import { retireSecondaryRotationKeys, type SecretsBundle } from "../../pki/bundle";
 import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
-import { formatKeyGenerationLine } from "../../pki/ca-text";
+import { formatKeyGenerationNumberLine } from "../../pki/ca-text";
 import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { deriveJoinTokens, formatJoinTokens, renderConfigWithControlPlaneToken } from "../../pki/join-tokens";
 import { ProgramRecording } from "../support/components/recording";
@@ -90,7 +90,7 @@ it.each(POSITIONS)(
     expect("bundle" in read && isDeepStrictEqual(read.bundle, bundle)).toBe(true);
     expect(identity.secretboxKeys.length).toBe(Math.ceil(position / 3) + 1);
     expect(
-      isDeepStrictEqual(findEncryptionKeys(renderBundle(retireAcceptedKeySet(bundle))), identity.secretboxKeys),
+      isDeepStrictEqual(findEncryptionKeys(renderBundle(retireSecondaryRotationKeys(bundle))), identity.secretboxKeys),
     ).toBe(true);
     expect(
       (await generations)
@@ -142,7 +142,8 @@ it("KubeSpan keeps its discovery secret", async () => {
 
 it.each([0, 1])("the CA from revoke in generation %d lasts until the next rotation", async (generation) => {
   const os = await createSelfSignedCa({ algorithm: "Ed25519", now: new Date() });
-  const revoked = os.crt + os.key + formatKeyGenerationLine(generation) + formatJoinTokens(deriveJoinTokens(os.key));
+  const revoked =
+    os.crt + os.key + formatKeyGenerationNumberLine(generation) + formatJoinTokens(deriveJoinTokens(os.key));
   const stages = await Promise.all([0, 1, 2, 3].map((step) => deploy(3 * generation + step, { revoked })));
   expect(
     stages.map(({ bundle }) => [bundle, bundle.accepted].findIndex((keys) => keys?.certs.os.crt === os.crt)),

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { describeHeldBackChanges, pairDeployedAndPlannedVolume } from "../../components/nodes/held-changes";
+import { describeDeferredPropertyChanges, pairDeployedAndPlannedVolume } from "../../components/nodes/held-changes";
 
 test("a held volume's IOPS and throughput are changes", async () => {
   const deployed = pulumi.output({ volumeSize: 50, iops: 3000, throughput: 125 });
-  const changes = describeHeldBackChanges(
+  const changes = describeDeferredPropertyChanges(
     "a",
     pairDeployedAndPlannedVolume(deployed, { sizeGiB: 50, iops: 4000, throughputMiBps: 250 }),
   );

@@ -6,7 +6,7 @@ import { computeControlPlaneConfigDigests, MachineConfigs } from "../../componen
 import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../config/schema/contracts";
 import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan } from "../../model/plan";
-import { chooseImageName, warnOfCustomAmis } from "../../model/registries";
+import { chooseImageReferenceToPull, warnOfCustomAmis } from "../../model/registries";
 import { ProgramRecording } from "../support/components/recording";
 import { createPrivateImagesConfig } from "../support/model/private-images";
 import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
@@ -74,9 +74,11 @@ it("names an add-on's image on Docker Hub only where that has a mirror or a rule
     ...config,
     registryMirrors: [{ registry: "docker.io", endpoint: "https://mirror.example.com", cidrs: [] }],
   };
-  expect(chooseImageName(config, image)).toBe(image);
-  expect(chooseImageName(mirrored, image)).toBe("docker.io/aquasec/kube-bench:v1@sha256:0");
+  expect(chooseImageReferenceToPull(config, image)).toBe(image);
+  expect(chooseImageReferenceToPull(mirrored, image)).toBe("docker.io/aquasec/kube-bench:v1@sha256:0");
   const imageVerification = [{ image: "docker.io/aquasec/*", verify: "skip" as const }];
-  expect(chooseImageName({ ...config, talos: { ...config.talos, imageVerification } }, image)).toMatch(/^docker/);
-  expect(chooseImageName(mirrored, "quay.io/cilium/cilium:v1")).toBe("quay.io/cilium/cilium:v1");
+  expect(chooseImageReferenceToPull({ ...config, talos: { ...config.talos, imageVerification } }, image)).toMatch(
+    /^docker/,
+  );
+  expect(chooseImageReferenceToPull(mirrored, "quay.io/cilium/cilium:v1")).toBe("quay.io/cilium/cilium:v1");
 });

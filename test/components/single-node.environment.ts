@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { computeControlPlaneConfigDigests } from "../../components/nodes/machine-configs";
-import { SingleNodeUpdater } from "../../components/run/single-node";
+import { SoleControlPlaneNodeUpdater } from "../../components/run/single-node";
 import type { StackConfig } from "../../config/schema/schema";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
-import { readImmutableNodeSettings, type SingleNodeReport } from "../../model/control-plane/single-node";
+import { readImmutableNodeSettings, type SoleControlPlaneNodeStatus } from "../../model/control-plane/single-node";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { buildPlan } from "../../model/plan";
@@ -32,8 +32,8 @@ const STATUS: ClusterStatus = {
 const UPGRADE = { kubernetes: { ...config.kubernetes, version: "1.36.3" } };
 const RESIZE = { controlPlane: { ...controlPlane, instanceType: "m7i.xlarge" } };
 
-let report: SingleNodeReport;
-let afterReboot: Partial<SingleNodeReport>;
+let report: SoleControlPlaneNodeStatus;
+let afterReboot: Partial<SoleControlPlaneNodeStatus>;
 let failing: string | undefined;
 let skipBackup: boolean;
 let steps: Set<string>;
@@ -59,7 +59,7 @@ function answer({ token, inputs }: pulumi.runtime.MockCallArgs): Record<string, 
 /** Returns "done", or the error's message. */
 async function deploy(changes: Partial<StackConfig>, base: StackConfig = config): Promise<string> {
   let ended = false;
-  const outcome = SingleNodeUpdater.open(buildPlan({ ...base, ...changes }), STATUS, {}, skipBackup)
+  const outcome = SoleControlPlaneNodeUpdater.open(buildPlan({ ...base, ...changes }), STATUS, {}, skipBackup)
     .then((single) => single?.change(new pulumi.ComponentResource("test:index:Function", "reconcile"), []))
     .then(
       () => "done",

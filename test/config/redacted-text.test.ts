@@ -1,7 +1,7 @@
 import { ConfigError, formatProblem } from "../../config/error";
 import {
   formatConfigPath,
-  formatPathBelowKey,
+  formatNestedConfigKeyPath,
   formatRedactedName,
   formatRedactedValue,
 } from "../../config/read/redacted-text";
@@ -17,7 +17,7 @@ test("control characters are never printed, in values, names, paths or problems"
   expect(formatRedactedName(HOSTILE)).toBe(SHOWN);
   expect(formatConfigPath([HOSTILE])).toBe(`palisade:${SHOWN}`);
   expect(formatConfigPath(["tags", HOSTILE])).toBe(`palisade:tags["${SHOWN.replace("\\u000a", "\\n")}"]`);
-  expect(formatPathBelowKey(`other:${HOSTILE}`, [])).toBe(`other:${SHOWN}`);
+  expect(formatNestedConfigKeyPath(`other:${HOSTILE}`, [])).toBe(`other:${SHOWN}`);
   expect(formatProblem({ path: HOSTILE, message: "is wrong", fix: HOSTILE })).toBe(`${SHOWN}: is wrong; ${SHOWN}`);
   expect(new ConfigError(HOSTILE, []).message).toBe(`${SHOWN} has 0 problems:`);
 });
@@ -42,14 +42,14 @@ test("wherever they are in a configuration", () => {
 
 test("paths are those of the Pulumi CLI", () => {
   expect(formatConfigPath(["workers", 0, "labels", "a.b"])).toBe('palisade:workers[0].labels["a.b"]');
-  expect(formatPathBelowKey("aws:assumeRole", ["list", 1])).toBe("aws:assumeRole.list[1]");
+  expect(formatNestedConfigKeyPath("aws:assumeRole", ["list", 1])).toBe("aws:assumeRole.list[1]");
 });
 
 test("no part of a path shows a secret", () => {
   const secret = ["AK", "IAABCDEFGHIJKLMNOP"].join("");
   expect(formatConfigPath([secret, secret])).toBe('palisade:[secret]["[secret]"]');
-  expect(formatPathBelowKey(secret, [])).toBe("[secret]");
-  expect(formatPathBelowKey(["pass", "word:hunter2"].join(""), [])).toBe("password:[secret]");
+  expect(formatNestedConfigKeyPath(secret, [])).toBe("[secret]");
+  expect(formatNestedConfigKeyPath(["pass", "word:hunter2"].join(""), [])).toBe("password:[secret]");
 });
 
 test("the query of a URL is hidden, long values are shortened, numbers keep their names", () => {

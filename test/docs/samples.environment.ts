@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { loadEnforcementLevels } from "../../cli/evaluate/policy-settings";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import type { RecordedStack } from "../../cli/offline/recorder";
@@ -69,7 +69,12 @@ it("compiles every program", () => {
 
 it.each(SAMPLES)("$page passes the gate (sample $#)", async (sample) => {
   const { withSecrets: judged } = await recordSample(sample);
-  const { passed, findings } = evaluateState(judged, POLICIES, NO_SUPPRESSIONS, loadEnforcementLevels(ENVIRONMENT));
+  const { passed, findings } = evaluatePoliciesOnState(
+    judged,
+    POLICIES,
+    NO_SUPPRESSIONS,
+    loadEnforcementLevels(ENVIRONMENT),
+  );
   const blocking = findings.filter(({ level }) => level === "mandatory");
   // An override of a pin needs a suppression with its digest.
   const expected = sample.stackFile.includes("palisade:pins")

@@ -1,7 +1,7 @@
 /** NOT RECORDED: requests that AWS services and add-ons send with our roles, from their documentation. */
 import { validateIdentityPolicy, validateTrustPolicy } from "@cloud-copilot/iam-policy";
 import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
-import { buildPodBoundary, findPermissionsOutsideBoundary } from "../../model/deploy-role/pod-boundary";
+import { buildPodPermissionsBoundary, findPermissionsOutsideBoundary } from "../../model/deploy-role/pod-boundary";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
 import { listAuthorizedResourceTypes } from "../support/model/deploy-role/authorization-reference";
@@ -21,7 +21,7 @@ const plan = buildPlan(config);
 const documents = {
   policies: buildDeployRolePolicies(config, ALL_RESOURCE_TYPES, { ...TEST_STATE_BACKEND, project: "platform" }),
   boundary: buildPermissionsBoundary(config),
-  podBoundary: buildPodBoundary(config),
+  podBoundary: buildPodPermissionsBoundary(config),
 };
 const audit = new Audit({ plan, documents });
 

@@ -1,6 +1,6 @@
 /** NOT RECORDED: what AWS authorizes with the caller's permissions besides the call itself, and for missing resources. */
 import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
-import { buildPodBoundary } from "../../model/deploy-role/pod-boundary";
+import { buildPodPermissionsBoundary } from "../../model/deploy-role/pod-boundary";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
 import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
@@ -14,7 +14,7 @@ const plan = buildPlan(prodConfig);
 const documents = {
   policies: buildDeployRolePolicies(prodConfig, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND),
   boundary: buildPermissionsBoundary(prodConfig),
-  podBoundary: buildPodBoundary(prodConfig),
+  podBoundary: buildPodPermissionsBoundary(prodConfig),
 };
 const audit = new Audit({ plan, documents });
 const { id: ACCOUNT, region: HOME } = prodConfig.account;

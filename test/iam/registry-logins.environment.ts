@@ -1,7 +1,7 @@
 /** An isolated environment with ECR sources and a login for its mirror, before the whole policy pack. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
 import { REGISTRIES_REQUIRING_MIRRORS } from "../../config/schema/registry-schema";
@@ -34,7 +34,7 @@ test("has one finding, the password in workers' user data, which the guide's sup
     secretKeys: [...base.secretKeys, "palisade:registryPasswords"],
   });
   const listFailed = (text: string): readonly string[] =>
-    evaluateState(judged, POLICIES, parseSuppressions(text, POLICIES, "2026-12-01"))
+    evaluatePoliciesOnState(judged, POLICIES, parseSuppressions(text, POLICIES, "2026-12-01"))
       .rules.filter(({ outcome, level }) => level === "mandatory" && ["fail", "inconclusive"].includes(outcome))
       .map(({ policy }) => policy);
   const guide = readFileSync(join(PALISADE_ROOT, "docs", "guides", "images.md"), "utf8");

@@ -15,7 +15,7 @@ import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { readStackFile } from "../../config/read/stack-file";
 import {
-  CLUSTER_MARKERS_S3_PREFIX,
+  ETCD_STARTED_MARKERS_S3_PREFIX,
   getKmsKeyAlias,
   getLambdaFunctionName,
   LAMBDA_FUNCTION_KEYS,
@@ -252,8 +252,8 @@ describe("with a control plane node", () => {
     const cloud = new AwsCloud(target);
     for (const instance of await cloud.instances()) await cloud.console(instance);
     await cloud.secret(target.controlPlanes[0]?.configSecret ?? "", "a");
-    await cloud.createRecord(CLUSTER_MARKERS_S3_PREFIX + role, "{}");
-    await Promise.all([cloud.record(CLUSTER_MARKERS_S3_PREFIX + role), cloud.workers(), cloud.claimedVolumes()]);
+    await cloud.createRecord(ETCD_STARTED_MARKERS_S3_PREFIX + role, "{}");
+    await Promise.all([cloud.record(ETCD_STARTED_MARKERS_S3_PREFIX + role), cloud.workers(), cloud.claimedVolumes()]);
     // Only the function gets the events of lifecycle hooks.
     const worker = { id: "i-0123456789abcdef0", address: "", group, launched: new Date() };
     if (role === "provisioning") await Promise.all([cloud.admit(worker), cloud.finishTermination(worker)]);

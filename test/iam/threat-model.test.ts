@@ -5,7 +5,7 @@ import { CONTROL_PLANE_LABEL } from "../../model/add-ons/placement";
 import { isHelmRelease } from "../../model/add-ons/plan";
 import { BACKUPS_S3_PREFIX, getLogGroupArn, type LogGroupKey } from "../../model/arns";
 import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
-import { buildPodBoundary } from "../../model/deploy-role/pod-boundary";
+import { buildPodPermissionsBoundary } from "../../model/deploy-role/pod-boundary";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
 import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
@@ -18,7 +18,7 @@ const plan = buildPlan(prod);
 const policies = buildDeployRolePolicies(prod, ALL_RESOURCE_TYPES, { ...TEST_STATE_BACKEND, project: "platform" });
 const audit = new Audit({
   plan,
-  documents: { policies, boundary: buildPermissionsBoundary(prod), podBoundary: buildPodBoundary(prod) },
+  documents: { policies, boundary: buildPermissionsBoundary(prod), podBoundary: buildPodPermissionsBoundary(prod) },
 });
 const { id, region } = plan.account;
 

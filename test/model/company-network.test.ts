@@ -1,7 +1,7 @@
 /** The plan in an existing VPC, and with central egress. */
 import { checkConfig } from "../../config/read/check";
 import { listRejectedChanges } from "../../model/change/compare";
-import { buildSnapshotFromPlan } from "../../model/change/config-snapshot";
+import { buildConfigSnapshotFromPlan } from "../../model/change/config-snapshot";
 import { readDeployedEnvironment } from "../../model/change/deployed";
 import { cidrContains, findSmallestEnclosingCidr } from "../../model/network/cidr";
 import { planHostFirewall } from "../../model/network/host-firewall";
@@ -73,7 +73,7 @@ describe("up, with the state of an existing VPC", () => {
     const outputs = { account, vpcId: network.vpcId, vpcCidr: network.vpcCidr, subnets: network.declaredSubnets };
     const urn = "urn:pulumi:prod::palisade::palisade:index:Environment$palisade:aws:ExistingNetwork::network";
     const { settings } = readDeployedEnvironment([{ urn, outputs }]).configuration;
-    return listRejectedChanges({ settings }, buildSnapshotFromPlan(after.plan, false)).map(
+    return listRejectedChanges({ settings }, buildConfigSnapshotFromPlan(after.plan, false)).map(
       (line) => line.split(":")[1],
     );
   };

@@ -10,7 +10,7 @@ import {
 } from "../../model/control-plane/rolling-update";
 import {
   findOldestApiServerVersion,
-  listReasonsToRejectRun,
+  listReasonsToRejectDeployment,
   planRollingUpdateAtStart,
   selectAddOnsForApiServerVersion,
 } from "../../model/control-plane/run-start";
@@ -169,7 +169,9 @@ describe("while the control plane is held", () => {
     const groups = plan.workers.flatMap(({ name }, index) => change(name, index));
     const deployed = { workerGroups: Object.fromEntries(groups) } as DeployedEnvironment;
     const given = running(kubernetes);
-    return listReasonsToRejectRun(plan, planRollingUpdateAtStart(plan, given, "managed"), given, deployed).join("\n");
+    return listReasonsToRejectDeployment(plan, planRollingUpdateAtStart(plan, given, "managed"), given, deployed).join(
+      "\n",
+    );
   }
 
   it("add-ons are those of the running version", () => {
@@ -197,7 +199,7 @@ describe("while the control plane is held", () => {
     const roll = planRollingUpdateAtStart(plan, given, "managed");
     const deployed = { cloudController, workerGroups: {} } as DeployedEnvironment;
     expect(findOldestApiServerVersion(plan, roll, given, deployed)).toBe(oldest);
-    expect(/a new Auto Scaling group/.test(listReasonsToRejectRun(plan, roll, given, deployed).join())).toBe(
+    expect(/a new Auto Scaling group/.test(listReasonsToRejectDeployment(plan, roll, given, deployed).join())).toBe(
       oldest === "v1.35",
     );
   });

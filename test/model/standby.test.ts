@@ -1,4 +1,4 @@
-import { planStandbyRedirections } from "../../model/standby";
+import { planStandbyPodValueRewrites } from "../../model/standby";
 import { prodConfig } from "../support/model/environments";
 
 const OWN = prodConfig.account.id;
@@ -18,5 +18,5 @@ test.each([
 ])("images are redirected only to an allowed source: %s", (_, images, expected) => {
   const standby = { region: "eu-north-1", stage: "waiting" } as const;
   const config = { ...prodConfig, standby, registryMirrors: [], applications: { ...prodConfig.applications, images } };
-  expect(planStandbyRedirections(config).images.map(({ from, to }) => [from, to])).toEqual(expected);
+  expect(planStandbyPodValueRewrites(config).images.map(({ from, to }) => [from, to])).toEqual(expected);
 });

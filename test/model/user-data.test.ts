@@ -5,10 +5,10 @@ import { planHostFirewall } from "../../model/network/host-firewall";
 import { planNetwork } from "../../model/network/network";
 import { planNetworkFlows } from "../../model/network/ports";
 import {
+  BYTES_RESERVED_FOR_SECRETS,
   encodeUserData,
   findUserDataProblems,
   renderYamlDocuments,
-  SECRETS_RESERVE_BYTES,
   UserDataError,
 } from "../../model/user-data";
 import { createStackConfig } from "../support/model/stack-config";
@@ -120,9 +120,9 @@ describe("userDataProblems", () => {
   it("leaves room for what isn't known yet", () => {
     const documents = [{ kind: "Big", text: incompressible(20_000) }];
     expect(findUserDataProblems("palisade:workers", documents)).toEqual([]);
-    expect(findUserDataProblems("palisade:workers", documents, SECRETS_RESERVE_BYTES).map(({ path }) => path)).toEqual([
-      "palisade:workers",
-    ]);
+    expect(
+      findUserDataProblems("palisade:workers", documents, BYTES_RESERVED_FOR_SECRETS).map(({ path }) => path),
+    ).toEqual(["palisade:workers"]);
     // Small enough without compression.
     expect(findUserDataProblems("palisade:workers", [{ text: "short" }], 16384 - 20)).toEqual([]);
   });

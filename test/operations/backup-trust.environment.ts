@@ -15,7 +15,7 @@ import {
 import type { Backup } from "../../operations/backup/store";
 import { checkBackupSignatures } from "../../operations/backup/trust";
 import { AgeError, createAgeDecrypter, generateAgeIdentity } from "../../pki/age";
-import { deriveBackupSigner } from "../../pki/backup-signature";
+import { deriveBackupSignerPublicKey } from "../../pki/backup-signature";
 import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../pki/bundle-yaml", () => ({ renderBundle: () => "bundle" }));
@@ -25,7 +25,7 @@ const createBundle = () => ({
   secretboxEncryptionSecret: randomBytes(32).toString("base64"),
 });
 const [bundle, foreign] = [createBundle(), createBundle()];
-const signer = deriveBackupSigner(bundle);
+const signer = deriveBackupSignerPublicKey(bundle);
 const identity = generateAgeIdentity();
 const atHour = (hour: number): Date => new Date(Date.UTC(2026, 0, 1, hour));
 
@@ -199,7 +199,7 @@ it("restores format 1 from before the first signature, and with a pinned signer 
 });
 
 it("saves, and then fails, if backups.signers lacks the cluster's key", async () => {
-  await expect(save({ signers: [deriveBackupSigner(foreign)] })).rejects.toThrow("is saved, but");
+  await expect(save({ signers: [deriveBackupSignerPublicKey(foreign)] })).rejects.toThrow("is saved, but");
   expect(await choose({ signer })).toMatch(/^20260101T01/);
 });
 
@@ -233,7 +233,7 @@ it("trusts a rotated signer only for the backups that S3 stored before its end",
   await save();
   await save({ bundle: foreign });
   await save({}, atHour(1));
-  const signers = [`${signer} until ${atHour(2).toISOString()}`, deriveBackupSigner(foreign)];
+  const signers = [`${signer} until ${atHour(2).toISOString()}`, deriveBackupSignerPublicKey(foreign)];
   const { store, all, trust } = await openBackupCatalog(prodConfig, {});
   const reviewed = await checkBackupSignatures(store, all, { ...trust, signers, isPinned: true }, 3);
   expect(reviewed.toSorted((a, b) => +a.stored - +b.stored).map(({ signature }) => signature)).toEqual([

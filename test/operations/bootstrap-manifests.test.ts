@@ -1,6 +1,6 @@
 /** The drill version-upgrade updates the manifests of real nodes on a real API server. */
 import { type BootstrapManifestObject, omitConflictingField } from "../../operations/kubernetes/talos-objects";
-import { selectObjectsAllNodesRender } from "../../operations/reconcile/bootstrap-manifests";
+import { selectManifestsSameOnAllNodes } from "../../operations/reconcile/bootstrap-manifests";
 
 function createObject(kind: string, name: string, more: object = {}): BootstrapManifestObject {
   return { apiVersion: "v1", kind, metadata: { name, namespace: "kube-system" }, ...more };
@@ -13,7 +13,7 @@ const NEW = createObject("Deployment", "coredns", { image: "v1.14.7" });
 describe("the objects that may be updated", () => {
   it("are those that every node renders the same", () => {
     expect(
-      selectObjectsAllNodesRender([
+      selectManifestsSameOnAllNodes([
         [NEW, SERVICE],
         [SERVICE, NEW],
         [NEW, SERVICE],
@@ -26,17 +26,17 @@ describe("the objects that may be updated", () => {
     ["the last node is behind", [NEW], [NEW], [OLD]],
     ["a node does not render it yet", [NEW], [], [NEW]],
   ])("lack one if %s", (_, ...nodes) => {
-    expect(selectObjectsAllNodesRender(nodes.map((objects) => [...objects, SERVICE]))).toEqual([SERVICE]);
+    expect(selectManifestsSameOnAllNodes(nodes.map((objects) => [...objects, SERVICE]))).toEqual([SERVICE]);
   });
 
   it("have only the first of two with the same name, which Talos created", () => {
-    expect(selectObjectsAllNodesRender([[OLD, NEW]])).toEqual([OLD]);
+    expect(selectManifestsSameOnAllNodes([[OLD, NEW]])).toEqual([OLD]);
   });
 
   it("never include a bootstrap token, which revoke may have disabled", () => {
     const secret = createObject("Secret", "inline");
     const token = createObject("Secret", "bootstrap-token-abcdef", { type: "bootstrap.kubernetes.io/token" });
-    expect(selectObjectsAllNodesRender([[token, secret]])).toEqual([secret]);
+    expect(selectManifestsSameOnAllNodes([[token, secret]])).toEqual([secret]);
   });
 });
 

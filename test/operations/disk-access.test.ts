@@ -1,5 +1,5 @@
-import { describeOldDiskUuids } from "../../operations/incidents/disk-access";
-import { findRecordedMachineUuid } from "../../operations/incidents/evidence";
+import { describeUuidsThatUnlockOldDisks } from "../../operations/incidents/disk-access";
+import { findMachineUuidInSnapshotTags } from "../../operations/incidents/evidence";
 import { planNodeIsolation } from "../../operations/incidents/isolate";
 import { NodeInstanceManager } from "../../operations/incidents/machines";
 import { NodeQuarantine } from "../../operations/incidents/quarantine";
@@ -16,7 +16,7 @@ const [A, B] = ["ec2aaaaa-1111-2222-3333-444455556666", "ec2bbbbb-1111-2222-3333
 test("a rebuild names the UUID of each kept disk", async () => {
   const session = { withTalos: async () => ({ uuid: A }), readyKubernetes: async () => undefined };
   const deployed = { config: prodConfig, session: async () => session } as unknown as RunningEnvironment;
-  expect(await describeOldDiskUuids(deployed, [NODE])).toContain(`  i-1  ${A}`);
+  expect(await describeUuidsThatUnlockOldDisks(deployed, [NODE])).toContain(`  i-1  ${A}`);
 });
 
 test.each<[string, { recorded?: string; talos?: string; kubernetes?: string }, object, string]>([
@@ -30,7 +30,7 @@ test.each<[string, { recorded?: string; talos?: string; kubernetes?: string }, o
 ])("%s", async (_name, { recorded = "", talos, kubernetes }, options, expected) => {
   jest.spyOn(NodeInstanceManager.prototype, "all").mockResolvedValue([NODE]);
   jest.spyOn(NodeQuarantine.prototype, "nodes").mockResolvedValue([NODE]);
-  jest.mocked(findRecordedMachineUuid).mockResolvedValue(recorded);
+  jest.mocked(findMachineUuidInSnapshotTags).mockResolvedValue(recorded);
   const metadata = { name: "one", creationTimestamp: "" };
   jest
     .mocked(listNodesWithAddress)

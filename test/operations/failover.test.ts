@@ -2,10 +2,10 @@ import type { StandbyStage } from "../../config/schema/standby-schema";
 import { buildPlan } from "../../model/plan";
 import { readFailoverObjects } from "../../operations/failover/contents";
 import {
-  DeploymentError,
   type FailoverOperations,
   type FailoverStepOptions,
   isFailoverUnfinished,
+  PulumiUpFailedError,
   planFailover,
 } from "../../operations/failover/failover";
 import { listReadinessProblems } from "../../operations/failover/readiness";
@@ -285,7 +285,7 @@ describe("the steps", () => {
   });
 
   test("go on after a failed up only with --ignore-unready, and never after an interrupted one", async () => {
-    let error: Error = new DeploymentError("up has exited with 1");
+    let error: Error = new PulumiUpFailedError("up has exited with 1");
     onDeploy = async (stage) => (stage === "workloads" ? Promise.reject(error) : undefined);
     await expect(failOver()).rejects.toThrow("no DNS record was changed, because up has exited");
     expect(await failOver({ ignoreUnready: true })).toEqual(["up has exited with 1"]);

@@ -3,7 +3,7 @@ import type { RequestListener } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
-import { readConfiguredLabels, restoreWorkerLabels } from "../../operations/incidents/rebuild-labels";
+import { readNodeLabelsFromTalos, restoreWorkerLabels } from "../../operations/incidents/rebuild-labels";
 import {
   type KubernetesApiConnection,
   listKubernetesObjects,
@@ -56,7 +56,7 @@ describe("the labels of a worker that registers again after a restore", () => {
       patches.push({ url: request.url, user, group, body: await json(request) });
       response.writeHead(status).end("{}");
     };
-    const labels = await readConfiguredLabels({ listResources: async () => [{ key: "pool", value: "web" }] });
+    const labels = await readNodeLabelsFromTalos({ listResources: async () => [{ key: "pool", value: "web" }] });
     await withServer(answer, (api) => restoreWorkerLabels(api, worker, labels));
     return patches;
   }

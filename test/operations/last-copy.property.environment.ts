@@ -23,7 +23,7 @@ jest.mock("../../operations/reconcile/session", () => ({
   ClusterSession: { open: async (_: unknown, session: unknown) => session },
 }));
 jest.mock("../../operations/kubernetes/api", () => ({
-  readVersionIfReady: async ({ release }: SimulatedApi) => release,
+  readApiServerVersionIfReady: async ({ release }: SimulatedApi) => release,
   listKubernetesObjects: async (api: SimulatedApi, path: string) => (path.includes("/pods") ? api.pods : api.leases),
   getNodeApiPath: String,
   // The model has no pods to drain.

@@ -1,6 +1,6 @@
 /** How a rebuild keeps DNS and the gateway up. The drill `busy-cluster` counts the failed lookups on real nodes. */
-import { moveDnsToWorkers } from "../../operations/incidents/rebuild-dns";
-import { restartApiWatchers } from "../../operations/incidents/rebuild-watchers";
+import { moveCoreDnsPodsToWorkers } from "../../operations/incidents/rebuild-dns";
+import { restartKubernetesApiClients } from "../../operations/incidents/rebuild-watchers";
 import {
   type KubernetesApiConnection,
   listKubernetesNodes,
@@ -65,7 +65,7 @@ describe("the restart of what watches the API", () => {
       events.push("look");
       return readAgents(annotations, ++looks);
     });
-    return restartApiWatchers(API, ["kube-system"], true);
+    return restartKubernetesApiClients(API, ["kube-system"], true);
   }
 
   test("begins with Cilium's agents, waits for those of live nodes, and leaves Envoy alone", async () => {
@@ -104,7 +104,7 @@ describe("the move of CoreDNS", () => {
       if (spec === undefined) pods = pods.slice(1);
       return { status: spec === undefined ? evictionStatus : 200, text: "{}" };
     });
-    return moveDnsToWorkers(API, ["10.0.0.1"]);
+    return moveCoreDnsPodsToWorkers(API, ["10.0.0.1"]);
   }
 
   test("evicts nothing else, and uncordons the nodes, which may yet stay", async () => {

@@ -1,7 +1,10 @@
 /** The real decisions on a mock cluster whose data is one word. test/e2e/lab runs them on real nodes. */
 import { NoBackupError } from "../../operations/backup/source";
 import { planRebuild, type RebuildOperations } from "../../operations/incidents/rebuild";
-import { ensureClusterExistsMarker, mergeNodeObservations } from "../../operations/incidents/rebuild-operations";
+import {
+  ensureClusterExistsMarker,
+  mergeLocalAndLambdaNodeStatus,
+} from "../../operations/incidents/rebuild-operations";
 import { type RebuildProgress, readRebuildProgress } from "../../operations/incidents/rebuild-progress";
 import type { RebuildOptions, RestorableSnapshot } from "../../operations/incidents/rebuild-source";
 import { toClusterStatus } from "../../operations/reconcile/cluster-status";
@@ -280,9 +283,10 @@ it.each(["copy a", "keep a"])("wipes nothing if a database changes during %s", a
 
 it("lets the function tell an empty node from a dead one and from a broken tunnel", () => {
   const merge = (inside: string): string[] =>
-    mergeNodeObservations(createObservation("silent silent"), toClusterStatus(createObservation(inside))).nodes.map(
-      ({ talos }) => talos,
-    );
+    mergeLocalAndLambdaNodeStatus(
+      createObservation("silent silent"),
+      toClusterStatus(createObservation(inside)),
+    ).nodes.map(({ talos }) => talos);
   expect(merge("empty silent")).toEqual(["waiting", "silent"]);
   expect(() => merge("voter restarted")).toThrow("a, b: does not answer this machine");
   expect(() => merge("empty")).toThrow("b: does not answer this machine");

@@ -2,7 +2,10 @@ import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { listKubernetesNodes } from "../../operations/kubernetes/api";
 import type { TargetGroupHealth } from "../../operations/reconcile/cloud";
 import { ClusterSession, type ReconcileDependencies } from "../../operations/reconcile/session";
-import { admitLateWorkers, admitWorkerWhenReady } from "../../operations/reconcile/worker-arrival";
+import {
+  completeLaunchHooksOfLateWorkers,
+  completeLaunchHookWhenReady,
+} from "../../operations/reconcile/worker-arrival";
 import { createWorkerGroupsClient } from "../../operations/reconcile/worker-groups";
 
 jest.mock("../../operations/reconcile/session", () => ({ ClusterSession: { open: jest.fn() } }));
@@ -89,7 +92,7 @@ test.each<[string, Gateways, Fault, string[]]>([
   ["waits if AWS denies the registration", { a: SERVING }, "denied", []],
 ])("a gateway node %s", async (_, gateways, fault, expected) => {
   const [calls, dependencies] = arrange(gateways, fault);
-  await admitLateWorkers(TARGET, dependencies);
+  await completeLaunchHooksOfLateWorkers(TARGET, dependencies);
   expect(calls).toEqual([...expected, "admit plain"]);
 });
 
@@ -104,11 +107,11 @@ test.each([
     if (withPlugin.includes(metadata.name)) Object.assign(metadata, { annotations });
   }
   const clock = jest.spyOn(Date, "now").mockReturnValue(Date.now() + seconds * 1000);
-  await admitLateWorkers(TARGET, dependencies).finally(() => clock.mockRestore());
+  await completeLaunchHooksOfLateWorkers(TARGET, dependencies).finally(() => clock.mockRestore());
   expect(calls).toEqual(expected);
 });
 
 test("the event of a node without routes fails, so that Lambda retries it", async () => {
   const [, dependencies] = arrange({ a: { ...SERVING, new: "unhealthy" } }, "none");
-  await expect(admitWorkerWhenReady("new", TARGET, dependencies, 0)).rejects.toThrow("not a healthy target");
+  await expect(completeLaunchHookWhenReady("new", TARGET, dependencies, 0)).rejects.toThrow("not a healthy target");
 });

@@ -7,7 +7,11 @@ import { buildChecklistResults } from "../../cli/commands/report/items";
 import { buildOscalAssessmentResults } from "../../cli/commands/report/oscal";
 import { renderReportPage } from "../../cli/commands/report/page";
 import type { StackEvaluation } from "../../cli/evaluate/evaluation";
-import { type EvaluatedState, evaluateState, getStackViewOfState } from "../../cli/evaluate/evaluator";
+import {
+  evaluatePoliciesOnState,
+  getPolicyStackViewFromState,
+  type PulumiStateForPolicies,
+} from "../../cli/evaluate/evaluator";
 import { listReachableFlows } from "../../cli/evaluate/flows";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { POLICIES } from "../../policy/catalogue";
@@ -38,20 +42,20 @@ function listAssumed({ rules }: StackEvaluation): readonly string[] {
   return rules.flatMap(({ policy, outcome }) => (outcome === "assumed" ? policy : [])).sort();
 }
 
-function evaluateChange(state: EvaluatedState, apply: (draft: EditableState) => void): StackEvaluation {
+function evaluateChange(state: PulumiStateForPolicies, apply: (draft: EditableState) => void): StackEvaluation {
   const draft = new EditableState(state);
   apply(draft);
-  return evaluateState(draft.state, OF_NETWORK);
+  return evaluatePoliciesOnState(draft.state, OF_NETWORK);
 }
 
 describe.each(ID_RECORDING_MODES)("an existing VPC with ids %s", (ids) => {
-  let state: EvaluatedState;
+  let state: PulumiStateForPolicies;
   beforeAll(async () => {
     state = await recordStackFileState(EXISTING_VPC_STACK_FILE, ids);
   });
 
   test("passes without suppressions, and what depends on the VPC is assumed", () => {
-    const verdict = evaluateState(ids === "unknown" ? toFirstPreviewState(state) : state);
+    const verdict = evaluatePoliciesOnState(ids === "unknown" ? toFirstPreviewState(state) : state);
     expect(listFindings(verdict)).toEqual([]);
     expect(verdict.passed).toBe(true);
     expect(listAssumed(verdict)).toEqual([
@@ -96,20 +100,20 @@ describe.each(ID_RECORDING_MODES)("an existing VPC with ids %s", (ids) => {
   });
 
   test("reach calls open paths assumed, and blocks by security group", () => {
-    const proof = analyzeReachability(getStackViewOfState(state));
+    const proof = analyzeReachability(getPolicyStackViewFromState(state));
     const ask = (from: string, to: string, port: number) =>
       traceConnection(proof, from, to, portRangeToTraffic("tcp", port, port)).state;
     expect(ask("admin-network", "control-plane", 50000)).toBe("assumed");
     expect(ask("worker", "control-plane", 6443)).toBe("assumed");
     expect(ask("worker", "s3", 443)).toBe("assumed");
     expect(ask("other-hosts", "control-plane", 50000)).toBe("blocked");
-    const flows = listReachableFlows(getStackViewOfState(state));
+    const flows = listReachableFlows(getPolicyStackViewFromState(state));
     expect(flows.filter(({ from }) => /^(?:other-|internet)/.test(from))).toEqual([]);
     expect(flows.filter(({ to, assumed }) => to === "internet" && !assumed)).toEqual([]);
   });
 
   test("no result calls an assumption passed", () => {
-    const verdict = evaluateState(state);
+    const verdict = evaluatePoliciesOnState(state);
     const report = buildGateReport("prod", "Pulumi.prod.yaml", state, verdict);
     const judged = { report, verdict, difference: undefined, passed: true, disposable: false };
     const subject = { report, plan: validateAndPlanEnvironment(EXISTING_VPC_STACK_FILE).plan, made: new Date() };
@@ -164,7 +168,9 @@ test("an existing VPC passes with public load balancers, destinations and no int
   };
   expect(
     listFindings(
-      evaluateState(await recordStackFileState(changeStackFileSection(api, "applications", applications), "unknown")),
+      evaluatePoliciesOnState(
+        await recordStackFileState(changeStackFileSection(api, "applications", applications), "unknown"),
+      ),
     ),
   ).toEqual([]);
 });
@@ -174,17 +180,17 @@ describe.each([
   ["unknown", "s3", [MATRIX, "services-must-be-reached-by-endpoints"]],
 ] as const)("central egress with ids %s and endpoints %s", (ids, endpoints, assumed) => {
   const stackFile = changeStackFileSection(CENTRAL_EGRESS_STACK_FILE, "network", { endpoints });
-  let state: EvaluatedState;
+  let state: PulumiStateForPolicies;
   beforeAll(async () => {
     state = await recordStackFileState(stackFile, ids);
   });
 
   test("passes, and what lies behind the transit gateway is assumed", () => {
-    const verdict = evaluateState(state);
+    const verdict = evaluatePoliciesOnState(state);
     expect(listFindings(verdict)).toEqual([]);
     expect(listAssumed(verdict)).toEqual(assumed);
     const { state: result, steps } = traceConnection(
-      analyzeReachability(getStackViewOfState(state)),
+      analyzeReachability(getPolicyStackViewFromState(state)),
       "worker",
       "internet",
       portRangeToTraffic("tcp", 443, 443),

@@ -1,10 +1,10 @@
 /** A suppression near its end and after it: in the preview and the gate, and in the pack as `up` starts it. */
 
-import { listDeployedFindings } from "../../cli/commands/up/expired-suppressions";
-import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { listFindingsOfDeployedState } from "../../cli/commands/up/expired-suppressions";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalogue";
 import { toCrossGuardPolicies } from "../../policy/pack";
-import { type DeployedFinding, findSuppression, parseSuppressions } from "../../policy/suppressions";
+import { type FindingInDeployedStack, findSuppression, parseSuppressions } from "../../policy/suppressions";
 import { createResource, createState, type FixtureProperties, UNKNOWN_STRING } from "../support/policy/fixture";
 import { getRecordedState } from "../support/policy/recorded-states";
 import {
@@ -34,16 +34,19 @@ const database = (name: string, publiclyAccessible: unknown, more: FixtureProper
   createResource("aws:rds/instance:Instance", name, { publiclyAccessible, ...more });
 const DEPLOYED = createState(STACK, database("orders", true), database("users", false));
 
-const read = (today: string, deployed?: readonly DeployedFinding[], change: FixtureProperties = {}) =>
+const read = (today: string, deployed?: readonly FindingInDeployedStack[], change: FixtureProperties = {}) =>
   parseSuppressions(JSON.stringify({ suppressions: [{ ...ENTRY, ...change }] }), POLICIES, today, deployed);
 
 /** The names of the resources for which the pack stops the engine. */
 async function listStopped(
-  planned: EvaluatedState,
-  deployed: EvaluatedState | undefined,
+  planned: PulumiStateForPolicies,
+  deployed: PulumiStateForPolicies | undefined,
   today = EXPIRED,
 ): Promise<readonly string[]> {
-  const policies = toCrossGuardPolicies(TESTED_POLICIES, read(today, deployed && listDeployedFindings(deployed)));
+  const policies = toCrossGuardPolicies(
+    TESTED_POLICIES,
+    read(today, deployed && listFindingsOfDeployedState(deployed)),
+  );
   const one = policySdkServer.makeAnalyzeRpcFun("palisade", "0.1.0", "advisory", policies);
   const whole = policySdkServer.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
   const responses = [
@@ -58,18 +61,18 @@ it.each([
   ["2027-01-01", 1],
   ["2027-01-31", 1],
 ])("on %s, the preview and the gate pass with %d warnings", (today, count) => {
-  const { passed, warnings } = evaluateState(DEPLOYED, TESTED_POLICIES, read(today));
+  const { passed, warnings } = evaluatePoliciesOnState(DEPLOYED, TESTED_POLICIES, read(today));
   const warning = expect.stringMatching(/^policy\/suppressions\.yaml:1: .* INF-23 expires on 2027-01-31, /);
   expect({ passed, warnings }).toEqual({ passed: true, warnings: Array(count).fill(warning) });
 });
 
 it("fails the preview, the gate and plain Pulumi after its last day", async () => {
-  expect(evaluateState(DEPLOYED, TESTED_POLICIES, read(EXPIRED)).passed).toBe(false);
+  expect(evaluatePoliciesOnState(DEPLOYED, TESTED_POLICIES, read(EXPIRED)).passed).toBe(false);
   expect(await listStopped(DEPLOYED, undefined)).toEqual(["orders", "palisade-test"]);
 });
 
 describe("in up", () => {
-  it.each<[string, EvaluatedState, readonly string[]]>([
+  it.each<[string, PulumiStateForPolicies, readonly string[]]>([
     ["accepts the deployed finding", DEPLOYED, []],
     ["accepts it while its value is unknown", createState(STACK, database("orders", UNKNOWN_STRING)), []],
     ["accepts no new resource", createState(STACK, database("orders", true), database("carts", true)), ["carts"]],
@@ -88,7 +91,7 @@ describe("in up", () => {
   });
 
   it("an expired entry accepts no other failure of the same policy and resource", () => {
-    const deployed = listDeployedFindings(DEPLOYED);
+    const deployed = listFindingsOfDeployedState(DEPLOYED);
     const { urn = "", message } = deployed.find(({ policy }) => policy === POLICY) ?? {};
     const find = (text?: string) =>
       findSuppression(read(EXPIRED, deployed), { id: "INF-23", policy: POLICY, urn, message: text });
@@ -111,7 +114,7 @@ describe("in up", () => {
   it("a control plane node that a refresh has removed still counts as deployed", async () => {
     const { resources } = (await getRecordedState("staging", "recorded")).deployment;
     const lost = resources.find(({ urn }) => urn.endsWith("Instance::control-plane-b"));
-    const deployed = listDeployedFindings(createState(...resources.filter((one) => one !== lost)));
+    const deployed = listFindingsOfDeployedState(createState(...resources.filter((one) => one !== lost)));
     expect(deployed.filter(({ policy }) => policy === undefined)).toEqual([{ urn: lost?.urn }]);
     const suppressions = read(EXPIRED, deployed, { urn: "urn:pulumi:*::*aws:ec2/instance:Instance::*" });
     const find = (urn: string) => findSuppression(suppressions, { id: "INF-23", policy: POLICY, urn, message: "x" });

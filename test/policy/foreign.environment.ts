@@ -1,20 +1,20 @@
 /** Stacks that are not ours: what is wrong in them is found on its resource, and what is right passes. */
 
-import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { PLANTED_DEFECTS, STACK_WITH_PLANTED_DEFECTS } from "../../dev/bench/planted-defects";
 import { getLogicalResourceName } from "../support/stack/recorded-environment";
 import { INLINE_RULES } from "./foreign/inline-rules";
 import { MANIFESTS } from "./foreign/manifests";
 
 test.each(PLANTED_DEFECTS)("$item finds on $resource: $what", ({ item, resource }) => {
-  const { findings } = evaluateState(STACK_WITH_PLANTED_DEFECTS);
+  const { findings } = evaluatePoliciesOnState(STACK_WITH_PLANTED_DEFECTS);
   const own = findings.filter((finding) => finding.id === item && getLogicalResourceName(finding) === resource);
   expect(own.map(({ outcome }) => outcome)).toContain("fail");
 });
 
 /** Items by what becomes of them, as "INF-03 resource"; of a pass the item alone. */
-function outcomes(state: EvaluatedState) {
-  const { rules, findings } = evaluateState(state);
+function outcomes(state: PulumiStateForPolicies) {
+  const { rules, findings } = evaluatePoliciesOnState(state);
   const told = (outcome: string) =>
     [
       ...new Set(

@@ -1,12 +1,12 @@
 /** The real environments with a weak configuration where a rule might not look: no such stack passes. */
-import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { EditableState, getRecordedState, toFirstPreviewState } from "../support/policy/recorded-states";
 import { evaluateWithSuppressions } from "../support/policy/suppressed-evaluation";
 import { TEST_ENVIRONMENT_NAMES } from "../support/stack/recorded-environment";
 import { HIDDEN_CONFIGS, type Moment } from "./hidden-machine-configs";
 
 describe.each(TEST_ENVIRONMENT_NAMES)("%s does not pass", (environment) => {
-  const states = new Map<Moment, EvaluatedState>();
+  const states = new Map<Moment, PulumiStateForPolicies>();
 
   beforeAll(async () => {
     states.set("deployed", await getRecordedState(environment, "recorded"));

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { POLICIES } from "../../policy/catalogue";
 import { fail, PASS, type ResourceScopedPolicy, toPolicyResults } from "../../policy/definition";
@@ -112,7 +112,7 @@ describe("the verdict", () => {
 
   it("passes with policies lowered to advice, and doesn't count them as passed", () => {
     const lowered = levels({ "common-must-hold": "advisory" });
-    const verdict = evaluateState(
+    const verdict = evaluatePoliciesOnState(
       wrong,
       [COMMON, createTestPolicy("other-must-hold", { evaluate: ({ urn }) => toPolicyResults(urn, [PASS]) })],
       undefined,
@@ -121,7 +121,7 @@ describe("the verdict", () => {
     expect(verdict).toMatchObject({ passed: true, counts: { ...counts, pass: 1, lowered: 1 } });
     expect(verdict.findings).toMatchObject([{ policy: "common-must-hold", level: "advisory", outcome: "fail" }]);
     expect(verdict.rules[0]).toMatchObject({ level: "advisory", lowered: true, outcome: "fail" });
-    expect(evaluateState(right, [COMMON, CRITICAL], undefined, lowered).counts).toEqual({
+    expect(evaluatePoliciesOnState(right, [COMMON, CRITICAL], undefined, lowered).counts).toEqual({
       ...counts,
       pass: 1,
       lowered: 1,
@@ -129,20 +129,29 @@ describe("the verdict", () => {
   });
 
   it("lists disabled policies, and doesn't run them", () => {
-    const verdict = evaluateState(wrong, [COMMON, ADVICE], undefined, levels({ "common-must-hold": "disabled" }));
+    const verdict = evaluatePoliciesOnState(
+      wrong,
+      [COMMON, ADVICE],
+      undefined,
+      levels({ "common-must-hold": "disabled" }),
+    );
     expect(verdict.counts).toEqual({ ...counts, advice: 1, disabled: 1, lowered: 0 });
     expect(verdict.rules[0]).toMatchObject({ outcome: "disabled", checked: 0 });
   });
 
   it("doesn't pass if only lowered policies judged anything", () => {
     for (const level of ["advisory", "disabled"]) {
-      expect(evaluateState(right, [COMMON], undefined, levels({ "common-must-hold": level })).passed).toBe(false);
+      expect(evaluatePoliciesOnState(right, [COMMON], undefined, levels({ "common-must-hold": level })).passed).toBe(
+        false,
+      );
     }
   });
 
   it("fails for advice that the environment makes mandatory", () => {
-    expect(evaluateState(wrong, [ADVICE]).passed).toBe(true);
-    expect(evaluateState(wrong, [ADVICE], undefined, levels({ "advice-must-hold": "mandatory" })).passed).toBe(false);
+    expect(evaluatePoliciesOnState(wrong, [ADVICE]).passed).toBe(true);
+    expect(
+      evaluatePoliciesOnState(wrong, [ADVICE], undefined, levels({ "advice-must-hold": "mandatory" })).passed,
+    ).toBe(false);
   });
 });
 

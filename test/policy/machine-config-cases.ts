@@ -1,6 +1,6 @@
 /** What every rule about machine configurations must tell, whatever it looks at. */
 import { gzipSync } from "node:zlib";
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalogue";
 import type { StackScopedPolicy } from "../../policy/definition";
 import {
@@ -76,7 +76,7 @@ export function describeMachineConfigPolicy(rule: StackScopedPolicy, coverage: P
       const messages = findings.map((message) => `node: ${message}`);
       // What the stack around the configuration lacks is another matter.
       const around = createTalosEnvironmentResource(form).urn;
-      const told = evaluateState(state, POLICIES).findings.filter(({ urn }) => urn !== around);
+      const told = evaluatePoliciesOnState(state, POLICIES).findings.filter(({ urn }) => urn !== around);
       expect(told.map(({ policy, outcome, message }) => ({ policy, outcome, message }))).toEqual(
         messages.map((message) => ({ policy: rule.name, outcome: "fail", message })),
       );

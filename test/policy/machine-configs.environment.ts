@@ -1,6 +1,6 @@
 /** The rules about machine configurations on the configurations that the real program makes: each weakening of them is refused. */
 
-import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalogue";
 import { changeMachineConfigInState, listMachineConfigMutations } from "../support/policy/machine-config-states";
 import { getRecordedState } from "../support/policy/recorded-states";
@@ -10,14 +10,14 @@ import { TEST_ENVIRONMENT_NAMES } from "../support/stack/recorded-environment";
 const ADVISED = ["volume-keys-must-not-follow-from-the-node", "images-must-be-signed-by-somebody-known"];
 
 describe.each(TEST_ENVIRONMENT_NAMES)("configurations of %s", (environment) => {
-  let state: EvaluatedState;
+  let state: PulumiStateForPolicies;
 
   beforeAll(async () => {
     state = await getRecordedState(environment, "unknown");
   });
 
-  const failing = (changed: EvaluatedState, rule: string): readonly string[] =>
-    evaluateState(
+  const failing = (changed: PulumiStateForPolicies, rule: string): readonly string[] =>
+    evaluatePoliciesOnState(
       changed,
       POLICIES.filter((candidate) => candidate.name === rule),
     )

@@ -1,7 +1,7 @@
 /** Each rule refuses the whole stack for one change: that of staging as it is deployed, and that of prod before anything exists. */
 
 import type { PolicySummary } from "../../cli/evaluate/evaluation";
-import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalogue";
 import { readBehavior, replayBehavior } from "../e2e/providers/provider-behavior";
 import { EditableState, getNonPassingOutcomes, getRecordedState } from "../support/policy/recorded-states";
@@ -24,7 +24,7 @@ describe.each([
   ["staging", "recorded", "create"],
   ["prod", "unknown", "preview"],
 ] as const)("%s with ids %s", (environment, ids, phase) => {
-  let state: EvaluatedState;
+  let state: PulumiStateForPolicies;
   beforeAll(async () => {
     state = await getRecordedState(environment, ids);
   });

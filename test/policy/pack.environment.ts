@@ -4,7 +4,7 @@
  */
 
 import * as proto from "@pulumi/pulumi/proto/analyzer_pb";
-import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalogue";
 import type { PolicyDefinition, ResourceScopedPolicy, StackScopedPolicy } from "../../policy/definition";
 import { toCrossGuardPolicies } from "../../policy/pack";
@@ -36,7 +36,7 @@ interface Answer {
 }
 
 /** As the engine does it: every resource, then the stack. */
-async function analyzed(state: EvaluatedState, rules: readonly PolicyDefinition[] = POLICIES): Promise<Answer> {
+async function analyzed(state: PulumiStateForPolicies, rules: readonly PolicyDefinition[] = POLICIES): Promise<Answer> {
   const policies = toCrossGuardPolicies(rules);
   const one = policySdkServer.makeAnalyzeRpcFun("palisade", "0.1.0", "advisory", policies);
   const whole = policySdkServer.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
@@ -63,8 +63,11 @@ function textOf(diagnostic: proto.AnalyzeDiagnostic): string {
 }
 
 /** The same of the offline judge. */
-function listOfflineMessages(state: EvaluatedState, rules: readonly PolicyDefinition[] = POLICIES): readonly string[] {
-  return evaluateState(state, rules)
+function listOfflineMessages(
+  state: PulumiStateForPolicies,
+  rules: readonly PolicyDefinition[] = POLICIES,
+): readonly string[] {
+  return evaluatePoliciesOnState(state, rules)
     .findings.map(({ policy, urn, outcome, message }) =>
       `${policy} ${urn}: ${outcome === "inconclusive" ? "could not be decided: " : ""}${message}\n${findStackFileAdvice(policy, urn) ?? ""}`.trimEnd(),
     )
@@ -76,7 +79,7 @@ const of = (level: PolicyDefinition["level"]) => POLICIES.filter((rule) => rule.
 
 // npm run test:engine compares both environments, and every change that a rule refuses, with the real engine.
 describe("staging", () => {
-  let state: EvaluatedState;
+  let state: PulumiStateForPolicies;
   beforeAll(async () => {
     state = await getRecordedState("staging", "recorded");
   });
@@ -231,7 +234,7 @@ describe("an error inside a rule", () => {
   it("fails the offline verdict, with or without other rules", () => {
     const state = createState(createResource("aws:ec2/vpc:Vpc", "vpc", { tags: REQUIRED_TAG_VALUES }));
     for (const rule of [brokenResource, brokenStack]) {
-      const verdict = evaluateState(state, [rule]);
+      const verdict = evaluatePoliciesOnState(state, [rule]);
       expect(verdict.passed).toBe(false);
       expect(verdict.rules[0]).toMatchObject({ outcome: "inconclusive", checked: 1, inconclusive: 1 });
     }

@@ -4,9 +4,9 @@ import { buildGateReport, type GateReport } from "../../cli/commands/gate/report
 import { renderGateReport } from "../../cli/commands/gate/report-formats";
 import { buildOscalAssessmentResults } from "../../cli/commands/report/oscal";
 import { renderReportPage } from "../../cli/commands/report/page";
-import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { renderPolicyEvaluation } from "../../cli/lib/render/evaluation";
-import { describeRaisingThePin } from "../../cli/lib/render/pin";
+import { describeNewerRequirements } from "../../cli/lib/render/pin";
 import {
   defineStackPolicyForEach,
   type PolicyDefinition,
@@ -45,7 +45,7 @@ const NEW = createTestPolicy("new-must-hold", "new", { since: "0.3.0" });
 const CRITICAL = createTestPolicy("new-must-hold", "new", { since: "0.3.0", severity: "critical" });
 
 /** `wrong` names the resources that fail the new policy. */
-function createPinnedState(requirements: string | undefined, ...wrong: readonly string[]): EvaluatedState {
+function createPinnedState(requirements: string | undefined, ...wrong: readonly string[]): PulumiStateForPolicies {
   const failing = wrong.map((name) => createResource(TYPE, name, { new: true }));
   return createState(
     STACK,
@@ -62,16 +62,21 @@ function parseLevels(json: object): EnforcementLevels {
 }
 
 function createReport(
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
   rules = [OLD, NEW],
   suppressions = NO_SUPPRESSIONS,
   levels = DEFAULT_ENFORCEMENT_LEVELS,
 ) {
-  return buildGateReport("test", "Pulumi.test.yaml", state, evaluateState(state, rules, suppressions, levels));
+  return buildGateReport(
+    "test",
+    "Pulumi.test.yaml",
+    state,
+    evaluatePoliciesOnState(state, rules, suppressions, levels),
+  );
 }
 
 async function runPack(
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
   rule: PolicyDefinition,
   levels: EnforcementLevels,
   suppressions: Suppressions = NO_SUPPRESSIONS,
@@ -100,7 +105,7 @@ describe("offline and in the pack", () => {
     urn: `${createEnvironmentResource().urn}-2`,
   };
 
-  it.each<[string, EvaluatedState, object, PolicyDefinition?]>([
+  it.each<[string, PulumiStateForPolicies, object, PolicyDefinition?]>([
     ["an older pin", createPinnedState("0.2.0", "a"), {}],
     ["the state of a release without pins", createPinnedState(undefined, "a"), {}],
     ["a stack without an environment", withoutEnvironment, {}],
@@ -108,7 +113,7 @@ describe("offline and in the pack", () => {
     ["all: remediate", createPinnedState("0.2.0", "a"), { all: "remediate" }],
     ["a critical policy", createPinnedState("0.2.0", "a"), {}, CRITICAL],
   ])("it only warns with %s", async (_, state, json, rule = NEW) => {
-    expect(evaluateState(state, [OLD, rule], undefined, parseLevels(json))).toMatchObject({
+    expect(evaluatePoliciesOnState(state, [OLD, rule], undefined, parseLevels(json))).toMatchObject({
       passed: true,
       requirements: "0.2.0",
       counts: { rules: 2, pass: 1, fail: 0, advice: 0, lowered: 0, deferred: 1 },
@@ -120,7 +125,7 @@ describe("offline and in the pack", () => {
     });
   });
 
-  it.each<[string, EvaluatedState, object]>([
+  it.each<[string, PulumiStateForPolicies, object]>([
     ["its own version", createPinnedState("0.3.0", "a"), {}],
     ["a later pin", createPinnedState("0.4.0", "a"), {}],
     ["levels that name it", createPinnedState("0.2.0", "a"), { "new-must-hold": "mandatory" }],
@@ -130,13 +135,13 @@ describe("offline and in the pack", () => {
       {},
     ],
   ])("it fails with %s", async (_, state, json) => {
-    expect(evaluateState(state, [OLD, NEW], undefined, parseLevels(json)).passed).toBe(false);
+    expect(evaluatePoliciesOnState(state, [OLD, NEW], undefined, parseLevels(json)).passed).toBe(false);
     expect(await runPack(state, NEW, parseLevels(json))).toEqual({ violations: 1, warnings: [] });
   });
 
   it("a suppression still applies", async () => {
     const state = createPinnedState("0.2.0", "a");
-    const verdict = evaluateState(state, [OLD, NEW], createSuppressionFor("a"));
+    const verdict = evaluatePoliciesOnState(state, [OLD, NEW], createSuppressionFor("a"));
     expect(verdict).toMatchObject({ warnings: [], findings: [{ suppression: { owner: "platform team" } }] });
     expect(await runPack(state, NEW, DEFAULT_ENFORCEMENT_LEVELS, createSuppressionFor("a"))).toEqual({
       violations: 0,
@@ -157,7 +162,7 @@ describe("a newer critical policy", () => {
     const read = (more: object) =>
       parseSuppressions(JSON.stringify({ suppressions: [{ ...entry, ...more }] }), [OLD, CRITICAL], "2026-12-01");
     expect(read({}).problems).toEqual([]);
-    expect(evaluateState(createPinnedState("0.3.0", "a"), [OLD, CRITICAL], read({})).passed).toBe(false);
+    expect(evaluatePoliciesOnState(createPinnedState("0.3.0", "a"), [OLD, CRITICAL], read({})).passed).toBe(false);
     expect(read({ policy: CRITICAL.name }).problems).toMatchObject([{ message: expect.stringContaining("critical") }]);
   });
 });
@@ -181,7 +186,7 @@ describe("a pull request", () => {
   });
 
   it("shows that failure in every format", () => {
-    const verdict = evaluateState(createPinnedState("0.2.0", "a", "b"), [OLD, NEW]);
+    const verdict = evaluatePoliciesOnState(createPinnedState("0.2.0", "a", "b"), [OLD, NEW]);
     const judged = { report: added, verdict, difference: compare(known, added), passed: false, disposable: false };
     expect(renderGateReport("markdown", judged)).toMatch(/\*\*Findings\*\*\n- .*`b`: .*only a new finding fails/);
     expect(renderGateReport("junit", judged)).toContain("<failure");
@@ -225,14 +230,15 @@ describe("a pull request", () => {
 });
 
 test("the preview says what raising the pin would enforce", () => {
-  const describe = (pin: string) => describeRaisingThePin(evaluateState(createPinnedState(pin, "a"), [OLD, NEW]));
+  const describe = (pin: string) =>
+    describeNewerRequirements(evaluatePoliciesOnState(createPinnedState(pin, "a"), [OLD, NEW]));
   expect(describe("0.2.0")).toEqual([
     expect.stringMatching(/^0.2.0\. .* 0.5.0 would enforce 1 more policy \(1 finding: new-must-hold\); see docs/),
   ]);
   expect(describe("0.5.0")).toEqual([]);
-  expect(renderPolicyEvaluation(evaluateState(createPinnedState("0.2.0", "a"), [OLD, NEW]), "with-findings")).toContain(
-    "\n  a: it is wrong\n  Enforced from requirements.version 0.3.0.",
-  );
+  expect(
+    renderPolicyEvaluation(evaluatePoliciesOnState(createPinnedState("0.2.0", "a"), [OLD, NEW]), "with-findings"),
+  ).toContain("\n  a: it is wrong\n  Enforced from requirements.version 0.3.0.");
 });
 
 test.each([

@@ -1,6 +1,6 @@
 /** What policies mend at the level `remediate`: through the SDK's own request handler, as the engine calls it, and offline. */
 
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalogue";
 import {
   fail,
@@ -54,7 +54,7 @@ async function remediated(
 
 /** The verdict offline, with the policy at the level `remediate`. */
 function evaluateWithRemediation(rule: PolicyDefinition, inputs: FixtureProperties, type = INSTANCE) {
-  return evaluateState(createState(createResource(type, "one", inputs)), [rule], NO_SUPPRESSIONS, {
+  return evaluatePoliciesOnState(createState(createResource(type, "one", inputs)), [rule], NO_SUPPRESSIONS, {
     policies: new Map([[rule.name, "remediate"]]),
   });
 }
@@ -132,7 +132,7 @@ describe.each(CASES)("$rule.name corrects $wrong of $type", ({ rule, type, wrong
   });
 
   it("offline, where the resource is judged as it will be", () => {
-    expect(evaluateState(createState(createResource(type, "one", wrong)), [rule]).passed).toBe(false);
+    expect(evaluatePoliciesOnState(createState(createResource(type, "one", wrong)), [rule]).passed).toBe(false);
     const { passed, rules } = evaluateWithRemediation(rule, wrong, type);
     expect({ passed, remedied: rules[0]?.remedied }).toEqual({
       passed: true,
@@ -201,7 +201,7 @@ test("logs of production are kept for a year, and those of another stack as long
   const kept = (stack: string) => {
     const group = createResource(LOG_GROUP, "one", { retentionInDays: 30 });
     const state = createState({ ...group, urn: group.urn.replace(":test:", `:${stack}:`) });
-    return evaluateState(state, [logGroupsKeptLongEnoughPolicy], NO_SUPPRESSIONS, levels).rules.map(
+    return evaluatePoliciesOnState(state, [logGroupsKeptLongEnoughPolicy], NO_SUPPRESSIONS, levels).rules.map(
       ({ outcome, remedied }) => [outcome, remedied?.length ?? 0],
     );
   };
@@ -246,7 +246,7 @@ test("each policy sees the corrections of the previous ones", () => {
       ]),
     remediate: () => [{ path: ["never"], value: true }],
   };
-  const { rules } = evaluateState(
+  const { rules } = evaluatePoliciesOnState(
     createState(createResource(INSTANCE, "one")),
     [imdsV2RequiredPolicy, second],
     NO_SUPPRESSIONS,

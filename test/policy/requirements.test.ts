@@ -5,7 +5,7 @@ import * as ofConfig from "../../config/schema/requirements";
 import { POLICIES } from "../../policy/catalogue";
 import {
   DEFAULT_REQUIREMENTS_PIN,
-  isEnforcedUnderPin,
+  isEnforcedUnderRequirementsPin,
   NEWEST_REQUIREMENTS_PIN,
   REQUIREMENTS_VERSIONS,
 } from "../../policy/requirements";
@@ -24,7 +24,7 @@ test("the pack and the stack file have the same versions", () => {
   expect(NEWEST_REQUIREMENTS_PIN).toBe(REQUIREMENTS_VERSIONS.at(-1));
   for (const since of REQUIREMENTS_VERSIONS) {
     for (const pin of REQUIREMENTS_VERSIONS)
-      expect(isEnforcedUnderPin(since, pin)).toBe(ofConfig.isRequirementEnforced(since, pin));
+      expect(isEnforcedUnderRequirementsPin(since, pin)).toBe(ofConfig.isRequirementEnforced(since, pin));
   }
 });
 

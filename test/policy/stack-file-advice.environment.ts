@@ -1,4 +1,4 @@
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { groupIdenticalFindings } from "../../cli/lib/render/findings";
 import { POLICIES } from "../../policy/catalogue";
 import { findStackFileAdvice, STACK_FILE_ADVICE, STACK_FILE_KEYS_BY_COMPONENT } from "../../policy/stack-file-advice";
@@ -27,7 +27,7 @@ test("every finding about a development stack that is named prod names a key", a
     ...readReleasedStack("27369fb-init", "dev"),
     environment: "prod",
   });
-  const { findings } = evaluateState(judged);
+  const { findings } = evaluatePoliciesOnState(judged);
   expect(new Set(findings.map(({ policy }) => policy)).size).toBeGreaterThanOrEqual(8);
   expect(findings.filter(({ remediation }) => !namesOnlyStackFileKeys(remediation))).toEqual([]);
 });
@@ -38,7 +38,7 @@ test("the same finding about a resource of the team is shown apart, with advice 
     ...createResource(type, "logs", { retentionInDays: 30 }),
     urn: `urn:pulumi:prod::palisade::${parent}${type}::logs`,
   }));
-  const { findings } = evaluateState(
+  const { findings } = evaluatePoliciesOnState(
     createState(...groups),
     POLICIES.filter(({ name }) => name === "log-groups-must-be-kept-long-enough"),
   );

@@ -1,10 +1,10 @@
 /** The pack on the real program: everything passes. mutations.environment.ts has the changes that each rule refuses. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalogue";
 import type { PolicyDefinition } from "../../policy/definition";
-import { noUndeclaredAdditionsPolicy } from "../../policy/stack/additions";
+import { noRulesAddedOutsidePulumiPolicy } from "../../policy/stack/additions";
 import {
   getNonPassingOutcomes,
   getRecordedState,
@@ -26,7 +26,7 @@ const MANDATORY = POLICIES.filter(({ level }) => level === "mandatory");
 describe.each(
   TEST_ENVIRONMENT_NAMES.flatMap((environment) => ID_RECORDING_MODES.map((ids) => [environment, ids] as const)),
 )("%s with ids %s", (environment, ids) => {
-  let state: EvaluatedState;
+  let state: PulumiStateForPolicies;
   beforeAll(async () => {
     state = await getRecordedState(environment, ids);
   });
@@ -60,7 +60,7 @@ test("the accepted findings are valid", () => {
 });
 
 test("a stack without anything to judge doesn't pass", () => {
-  const verdict = evaluateState({ deployment: { resources: [] } });
+  const verdict = evaluatePoliciesOnState({ deployment: { resources: [] } });
   expect(verdict).toMatchObject({ passed: false, findings: [] });
   expect(verdict.counts).toEqual({
     rules: POLICIES.length,
@@ -118,6 +118,6 @@ describe("the catalogue", () => {
         typeof value === "object" && value !== null && "severity" in value ? [(value as PolicyDefinition).name] : [],
       );
     // Only gate --state evaluates additions.
-    expect([...POLICIES, noUndeclaredAdditionsPolicy].map(({ name }) => name).sort()).toEqual(names.sort());
+    expect([...POLICIES, noRulesAddedOutsidePulumiPolicy].map(({ name }) => name).sort()).toEqual(names.sort());
   });
 });

@@ -1,5 +1,5 @@
 /** What somebody answers for: only what is written well, for the time that is written, and only what is found. */
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { fail, type ResourceScopedPolicy, toPolicyResults } from "../../policy/definition";
 import {
   findSuppression,
@@ -197,7 +197,7 @@ describe("a pattern", () => {
 
 describe("a verdict", () => {
   const verdict = (text: string, ...resources: readonly (typeof FIRST_RESOURCE)[]) =>
-    evaluateState(createState(STACK, ...resources), TEST_POLICIES.slice(0, 1), read(text));
+    evaluatePoliciesOnState(createState(STACK, ...resources), TEST_POLICIES.slice(0, 1), read(text));
 
   it("passes with accepted findings, counts them as open, and says who accepted them and why", () => {
     const { passed, rules, counts, findings } = verdict(file({}), FIRST_RESOURCE);
@@ -233,9 +233,9 @@ describe("a verdict", () => {
   });
 
   it("has no rule about the file if there is none", () => {
-    expect(evaluateState(createState(FIRST_RESOURCE), TEST_POLICIES.slice(0, 1), NO_SUPPRESSIONS).rules).toHaveLength(
-      1,
-    );
+    expect(
+      evaluatePoliciesOnState(createState(FIRST_RESOURCE), TEST_POLICIES.slice(0, 1), NO_SUPPRESSIONS).rules,
+    ).toHaveLength(1);
     expect(verdict("suppressions: []", FIRST_RESOURCE).rules[1]).toMatchObject({
       id: "CMP-04",
       outcome: "not-applicable",

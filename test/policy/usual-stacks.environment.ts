@@ -1,6 +1,6 @@
 /** What teams write beside a cluster, and the verdict that helps them. */
 
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../cli/evaluate/state-view";
 import { POLICIES } from "../../policy/catalogue";
 import {
@@ -16,7 +16,7 @@ import { getLogicalResourceName } from "../support/stack/recorded-environment";
 /** "INF-05 nodes", for each finding of an item. */
 function listFindingsOfItems(ids: readonly string[], ...resources: readonly UntypedStateResource[]): readonly string[] {
   const rules = POLICIES.filter(({ id }) => ids.includes(id));
-  return evaluateState(createState(...resources), rules).findings.map(
+  return evaluatePoliciesOnState(createState(...resources), rules).findings.map(
     (finding) => `${finding.id} ${getLogicalResourceName(finding)}`,
   );
 }
@@ -52,7 +52,7 @@ test.each<[string, string, FixtureProperties]>([
     { values: { grafana: { adminPassword: PASSWORD } } },
   ],
 ])("%s is found, and not repeated", (_, type, inputs) => {
-  const verdict = evaluateState(createState(createResource(type, "made", inputs)), POLICIES);
+  const verdict = evaluatePoliciesOnState(createState(createResource(type, "made", inputs)), POLICIES);
   const own = verdict.findings.filter(({ policy }) => policy === "credentials-must-not-be-in-plain-text");
   expect(own).toHaveLength(1);
   expect(JSON.stringify(own)).not.toMatch(new RegExp(`${ACCESS_KEY}|${PASSWORD}`));
@@ -65,7 +65,7 @@ test.each<[string, FixtureProperties]>([
   ["kubernetes:core/v1:ConfigMap", { data: { "app.yaml": "password: $(DB_PASSWORD)\nminPasswordLength: 12\n" } }],
   ["kubernetes:core/v1:ConfigMap", { data: { ENABLE_PASSWORD: "false", DATABASE_URL: "postgres://db/app" } }],
 ])("a name, a path or a secret in its place is accepted: %s", (type, inputs) => {
-  const verdict = evaluateState(createState(createResource(type, "made", inputs)), POLICIES);
+  const verdict = evaluatePoliciesOnState(createState(createResource(type, "made", inputs)), POLICIES);
   expect(verdict.findings.filter(({ policy }) => policy === "credentials-must-not-be-in-plain-text")).toEqual([]);
 });
 

@@ -2,7 +2,7 @@
  * Every change to a real stack that the tests of the pack apply, one state each, made when it is asked for. The engine takes most of a second for a
  * whole stack, so each change stands in one environment, and with ids or without; PALISADE_PARITY=all has each in all.
  */
-import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { changeMachineConfigInState, listMachineConfigMutations } from "../support/policy/machine-config-states";
 import { EditableState, ID_RECORDING_MODES, toFirstPreviewState } from "../support/policy/recorded-states";
 import { TEST_ENVIRONMENT_NAMES, type TestEnvironmentName } from "../support/stack/recorded-environment";
@@ -11,7 +11,7 @@ import { MUTATIONS } from "./mutations";
 
 export interface ViolatingState {
   readonly change: string;
-  make(): EvaluatedState;
+  make(): PulumiStateForPolicies;
 }
 
 type Ids = (typeof ID_RECORDING_MODES)[number];
@@ -28,9 +28,9 @@ const inTurn =
 export function violatingStates(
   environment: TestEnvironmentName,
   ids: Ids,
-  stack: () => EvaluatedState,
+  stack: () => PulumiStateForPolicies,
 ): readonly ViolatingState[] {
-  const drafted = (apply: (draft: EditableState) => unknown, state: EvaluatedState): EvaluatedState => {
+  const drafted = (apply: (draft: EditableState) => unknown, state: PulumiStateForPolicies): PulumiStateForPolicies => {
     const draft = new EditableState(state);
     apply(draft);
     return draft.state;

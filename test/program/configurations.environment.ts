@@ -1,7 +1,7 @@
 /** Whatever a valid configuration asks for, the program makes resources that every policy passes, known at the first preview. */
 
 import fc from "fast-check";
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import type { RecordedResource } from "../../cli/offline/deployment";
 import { type PrivateKeyRequest, ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
 import { checkConfig } from "../../config/read/check";
@@ -72,7 +72,7 @@ it.each(["recorded", "unknown"] as const)(
           ids,
           keys,
         );
-        const { findings, passed } = evaluateState(judged, SUPPORTED_OR_NOT, PROJECT_SUPPRESSIONS);
+        const { findings, passed } = evaluatePoliciesOnState(judged, SUPPORTED_OR_NOT, PROJECT_SUPPRESSIONS);
         expect(findings.filter(({ level, suppression }) => level === "mandatory" && suppression === undefined)).toEqual(
           [],
         );
@@ -92,9 +92,9 @@ it("every finding about a generated production configuration names a key of the 
       const stackFile = { environment: "prod", values: toFlatConfigMap(generated), secretKeys: [] };
       fc.pre(planProblems(checkConfig({ ...stackFile, isSecret: () => false }).config).length === 0);
       const { withSecrets: judged } = await recordStackFile(stackFile, "recorded", keys);
-      expect(evaluateState(judged).findings.filter(({ remediation }) => !namesOnlyStackFileKeys(remediation))).toEqual(
-        [],
-      );
+      expect(
+        evaluatePoliciesOnState(judged).findings.filter(({ remediation }) => !namesOnlyStackFileKeys(remediation)),
+      ).toEqual([]);
     }),
     { numRuns: 10, endOnFailure: true },
   );

@@ -1,4 +1,4 @@
-import { evaluateState } from "../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import type { StackFile } from "../../config/read/stack-file";
 import {
@@ -69,8 +69,10 @@ test.each([...SWITCHED.map((name) => [name, [name]] as const), ["all of them", S
     expect(left.filter(({ type }) => type.endsWith(":MetricAlarm"))).toHaveLength(listAlarmNames(plan).length);
     expect(plan.machines).toEqual(validateAndPlanEnvironment(readTestStackFile("staging")).plan.machines);
 
-    const known = new Set(evaluateState(before).findings.map(({ policy, message }) => policy + message));
-    const findings = evaluateState(judged).findings.filter(({ policy, message }) => !known.has(policy + message));
+    const known = new Set(evaluatePoliciesOnState(before).findings.map(({ policy, message }) => policy + message));
+    const findings = evaluatePoliciesOnState(judged).findings.filter(
+      ({ policy, message }) => !known.has(policy + message),
+    );
     // Other policies report exactly the parts that CMP-11 leaves out.
     expect(findings.some(({ id }) => id !== "CMP-11")).toBe(names.some((name) => !OPTIONAL_PARTS[name].hasNoPolicy));
     expect(findings).not.toEqual([]);

@@ -5,11 +5,11 @@
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { TcpEndpoint } from "../../../operations/access/relay";
-import type { ApiRoute } from "../../../operations/access/routes";
+import type { KubernetesApiRoute } from "../../../operations/access/routes";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import {
   CONFIG_FILE_OPTION,
-  type ConfigOption,
+  type ConfigFileOption,
   parseNonEmptyValue,
   REQUIRED_ENVIRONMENT_ARGUMENT,
   toEnvironmentSelection,
@@ -71,7 +71,7 @@ Example:
     .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .option(...CONFIG_FILE_OPTION)
     .addHelpText("after", `\nExample:\n  ${formatCliCommand("cluster-access check staging")}`)
-    .action(async (environment: string, options: ConfigOption) => {
+    .action(async (environment: string, options: ConfigFileOption) => {
       const { runAccessCheckCommand } = require("./readiness") as typeof import("./readiness");
       process.exitCode = await runAccessCheckCommand(toEnvironmentSelection(environment, options));
     });
@@ -83,7 +83,7 @@ Example:
     .addOption(new Option("--minutes <minutes>", "how long to wait at most").default(20).argParser(Number))
     .option(...CONFIG_FILE_OPTION)
     .addHelpText("after", `\nExample:\n  ${formatCliCommand("cluster-access wait staging --minutes 5")}`)
-    .action(async (environment: string, options: ConfigOption & { readonly minutes: number }) => {
+    .action(async (environment: string, options: ConfigFileOption & { readonly minutes: number }) => {
       const { runWaitForApiCommand } = require("./readiness") as typeof import("./readiness");
       process.exitCode = await runWaitForApiCommand(toEnvironmentSelection(environment, options), options.minutes);
     });
@@ -102,8 +102,8 @@ Example:
       `\nExample:\n  ${formatCliCommand("cluster-access listen staging --port 20565 --to 10.20.0.5:6443")}`,
     )
     .action(async (environment: string, options: ListenOptions, command: Command) => {
-      const { runApiListener } = require("./listen") as typeof import("./listen");
-      process.exitCode = await runApiListener(environment, options.port, toRoute(options, command));
+      const { runKubernetesApiRelay } = require("./listen") as typeof import("./listen");
+      process.exitCode = await runKubernetesApiRelay(environment, options.port, toRoute(options, command));
     });
 }
 
@@ -127,7 +127,7 @@ function parseHostAndPort(text: string): TcpEndpoint {
 }
 
 /** Returns the route to the Kubernetes API that the options describe: through a bastion, or direct. */
-function toRoute({ to, bastion, region, document }: ListenOptions, command: Command): ApiRoute {
+function toRoute({ to, bastion, region, document }: ListenOptions, command: Command): KubernetesApiRoute {
   if (bastion !== undefined && region !== undefined && document !== undefined) {
     return { session: { ...to, bastions: bastion.split(","), region, document } };
   }

@@ -8,7 +8,7 @@ import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import type { TalosRole } from "../../../model/talos-roles";
 import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
 import { openLocalApiPort, type RelayLauncher } from "../../../operations/access/local-port";
-import { type OperatorCredentials, openApiAsOperator } from "../../../operations/access/operator";
+import { type OperatorCredentials, openKubernetesApiAsAdmin } from "../../../operations/access/operator";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { splitPemCertificates } from "../../../pki/issuer";
 import { formatCliCommand } from "../../../policy/spelling";
@@ -16,7 +16,7 @@ import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironmentLenie
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { PRIVATE_FILE_MODE } from "../../lib/system";
 import { printNotice } from "../../lib/terminal";
-import { createBackgroundListener } from "./listener";
+import { createBackgroundApiRelayLauncher } from "./listener";
 import { getCredentialLogPath, locateClusterAccessFile } from "./log";
 
 /** The time limit for connecting to the API. client-go gives a request 32 s, and that includes this command. */
@@ -31,7 +31,7 @@ export async function printExecCredential(selection: EnvironmentSelection, role?
   const file = locateClusterAccessFile(environment, role, "refusal");
   const cachedFailure = readCachedFailure(file);
   if (cachedFailure !== undefined) throw new ExpectedError(cachedFailure);
-  const listener = createBackgroundListener(environment);
+  const listener = createBackgroundApiRelayLauncher(environment);
   try {
     const loaded = loadEnvironmentLeniently(selection);
     const {
@@ -39,7 +39,7 @@ export async function printExecCredential(selection: EnvironmentSelection, role?
       client,
       until,
     } = await Promise.race([
-      role === undefined ? openApiAsOperator(loaded, listener) : openAsUser(loaded, role, listener),
+      role === undefined ? openKubernetesApiAsAdmin(loaded, listener) : openAsUser(loaded, role, listener),
       rejectAfterTimeout(environment),
     ]);
     if (isKubeconfigOutdated(ca)) {

@@ -1,6 +1,6 @@
 /** Opens a deployed environment for a command: messages go to the terminal, and a signal closes the connections. */
 import type { Plan } from "../../../model/plan";
-import { invokeLambdaFunction, openRunningEnvironment } from "../../../operations/access/deployed";
+import { connectToDeployedEnvironment, invokeLambdaFunction } from "../../../operations/access/deployed";
 import type { OperationLogger } from "../../../operations/log";
 import type { RunningEnvironment } from "../../../operations/running-environment";
 import type { LoadedEnvironment } from "../../lib/environment";
@@ -15,7 +15,7 @@ export async function withDeployedEnvironment<T>(
   log: OperationLogger,
   work: (deployed: RunningEnvironment) => Promise<T>,
 ): Promise<T> {
-  const deployed = await openRunningEnvironment(loaded, log, printNotice);
+  const deployed = await connectToDeployedEnvironment(loaded, log, printNotice);
   cleanUpOnSignal(deployed.close);
   try {
     return await work(deployed);

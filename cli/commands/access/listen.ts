@@ -4,7 +4,7 @@
  */
 
 import { KubernetesApiRelay } from "../../../operations/access/relay";
-import { type ApiRoute, createRelayUpstream } from "../../../operations/access/routes";
+import { createRelayUpstream, type KubernetesApiRoute } from "../../../operations/access/routes";
 import { ExitCode } from "../../lib/exit";
 import { cleanUpOnSignal } from "../../lib/run-command";
 import { getSystemErrorCode } from "../../lib/system";
@@ -14,7 +14,7 @@ import { openCredentialLog } from "./log";
  * The only message that the listener process sends to its parent. The state `taken` means that another process already
  * listens on the port.
  */
-export type ListenerStartResult =
+export type ApiRelayStartResult =
   | { readonly state: "open" | "taken" }
   | { readonly state: "failed"; readonly problem: string };
 
@@ -24,7 +24,11 @@ const IDLE_MILLISECONDS = 60_000;
  * Relays a local port to the Kubernetes API until the relay is idle or stopped, and returns the exit code. The caller
  * passes the route, so that no stack file has to be read and the connection opens sooner.
  */
-export async function runApiListener(environment: string, port: number, route: ApiRoute): Promise<number> {
+export async function runKubernetesApiRelay(
+  environment: string,
+  port: number,
+  route: KubernetesApiRoute,
+): Promise<number> {
   const log = openCredentialLog(environment, "listen");
   const upstream = createRelayUpstream(route, log);
   let relay: KubernetesApiRelay;
@@ -55,7 +59,7 @@ export async function runApiListener(environment: string, port: number, route: A
  * Sends the result of the start to the parent process. Does nothing if the parent has exited, or if this process was
  * started by hand.
  */
-function notifyParent(started: ListenerStartResult): void {
+function notifyParent(started: ApiRelayStartResult): void {
   if (!process.connected) return;
   process.send?.(started, () => process.connected && process.disconnect());
 }

@@ -1,13 +1,13 @@
 /** Starts `cluster-access listen` in the background. */
 import { fork } from "node:child_process";
 import type { RelayLauncher } from "../../../operations/access/local-port";
-import type { ApiRoute } from "../../../operations/access/routes";
+import type { KubernetesApiRoute } from "../../../operations/access/routes";
 import { ExpectedError } from "../../lib/exit";
-import type { ListenerStartResult } from "./listen";
+import type { ApiRelayStartResult } from "./listen";
 import { openCredentialLog } from "./log";
 
 /** Returns a `RelayLauncher` that starts `cluster-access listen` in the background and writes to the plugin's log. */
-export function createBackgroundListener(environment: string): RelayLauncher {
+export function createBackgroundApiRelayLauncher(environment: string): RelayLauncher {
   const log = openCredentialLog(environment, "credential");
   // The caller is the process that asked for the credential. cli/start.mjs runs between that process and this one, and
   // passes the caller's process ID on.
@@ -19,7 +19,7 @@ export function createBackgroundListener(environment: string): RelayLauncher {
 async function startListener(
   environment: string,
   port: number,
-  route: ApiRoute,
+  route: KubernetesApiRoute,
   log: RelayLauncher["log"],
 ): Promise<void> {
   const args = ["cluster-access", "listen", environment, "--port", String(port), ...toRouteArguments(route)];
@@ -30,8 +30,8 @@ async function startListener(
     detached: true,
     stdio: ["ignore", "ignore", "ignore", "ipc"],
   });
-  const started = await new Promise<ListenerStartResult>((resolve) => {
-    child.once("message", (message) => resolve(message as ListenerStartResult));
+  const started = await new Promise<ApiRelayStartResult>((resolve) => {
+    child.once("message", (message) => resolve(message as ApiRelayStartResult));
     child.once("error", ({ message }) => resolve({ state: "failed", problem: message }));
     child.once("exit", (code) =>
       resolve({ state: "failed", problem: `cluster-access listen exited with code ${code}` }),
@@ -43,7 +43,7 @@ async function startListener(
 }
 
 /** Returns the options of `cluster-access listen` that describe a route. */
-function toRouteArguments(route: ApiRoute): readonly string[] {
+function toRouteArguments(route: KubernetesApiRoute): readonly string[] {
   const { host, port } = "direct" in route ? route.direct : route.session;
   const to = ["--to", `${host}:${port}`];
   if ("direct" in route) return to;

@@ -3,12 +3,12 @@
  * which it runs before the first Kubernetes object.
  */
 
-import { openApiAsOperator } from "../../../operations/access/operator";
+import { openKubernetesApiAsAdmin } from "../../../operations/access/operator";
 import { requireApiAccessMethod, waitUntilApiReady } from "../../../operations/access/readiness";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
 import { printLines } from "../../lib/terminal";
-import { createBackgroundListener } from "./listener";
+import { createBackgroundApiRelayLauncher } from "./listener";
 
 /** Checks that this machine has what it needs to reach the Kubernetes API. Returns the exit code. */
 export async function runAccessCheckCommand(selection: EnvironmentSelection): Promise<number> {
@@ -19,7 +19,7 @@ export async function runAccessCheckCommand(selection: EnvironmentSelection): Pr
 
 /** Waits until the Kubernetes API is ready and this machine can reach it. Returns the exit code. */
 export async function runWaitForApiCommand(selection: EnvironmentSelection, minutes: number): Promise<number> {
-  const listener = createBackgroundListener(selection.environment);
-  await waitUntilApiReady(() => openApiAsOperator(loadEnvironment(selection), listener), minutes, printLines);
+  const listener = createBackgroundApiRelayLauncher(selection.environment);
+  await waitUntilApiReady(() => openKubernetesApiAsAdmin(loadEnvironment(selection), listener), minutes, printLines);
   return ExitCode.passed;
 }

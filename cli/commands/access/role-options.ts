@@ -1,10 +1,10 @@
 /** Declares `--role` and the MFA options of commands that can run with the user's own identity. */
 import { type Command, Option } from "commander";
 import { TALOS_ROLE_NAMES, type TalosRole } from "../../../model/talos-roles";
-import { type ConfigOption, parseNonEmptyValue } from "../../lib/options";
+import { type ConfigFileOption, parseNonEmptyValue } from "../../lib/options";
 import type { MfaOptions } from "../up/role-session";
 
-export interface RoleOptions extends ConfigOption, MfaOptions {
+export interface RoleOptions extends ConfigFileOption, MfaOptions {
   readonly role?: TalosRole;
 }
 

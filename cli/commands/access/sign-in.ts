@@ -16,17 +16,17 @@ import { getErrorName } from "../../../operations/aws-failure";
 import { type CallerIdentity, requireCallerInAccount } from "../../../operations/aws-identity";
 import { createIdentityProof } from "../../../operations/certificates/identity-proof";
 import {
-  buildProofPurpose,
+  buildIdentityProofBinding,
   type CertificateIssueRequest,
   type IssuedCertificate,
   KUBECTL_CERTIFICATE_HOURS,
-  UNREADABLE_REQUEST_MESSAGE,
+  MALFORMED_CERT_REQUEST_MESSAGE,
 } from "../../../operations/certificates/issue";
 import { tryOrUndefined } from "../../../pki/attempt";
 import type { CertificateAndKey } from "../../../pki/bundle";
 import { generateClientKeyPair } from "../../../pki/client-certificate";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { PRIVATE_FOLDER_MODE } from "../../lib/system";
@@ -75,7 +75,7 @@ export async function signInWithRole(
   const proveIdentity = () =>
     createIdentityProof(
       createClient(STS, config.account),
-      buildProofPurpose(getTalosSessionArnPrefix(config), publicKey),
+      buildIdentityProofBinding(getTalosSessionArnPrefix(config), publicKey),
     );
   if (config.disabledParts?.includes("talos-access")) {
     throw new ExpectedError("palisade:disabledParts: has talos-access, which issues users' certificates; remove it");
@@ -116,7 +116,7 @@ function showProgress<T>(mfa: MfaOptions | undefined, work: Promise<T>): Promise
 export function invokeCertificateIssuer({ plan }: LoadedEnvironment, request: object): Promise<unknown> {
   const { name } = plan.talosAccess;
   return invokeEnvironmentLambda(plan, name, request).catch((error: unknown) => {
-    if (!(error instanceof LambdaFunctionError && error.message.includes(UNREADABLE_REQUEST_MESSAGE))) throw error;
+    if (!(error instanceof LambdaFunctionError && error.message.includes(MALFORMED_CERT_REQUEST_MESSAGE))) throw error;
     throw new ExpectedError(
       `${name} is from another release of Palisade; run ${formatCliCommand("up", plan.environment)}`,
     );
@@ -156,7 +156,7 @@ async function assumeRole(
       return reject(`enter an MFA code in ${formatCliCommand("kubeconfig", config.environment, "--role", role)}, or `);
     if (process.stdin.isTTY !== true) return reject("give your MFA code with --mfa-code, or ");
   }
-  const mfaParameters = await askForMfaCode(createAccountSetupClient(IAM, config.account), caller, mfa);
+  const mfaParameters = await askForMfaCode(createRetryingAwsClient(IAM, config.account), caller, mfa);
   const session = (await assume(mfaParameters)) ?? reject("try the next MFA code, or ");
   if (file === undefined) return session;
   mkdirSync(dirname(file), { recursive: true, mode: PRIVATE_FOLDER_MODE });

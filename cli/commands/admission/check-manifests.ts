@@ -8,7 +8,7 @@ import {
   isClusterScoped,
   isNamespace,
   type KubernetesObject,
-  readObjectsInValue,
+  parseKubernetesObjectOrList,
 } from "../../../policy/kubernetes/kubernetes-objects";
 import { type ResourceView, StackView } from "../../../policy/stack/stack";
 import { getAtPath, type ResourceValue, toResourceProperties } from "../../../policy/stack/value";
@@ -90,7 +90,7 @@ export function evaluateManifests(
 ): readonly ObjectAdmissionResult[] {
   const { namespace, flux } = rules;
   const read = (value: ResourceValue) =>
-    readObjectsInValue(value, { stack: EMPTY_STACK, resource: EMPTY_RESOURCE, field: "" });
+    parseKubernetesObjectOrList(value, { stack: EMPTY_STACK, resource: EMPTY_RESOURCE, field: "" });
   const parsed = manifests.flatMap(({ location, value }) => read(value).map((object) => ({ location, object })));
   const problems = parsed.flatMap(({ location, object }) =>
     typeof object === "string"

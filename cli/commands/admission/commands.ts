@@ -4,7 +4,7 @@ import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
 import {
   CONFIG_FILE_OPTION,
-  type ConfigOption,
+  type ConfigFileOption,
   parseNonEmptyValue,
   prepareThrowAwayKeys,
   REQUIRED_ENVIRONMENT_ARGUMENT,
@@ -36,7 +36,7 @@ Exit codes:
   0  the rules were written
   2  the stack has no such namespace, or cannot be evaluated`,
     )
-    .action(async (environment: string, namespace: string, options: ConfigOption & { readonly out?: string }) => {
+    .action(async (environment: string, namespace: string, options: ConfigFileOption & { readonly out?: string }) => {
       const source = { ...toEnvironmentSelection(environment, options), keys: prepareThrowAwayKeys() };
       const { exportAdmissionRules } = require("./export-rules") as typeof import("./export-rules");
       await exportAdmissionRules(source, namespace, options.out);

@@ -4,8 +4,8 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { FLUX_SERVICE_ACCOUNT } from "../../../model/add-ons/flux";
 import { RBAC_API_GROUP } from "../../../model/kubernetes/object";
 import { omitUndefined } from "../../../model/optional-properties";
-import { isTeamMutatingAdmission } from "../../../policy/admission/admission-context";
-import { ADMISSION_POLICY_KIND, isSelectedParameter } from "../../../policy/admission/validating-policies";
+import { isCustomMutatingWebhookOrPolicy } from "../../../policy/admission/admission-context";
+import { ADMISSION_POLICY_KIND, isSelectedByParamRef } from "../../../policy/admission/validating-policies";
 import {
   collectKubernetesObjects,
   isKind,
@@ -21,8 +21,8 @@ import {
   type ResourceValue,
   toArrayOrEmpty,
 } from "../../../policy/stack/value";
-import { getStackViewOfState } from "../../evaluate/evaluator";
-import { recordProgram } from "../../evaluate/program";
+import { getPolicyStackViewFromState } from "../../evaluate/evaluator";
+import { recordProgramResourcesOffline } from "../../evaluate/program";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
@@ -66,10 +66,12 @@ export async function exportAdmissionRules(
   const { config, stackFile } = loadEnvironment(source);
   showProgressLine("recording the program's resources ...");
   // The rules are read from `deployment`, because it doesn't contain the values of secrets.
-  const { deployment } = await recordProgram(stackFile, "recorded", source.keys).finally(clearProgressLine);
+  const { deployment } = await recordProgramResourcesOffline(stackFile, "recorded", source.keys).finally(
+    clearProgressLine,
+  );
   const rules = selectAdmissionRules(
     config,
-    collectKubernetesObjects(getStackViewOfState(deployment)).objects,
+    collectKubernetesObjects(getPolicyStackViewFromState(deployment)).objects,
     namespace,
   );
   const text = `${JSON.stringify(rules, (_, value: ResourceValue) => (isUnknownOrSecret(value) ? UNKNOWN_VALUE_MARKER : value), 2)}\n`;
@@ -106,7 +108,7 @@ export function selectAdmissionRules(
     const policy = policies.find(({ name }) => name === getAtPath(body, "spec", "policyName"));
     const kind = getAtPath(policy?.body, "spec", "paramKind", "kind");
     if (reference === undefined || kind === "Secret") return [];
-    return objects.filter((object) => object.kind === kind && isSelectedParameter(reference, object, namespace));
+    return objects.filter((object) => object.kind === kind && isSelectedByParamRef(reference, object, namespace));
   });
   const limits = objects.filter(
     (object) => object.namespace === namespace && isKind(object, "/LimitRange", "/ResourceQuota"),
@@ -119,7 +121,7 @@ export function selectAdmissionRules(
     ...policies,
     ...bindings,
     ...parameters,
-    ...objects.filter(isTeamMutatingAdmission),
+    ...objects.filter(isCustomMutatingWebhookOrPolicy),
   ]);
   return {
     admissionRulesVersion: ADMISSION_RULES_FORMAT_VERSION,

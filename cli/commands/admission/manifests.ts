@@ -6,7 +6,7 @@ import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { isObjectValue, type ResourceValue, UNKNOWN } from "../../../policy/stack/value";
 import { parseYamlDocuments, splitYamlDocuments } from "../../../policy/stack/yaml-documents";
 import { ExpectedError } from "../../lib/exit";
-import { formatInputName, readFileOrStandardInput, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
+import { formatFileNameOrStdin, readFileOrStandardInput, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
 import { resolveFromUserFolder } from "../../lib/root";
 import { getSystemErrorCode } from "../../lib/system";
 
@@ -75,7 +75,7 @@ function listInputReaders(path: string): readonly (() => ManifestInput)[] {
   if (path === STANDARD_INPUT_ARGUMENT || !isFolder(path))
     return [
       () => ({
-        name: formatInputName(path),
+        name: formatFileNameOrStdin(path),
         text: readFileOrStandardInput(path, "name a YAML file or a folder"),
         isBuilt: false,
       }),

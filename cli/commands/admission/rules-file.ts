@@ -6,7 +6,7 @@ import { z } from "zod";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
-import { formatInputName, readFileOrStandardInput } from "../../lib/input-text";
+import { formatFileNameOrStdin, readFileOrStandardInput } from "../../lib/input-text";
 
 export const ADMISSION_RULES_FORMAT_VERSION = 1;
 
@@ -46,9 +46,9 @@ export function readAdmissionRulesFile(file: string): NamespaceAdmissionRules {
   const version = z.object({ admissionRulesVersion: z.number() }).safeParse(json).data?.admissionRulesVersion ?? 0;
   if (version > ADMISSION_RULES_FORMAT_VERSION) {
     throw new ExpectedError(
-      `${formatInputName(file)}: has the format ${version}, but this release reads ${ADMISSION_RULES_FORMAT_VERSION}; upgrade Palisade`,
+      `${formatFileNameOrStdin(file)}: has the format ${version}, but this release reads ${ADMISSION_RULES_FORMAT_VERSION}; upgrade Palisade`,
     );
   }
   const problem = json === undefined ? "is not JSON" : "has no rules of a namespace";
-  throw new ExpectedError(`${formatInputName(file)}: ${problem}; ${fix}`);
+  throw new ExpectedError(`${formatFileNameOrStdin(file)}: ${problem}; ${fix}`);
 }

@@ -12,7 +12,7 @@ import { getEc2Tag } from "../../../operations/aws-call";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { loadEnvironmentFromText } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { cleanUpOnSignal } from "../../lib/run-command";
@@ -70,7 +70,7 @@ export async function runAmiCommand(environment: string, options: AmiOptions): P
  * up an AWS managed key by its alias creates the key if the account has none yet.
  */
 async function requireKmsKeyArn({ plan }: EditableStackFile, key: string): Promise<string> {
-  const found = await createAccountSetupClient(KMS, plan.account)
+  const found = await createRetryingAwsClient(KMS, plan.account)
     .describeKey({ KeyId: key })
     .catch(ignoreMissingResource);
   const { Arn, KeyState, KeySpec } = found?.KeyMetadata ?? {};
@@ -99,7 +99,7 @@ async function findOrPublishAmi(
   request: ResolvedAmiRequest,
   keyArn: string,
 ): Promise<string> {
-  const ec2 = createAccountSetupClient(EC2, stack.plan.account);
+  const ec2 = createRetryingAwsClient(EC2, stack.plan.account);
   // A local file is unpacked first, because the AMI's name depends on the file's content. A download is identified by
   // its schematic and release, so it can wait until no AMI is found.
   let prepared = "file" in request.source ? await prepareDiskImage(request) : undefined;

@@ -73,7 +73,7 @@ function readKernel(disk: RawDiskImage, fat: FatFileSystem, file: FatFile): Unif
  * Lists the reasons why nodes could not boot the disk as `contents` describes it. For Secure Boot, this only checks
  * that the kernel's signatures contain the certificate, because the firmware verifies the signature itself.
  */
-export function listBootMismatches(
+export function listDiskImageBootProblems(
   { architecture, kernel }: DiskBootFiles,
   contents: CustomAmiContents,
   certificate: X509Certificate | undefined,

@@ -9,7 +9,7 @@ import { resolveFromUserFolder } from "../../lib/root";
 import { getSystemErrorCode } from "../../lib/system";
 import { printNotice } from "../../lib/terminal";
 import { chooseBlocksToUpload } from "./blocks";
-import { type DiskBootFiles, listBootMismatches, readBootFiles } from "./boot-files";
+import { type DiskBootFiles, listDiskImageBootProblems, readBootFiles } from "./boot-files";
 import { BYTES_PER_GIB, SNAPSHOT_BLOCK_BYTES } from "./disk";
 import { type DiskImageDownload, ImageFactoryClient } from "./factory";
 import { readPartitions } from "./partitions";
@@ -100,7 +100,7 @@ export async function prepareDiskImage(request: ResolvedAmiRequest): Promise<Pre
     }
     const partitions = readPartitions(disk);
     const boot = readBootFiles(disk, partitions);
-    const problems = listBootMismatches(boot, contents, certificate);
+    const problems = listDiskImageBootProblems(boot, contents, certificate);
     if (problems.length > 0) throw new ExpectedError(problems.map((problem) => `${name}: ${problem}`).join("\n"));
     const blocks = chooseBlocksToUpload(disk, partitions);
     const origins = [request.sha256 && "--sha256", publishedChecksum && "the factory's checksum"].filter(Boolean);

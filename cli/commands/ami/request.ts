@@ -9,14 +9,14 @@ import { SCHEMATIC_ID_PATTERN, TALOS_EXTENSION_NAME_PATTERN } from "../../../con
 import { parseCertificate } from "../../../pki/pem";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
-import type { ConfigOption } from "../../lib/options";
+import type { ConfigFileOption } from "../../lib/options";
 import { resolveFromUserFolder } from "../../lib/root";
 import { getSystemErrorCode } from "../../lib/system";
 import { isHttpsOrLocalhost, parseSchematic } from "./factory";
 import { type AmiTargetNodes, type EditableStackFile, findAmiTargetNodes } from "./stack";
 
 /** The command line options of the `ami` command. */
-export interface AmiOptions extends ConfigOption {
+export interface AmiOptions extends ConfigFileOption {
   readonly extension?: readonly string[];
   readonly schematic?: string;
   readonly file?: string;

@@ -8,7 +8,7 @@ import { readProjectFile } from "../../../config/read/project-file";
 import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
 import { parseStackFile, readStackFile, type StackFile } from "../../../config/read/stack-file";
-import { checkImageContents } from "../../../config/rules/images";
+import { checkAmiContentsMatchNodeNeeds } from "../../../config/rules/images";
 import type { RuleViolation } from "../../../config/rules/validation-rule";
 import { TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
 import type { CustomAmiContents } from "../../../config/schema/image-contents";
@@ -161,7 +161,7 @@ export function listAmiContentProblems(
   { poolIndex }: AmiTargetNodes,
   image: PinnedAmi,
 ): readonly RuleViolation[] {
-  return checkImageContents({
+  return checkAmiContentsMatchNodeNeeds({
     ...config,
     talos: { ...config.talos, version: image.contents.version, ...(poolIndex === undefined && { image }) },
     workers: config.workers.map((pool, index) => (index === poolIndex ? { ...pool, image } : pool)),

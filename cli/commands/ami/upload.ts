@@ -10,7 +10,7 @@ import { escapeControlCharacters } from "../../../config/read/visible-text";
 import type { CustomAmiContents } from "../../../config/schema/image-contents";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import { formatErrorMessage } from "../../../operations/step-error";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { printNotice } from "../../lib/terminal";
 import { BYTES_PER_GIB, type RawDiskImage, readDiskBytes, SNAPSHOT_BLOCK_BYTES } from "./disk";
@@ -58,8 +58,8 @@ export class AmiUpload {
 
   /** Starts the upload at once. `result` resolves to the AMI's ID, and rejects only after the cleanup. */
   constructor(account: { readonly region: string }, request: AmiUploadRequest) {
-    this.#ebs = createAccountSetupClient(EBS, account);
-    this.#ec2 = createAccountSetupClient(EC2, account);
+    this.#ebs = createRetryingAwsClient(EBS, account);
+    this.#ec2 = createRetryingAwsClient(EC2, account);
     this.#request = request;
     this.result = this.#publish().catch(async (error: unknown) => {
       await this.#remove();

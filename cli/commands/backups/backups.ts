@@ -15,11 +15,11 @@ import { checkBackupSignatures, isBackupAccepted, type SignatureCheckedBackup } 
 import { formatDocsPath } from "../../../policy/spelling";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
 import { formatJson, printNotice, renderTerminalTable, withProgress } from "../../lib/terminal";
 import { invokeEnvironmentLambda, LambdaFunctionError } from "../access/deployed";
 
-export interface BackupsOptions extends ConfigOption, BackupBucketOptions {
+export interface BackupsOptions extends ConfigFileOption, BackupBucketOptions {
   readonly printTemplate?: true;
   readonly now?: true;
   readonly test?: true;

@@ -8,9 +8,9 @@ import type { RestoreBackupOptions } from "./restore";
 const PROFILE = ["--profile <name>", "AWS profile for the bucket", parseNonEmptyValue] as const;
 
 function parseSigner(text: string): string {
-  const { BACKUP_SIGNER_PATTERN } =
+  const { BACKUP_SIGNER_PUBLIC_KEY_PATTERN } =
     require("../../../pki/backup-signature") as typeof import("../../../pki/backup-signature");
-  if (BACKUP_SIGNER_PATTERN.test(text)) return text;
+  if (BACKUP_SIGNER_PUBLIC_KEY_PATTERN.test(text)) return text;
   throw new InvalidArgumentError("Use ed25519- and 64 hexadecimal digits, as backups --now prints it.");
 }
 

@@ -8,12 +8,12 @@ import {
   openBackupCatalog,
 } from "../../../operations/backup/source";
 import { type AgeDecrypter, AgeError, createAgeDecrypter } from "../../../pki/age";
-import type { ConfigOption } from "../../lib/options";
+import type { ConfigFileOption } from "../../lib/options";
 import { printNotice, withProgress } from "../../lib/terminal";
 import { readAgeIdentities } from "../secrets/bundle-file";
 import { createInputFileError } from "../secrets/private-input";
 
-export interface BackupSelectionOptions extends ConfigOption, BackupBucketOptions, BackupSelection {
+export interface BackupSelectionOptions extends ConfigFileOption, BackupBucketOptions, BackupSelection {
   readonly identity: string;
   readonly secrets?: true;
 }

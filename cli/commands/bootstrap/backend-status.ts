@@ -4,7 +4,7 @@
  */
 import { IAM } from "@aws-sdk/client-iam";
 import { ignoreMissingResource } from "../../../operations/aws-error";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { rejectConflictingBackend } from "../../lib/backend-settings";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
@@ -13,7 +13,7 @@ import type { S3StateBackend } from "./backend";
 import { planStateBucketSteps } from "./bucket";
 import { BootstrapKmsKey } from "./kms-key";
 import type { StackFileText } from "./stack-text";
-import { type BootstrapStep, planStepIf } from "./step";
+import { type BootstrapStep, planBootstrapStepIfNeeded } from "./step";
 
 /** The status of an environment's KMS keys and Pulumi stack, and the steps that would complete its state backend. */
 export interface StateBackendStatus {
@@ -50,7 +50,7 @@ export async function inspectStateBackend(
   const hasStack = state !== undefined;
   // IAM roles are the first resources that a stack creates, so an existing role shows that the environment is deployed.
   const RoleName = plan.roles[0]?.name;
-  if (!hasStack && (await createAccountSetupClient(IAM, account).getRole({ RoleName }).catch(ignoreMissingResource))) {
+  if (!hasStack && (await createRetryingAwsClient(IAM, account).getRole({ RoleName }).catch(ignoreMissingResource))) {
     throw new ExpectedError(
       `${environment} is deployed (the role ${RoleName} exists), but its state is not in ${backend.bucket.Bucket}; set account.stateBucket to the bucket of your pulumi login, or use another name for a new environment`,
     );
@@ -58,7 +58,7 @@ export async function inspectStateBackend(
   const secretsProvider =
     file.secrets.secretsprovider ?? `awskms://${configKey.alias}?region=${account.region}&context_stack=${environment}`;
   const stackSteps = await configKey.planDecryptRestriction(
-    planStepIf(!hasStack, `Initialize the Pulumi stack ${environment}`, () =>
+    planBootstrapStepIfNeeded(!hasStack, `Initialize the Pulumi stack ${environment}`, () =>
       createPulumiStack(config, backend, secretsProvider),
     ),
   );

@@ -8,7 +8,7 @@ import type { TemporaryCredentials } from "../../../operations/aws-client";
 import { AwsError, ignoreMissingResource } from "../../../operations/aws-error";
 import { parseCheckpoint } from "../../../operations/state";
 import { formatCliCommand } from "../../../policy/spelling";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { readProjectName } from "../../lib/project";
 
@@ -39,7 +39,7 @@ export class S3StateBackend {
 
   constructor({ environment, account }: StackConfig, credentials?: TemporaryCredentials) {
     const Bucket = getStateBucketName({ account, environment });
-    this.s3 = createAccountSetupClient(S3, { region: account.region, credentials });
+    this.s3 = createRetryingAwsClient(S3, { region: account.region, credentials });
     this.bucket = { Bucket, ExpectedBucketOwner: account.id };
     this.url = `s3://${Bucket}?region=${account.region}`;
     this.downloads = `.pulumi/backups/${readProjectName()}/${environment}/downloads/`;

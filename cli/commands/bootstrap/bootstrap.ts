@@ -16,7 +16,7 @@ import { ExitCode, ExpectedError } from "../../lib/exit";
 import { confirmByEnvironmentName } from "../../lib/prompt";
 import { cleanUpOnSignal } from "../../lib/run-command";
 import { formatJson, printNotice, showProgressLine, withProgress } from "../../lib/terminal";
-import { resolveUnverifiedValues } from "../init/lookups";
+import { lookUpUnverifiedValuesInAws } from "../init/lookups";
 import { formatYamlValue, replaceUnverifiedValues } from "../init/unverified-values";
 import { requirePulumiCli } from "../up/pulumi";
 import { S3StateBackend } from "./backend";
@@ -55,7 +55,7 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
     `Looking at ${environment} (account ${caller.account}, ${initialConfig.account.region}) as ${caller.name}`,
   );
   const { values, problems } = await withProgress(
-    resolveUnverifiedValues(file.text, initialConfig, options.alarmEmail),
+    lookUpUnverifiedValuesInAws(file.text, initialConfig, options.alarmEmail),
   );
   if (problems.length > 0) throw new ExpectedError([...problems, "Nothing was changed."].join("\n"));
   const text = replaceUnverifiedValues(file.text, values);

@@ -46,7 +46,7 @@ export function listDeployRolePermissions(
  * Returns the permissions boundaries that the stack file names and that are not among the `policies` that `bootstrap`
  * writes.
  */
-export function listExternalBoundaries(
+export function listExternalPermissionsBoundaries(
   config: StackConfig,
   policies: readonly ManagedIamPolicy[],
 ): readonly ExternalPermissionsBoundary[] {
@@ -83,7 +83,7 @@ export function describeExternalBoundaries(
     "account.permissionsBoundaryArn": buildPermissionsBoundary(config).document,
     "account.podBoundaryArn": toIamPolicyJson(toAllowStatements(config.account.podPermissions ?? [])),
   };
-  return listExternalBoundaries(config, policies).map(({ key, arn, roles }) => {
+  return listExternalPermissionsBoundaries(config, policies).map(({ key, arn, roles }) => {
     const actions = roles.flatMap(({ statements }) => statements.flatMap(({ Action = [] }) => Action));
     return { key, arn, mustAllow: [...new Set(actions)].sort(), ...omitUndefined({ example: examples[key] }) };
   });

@@ -9,7 +9,7 @@ import { ExpectedError } from "../../lib/exit";
 import type { S3StateBackend } from "./backend";
 import { buildStateBucketStatements, dropDeletedPrincipals, parseIamPolicyJson } from "./iam-documents";
 import type { BootstrapKmsKey } from "./kms-key";
-import { type BootstrapStep, describeRemovedPrincipals, planStepIf } from "./step";
+import { type BootstrapStep, describeRemovedPrincipals, planBootstrapStepIfNeeded } from "./step";
 
 const BLOCK_ALL_PUBLIC_ACCESS = {
   BlockPublicAcls: true,
@@ -65,28 +65,34 @@ export async function planStateBucketSteps(
   );
   return [
     ...keySteps,
-    ...planStepIf(objects === undefined, `Create the state bucket ${bucket.Bucket}`, () =>
+    ...planBootstrapStepIfNeeded(objects === undefined, `Create the state bucket ${bucket.Bucket}`, () =>
       createStateBucket(backend, config.account.region),
     ),
-    ...planStepIf(
+    ...planBootstrapStepIfNeeded(
       enabledBlockSettings.length < Object.keys(BLOCK_ALL_PUBLIC_ACCESS).length,
       "Block public access to the state bucket",
       () => s3.putPublicAccessBlock({ ...bucket, PublicAccessBlockConfiguration: BLOCK_ALL_PUBLIC_ACCESS }),
     ),
-    ...planStepIf(versioning?.Status !== "Enabled", "Enable versioning of the state bucket", () =>
+    ...planBootstrapStepIfNeeded(versioning?.Status !== "Enabled", "Enable versioning of the state bucket", () =>
       s3.putBucketVersioning({ ...bucket, VersioningConfiguration: { Status: "Enabled" } }),
     ),
-    ...planStepIf(keyInUse === undefined, `Encrypt the state bucket with ${key.alias}`, () => {
+    ...planBootstrapStepIfNeeded(keyInUse === undefined, `Encrypt the state bucket with ${key.alias}`, () => {
       const ApplyServerSideEncryptionByDefault = { SSEAlgorithm: "aws:kms", KMSMasterKeyID: key.arn } as const;
       const Rules = [{ ApplyServerSideEncryptionByDefault, BucketKeyEnabled: true }];
       return s3.putBucketEncryption({ ...bucket, ServerSideEncryptionConfiguration: { Rules } });
     }),
     // Only an empty bucket gets the lifecycle rule, because in a bucket that is in use the rule would delete old
     // versions at once.
-    ...planStepIf(lifecycle === undefined && !isInUse, "Keep old versions of the state for 90 days", () =>
-      s3.putBucketLifecycleConfiguration({ ...bucket, LifecycleConfiguration: { Rules: [EXPIRE_OLD_VERSIONS_RULE] } }),
+    ...planBootstrapStepIfNeeded(
+      lifecycle === undefined && !isInUse,
+      "Keep old versions of the state for 90 days",
+      () =>
+        s3.putBucketLifecycleConfiguration({
+          ...bucket,
+          LifecycleConfiguration: { Rules: [EXPIRE_OLD_VERSIONS_RULE] },
+        }),
     ),
-    ...planStepIf(
+    ...planBootstrapStepIfNeeded(
       missing.length > 0,
       `Deny plain HTTP and the deletion of versions in the state bucket${describeRemovedPrincipals(deleted)}`,
       () => s3.putBucketPolicy({ ...bucket, Policy: JSON.stringify({ ...rest, Statement: [...kept, ...missing] }) }),

@@ -7,7 +7,7 @@ import { getPhysicalName } from "../../../model/names";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import type { CallerIdentity } from "../../../operations/aws-identity";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import {
   buildTrustStatement,
@@ -19,7 +19,7 @@ import {
   parseIamPolicyJson,
   toIamPolicyJson,
 } from "./iam-documents";
-import { type BootstrapStep, planStepIf } from "./step";
+import { type BootstrapStep, planBootstrapStepIfNeeded } from "./step";
 
 /** The number of versions that IAM allows a managed policy to have. */
 const MAX_POLICY_VERSIONS = 5;
@@ -52,7 +52,7 @@ export async function planIamSteps(
   render: () => readonly ManagedIamPolicy[],
   trust: TrustedPrincipals,
 ): Promise<readonly BootstrapStep[]> {
-  const iam = createAccountSetupClient(IAM, config.account);
+  const iam = createRetryingAwsClient(IAM, config.account);
   const policies = render();
   const attached = policies.filter(({ isBoundary }) => !isBoundary).map(({ arn }) => arn);
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn } = config.account;
@@ -82,7 +82,7 @@ export async function findCallerPrincipalArn(
 ): Promise<string> {
   if (type === "user") return arn;
   if (type === "assumed-role")
-    return (await createAccountSetupClient(IAM, account).getRole({ RoleName: name })).Role?.Arn ?? "";
+    return (await createRetryingAwsClient(IAM, account).getRole({ RoleName: name })).Role?.Arn ?? "";
   throw new ExpectedError(`${arn} cannot assume the deploy role; name the IAM user or role that deploys with --trust`);
 }
 
@@ -105,7 +105,7 @@ async function planManagedPolicySteps(
     ];
   }
   const current = parseIamPolicyJson((await iam.getPolicyVersion({ PolicyArn, VersionId })).PolicyVersion?.Document);
-  return planStepIf(
+  return planBootstrapStepIfNeeded(
     !isEquivalentIamJson(current, document),
     `Update the policy ${name} (${describeChange(current, document)})`,
     async () => {
@@ -186,7 +186,7 @@ async function planDeployRoleSteps(
       throw new ExpectedError(`${RoleName}: only Identity Center can change it; add ${fix} to its permission set`);
   };
   return [
-    ...planStepIf(
+    ...planBootstrapStepIfNeeded(
       role === undefined,
       `Create the role ${RoleName}${addedPrincipalsText && ` for ${addedPrincipalsText}`}${boundaryText}`,
       () =>
@@ -201,7 +201,7 @@ async function planDeployRoleSteps(
     ),
     // The boundary is set before the policies are attached, because an organization may allow attaching policies only
     // to a role that has its boundary.
-    ...planStepIf(
+    ...planBootstrapStepIfNeeded(
       role !== undefined && PermissionsBoundary !== undefined && boundary !== PermissionsBoundary,
       `Set the boundary of ${RoleName} to ${PermissionsBoundary}${boundary === undefined ? "" : `, in place of ${boundary}`}`,
       async () => {
@@ -209,13 +209,17 @@ async function planDeployRoleSteps(
         await iam.putRolePermissionsBoundary({ RoleName, PermissionsBoundary });
       },
     ),
-    ...planStepIf(role !== undefined && added.length > 0, `Let ${addedPrincipalsText} assume ${RoleName}`, writeTrust),
-    ...planStepIf(
+    ...planBootstrapStepIfNeeded(
+      role !== undefined && added.length > 0,
+      `Let ${addedPrincipalsText} assume ${RoleName}`,
+      writeTrust,
+    ),
+    ...planBootstrapStepIfNeeded(
       deleted.length > 0,
       `Remove principals that no longer exist from the trust policy of ${RoleName}: ${deleted.join(", ")}`,
       writeTrust,
     ).map((step) => ({ ...step, isOptional: true })),
-    ...planStepIf(
+    ...planBootstrapStepIfNeeded(
       missing.length > 0,
       `Attach ${missing.length} of its policies to ${RoleName}${trustedPrincipalsText && `, which trusts ${trustedPrincipalsText}`}`,
       async () => {

@@ -4,7 +4,7 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
 import { getBaseTags, getPhysicalName } from "../../../model/names";
 import { ignoreMissingOrDenied, ignoreMissingResource } from "../../../operations/aws-error";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import {
   buildDenyDecryptStatement,
@@ -14,7 +14,7 @@ import {
   isEquivalentIamJson,
   parseIamPolicyJson,
 } from "./iam-documents";
-import { type BootstrapStep, describeRemovedPrincipals, planStepIf } from "./step";
+import { type BootstrapStep, describeRemovedPrincipals, planBootstrapStepIfNeeded } from "./step";
 
 /**
  * One of the two KMS keys that `bootstrap` manages. The "state" key encrypts the state bucket, and the "config" key
@@ -31,7 +31,7 @@ export class BootstrapKmsKey {
   constructor(config: StackConfig, purpose: "state" | "config") {
     this.alias = `alias/${getPhysicalName(config, purpose)}`;
     this.#config = config;
-    this.#kms = createAccountSetupClient(KMS, config.account);
+    this.#kms = createRetryingAwsClient(KMS, config.account);
     this.#description = `Pulumi ${purpose === "state" ? "state" : "secrets"} of ${config.environment}`;
   }
 
@@ -62,7 +62,9 @@ export class BootstrapKmsKey {
       return [{ text: `Name the KMS key ${key.KeyId} ${this.alias}`, run: () => this.#create() }];
     const needsRotation =
       key.Description === this.#description && !(await kms.getKeyRotationStatus({ KeyId: key.Arn })).KeyRotationEnabled;
-    return planStepIf(needsRotation, `Enable rotation of ${KeyId}`, () => kms.enableKeyRotation({ KeyId: key.Arn }));
+    return planBootstrapStepIfNeeded(needsRotation, `Enable rotation of ${KeyId}`, () =>
+      kms.enableKeyRotation({ KeyId: key.Arn }),
+    );
   }
 
   /**
@@ -83,9 +85,11 @@ export class BootstrapKmsKey {
     const { deleted } = dropDeletedPrincipals(policy?.Statement ?? []);
     const isLifted = current !== undefined && steps.length > 0;
     return [
-      ...planStepIf(isLifted, "Let administrators decrypt the stack's secrets for the next step", () => write([])),
+      ...planBootstrapStepIfNeeded(isLifted, "Let administrators decrypt the stack's secrets for the next step", () =>
+        write([]),
+      ),
       ...steps,
-      ...planStepIf(
+      ...planBootstrapStepIfNeeded(
         isLifted || !isEquivalentIamJson(current, wanted),
         `Let only the deploy role decrypt the stack's secrets${describeRemovedPrincipals(deleted)}`,
         () => write([wanted]),

@@ -24,6 +24,10 @@ export function describeRemovedPrincipals(deleted: readonly string[]): string {
 }
 
 /** Returns a list with one step if `isNeeded` is true, and an empty list otherwise. */
-export function planStepIf(isNeeded: boolean, text: string, run: BootstrapStep["run"]): readonly BootstrapStep[] {
+export function planBootstrapStepIfNeeded(
+  isNeeded: boolean,
+  text: string,
+  run: BootstrapStep["run"],
+): readonly BootstrapStep[] {
   return isNeeded ? [{ text, run }] : [];
 }

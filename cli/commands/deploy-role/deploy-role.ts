@@ -9,7 +9,7 @@ import { getArnPartition } from "../../../config/schema/regions";
 import type { StackConfig } from "../../../config/schema/schema";
 import { listDeployRoleArns } from "../../../model/arns";
 import { buildPermissionsBoundary, type NamedIamPolicy } from "../../../model/deploy-role/boundary";
-import { buildPodBoundary } from "../../../model/deploy-role/pod-boundary";
+import { buildPodPermissionsBoundary } from "../../../model/deploy-role/pod-boundary";
 import {
   AWS_DATA_SOURCE_TYPES,
   buildDeployRolePolicies,
@@ -23,16 +23,16 @@ import { IAM_LIMITS } from "../../../model/iam/iam-document";
 import { omitUndefined } from "../../../model/optional-properties";
 import { formatDocsPath } from "../../../policy/spelling";
 import { describeMissingPermissions } from "../../evaluate/deployment-warnings";
-import { recordProgramWithUnknownIds } from "../../evaluate/program";
+import { recordResourcesWithUnknownIds } from "../../evaluate/program";
 import { type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
 import { writePrivateFolder } from "../../lib/private-folder";
 import { readProjectName } from "../../lib/project";
 import { handlePendingSignals } from "../../lib/run-command";
 import { formatHeading, formatJson, printNotice, renderTerminalTable } from "../../lib/terminal";
 
-export interface DeployRoleCommandOptions extends ConfigOption {
+export interface DeployRoleCommandOptions extends ConfigFileOption {
   readonly stateBucket: string;
   readonly stateKey: string;
   readonly configKey: string;
@@ -57,7 +57,7 @@ export async function buildDeployIamPolicies(
   backend: StateBackend,
 ): Promise<DeployIamPolicies> {
   // The program is recorded without resource IDs, because the policies depend only on the resources' types.
-  const { deployment } = await recordProgramWithUnknownIds(stackFile);
+  const { deployment } = await recordResourcesWithUnknownIds(stackFile);
   const resources = deployment.deployment.resources.filter(({ custom }) => custom);
   const types = resources.map(({ type }) => type).filter((type) => type in IAM_ACTIONS_BY_RESOURCE_TYPE);
   for (const warning of describeMissingPermissions(config, deployment)) printNotice(`Warning: ${warning}`);
@@ -73,7 +73,7 @@ export async function buildDeployIamPolicies(
     }),
     ...omitUndefined({ inlinePolicy: buildTeamInlinePolicy(config) }),
     boundary: buildPermissionsBoundary(config),
-    podBoundary: buildPodBoundary(config),
+    podBoundary: buildPodPermissionsBoundary(config),
   };
 }
 

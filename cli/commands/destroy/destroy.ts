@@ -13,12 +13,12 @@ import { exportState } from "../../../operations/state";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ENVIRONMENT_COMPONENT_TYPE } from "../../../policy/stack/environment";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { rejectConflictingBackend } from "../../lib/backend-settings";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
 import { confirmByEnvironmentName } from "../../lib/prompt";
-import { formatFirstNames } from "../../lib/render/findings";
+import { formatTruncatedNameList } from "../../lib/render/findings";
 import { printNotice, withProgress } from "../../lib/terminal";
 import { S3StateBackend } from "../bootstrap/backend";
 import { buildPulumiEnvVariables, requirePulumiCli } from "../up/pulumi";
@@ -64,7 +64,7 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
   const { resources = [] } = deployment;
   const hasGuard = resources.some(({ type }) => type === "palisade:aws:VolumeGuard");
   const pvcs = hasGuard
-    ? await listPvcs(config, createAccountSetupClient(EC2, { region, credentials: session?.first }))
+    ? await listPvcs(config, createRetryingAwsClient(EC2, { region, credentials: session?.first }))
     : [];
   const obstacles = listObstacles(environment, deployment, pvcs);
   if (obstacles.length > 0) return reportObstacles(obstacles);
@@ -98,7 +98,7 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
   const lookups = regions.map((storageRegion) =>
     describeRemainingStorage(
       config,
-      createAccountSetupClient(EC2, { region: storageRegion, credentials }),
+      createRetryingAwsClient(EC2, { region: storageRegion, credentials }),
       storageRegion,
     ).catch((error: unknown) => [
       `EBS volumes and snapshots in ${storageRegion}, if any. They cannot be listed: ${formatErrorMessage(error)}`,
@@ -174,7 +174,7 @@ function listObstacles(environment: string, state: ExportedState["deployment"], 
     ["PVCs with EBS volumes", pvcs, `delete them and their workloads with kubectl in ${run("shell")}`],
   ] as const;
   return kinds.flatMap(([what, names, fix]) =>
-    names.length === 0 ? [] : `${what}: ${formatFirstNames(names, 10)}; ${fix}`,
+    names.length === 0 ? [] : `${what}: ${formatTruncatedNameList(names, 10)}; ${fix}`,
   );
 }
 

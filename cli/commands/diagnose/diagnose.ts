@@ -8,7 +8,7 @@ import type { FailedPulumiRun } from "../../../operations/diagnose/run-errors";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
 import { readPalisadeVersion } from "../../lib/project";
 import { cleanUpOnSignal } from "../../lib/run-command";
@@ -19,7 +19,7 @@ import { loadFailedRun } from "./last-run";
 import { redactSettings } from "./redact";
 import { renderDiagnosis, sanitizeCheckResult } from "./render";
 
-export interface DiagnoseOptions extends ConfigOption, MfaOptions {
+export interface DiagnoseOptions extends ConfigFileOption, MfaOptions {
   readonly out?: string;
   readonly json?: true;
 }

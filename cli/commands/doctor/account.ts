@@ -10,7 +10,7 @@ import { S3Control } from "@aws-sdk/client-s3-control";
 import type { Plan } from "../../../model/plan";
 import { AwsError, ignoreMissingResource } from "../../../operations/aws-error";
 import { formatCliCommand } from "../../../policy/spelling";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { collectDoctorResults, type DoctorContext, type DoctorResults, toDoctorResults } from "./result";
 
 type ManagedNamesReader = DoctorContext["getManaged"];
@@ -21,7 +21,7 @@ type ResourceNames = readonly (string | undefined)[];
  */
 export async function checkS3BlockPublicAccess({ account, disabledParts }: Plan): Promise<DoctorResults> {
   if (disabledParts.includes("irsa")) return toDoctorResults("pass", "no bucket is public");
-  const found = await createAccountSetupClient(S3Control, account)
+  const found = await createRetryingAwsClient(S3Control, account)
     .getPublicAccessBlock({ AccountId: account.id })
     .catch(ignoreMissingResource);
   const { BlockPublicPolicy, RestrictPublicBuckets } = found?.PublicAccessBlockConfiguration ?? {};
@@ -35,7 +35,7 @@ export async function checkS3BlockPublicAccess({ account, disabledParts }: Plan)
 
 /** Checks that the region's GuardDuty detector, or the lack of one, fits `logs.threatDetection`. */
 export async function checkGuardDuty({ account, audit }: Plan, getManaged: ManagedNamesReader): Promise<DoctorResults> {
-  const guardDuty = createAccountSetupClient(GuardDuty, account);
+  const guardDuty = createRetryingAwsClient(GuardDuty, account);
   const [DetectorId] = (await guardDuty.listDetectors()).DetectorIds ?? [];
   if (DetectorId === undefined) {
     return audit.ownDetector
@@ -67,9 +67,9 @@ export function checkNameCollisions(plan: Plan, getManaged: ManagedNamesReader):
   const { account, roles, storage, backups, talosAccess } = plan;
   const compare = (type: string, planned: ResourceNames, listing: Promise<ResourceNames>): Promise<DoctorResults> =>
     reportTakenNames(type, planned, listing, getManaged);
-  const iam = { client: createAccountSetupClient(IAM, account) };
+  const iam = { client: createRetryingAwsClient(IAM, account) };
   const listAliases = (region: string) =>
-    collectPageItems(paginateListAliases({ client: createAccountSetupClient(KMS, { region }) }, {}), (page) =>
+    collectPageItems(paginateListAliases({ client: createRetryingAwsClient(KMS, { region }) }, {}), (page) =>
       page.Aliases?.map((alias) => alias.AliasName),
     );
   const functions = [plan.reconcile, talosAccess, talosAccess.monitor, backups?.backup, backups?.restoreTest];
@@ -99,7 +99,7 @@ export function checkNameCollisions(plan: Plan, getManaged: ManagedNamesReader):
         plan.audit.logGroups.map(({ name }) => name),
         collectPageItems(
           paginateDescribeLogGroups(
-            { client: createAccountSetupClient(CloudWatchLogs, account) },
+            { client: createRetryingAwsClient(CloudWatchLogs, account) },
             { logGroupNamePrefix },
           ),
           (page) => page.logGroups?.map((group) => group.logGroupName),
@@ -108,7 +108,7 @@ export function checkNameCollisions(plan: Plan, getManaged: ManagedNamesReader):
       compare(
         "Lambda function",
         functions.map((lambda) => lambda?.name),
-        collectPageItems(paginateListFunctions({ client: createAccountSetupClient(Lambda, account) }, {}), (page) =>
+        collectPageItems(paginateListFunctions({ client: createRetryingAwsClient(Lambda, account) }, {}), (page) =>
           page.Functions?.map((lambda) => lambda.FunctionName),
         ),
       ),
@@ -116,12 +116,12 @@ export function checkNameCollisions(plan: Plan, getManaged: ManagedNamesReader):
         "Auto Scaling group",
         plan.workers.map(({ name }) => name),
         collectPageItems(
-          paginateDescribeAutoScalingGroups({ client: createAccountSetupClient(AutoScaling, account) }, {}),
+          paginateDescribeAutoScalingGroups({ client: createRetryingAwsClient(AutoScaling, account) }, {}),
           (page) => page.AutoScalingGroups?.map((group) => group.AutoScalingGroupName),
         ),
       ),
       ...[...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)].map(({ name, region }) =>
-        compare("bucket", [name], listBucketIfExists(name, region)),
+        compare("bucket", [name], listBucketNameIfTaken(name, region)),
       ),
     ],
     "no collision of roles, keys, buckets, log groups, functions or Auto Scaling groups",
@@ -149,9 +149,9 @@ async function reportTakenNames(
  * Returns a list with the bucket's name if the bucket exists in any account, and an empty list otherwise. Bucket names
  * are global, and S3 reports a missing bucket to any caller, so a denial or a redirect means that the bucket exists.
  */
-export async function listBucketIfExists(Bucket: string, region: string): Promise<readonly string[]> {
+export async function listBucketNameIfTaken(Bucket: string, region: string): Promise<readonly string[]> {
   try {
-    await createAccountSetupClient(S3, { region }).getBucketVersioning({ Bucket });
+    await createRetryingAwsClient(S3, { region }).getBucketVersioning({ Bucket });
     return [Bucket];
   } catch (error) {
     const exists = error instanceof AwsError && (error.kind === "denied" || error.code === "PermanentRedirect");

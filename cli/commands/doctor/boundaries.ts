@@ -8,11 +8,11 @@ import { groupByKey } from "../../../model/grouping";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import { type ParsedIamStatement, parseIamStatements } from "../../../policy/identity/iam";
 import { formatCliCommand } from "../../../policy/spelling";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import {
   type ExternalPermissionsBoundary,
   listDeployRolePermissions,
-  listExternalBoundaries,
+  listExternalPermissionsBoundaries,
   type RoleWithBoundary,
 } from "../bootstrap/boundaries";
 import {
@@ -22,10 +22,10 @@ import {
   toIamPolicyJson,
 } from "../bootstrap/iam-documents";
 import {
-  combineCoverages,
+  combineIamRequestCoverages,
   evaluateBoundaryCoverage,
   type IamRequestContext,
-  type RequestCoverage,
+  type IamRequestCoverage,
 } from "./boundary-coverage";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
@@ -40,7 +40,7 @@ export function checkPermissionsBoundaries(
   config: StackConfig,
   policies: readonly ManagedIamPolicy[],
 ): Promise<DoctorResults> {
-  const iam = createAccountSetupClient(IAM, config.account);
+  const iam = createRetryingAwsClient(IAM, config.account);
   const check = async (boundary: ExternalPermissionsBoundary): Promise<DoctorResults> => {
     const PolicyArn = boundary.arn;
     const VersionId = (await iam.getPolicy({ PolicyArn }).catch(ignoreMissingResource))?.Policy?.DefaultVersionId;
@@ -50,7 +50,7 @@ export function checkPermissionsBoundaries(
         `${boundary.key}: ${PolicyArn} does not exist; correct the ARN, or have it created`,
       );
     const { PolicyVersion } = await iam.getPolicyVersion({ PolicyArn, VersionId });
-    return checkBoundaryAllowsRoles(config, boundary, parseIamPolicyJson(PolicyVersion?.Document));
+    return checkBoundaryAllowsRoleActions(config, boundary, parseIamPolicyJson(PolicyVersion?.Document));
   };
   // A deploy role that `bootstrap` didn't create may have a boundary that the stack file doesn't name.
   const unnamed = config.account.deployBoundaryArn === undefined ? listDeployRolePermissions(config, policies) : [];
@@ -60,21 +60,26 @@ export function checkPermissionsBoundaries(
     return arn === undefined ? [] : check({ key: "the deploy role's boundary", arn, roles: [role] });
   };
   return collectDoctorResults(
-    [...listExternalBoundaries(config, policies).map(check), ...unnamed.map(checkUnnamed)],
+    [...listExternalPermissionsBoundaries(config, policies).map(check), ...unnamed.map(checkUnnamed)],
     "none but those that bootstrap writes",
   );
 }
 
 /** Reports the actions of the boundary's roles that the boundary's `document` denies or may deny. */
-export function checkBoundaryAllowsRoles(
+export function checkBoundaryAllowsRoleActions(
   config: StackConfig,
   { key, arn, roles }: ExternalPermissionsBoundary,
   document: IamPolicyJson,
 ): DoctorResults {
   const name = arn.split("/").at(-1);
   const fix = `ask its owner to allow them (${formatCliCommand("bootstrap", config.environment, "--print")} lists all)`;
-  const measured = roles.map((role) => ({ role, actions: [...evaluateRoleActions(config, role, document)] }));
-  const describe = (extent: RequestCoverage, status: "fail" | "warn", verb: string, advice: string): DoctorResults => {
+  const measured = roles.map((role) => ({ role, actions: [...evaluateBoundaryPerRoleAction(config, role, document)] }));
+  const describe = (
+    extent: IamRequestCoverage,
+    status: "fail" | "warn",
+    verb: string,
+    advice: string,
+  ): DoctorResults => {
     const affectedRoles = measured
       .map(({ role, actions }) => ({
         role,
@@ -100,11 +105,11 @@ export function checkBoundaryAllowsRoles(
  * Returns, for each IAM action of the role, whether the boundary allows all, some or none of the role's requests. The
  * map is sorted by action.
  */
-export function evaluateRoleActions(
+export function evaluateBoundaryPerRoleAction(
   config: StackConfig,
   role: RoleWithBoundary,
   boundary: IamPolicyJson,
-): ReadonlyMap<string, RequestCoverage> {
+): ReadonlyMap<string, IamRequestCoverage> {
   const read = (document: IamPolicyJson): readonly ParsedIamStatement[] =>
     parseIamStatements(JSON.stringify(document)) ?? [];
   const limits = read(boundary);
@@ -120,7 +125,7 @@ export function evaluateRoleActions(
         context: predictRequestContext(config, role, action, need.resource),
       }),
     );
-    return [action, combineCoverages(extents)] as const;
+    return [action, combineIamRequestCoverages(extents)] as const;
   });
   return new Map(entries.toSorted(([firstAction], [secondAction]) => firstAction.localeCompare(secondAction)));
 }

@@ -5,7 +5,7 @@
 import type { ParsedIamCondition, ParsedIamStatement } from "../../../policy/identity/iam";
 
 /** How many requests of a set match or are allowed. "some" also stands for a result that can't be determined. */
-export type RequestCoverage = "all" | "some" | "none";
+export type IamRequestCoverage = "all" | "some" | "none";
 
 /**
  * The values that each IAM condition key may have in a request, by the key's name in lower case. An empty list means
@@ -21,22 +21,22 @@ export interface NeededPermission {
   readonly context: IamRequestContext;
 }
 
-function negate(extent: RequestCoverage): RequestCoverage {
+function negate(extent: IamRequestCoverage): IamRequestCoverage {
   if (extent === "some") return extent;
   return extent === "all" ? "none" : "all";
 }
 
-function intersect(extents: readonly RequestCoverage[]): RequestCoverage {
+function intersect(extents: readonly IamRequestCoverage[]): IamRequestCoverage {
   if (extents.includes("none")) return "none";
   return extents.includes("some") ? "some" : "all";
 }
 
-function unite(extents: readonly RequestCoverage[]): RequestCoverage {
+function unite(extents: readonly IamRequestCoverage[]): IamRequestCoverage {
   return negate(intersect(extents.map(negate)));
 }
 
 /** Combines the results of disjoint sets of requests: their common result if they agree, and "some" otherwise. */
-export function combineCoverages(extents: readonly RequestCoverage[]): RequestCoverage {
+export function combineIamRequestCoverages(extents: readonly IamRequestCoverage[]): IamRequestCoverage {
   return extents.every((extent) => extent === extents[0]) ? (extents[0] ?? "all") : "some";
 }
 
@@ -44,10 +44,10 @@ export function combineCoverages(extents: readonly RequestCoverage[]): RequestCo
 export function evaluateBoundaryCoverage(
   boundary: readonly ParsedIamStatement[],
   need: NeededPermission,
-): RequestCoverage {
+): IamRequestCoverage {
   const pinned = need.conditions.filter(({ operator }) => operator === "stringequals");
   const context = { ...need.context, ...Object.fromEntries(pinned.map(({ key, values }) => [key, values])) };
-  const measure = (effect: ParsedIamStatement["effect"]): RequestCoverage => {
+  const measure = (effect: ParsedIamStatement["effect"]): IamRequestCoverage => {
     const statements = boundary.filter((statement) => statement.effect === effect);
     return unite(statements.map((statement) => matchStatement(statement, { ...need, context })));
   };
@@ -55,7 +55,7 @@ export function evaluateBoundaryCoverage(
 }
 
 /** Returns how many of the needed requests a statement applies to, by its actions, resources and conditions. */
-function matchStatement(statement: ParsedIamStatement, need: NeededPermission): RequestCoverage {
+function matchStatement(statement: ParsedIamStatement, need: NeededPermission): IamRequestCoverage {
   const listed = unite(
     statement.actions.map((pattern) => matchWildcards(pattern.toLowerCase(), need.action.toLowerCase())),
   );
@@ -73,12 +73,12 @@ function matchStatement(statement: ParsedIamStatement, need: NeededPermission): 
  * Matches the needed resource against a resource pattern of the boundary. IAM documents policy variables only after an
  * ARN's account field, so a pattern with an earlier variable is matched as if no variable were known.
  */
-function matchResource(pattern: string, { resource, context }: NeededPermission): RequestCoverage {
+function matchResource(pattern: string, { resource, context }: NeededPermission): IamRequestCoverage {
   const hasEarlyVariable = /^(?:[^:$]*:){0,4}[^:$]*\$\{/.test(pattern);
   return matchWithVariables(matchArn, pattern, resource, hasEarlyVariable ? {} : context);
 }
 
-type PatternMatcher = (pattern: string, text: string) => RequestCoverage;
+type PatternMatcher = (pattern: string, text: string) => IamRequestCoverage;
 
 const matchExactly: PatternMatcher = (value, text) => (value === text ? "all" : "none");
 const matchIgnoringCase: PatternMatcher = (value, text) => matchExactly(value.toLowerCase(), text.toLowerCase());
@@ -97,7 +97,7 @@ const MATCHERS_BY_OPERATOR: Readonly<Record<string, PatternMatcher>> = {
 };
 
 /** Returns how many of the needed requests satisfy one condition of a boundary statement. */
-function matchCondition(condition: ParsedIamCondition, { conditions, context }: NeededPermission): RequestCoverage {
+function matchCondition(condition: ParsedIamCondition, { conditions, context }: NeededPermission): IamRequestCoverage {
   const { operator, key, values } = condition;
   const isRequiredByRole = conditions.some((own) => serializeCondition(own) === serializeCondition(condition));
   if (isRequiredByRole) return "all";
@@ -112,9 +112,9 @@ function matchCondition(condition: ParsedIamCondition, { conditions, context }: 
   }
   const match = MATCHERS_BY_OPERATOR[name.replace("not", "")];
   if (match === undefined) return "some";
-  const matchAnyValue = (text: string): RequestCoverage =>
+  const matchAnyValue = (text: string): IamRequestCoverage =>
     unite(values.map((value) => matchWithVariables(match, value, text, context)));
-  const matched = combineCoverages(actual.map(matchAnyValue));
+  const matched = combineIamRequestCoverages(actual.map(matchAnyValue));
   return isNegated ? negate(matched) : matched;
 }
 
@@ -131,7 +131,7 @@ function matchWithVariables(
   pattern: string,
   text: string,
   context: IamRequestContext,
-): RequestCoverage {
+): IamRequestCoverage {
   let isKnown = true;
   const replaced = pattern.replace(/\$\{([^}]*)\}/g, (_, key: string) => {
     const [value, ...others] = Object.hasOwn(context, key.toLowerCase()) ? (context[key.toLowerCase()] ?? []) : [];
@@ -147,7 +147,7 @@ function matchWithVariables(
  * Matches an ARN against a pattern field by field, because a wildcard in one of an ARN's first five fields stays within
  * that field. Missing fields match everything.
  */
-function matchArn(pattern: string, arn: string): RequestCoverage {
+function matchArn(pattern: string, arn: string): IamRequestCoverage {
   const split = (text: string): readonly string[] => {
     const fields = text.split(":");
     const head = ["arn", ...[1, 2, 3, 4].map((index) => fields[index] ?? "*")];
@@ -158,7 +158,7 @@ function matchArn(pattern: string, arn: string): RequestCoverage {
 }
 
 /** Returns how many of the strings that `wanted` stands for match `pattern`. Both may contain `*` and `?`. */
-function matchWildcards(pattern: string, wanted: string): RequestCoverage {
+function matchWildcards(pattern: string, wanted: string): IamRequestCoverage {
   if (canAlign(pattern, wanted, false)) return "all";
   return /[*?]/.test(wanted) && canAlign(pattern, wanted, true) ? "some" : "none";
 }

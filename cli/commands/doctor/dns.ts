@@ -13,7 +13,7 @@ import { isWithinDomain } from "../../../config/schema/host-schema";
 import type { StackConfig } from "../../../config/schema/schema";
 import { planDns } from "../../../model/network/dns";
 import { ignoreMissingResource } from "../../../operations/aws-error";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { warnOnAccessDenied } from "./resource-lookups";
 import { collectDoctorResults, type DoctorContext, type DoctorResults, toDoctorResults } from "./result";
 
@@ -43,7 +43,7 @@ function normalizeDnsName(name = ""): string {
  * conflicts with the names of the application gateways.
  */
 export async function checkDnsConflicts({ config, getManaged }: DoctorContext): Promise<DoctorResults> {
-  const client = createAccountSetupClient(Route53, config.account);
+  const client = createRetryingAwsClient(Route53, config.account);
   const managed = [...(await getManaged())].map(String);
   const context: DnsCheckContext = { client, config, managed };
   const accountZones = await collectPageItems(paginateListHostedZones({ client }, {}), (page) => page.HostedZones);

@@ -8,7 +8,7 @@ import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
 import { type CallerIdentity, requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand } from "../../../policy/spelling";
-import { recordProgramWithUnknownIds } from "../../evaluate/program";
+import { recordResourcesWithUnknownIds } from "../../evaluate/program";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
 import { showProgressLine, withProgress } from "../../lib/terminal";
@@ -24,7 +24,7 @@ import { checkInstanceAmis, checkInstanceTypeOfferings } from "./instances";
 import { checkExistingVpcInAws } from "./network";
 import { checkNewAccountLimits } from "./new-account";
 import { checkServiceQuotas } from "./quotas";
-import { checkAwsReferences } from "./references";
+import { checkReferencedAwsResources } from "./references";
 import { checkRegionAccess } from "./regions";
 import { collectDoctorResults, type DoctorResult, type DoctorResults, toDoctorResults } from "./result";
 import { checkCallerIdentity, checkDeployRoleIsCurrent, checkLocalTools, reportPendingBootstrapSteps } from "./setup";
@@ -41,7 +41,7 @@ export async function runDoctorCommand(environment: string, json: boolean): Prom
   const getPolicies = memoize(() => createManagedPolicyRenderer(loaded, backend.bucket.Bucket));
   const getBackendStatus = memoize(() => inspectStateBackend(loaded, backend, file));
   const getManaged = memoize(() => backend.readManagedNames());
-  const record = async () => (await recordProgramWithUnknownIds(loaded.stackFile)).withSecrets;
+  const record = async () => (await recordResourcesWithUnknownIds(loaded.stackFile)).withSecrets;
   showProgressLine("Checking");
   // The program is recorded before the checks start, because recording blocks the event loop, and that time would count
   // against the timeouts of AWS requests.
@@ -69,7 +69,7 @@ export async function runDoctorCommand(environment: string, json: boolean): Prom
     "public access": runWithCredentials(() => checkS3BlockPublicAccess(plan)),
     GuardDuty: runWithCredentials(() => checkGuardDuty(plan, getManaged)),
     names: runWithCredentials(() => checkNameCollisions(plan, getManaged)),
-    references: runWithCredentials(() => checkAwsReferences({ config, getManaged })),
+    references: runWithCredentials(() => checkReferencedAwsResources({ config, getManaged })),
     ...(hasDnsSettings && { DNS: runWithCredentials(() => checkDnsConflicts({ config, getManaged })) }),
     ...(plan.network.vpcId !== undefined && {
       network: runWithCredentials(() => checkExistingVpcInAws(loaded, record)),

@@ -10,7 +10,7 @@ import type { Plan } from "../../../model/plan";
 import { getEc2Tag } from "../../../operations/aws-call";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { describeMissingAmi, findNewestAmi, listInstanceTypesByZone } from "../../lib/aws/catalog";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { BASTION_CONFIG_KEY, listPlannedInstances, type PlannedInstances } from "../../lib/instances";
 import { listAmiContentDifferences, readAmiContentTags } from "../ami/tags";
@@ -31,7 +31,7 @@ export function fetchInstanceTypeInfo(ec2: EC2, types: readonly string[]): Promi
  * checks that the nodes' AMIs and instance types support NitroTPM.
  */
 export function checkInstanceAmis({ config, plan }: LoadedEnvironment): Promise<DoctorResults> {
-  const ec2 = createAccountSetupClient(EC2, plan.account);
+  const ec2 = createRetryingAwsClient(EC2, plan.account);
   const needsTpm = config.encryption.diskKey === "tpm";
   const instancesByKey = new Map(listPlannedInstances(plan).map((instances) => [instances.key, instances]));
   const instanceChecks = [...instancesByKey.values()].map((instances) =>
@@ -132,7 +132,7 @@ async function checkCustomImage(
 export async function checkInstanceTypeOfferings(plan: Plan): Promise<DoctorResults> {
   const instances = listPlannedInstances(plan);
   const types = [...new Set(instances.map(({ instanceType }) => instanceType))];
-  const offered = await listInstanceTypesByZone(createAccountSetupClient(EC2, plan.account), types);
+  const offered = await listInstanceTypesByZone(createRetryingAwsClient(EC2, plan.account), types);
   const zonesInUse = new Set(plan.network.segments.flatMap(({ subnets }) => subnets.map(({ zone }) => zone)));
   const problems = [
     ...[...zonesInUse]

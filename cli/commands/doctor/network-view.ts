@@ -25,7 +25,7 @@ import { toResourceProperties } from "../../../policy/stack/value";
 import { collectPageItems } from "../../lib/aws/client";
 
 /** An existing VPC as AWS reports it, combined with the stack's planned resources. */
-export interface ExistingVpcView {
+export interface StackViewWithExistingVpc {
   /** The stack's resources, together with the VPC's real subnets, route tables, network ACLs and gateways. */
   readonly stack: StackView;
   /** The IDs of the route tables that reach S3 only through their default route. */
@@ -41,12 +41,12 @@ type VpcResource = readonly [type: string, name: string | undefined, props: obje
  *
  * @param planned The stack with the subnets that the stack file declares.
  */
-export async function readExistingVpcView(
+export async function readStackViewWithExistingVpc(
   client: EC2,
   planned: StackView,
   described: DescribedVpc,
   s3ServiceName: string,
-): Promise<ExistingVpcView> {
+): Promise<StackViewWithExistingVpc> {
   const { vpc, subnets, routeTables, networkAcls } = described;
   const [lists, gateways] = await Promise.all([
     listPrefixLists(client, routeTables),

@@ -5,14 +5,14 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { cidrContains } from "../../../model/network/cidr";
 import { listEndpointServices } from "../../../model/network/endpoints";
 import { listInterfaceEndpointCidrs } from "../../../model/network/existing-vpc";
-import { findForeignInterfaceProblems } from "../../../operations/network/check-vpc";
+import { findOtherWorkloadEniProblems } from "../../../operations/network/check-vpc";
 import { type DescribedVpc, describeVpc, listVpcCidrBlocks } from "../../../operations/network/describe-vpc";
 import { findVpcProblems, isVpcOwnedByOtherAccount } from "../../../operations/network/vpc-problems";
-import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { checkPortMatrixFlows } from "./network-flows";
-import { readExistingVpcView } from "./network-view";
+import { readStackViewWithExistingVpc } from "./network-view";
 import { collectDoctorResults, type DoctorResult, type DoctorResults, toDoctorResults } from "./result";
 
 /**
@@ -23,15 +23,15 @@ import { collectDoctorResults, type DoctorResult, type DoctorResults, toDoctorRe
  */
 export async function checkExistingVpcInAws(
   { config, plan }: Pick<LoadedEnvironment, "config" | "plan">,
-  record: () => Promise<EvaluatedState>,
+  record: () => Promise<PulumiStateForPolicies>,
 ): Promise<DoctorResults> {
   const { vpcId, subnets = [] } = config.network;
   if (vpcId === undefined) return [];
-  const client = createAccountSetupClient(EC2, plan.account);
+  const client = createRetryingAwsClient(EC2, plan.account);
   const subnetIds = subnets.map(({ id }) => id);
   const [described, interfaces] = await Promise.all([
     describeVpc(client, vpcId, subnetIds),
-    findForeignInterfaceProblems(client, config, plan),
+    findOtherWorkloadEniProblems(client, config, plan),
   ]);
   const problems = [...findVpcProblems(config, described), ...interfaces.problems];
   const compared = [
@@ -42,7 +42,12 @@ export async function checkExistingVpcInAws(
   if (described === undefined) return compared;
   const evaluate = async () =>
     checkPortMatrixFlows(
-      await readExistingVpcView(client, getStackViewOfState(await record()), described, plan.endpoints.s3.serviceName),
+      await readStackViewWithExistingVpc(
+        client,
+        getPolicyStackViewFromState(await record()),
+        described,
+        plan.endpoints.s3.serviceName,
+      ),
     );
   const hidden = `not checked: the flow logs and the default security group, which only account ${described.vpc.OwnerId} can see`;
   const isHidden = isVpcOwnedByOtherAccount(described, plan.account.id);

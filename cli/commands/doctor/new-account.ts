@@ -3,9 +3,9 @@
  * reduced Lambda concurrency, which the check reads.
  */
 import { Lambda } from "@aws-sdk/client-lambda";
-import { NEW_ACCOUNT_LAMBDA_MEMORY_MIB } from "../../../config/schema/backups-schema";
+import { NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB } from "../../../config/schema/backups-schema";
 import type { Plan } from "../../../model/plan";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { describeQuotaIncreaseCommand } from "./quotas";
 import { type DoctorResults, toDoctorResults } from "./result";
 
@@ -13,7 +13,7 @@ const DEFAULT_CONCURRENCY = 1000;
 const CONCURRENCY_QUOTA = { ServiceCode: "lambda", QuotaCode: "L-B99A9384" } as const;
 
 export async function checkNewAccountLimits(plan: Plan): Promise<DoctorResults> {
-  const { AccountLimit } = await createAccountSetupClient(Lambda, plan.account).getAccountSettings();
+  const { AccountLimit } = await createRetryingAwsClient(Lambda, plan.account).getAccountSettings();
   return warnOfNewAccountLimits(plan, AccountLimit?.ConcurrentExecutions);
 }
 
@@ -29,9 +29,9 @@ export function warnOfNewAccountLimits({ account, backups }: Plan, concurrency: 
   const memoryMiB = backups?.backup.memoryMiB ?? 0;
   return [
     `${found} instead of ${DEFAULT_CONCURRENCY}, as in a new account; to start more than ${Math.ceil(concurrency / 2)} nodes at once, ${describeQuotaIncreaseCommand(account.region, CONCURRENCY_QUOTA, DEFAULT_CONCURRENCY)}`,
-    ...(memoryMiB > NEW_ACCOUNT_LAMBDA_MEMORY_MIB
+    ...(memoryMiB > NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB
       ? [
-          `Lambda may reject the backup functions' ${memoryMiB} MiB; set backups.memoryMiB to ${NEW_ACCOUNT_LAMBDA_MEMORY_MIB}, or ask AWS Support to lift the memory limit`,
+          `Lambda may reject the backup functions' ${memoryMiB} MiB; set backups.memoryMiB to ${NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB}, or ask AWS Support to lift the memory limit`,
         ]
       : []),
     "AWS may reject every load balancer (OperationNotPermitted), and up needs one; before up, ask AWS Support to confirm that the account can create them, which can take days",

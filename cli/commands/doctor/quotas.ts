@@ -14,7 +14,7 @@ import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
 import type { Plan } from "../../../model/plan";
 import { getEc2Tag } from "../../../operations/aws-call";
 import { ignoreMissingResource } from "../../../operations/aws-error";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { listPlannedInstances } from "../../lib/instances";
 import { fetchInstanceTypeInfo } from "./instances";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
@@ -65,7 +65,7 @@ interface Tagged {
 
 /** Checks the quotas of vCPUs, Elastic IPs, VPCs and internet gateways. */
 export function checkServiceQuotas(plan: Plan): Promise<DoctorResults> {
-  const client = createAccountSetupClient(EC2, plan.account);
+  const client = createRetryingAwsClient(EC2, plan.account);
   const { natZoneKeys, internetGateway, vpcId } = plan.network;
   const checkResourceCount = async (
     name: string,
@@ -74,7 +74,7 @@ export function checkServiceQuotas(plan: Plan): Promise<DoctorResults> {
     needed: number,
     list: Promise<readonly Tagged[]>,
   ) =>
-    checkQuotaDemand(plan, {
+    checkDemandFitsServiceQuota(plan, {
       name,
       ServiceCode,
       QuotaCode,
@@ -96,7 +96,7 @@ export function checkServiceQuotas(plan: Plan): Promise<DoctorResults> {
   const gateways = collectPageItems(paginateDescribeInternetGateways({ client }, {}), (page) => page.InternetGateways);
   return collectDoctorResults([
     listVcpuDemands(client, plan).then((demands) =>
-      collectDoctorResults(demands.map((demand) => checkQuotaDemand(plan, demand))),
+      collectDoctorResults(demands.map((demand) => checkDemandFitsServiceQuota(plan, demand))),
     ),
     checkResourceCount("Elastic IPs", "ec2", "L-0263D0A3", natZoneKeys.length, addresses),
     checkResourceCount("VPCs", "vpc", "L-F678F1CE", Number(vpcId === undefined), vpcs),
@@ -139,7 +139,7 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly QuotaD
   const uses = await countInstances(client, plan);
   const typeNames = uses.map(({ type }) => type);
   const types = await fetchInstanceTypeInfo(client, typeNames);
-  // An unknown number of vCPUs is NaN. It makes the sums NaN too, and `checkQuotaDemand` then reports "unknown".
+  // An unknown number of vCPUs is NaN. It makes the sums NaN too, and `checkDemandFitsServiceQuota` then reports "unknown".
   const readVcpus = (type: string) =>
     types.find(({ InstanceType }) => InstanceType === type)?.VCpuInfo?.DefaultVCpus ?? Number.NaN;
   return VCPU_QUOTAS.flatMap((quota) =>
@@ -171,13 +171,13 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly QuotaD
  * Reads a service quota, and checks that the demand fits into what others have left. It only warns if `needed` fits and
  * `most` doesn't.
  */
-export async function checkQuotaDemand(
+export async function checkDemandFitsServiceQuota(
   { account }: Pick<Plan, "account">,
   demand: QuotaDemand,
 ): Promise<DoctorResults> {
   const { name, ServiceCode, QuotaCode, needed, most = needed, usedByOthers } = demand;
   if (most === 0) return [];
-  const quotas = createAccountSetupClient(ServiceQuotas, account);
+  const quotas = createRetryingAwsClient(ServiceQuotas, account);
   // Fall back to the default value, because some quotas have an applied value only after an increase.
   const { Quota } =
     (await quotas.getServiceQuota({ ServiceCode, QuotaCode }).catch(ignoreMissingResource)) ??

@@ -18,10 +18,10 @@ import {
   warnOfUnverifiableAccount,
 } from "./resource-lookups";
 import {
-  type AwsReferenceCheck,
   collectDoctorResults,
   type DoctorContext,
   type DoctorResults,
+  type ReferencedAwsResourceCheck,
   toDoctorResults,
 } from "./result";
 import {
@@ -37,7 +37,7 @@ import {
 /**
  * The lookup for each stack file key that refers to something in AWS. In a key, `[]` stands for each entry of a list.
  */
-export const REFERENCE_CHECKS_BY_KEY: Readonly<Record<string, AwsReferenceCheck>> = {
+export const AWS_LOOKUP_CHECKS_BY_CONFIG_KEY: Readonly<Record<string, ReferencedAwsResourceCheck>> = {
   "network.vpcCidr": checkVpcCidrOverlap,
   "network.hostedZoneId": checkPrivateHostedZone,
   "network.workloadBuckets[]": checkWorkloadBucket,
@@ -86,8 +86,8 @@ function listValues(config: StackConfig, pattern: string): readonly StackFileVal
 }
 
 /** Runs the lookup of each AWS reference in the stack file, and puts the reference's key before each message. */
-export function checkAwsReferences(context: DoctorContext): Promise<DoctorResults> {
-  const parts = Object.entries(REFERENCE_CHECKS_BY_KEY).flatMap(([pattern, lookUp]) =>
+export function checkReferencedAwsResources(context: DoctorContext): Promise<DoctorResults> {
+  const parts = Object.entries(AWS_LOOKUP_CHECKS_BY_CONFIG_KEY).flatMap(([pattern, lookUp]) =>
     listValues(context.config, pattern).map(async ({ key, value, parent }) => {
       const results = await lookUp(String(value), { ...context, key, parent }).catch((error: unknown) =>
         toDoctorResults("unknown", `not checked: ${formatErrorMessage(error)}`),

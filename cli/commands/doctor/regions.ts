@@ -3,7 +3,7 @@ import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
 import { describeHowToDisablePart } from "../../../config/schema/optional-parts";
 import type { Plan } from "../../../model/plan";
 import { isAwsErrorOfKind } from "../../../operations/aws-error";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 /**
@@ -20,7 +20,7 @@ export function checkRegionAccess({ account, audit, storage }: Plan): Promise<Do
   ];
   const tried = uses.map(async ({ region, fix }) => {
     try {
-      await createAccountSetupClient(CloudWatchLogs, { region }).describeLogGroups({ limit: 1 });
+      await createRetryingAwsClient(CloudWatchLogs, { region }).describeLogGroups({ limit: 1 });
       return [];
     } catch (error) {
       if (isAwsErrorOfKind(error, "denied") && error.isDeniedByScp) {

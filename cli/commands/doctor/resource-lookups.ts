@@ -14,14 +14,10 @@ import { getSecondAccountBucketName } from "../../../model/backups/second-accoun
 import { ignoreMissingResource, isAwsErrorOfKind } from "../../../operations/aws-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { matchesStarPattern } from "../../../policy/stack/wildcard";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
-import {
-  compareRevocationLists,
-  ENDPOINT_HAS_NEWER_LIST_MESSAGE,
-  findRevocationListProblem,
-} from "../up/revocation-list";
-import { listBucketIfExists } from "./account";
-import { type AwsReferenceCheck, type DoctorResults, toDoctorResults } from "./result";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
+import { compareRevocationLists, findRevocationListProblem, VPN_HAS_NEWER_CRL_MESSAGE } from "../up/revocation-list";
+import { listBucketNameIfTaken } from "./account";
+import { type DoctorResults, type ReferencedAwsResourceCheck, toDoctorResults } from "./result";
 
 const EXPIRY_WARNING_DAYS = 30;
 const MILLISECONDS_PER_DAY = 86_400_000;
@@ -38,15 +34,15 @@ export function warnOnAccessDenied(advice: string): (error: unknown) => DoctorRe
 }
 
 /** Warns that an AWS account ID can't be verified, because AWS doesn't disclose whether an account exists. */
-export const warnOfUnverifiableAccount: AwsReferenceCheck = async (id) =>
+export const warnOfUnverifiableAccount: ReferencedAwsResourceCheck = async (id) =>
   toDoctorResults(
     "warn",
     `not checked, because AWS does not tell whether an account exists; confirm ${id} with its owner`,
   );
 
 /** Checks that an ACM certificate of the Client VPN exists and is valid, and warns if it expires soon. */
-export const checkAcmCertificate: AwsReferenceCheck = async (CertificateArn, { config, key }) => {
-  const found = await createAccountSetupClient(ACM, config.account)
+export const checkAcmCertificate: ReferencedAwsResourceCheck = async (CertificateArn, { config, key }) => {
+  const found = await createRetryingAwsClient(ACM, config.account)
     .describeCertificate({ CertificateArn })
     .catch(ignoreMissingResource);
   if (found?.Certificate === undefined)
@@ -65,10 +61,10 @@ export const checkAcmCertificate: AwsReferenceCheck = async (CertificateArn, { c
 };
 
 /** Checks the Client VPN's certificate revocation list, and compares it with the list that the VPN endpoint has. */
-export const checkVpnRevocationList: AwsReferenceCheck = async (pem, { config }) => {
+export const checkVpnRevocationList: ReferencedAwsResourceCheck = async (pem, { config }) => {
   const problem = findRevocationListProblem(pem);
   if (problem?.status === "fail") return [problem];
-  const states = (await compareRevocationLists(createAccountSetupClient(EC2, config.account), config, pem)).map(
+  const states = (await compareRevocationLists(createRetryingAwsClient(EC2, config.account), config, pem)).map(
     ({ state }) => state,
   );
   if (states.includes("outdated"))
@@ -76,15 +72,13 @@ export const checkVpnRevocationList: AwsReferenceCheck = async (pem, { config })
       "warn",
       `the endpoint does not have this list; run ${formatCliCommand("up", config.environment)}`,
     );
-  if (states.includes("newer")) return toDoctorResults("warn", ENDPOINT_HAS_NEWER_LIST_MESSAGE);
+  if (states.includes("newer")) return toDoctorResults("warn", VPN_HAS_NEWER_CRL_MESSAGE);
   if (problem) return [problem];
   return toDoctorResults("pass", states.length > 0 ? "the endpoint has this list" : "up imports the list");
 };
 
-export const checkSamlProvider: AwsReferenceCheck = async (SAMLProviderArn, { config }) =>
-  (await createAccountSetupClient(IAM, config.account)
-    .getSAMLProvider({ SAMLProviderArn })
-    .catch(ignoreMissingResource))
+export const checkSamlProvider: ReferencedAwsResourceCheck = async (SAMLProviderArn, { config }) =>
+  (await createRetryingAwsClient(IAM, config.account).getSAMLProvider({ SAMLProviderArn }).catch(ignoreMissingResource))
     ? toDoctorResults("pass", "the SAML provider exists")
     : toDoctorResults("fail", `${SAMLProviderArn} does not exist; aws iam list-saml-providers prints the account's`);
 
@@ -92,8 +86,8 @@ export const checkSamlProvider: AwsReferenceCheck = async (SAMLProviderArn, { co
  * Checks that an ARN pattern matches an IAM user or role of the account. No match is only a warning, because the trust
  * policy has the pattern in a condition, where IAM accepts any text.
  */
-export const checkIamPrincipalExists: AwsReferenceCheck = async (pattern, { config }) => {
-  const iam = { client: createAccountSetupClient(IAM, config.account) };
+export const checkIamPrincipalExists: ReferencedAwsResourceCheck = async (pattern, { config }) => {
+  const iam = { client: createRetryingAwsClient(IAM, config.account) };
   const arns = pattern.includes(":user/")
     ? await collectPageItems(paginateListUsers(iam, {}), ({ Users }) => Users?.map(({ Arn = "" }) => Arn))
     : await collectPageItems(paginateListRoles(iam, {}), ({ Roles }) => Roles?.map(({ Arn = "" }) => Arn));
@@ -107,8 +101,8 @@ export const checkIamPrincipalExists: AwsReferenceCheck = async (pattern, { conf
 };
 
 /** Checks that an existing CloudTrail trail covers the account and region, and that it is logging. */
-export const checkExistingTrailIsLogging: AwsReferenceCheck = async (arn, { config: { account } }) => {
-  const cloudTrail = createAccountSetupClient(CloudTrail, account);
+export const checkExistingTrailIsLogging: ReferencedAwsResourceCheck = async (arn, { config: { account } }) => {
+  const cloudTrail = createRetryingAwsClient(CloudTrail, account);
   // Shadow trails are included, because other regions see a multi-region trail, and member accounts see their
   // organization's trail, only as a shadow trail.
   const { trailList = [] } = await cloudTrail.describeTrails({ includeShadowTrails: true });
@@ -123,8 +117,8 @@ export const checkExistingTrailIsLogging: AwsReferenceCheck = async (arn, { conf
 };
 
 /** Checks that a bucket of `network.workloadBuckets` exists, and that it is in the environment's region. */
-export const checkWorkloadBucket: AwsReferenceCheck = (Bucket, { config: { account } }) =>
-  createAccountSetupClient(S3, account)
+export const checkWorkloadBucket: ReferencedAwsResourceCheck = (Bucket, { config: { account } }) =>
+  createRetryingAwsClient(S3, account)
     .getBucketLocation({ Bucket })
     .catch(ignoreMissingResource)
     .then(
@@ -144,13 +138,13 @@ export const checkWorkloadBucket: AwsReferenceCheck = (Bucket, { config: { accou
     );
 
 /** Checks that the second account for backups has its bucket, and that its KMS key is enabled. */
-export const checkSecondBackupAccount: AwsReferenceCheck = async (KeyId, { config }) => {
+export const checkSecondBackupAccount: ReferencedAwsResourceCheck = async (KeyId, { config }) => {
   const [, , , region = "", id = ""] = KeyId.split(":");
   const deploy = `deploy the template there, and use its output KeyArn (${formatDocsPath("docs/guides/backups.md")})`;
   const bucket = getSecondAccountBucketName(config, id, region);
-  if ((await listBucketIfExists(bucket, region)).length === 0)
+  if ((await listBucketNameIfTaken(bucket, region)).length === 0)
     return toDoctorResults("fail", `account ${id} has no bucket ${bucket}; ${deploy}`);
-  return createAccountSetupClient(KMS, { region })
+  return createRetryingAwsClient(KMS, { region })
     .describeKey({ KeyId })
     .catch(ignoreMissingResource)
     .then(
@@ -165,11 +159,11 @@ export const checkSecondBackupAccount: AwsReferenceCheck = async (KeyId, { confi
 };
 
 /** Checks that an ECR entry of `applications.images` matches at least one repository. Other registries are skipped. */
-export const checkEcrRepositories: AwsReferenceCheck = async (source, { config }) => {
+export const checkEcrRepositories: ReferencedAwsResourceCheck = async (source, { config }) => {
   const [ecr] = listEcrImageSources([source], config.registryMirrors);
   if (ecr === undefined) return [];
   const pages = paginateDescribeRepositories(
-    { client: createAccountSetupClient(ECR, ecr) },
+    { client: createRetryingAwsClient(ECR, ecr) },
     { registryId: ecr.account },
   );
   const checked = collectPageItems(pages, ({ repositories }) => repositories).then((repositories) =>

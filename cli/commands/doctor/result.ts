@@ -55,7 +55,7 @@ export interface DoctorContext {
  * A `doctor` check that looks up one value of the stack file in AWS, and throws if the lookup is impossible. `key` is
  * the value's path in the stack file, and `parent` is the map or list that contains the value.
  */
-export type AwsReferenceCheck = (
+export type ReferencedAwsResourceCheck = (
   value: string,
   context: DoctorContext & { readonly key: string; readonly parent: unknown },
 ) => Promise<DoctorResults>;

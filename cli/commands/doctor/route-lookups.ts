@@ -12,9 +12,9 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { planDns } from "../../../model/network/dns";
 import { planNetworkFlows } from "../../../model/network/ports";
 import { ignoreMissingResource } from "../../../operations/aws-error";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
-import { checkQuotaDemand } from "./quotas";
-import { type AwsReferenceCheck, type DoctorResults, toDoctorResults } from "./result";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
+import { checkDemandFitsServiceQuota } from "./quotas";
+import { type DoctorResults, type ReferencedAwsResourceCheck, toDoctorResults } from "./result";
 
 /**
  * Returns the parameters of an EC2 request that filters by one value. With a filter, EC2 returns an empty list for an
@@ -32,11 +32,11 @@ function compareCidrs(relation: typeof parsedCidrsOverlap, firstCidr = "", secon
 }
 
 /** Warns if `network.vpcCidr` overlaps another VPC of the account and region. */
-export const checkVpcCidrOverlap: AwsReferenceCheck = async (range, { config, getManaged }) => {
+export const checkVpcCidrOverlap: ReferencedAwsResourceCheck = async (range, { config, getManaged }) => {
   // In an existing VPC, `network.vpcCidr` is that VPC's own range, so it isn't checked for overlaps.
   if (config.network.vpcId !== undefined) return [];
   const vpcs = await collectPageItems(
-    paginateDescribeVpcs({ client: createAccountSetupClient(EC2, config.account) }, {}),
+    paginateDescribeVpcs({ client: createRetryingAwsClient(EC2, config.account) }, {}),
     ({ Vpcs }) => Vpcs,
   );
   const overlapping = vpcs.flatMap(({ VpcId, CidrBlockAssociationSet = [] }) =>
@@ -55,12 +55,12 @@ export const checkVpcCidrOverlap: AwsReferenceCheck = async (range, { config, ge
 };
 
 /** Checks that a VPC of `access.podRoleVpcArns` has an STS endpoint. */
-export const checkStsEndpoint: AwsReferenceCheck = async (arn, { config: { account } }) => {
+export const checkStsEndpoint: ReferencedAwsResourceCheck = async (arn, { config: { account } }) => {
   const owner = arn.split(":")[4];
   const id = arn.split("/")[1] ?? "";
   if (owner !== account.id)
     return toDoctorResults("warn", `not checked: ask account ${owner} whether ${id} has an STS endpoint`);
-  const { VpcEndpoints = [] } = await createAccountSetupClient(EC2, account).describeVpcEndpoints(
+  const { VpcEndpoints = [] } = await createRetryingAwsClient(EC2, account).describeVpcEndpoints(
     filterBy("vpc-id", id),
   );
   return VpcEndpoints.some(({ ServiceName }) => ServiceName?.endsWith(".sts"))
@@ -75,8 +75,11 @@ export const checkStsEndpoint: AwsReferenceCheck = async (arn, { config: { accou
  * Checks that the transit gateway is available, and warns if its owner must accept a new attachment or add routes for
  * it.
  */
-export const checkTransitGatewayAvailable: AwsReferenceCheck = async (id, { config: { account }, getManaged }) => {
-  const ec2 = createAccountSetupClient(EC2, account);
+export const checkTransitGatewayAvailable: ReferencedAwsResourceCheck = async (
+  id,
+  { config: { account }, getManaged },
+) => {
+  const ec2 = createRetryingAwsClient(EC2, account);
   const filter = filterBy("transit-gateway-id", id);
   const [gateway] = (await ec2.describeTransitGateways(filter)).TransitGateways ?? [];
   if (gateway === undefined) {
@@ -112,9 +115,9 @@ export const checkTransitGatewayAvailable: AwsReferenceCheck = async (id, { conf
  * Checks that a peering connection is active and connects this environment's VPC with another, and warns if the
  * destination's `cidrs` are outside that other VPC.
  */
-export const checkPeeringConnection: AwsReferenceCheck = async (id, { config, getManaged, parent }) => {
+export const checkPeeringConnection: ReferencedAwsResourceCheck = async (id, { config, getManaged, parent }) => {
   const { account, network } = config;
-  const found = await createAccountSetupClient(EC2, account).describeVpcPeeringConnections(
+  const found = await createRetryingAwsClient(EC2, account).describeVpcPeeringConnections(
     filterBy("vpc-peering-connection-id", id),
   );
   const peering = found.VpcPeeringConnections?.find(({ VpcPeeringConnectionId }) => VpcPeeringConnectionId === id);
@@ -152,8 +155,8 @@ export const checkPeeringConnection: AwsReferenceCheck = async (id, { config, ge
 const CLOUDFRONT_PREFIX_LIST = { name: "com.amazonaws.global.cloudfront.origin-facing", weight: 55 };
 
 /** Checks that the allowlist's prefix list exists, is for IPv4, and fits into the quota of rules per security group. */
-export const checkAllowListPrefixList: AwsReferenceCheck = async (id, { config }) => {
-  const found = await createAccountSetupClient(EC2, config.account).describeManagedPrefixLists(
+export const checkAllowListPrefixList: ReferencedAwsResourceCheck = async (id, { config }) => {
+  const found = await createRetryingAwsClient(EC2, config.account).describeManagedPrefixLists(
     filterBy("prefix-list-id", id),
   );
   const list = found.PrefixLists?.find(({ PrefixListId }) => PrefixListId === id);
@@ -168,7 +171,13 @@ export const checkAllowListPrefixList: AwsReferenceCheck = async (id, { config }
   const name = `Rules per security group${listeners > 1 ? " (twice the list, for redirectHttp)" : ""}`;
   const flows = planNetworkFlows(config).filter(({ to }) => to === "web-public-load-balancer");
   const needed = flows.reduce((sum, { from }) => sum + (from === "internet" ? weight : 1), 0);
-  return checkQuotaDemand(config, { name, ServiceCode: "vpc", QuotaCode: "L-0EA8095F", needed, usedByOthers: 0 });
+  return checkDemandFitsServiceQuota(config, {
+    name,
+    ServiceCode: "vpc",
+    QuotaCode: "L-0EA8095F",
+    needed,
+    usedByOthers: 0,
+  });
 };
 
 /**
@@ -181,7 +190,7 @@ async function checkHostedZone(
   domains: readonly string[],
   check: (zone: GetHostedZoneResponse) => DoctorResults,
 ): Promise<DoctorResults> {
-  const zone = await createAccountSetupClient(Route53, account).getHostedZone({ Id }).catch(ignoreMissingResource);
+  const zone = await createRetryingAwsClient(Route53, account).getHostedZone({ Id }).catch(ignoreMissingResource);
   if (zone === undefined)
     return toDoctorResults(
       "fail",
@@ -213,7 +222,7 @@ function listDomains(keys: unknown): readonly string[] {
 }
 
 /** Checks that a gateway's hosted zone is public and contains the domains that use it. */
-export const checkPublicHostedZone: AwsReferenceCheck = (id, { config, parent }) =>
+export const checkPublicHostedZone: ReferencedAwsResourceCheck = (id, { config, parent }) =>
   checkHostedZone(config, id, listDomains(parent), ({ HostedZone }) =>
     HostedZone?.Config?.PrivateZone === true
       ? toDoctorResults(
@@ -227,7 +236,7 @@ export const checkPublicHostedZone: AwsReferenceCheck = (id, { config, parent })
  * Checks that `network.hostedZoneId` contains the cluster's DNS zone, and warns if it is a private zone that isn't
  * associated with the VPC.
  */
-export const checkPrivateHostedZone: AwsReferenceCheck = (id, { config }) =>
+export const checkPrivateHostedZone: ReferencedAwsResourceCheck = (id, { config }) =>
   checkHostedZone(config, id, [planDns(config).zone], ({ HostedZone, VPCs = [] }) => {
     const vpc = config.network.vpcId;
     return HostedZone?.Config?.PrivateZone !== true || VPCs.some(({ VPCId }) => VPCId === vpc)

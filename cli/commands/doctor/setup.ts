@@ -6,7 +6,7 @@ import { listNonBastionAccessMethods } from "../../../operations/access/routes";
 import { listMissingTunnelTools } from "../../../operations/access/session";
 import type { CallerIdentity } from "../../../operations/aws-identity";
 import { formatCliCommand } from "../../../policy/spelling";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { describeUnfinishedBootstrap } from "../bootstrap/backend";
 import type { StateBackendStatus } from "../bootstrap/backend-status";
 import { planIamSteps } from "../bootstrap/iam";
@@ -40,7 +40,7 @@ export async function checkLocalTools(plan: Plan): Promise<DoctorResults> {
 export async function checkCallerIdentity({ account }: StackConfig, caller: CallerIdentity): Promise<DoctorResults> {
   requireCallerCanAssumeRoles(caller);
   const lacksMfa =
-    caller.type === "user" && (await listMfaCodeDevices(createAccountSetupClient(IAM, account), caller)).length === 0;
+    caller.type === "user" && (await listMfaCodeDevices(createRetryingAwsClient(IAM, account), caller)).length === 0;
   return lacksMfa
     ? toDoctorResults("warn", `${caller.arn} ${NO_MFA_DEVICE_MESSAGE}`)
     : toDoctorResults("pass", caller.arn);

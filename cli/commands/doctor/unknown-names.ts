@@ -6,11 +6,11 @@ import { EC2 } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../../config/schema/schema";
 import { listUnknownInstanceTypes, listUnknownRegions } from "../../../model/unknown-names";
 import { findInstanceTypeProblems } from "../../../operations/instance-types";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 export function checkUnknownRegionsAndInstanceTypes(config: StackConfig): Promise<DoctorResults> {
-  const ec2 = createAccountSetupClient(EC2, config.account);
+  const ec2 = createRetryingAwsClient(EC2, config.account);
   const types = findInstanceTypeProblems(ec2, listUnknownInstanceTypes(config), config.account.region).then(
     (problems) => problems.flatMap((problem) => toDoctorResults("fail", problem)),
   );

@@ -8,14 +8,14 @@ import { join } from "node:path";
 import type { StackConfig } from "../../../config/schema/schema";
 import type { StandbyConfig, StandbyStage } from "../../../config/schema/standby-schema";
 import { omitUndefined } from "../../../model/optional-properties";
-import { openRunningEnvironment } from "../../../operations/access/deployed";
+import { connectToDeployedEnvironment } from "../../../operations/access/deployed";
 import { withCredentials } from "../../../operations/aws-client";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import {
-  DeploymentError,
   type FailoverOperations,
   type FailoverStepOptions,
   isFailoverUnfinished,
+  PulumiUpFailedError,
   planFailover,
 } from "../../../operations/failover/failover";
 import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
@@ -35,7 +35,7 @@ import {
   createRenewingCredentialProvider,
   isCallerDeployRole,
   type MfaOptions,
-  signProcessInWithMfa,
+  startProcessWideMfaSession,
 } from "../up/role-session";
 import { runUpCommand } from "../up/up";
 import { prepareStackEdit } from "../upgrade/step";
@@ -70,19 +70,19 @@ export async function runFailoverCommand(environment: string, options: FailoverO
       `${caller.arn} may not copy another environment's snapshots; leave ${formatCliCommand("shell")}, and run this as an administrator`,
     );
   }
-  await signProcessInWithMfa(config.account, caller, options);
+  await startProcessWideMfaSession(config.account, caller, options);
   const session = await assumeDeployRole(config, caller, {});
 
   const log = createDeduplicatingLog();
   const report = (what: string): void => log({ step: "look", what });
-  let opened: ReturnType<typeof openRunningEnvironment> | undefined;
+  let opened: ReturnType<typeof connectToDeployedEnvironment> | undefined;
   const close = async (): Promise<void> =>
     await opened?.then(
       (deployed) => deployed.close(),
       () => undefined,
     );
   const openSession = async () => {
-    opened ??= openRunningEnvironment(loaded, log, printNotice);
+    opened ??= connectToDeployedEnvironment(loaded, log, printNotice);
     return await (await opened).session();
   };
   const cluster = new KubernetesObjectClient({ config, session: openSession });
@@ -157,7 +157,7 @@ async function deployStage(environment: string, stage: StandbyStage, adopts: boo
     yes: true,
     asStep: adopts ? { variables: ADOPTION_VARIABLES } : {},
   });
-  if (code !== 0) throw new DeploymentError(`up has exited with ${code}`);
+  if (code !== 0) throw new PulumiUpFailedError(`up has exited with ${code}`);
 }
 
 async function writeStage(environment: string, stage: StandbyStage): Promise<void> {

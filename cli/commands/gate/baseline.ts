@@ -92,7 +92,7 @@ export interface BaselineDifference {
   readonly fixed: readonly Pick<ReportedFinding, "policy" | "urn">[];
   /** The suppressed findings that are new, worse, or suppressed for longer than in the baseline. */
   readonly accepted: readonly ReportedFinding[];
-  readonly lowered: readonly LoweredPolicy[];
+  readonly lowered: readonly WeakenedPolicy[];
   /** The findings that would have been reported by the policies that the change disables. */
   readonly hidden: readonly ReportedFinding[];
   /** The new findings of advisory policies. Like the new `warnings`, they don't fail the gate. */
@@ -109,13 +109,13 @@ export interface BaselineDifference {
  * A policy that is less strict than in the baseline. `gone` means that the policy no longer exists, and `without a
  * subject` that the change removed or hid everything that the policy checked.
  */
-export interface LoweredPolicy {
+export interface WeakenedPolicy {
   readonly policy: string;
   readonly to: "advisory" | "disabled" | "gone" | "without a subject";
 }
 
 /** Describes how a policy was lowered, for example "is disabled", "is gone" or "has nothing to check". */
-export function describeLoweredPolicy({ to }: LoweredPolicy): string {
+export function describeWeakenedPolicy({ to }: WeakenedPolicy): string {
   return to === "without a subject" ? "has nothing to check" : `is ${to}`;
 }
 
@@ -325,9 +325,9 @@ function findLatestExpiry(findings: readonly Pick<BaselineReport["findings"][num
 
 const STRICTNESS = { mandatory: 2, advisory: 1, disabled: 0, gone: 0 } as const;
 
-function listLoweredPolicies({ rules }: GateReport, baseline: BaselineReport): readonly LoweredPolicy[] {
+function listLoweredPolicies({ rules }: GateReport, baseline: BaselineReport): readonly WeakenedPolicy[] {
   const now = new Map(rules.map((policyResult) => [policyResult.policy, policyResult]));
-  return baseline.rules.flatMap((policyResult): readonly LoweredPolicy[] => {
+  return baseline.rules.flatMap((policyResult): readonly WeakenedPolicy[] => {
     // A report lists the policy for type errors only while it fails, so its absence is not a lowering.
     if (policyResult.policy === PROGRAM_COMPILES_POLICY_NAME) return [];
     const current = now.get(policyResult.policy);

@@ -10,12 +10,12 @@ import { computeDigest, hashChartFiles } from "../../../policy/kubernetes/helm-d
 import { collectKubernetesObjects, type KubernetesObject } from "../../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../../../policy/stack/value";
-import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
+import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
 import type { UntypedStateResource } from "../../evaluate/state-view";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { PULUMI_SECRET_SIGNATURE, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
 import { type ChartDigestsByUrn, collectResourceLifecycles } from "./lifecycle";
-import type { ReportedResources } from "./replacements";
+import type { GateReportResourceData } from "./replacements";
 import { computeShortDigest, digestEachInput, listDifferingKeys, toOptionDigestKey } from "./resource-changes";
 import { normalizeInputsForDigest } from "./stable-inputs";
 import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
@@ -41,7 +41,7 @@ function normalizeJsonValue(_: string, value: ResourceValue): ResourceValue {
  * Returns a digest of the local files of each of a team's charts, manifests and kustomizations. For a Helm chart that
  * the policies have rendered, it also returns digests of the objects.
  */
-export function collectChartDigests(state: EvaluatedState): ChartDigestsByUrn {
+export function collectChartDigests(state: PulumiStateForPolicies): ChartDigestsByUrn {
   const { resources } = state.deployment;
   const charts = resources.flatMap((resource) => {
     const { urn, type } = resource;
@@ -52,7 +52,7 @@ export function collectChartDigests(state: EvaluatedState): ChartDigestsByUrn {
   return Object.fromEntries(charts);
 }
 
-function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: EvaluatedState): ChartEntry {
+function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: PulumiStateForPolicies): ChartEntry {
   const names = ["chart", "directory", "file", "files"].flatMap((input) => inputs[input] || []);
   const paths = names.map((name) => resolve(PROJECT_FOLDER, String(name))).filter(existsSync);
   const files = computeDigest(paths.map(hashChartFiles));
@@ -60,7 +60,7 @@ function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: Eva
   const isPartial = type.includes("kustomize") || (type.includes("yaml") && paths.length < names.length);
   if (isPartial) return { files, isPartial: true };
 
-  const { objects, sources } = collectKubernetesObjects(getStackViewOfState(state));
+  const { objects, sources } = collectKubernetesObjects(getPolicyStackViewFromState(state));
   const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
   if (!isRendered || !type.includes("helm")) return { files };
 
@@ -106,9 +106,9 @@ function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean):
  * Returns `side` with the rendered objects of its changed charts added as resources. Unchanged charts are left out,
  * because they may still render random values.
  */
-export function addChartObjectsAsResources<Report extends ReportedResources>(
+export function addChartObjectsAsResources<Report extends GateReportResourceData>(
   side: Report,
-  other: ReportedResources,
+  other: GateReportResourceData,
 ): Report {
   const resources = { ...side.resources };
   const properties = { ...side.properties };

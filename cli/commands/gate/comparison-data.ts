@@ -10,7 +10,7 @@ import { AWS_PROVIDER } from "../../../policy/stack/aws-types";
 import { buildStackView } from "../../../policy/stack/existing-vpc";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { ResourceView } from "../../../policy/stack/stack";
-import type { EvaluatedState } from "../../evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { listReachableFlows } from "../../evaluate/flows";
 import { toResourceOutputsView } from "../../evaluate/state-view";
 import { estimateMonthlyCost, type PricedResource } from "../../lib/cost/cost";
@@ -30,10 +30,10 @@ import { computeShortDigest } from "./resource-changes";
  * @param secrets "throw-away" for a recorded program, whose secrets are new in each run.
  * @param inClear The same state with the values of its secrets.
  */
-export function collectComparisonData(
-  state: EvaluatedState,
+export function collectResourceDataForBaselineDiff(
+  state: PulumiStateForPolicies,
   secrets: "kept" | "throw-away",
-  inClear?: EvaluatedState,
+  inClear?: PulumiStateForPolicies,
 ): ReportComparisonData {
   const { resources } = state.deployment;
   const views = resources.map((resource) => toResourceOutputsView(resource));
@@ -50,9 +50,9 @@ export function collectComparisonData(
 }
 
 /** Collects the comparison data that comes from the stack file, which an exported state doesn't have. */
-export function collectStackFileComparisonData(
+export function collectConfigDataForBaselineDiff(
   { config, plan, stackFile }: LoadedEnvironment,
-  { deployment }: EvaluatedState,
+  { deployment }: PulumiStateForPolicies,
 ): Pick<ReportComparisonData, "configuration" | "secrets" | "encryption" | "mocked"> {
   const { secretsprovider, encryptedkey, ...secretDigests } = stackFile.digests ?? {};
   const digests = Object.entries(secretDigests);

@@ -6,7 +6,7 @@ import { isSecretSettingValue, removeDigestFromLabel } from "../../../model/chan
 import { groupByKey } from "../../../model/grouping";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
 import { toShortTypeName } from "./resource-changes";
-import type { ResourceEffect } from "./resource-effects";
+import type { ChangeEffectOnResource } from "./resource-effects";
 import { isPathWithin } from "./values";
 
 /** Formats names and text from the project for one output format, escaping them so that they are not read as markup. */
@@ -113,7 +113,7 @@ export function formatResourceNamesByType(
   );
 }
 
-function isAboutResource(effect: ChangeEffect): effect is ResourceEffect {
+function isAboutResource(effect: ChangeEffect): effect is ChangeEffectOnResource {
   return "urn" in effect;
 }
 
@@ -121,7 +121,7 @@ function isAboutResource(effect: ChangeEffect): effect is ResourceEffect {
  * Describes effects in lines of text: one line for each set of changed keys, and one for all resources with the same
  * effect. The causes in `shown` are named without their values.
  */
-export function describeEffects(
+export function describeChangeEffects(
   effects: readonly ChangeEffect[],
   style: TextFormatter,
   shown: ReadonlySet<SettingChange> = new Set(),
@@ -134,7 +134,7 @@ export function describeEffects(
     effects.filter((effect) => !isAboutResource(effect)),
     (effect) => formatTruncatedList(describeCauses(effect)),
   );
-  const describeResourceEffect = (effect: ResourceEffect): string => {
+  const describeResourceEffect = (effect: ChangeEffectOnResource): string => {
     // The inputs of an effect with `deletedWith` are left out, because the end of the line names those resources.
     const inputs = effect.deletedWith === undefined ? effect.inputs : [];
     const others = inputs.filter((input) => !effect.causes.some(({ key }) => isPathWithin(key, input)));

@@ -6,16 +6,20 @@ import { parseStackAndProject } from "../../../model/state";
 import { POLICIES } from "../../../policy/catalogue";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../policy/levels";
 import { formatCliCommand } from "../../../policy/spelling";
-import { noUndeclaredAdditionsPolicy } from "../../../policy/stack/additions";
+import { noRulesAddedOutsidePulumiPolicy } from "../../../policy/stack/additions";
 import { readRequirementsPin } from "../../../policy/stack/environment";
 import type { Suppressions } from "../../../policy/suppressions";
-import { type EvaluatedState, evaluateState, getStackViewOfState } from "../../evaluate/evaluator";
+import {
+  evaluatePoliciesOnState,
+  getPolicyStackViewFromState,
+  type PulumiStateForPolicies,
+} from "../../evaluate/evaluator";
 import { loadEnforcementLevels, loadSuppressions } from "../../evaluate/policy-settings";
 import type { TypeCheckResult } from "../../evaluate/type-check";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError, isPalisadeError } from "../../lib/exit";
 import { readStateForPolicies } from "../../lib/exported-state";
-import { formatInputName, readFileOrStandardInput } from "../../lib/input-text";
+import { formatFileNameOrStdin, readFileOrStandardInput } from "../../lib/input-text";
 import type { StackSource } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
 import { readProjectName } from "../../lib/project";
@@ -54,11 +58,11 @@ export interface StackToEvaluate {
   readonly stack: string;
   /** The file name of the stack file or of the exported state. */
   readonly from: string;
-  readonly state: EvaluatedState;
+  readonly state: PulumiStateForPolicies;
   /**
    * The resources as they go into the report. For a recorded program, they lack the values of secrets that `state` has.
    */
-  readonly reported: EvaluatedState;
+  readonly reported: PulumiStateForPolicies;
   readonly levels: EnforcementLevels;
   /**
    * Whether the stack's secrets last. They are "throw-away" for a recorded program, which creates new ones in each run.
@@ -114,10 +118,10 @@ export function evaluateStackForGate(
   includesComparisonData = true,
 ): GateResult {
   const { disposable, from, levels, reported, stack, state } = target;
-  const allPolicies = target.plan === undefined ? [...POLICIES, noUndeclaredAdditionsPolicy] : POLICIES;
+  const allPolicies = target.plan === undefined ? [...POLICIES, noRulesAddedOutsidePulumiPolicy] : POLICIES;
   return runInterruptibly(() => {
     let verdict = addFindingIfNothingChecked(
-      evaluateState(state, allPolicies, suppressions, levels),
+      evaluatePoliciesOnState(state, allPolicies, suppressions, levels),
       stack,
       state.deployment.resources,
     );
@@ -140,7 +144,7 @@ export function evaluateStackForGate(
     const difference = compareWithBaseline(report, baseline, {
       evaluate: (policies) => {
         const selectedPolicies = allPolicies.filter(({ name }) => policies.includes(name));
-        return buildGateReport(stack, from, reported, evaluateState(state, selectedPolicies)).findings;
+        return buildGateReport(stack, from, reported, evaluatePoliciesOnState(state, selectedPolicies)).findings;
       },
       reviewed: suppressions.entries.map(({ digest }) => digest),
     });
@@ -150,11 +154,11 @@ export function evaluateStackForGate(
 }
 
 function collectAllComparisonData({ loaded, reported, secrets, state, types }: StackToEvaluate): ReportComparisonData {
-  const { collectComparisonData, collectStackFileComparisonData } =
+  const { collectResourceDataForBaselineDiff, collectConfigDataForBaselineDiff } =
     require("./comparison-data") as typeof import("./comparison-data");
   return {
-    ...collectComparisonData(reported, secrets, state),
-    ...(loaded && collectStackFileComparisonData(loaded, reported)),
+    ...collectResourceDataForBaselineDiff(reported, secrets, state),
+    ...(loaded && collectConfigDataForBaselineDiff(loaded, reported)),
     ...omitUndefined({ types }),
   };
 }
@@ -196,16 +200,16 @@ export async function loadStackToEvaluate(
   if ("state" in source) {
     const saved = readStateForPolicies(source.state);
     const load = () => require("./refresh-log") as typeof import("./refresh-log");
-    const state = refreshLog === undefined ? saved : load().applyRefreshLog(saved, refreshLog);
+    const state = refreshLog === undefined ? saved : load().applyPulumiRefreshLogToState(saved, refreshLog);
     const { resources } = state.deployment;
     const { stack = "state", project } = parseStackAndProject(resources[0]?.urn ?? "") ?? {};
     const levels =
       project === readProjectName()
-        ? loadEnforcementLevels(stack, PROJECT_FOLDER, readRequirementsPin(getStackViewOfState(state)))
+        ? loadEnforcementLevels(stack, PROJECT_FOLDER, readRequirementsPin(getPolicyStackViewFromState(state)))
         : DEFAULT_ENFORCEMENT_LEVELS;
     return {
       stack,
-      from: basename(formatInputName(source.state)),
+      from: basename(formatFileNameOrStdin(source.state)),
       state,
       reported: state,
       levels,
@@ -216,12 +220,13 @@ export async function loadStackToEvaluate(
   if (refreshLog !== undefined) throw new ExpectedError("--refresh-log: needs an exported state; add --state");
   showProgressLine("recording the program's resources ...");
   const { loadEnvironment } = require("../../lib/environment") as typeof import("../../lib/environment");
-  const { recordProgram } = require("../../evaluate/program") as typeof import("../../evaluate/program");
+  const { recordProgramResourcesOffline } =
+    require("../../evaluate/program") as typeof import("../../evaluate/program");
   const loaded = loadEnvironment(source);
   const { stackFile, plan } = loaded;
   const levels = loadEnforcementLevels(plan.environment, PROJECT_FOLDER, plan.facts.requirements);
   const { runAlongsideTypeCheck } = require("../../evaluate/type-check") as typeof import("../../evaluate/type-check");
-  const record = () => recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER);
+  const record = () => recordProgramResourcesOffline(stackFile, "recorded", source.keys, PROJECT_FOLDER);
   const { result, types } = typeCheck
     ? await runAlongsideTypeCheck(record, typeCheck.earlier)
     : { result: await record(), types: undefined };
@@ -244,6 +249,6 @@ function readBaselineFile(file: string, stack: string): BaselineReport {
   const { parseBaselineReport } = require("./baseline") as typeof import("./baseline");
   const fix = `name a file that \`${formatCliCommand("gate", stack, "--format json --out")} FILE\` wrote`;
   const read = parseBaselineReport(readFileOrStandardInput(file, fix), stack);
-  if ("wrong" in read) throw new ExpectedError(`${formatInputName(file)}: ${read.wrong}; ${fix}`);
+  if ("wrong" in read) throw new ExpectedError(`${formatFileNameOrStdin(file)}: ${read.wrong}; ${fix}`);
   return read;
 }

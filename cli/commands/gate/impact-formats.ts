@@ -6,7 +6,7 @@ import type { ChangeImpact } from "./impact";
 import type { MachineConfigDifference } from "./machine-fields";
 import type { GateReport, ReportedFinding } from "./report";
 import { computeShortDigest } from "./resource-changes";
-import type { ResourceEffect } from "./resource-effects";
+import type { ChangeEffectOnResource } from "./resource-effects";
 
 const DEPLOYABLE_CHANGE_POLICY = { id: "CMP-09", policy: "change-must-be-deployable", level: "mandatory" } as const;
 
@@ -14,7 +14,10 @@ const DEPLOYABLE_CHANGE_POLICY = { id: "CMP-09", policy: "change-must-be-deploya
  * Adds a finding to the report for each change that cannot be deployed. SARIF and JUnit have only findings, and would
  * otherwise show no reason why the gate failed.
  */
-export function addRejectionsAsFindings(report: GateReport, difference: BaselineDifference | undefined): GateReport {
+export function addUndeployableChangeFindings(
+  report: GateReport,
+  difference: BaselineDifference | undefined,
+): GateReport {
   const findings = (difference?.impact.rejected ?? []).map((effect): ReportedFinding => {
     const urn = "urn" in effect ? String(effect.urn) : undefined;
     return {
@@ -89,7 +92,7 @@ function toEffectJson({
   isSingleNodeRejection: _isSingleNodeRejection,
   deletedWith: _deletedWith,
   ...effect
-}: ChangeEffect & Pick<ResourceEffect, "deletedWith">): object {
+}: ChangeEffect & Pick<ChangeEffectOnResource, "deletedWith">): object {
   return effect;
 }
 

@@ -18,23 +18,23 @@ import type { MockDigests } from "./mocks";
 import { findNewlyOpenedFlows } from "./opened-ports";
 import {
   areNodesUnchanged,
+  type BaselineResourceComparison,
+  type GateReportResourceData,
   listChangedInputs,
   listPossiblyDisruptedNodes,
-  type ReportedResources,
-  type ResourceComparison,
 } from "./replacements";
 import { isOptionDigestKey, listDifferingKeys } from "./resource-changes";
-import { findResourceEffects, type ResourceEffect } from "./resource-effects";
+import { type ChangeEffectOnResource, findChangeEffectsOnResources } from "./resource-effects";
 
 /** What deploying a change would do to a running environment. */
 export interface ChangeImpact {
   /** The effects of changed stack file keys and of changed resources. An effect on a resource has a `urn`. */
-  readonly effects: readonly (ChangeEffect | ResourceEffect)[];
+  readonly effects: readonly (ChangeEffect | ChangeEffectOnResource)[];
   /**
    * All effects on resources, including those on Palisade's own resources that `effects` reports through stack file
    * keys.
    */
-  readonly resourceEffects: readonly ResourceEffect[];
+  readonly resourceEffects: readonly ChangeEffectOnResource[];
   /** The rejections that fail the gate. Those that `protection.acceptedChanges` lets pass are in `accepted`. */
   readonly rejected: readonly ChangeEffect[];
   readonly accepted: readonly { readonly effect: ChangeEffect; readonly reason: string }[];
@@ -66,7 +66,7 @@ export interface ChangeImpact {
 }
 
 /** The fields of a current or baseline report that the impact assessment reads. */
-export interface ComparedReport extends ReportedResources {
+export interface GateReportForComparison extends GateReportResourceData {
   readonly configuration?: ConfigSnapshot | undefined;
   readonly encryption?: Readonly<Record<string, string>> | undefined;
   readonly flows?: readonly string[] | undefined;
@@ -79,7 +79,7 @@ export interface ComparedReport extends ReportedResources {
 }
 
 /** The resources, machine configurations and network flows that differ between two reports. */
-export interface ReportChanges extends Pick<ResourceComparison, "resources" | "machines"> {
+export interface ChangesSinceBaseline extends Pick<BaselineResourceComparison, "resources" | "machines"> {
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
 }
 
@@ -88,7 +88,11 @@ const NODE_SECRET_KEYS = SECRET_CONFIG_KEYS.filter((key) =>
 );
 
 /** Assesses what deploying the report `now` would do to an environment that runs the report `before`. */
-export function assessChangeImpact(now: ComparedReport, before: ComparedReport, changes: ReportChanges): ChangeImpact {
+export function assessChangeImpact(
+  now: GateReportForComparison,
+  before: GateReportForComparison,
+  changes: ChangesSinceBaseline,
+): ChangeImpact {
   const comparison = { now, before, ...changes };
   const renamed = findRenamedProject(now, before);
   const keyEffects =
@@ -98,7 +102,7 @@ export function assessChangeImpact(now: ComparedReport, before: ComparedReport, 
   // An effect that seems to come from a changed mock alone is still shown, with a caveat, because the program may read
   // other files too.
   const mockCaveat = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
-  const resourceEffects = (renamed.length > 0 ? [] : findResourceEffects(comparison)).map((effect) => ({
+  const resourceEffects = (renamed.length > 0 ? [] : findChangeEffectsOnResources(comparison)).map((effect) => ({
     ...effect,
     text: effect.text + mockCaveat,
   }));
@@ -164,9 +168,9 @@ export function assessChangeImpact(now: ComparedReport, before: ComparedReport, 
  * count, because their protection can be turned off.
  */
 function findRevertRejections(
-  now: ComparedReport,
-  before: ComparedReport,
-  { resources }: ReportChanges,
+  now: GateReportForComparison,
+  before: GateReportForComparison,
+  { resources }: ChangesSinceBaseline,
 ): readonly ChangeEffect[] {
   const from = now.configuration && { ...now.configuration, permissions: [] };
   const to = before.configuration && { ...before.configuration, permissions: [] };
@@ -176,7 +180,11 @@ function findRevertRejections(
   const reverted = { ...before, resources: Object.fromEntries(changed) };
   const effects = [
     ...(from && to ? compareConfigurations(from, to) : []),
-    ...findResourceEffects({ now: reverted, before: now, resources: { ...resources, added: [], removed: [] } }),
+    ...findChangeEffectsOnResources({
+      now: reverted,
+      before: now,
+      resources: { ...resources, added: [], removed: [] },
+    }),
   ];
   return effects.flatMap(({ fix: _, ...effect }) => {
     const causes = effect.causes.map((cause) => ({ ...cause, before: cause.after, after: cause.before }));
@@ -188,7 +196,10 @@ function findRevertRejections(
 const WORKLOAD_TYPE = /:(?:Release|DaemonSet|Deployment(?:Patch)?)$/;
 
 /** Returns an effect that asks for `bootstrap` if the change moves to another Palisade release. */
-function compareReleases({ release, configuration }: ComparedReport, before: ComparedReport): readonly ChangeEffect[] {
+function compareReleases(
+  { release, configuration }: GateReportForComparison,
+  before: GateReportForComparison,
+): readonly ChangeEffect[] {
   if (release === before.release || configuration === undefined) return [];
   const step = `moves Palisade from ${before.release ?? "an earlier release"} to ${release}`;
   const text = `${step}: read its changelog, and have an administrator run ${formatCliCommand("bootstrap")} first`;
@@ -199,7 +210,7 @@ function compareReleases({ release, configuration }: ComparedReport, before: Com
  * Returns an effect that names the add-ons whose pods may restart because their Helm release or workload changes,
  * whether through a key, a pin or an upgrade of Palisade.
  */
-function findAddOnRestarts(comparison: ResourceComparison): readonly ChangeEffect[] {
+function findAddOnRestarts(comparison: BaselineResourceComparison): readonly ChangeEffect[] {
   const nameAddOn = (urn: string): string => getResourceNameFromUrn(urn).replace(/^add-ons-/, "");
   const runsOnNodes = (urn: string): boolean =>
     getResourceTypeFromUrn(urn).endsWith(":DaemonSet") ||
@@ -214,27 +225,31 @@ function findAddOnRestarts(comparison: ResourceComparison): readonly ChangeEffec
 }
 
 /** Returns what either side could not evaluate offline, without the mocked reads that the change can't affect. */
-function listUnknownReads(now: ComparedReport, before: ComparedReport, areMocksUnaffected: boolean): readonly string[] {
+function listUnknownReads(
+  now: GateReportForComparison,
+  before: GateReportForComparison,
+  areMocksUnaffected: boolean,
+): readonly string[] {
   const reads = new Set([before, now].flatMap(({ notEvaluated }) => notEvaluated?.values ?? []));
   const mocked = areMocksUnaffected ? Object.keys(now.mocked?.mocks ?? {}).map(formatMockedReadName) : [];
   return [...reads].filter((read) => !mocked.includes(read));
 }
 
 /** Names the charts whose files can't be compared, because their digest is partial or the baseline has none. */
-function listUncomparedChartFiles(now: ComparedReport, before: ComparedReport): readonly string[] {
+function listUncomparedChartFiles(now: GateReportForComparison, before: GateReportForComparison): readonly string[] {
   return Object.entries(now.charts ?? {})
     .filter(([urn, { isPartial }]) => isPartial || (urn in before.resources && !before.charts?.[urn]))
     .map(([urn]) => `files of ${getResourceNameFromUrn(urn)}`);
 }
 
-function findProjectName({ resources }: ComparedReport): string | undefined {
+function findProjectName({ resources }: GateReportForComparison): string | undefined {
   return parseStackAndProject(Object.keys(resources)[0] ?? "")?.project;
 }
 
 /**
  * Returns a rejection if the Pulumi project is renamed, because its name is in every URN and in the path of the state.
  */
-function findRenamedProject(now: ComparedReport, before: ComparedReport): readonly ChangeEffect[] {
+function findRenamedProject(now: GateReportForComparison, before: GateReportForComparison): readonly ChangeEffect[] {
   const old = findProjectName(before);
   const current = findProjectName(now);
   if (old === undefined || current === undefined || old === current) return [];
@@ -248,8 +263,8 @@ function findRenamedProject(now: ComparedReport, before: ComparedReport): readon
  * file. `encryptedkey` is the stack's data key, encrypted by `secretsprovider`.
  */
 function compareEncryption(
-  { encryption: now = {} }: ComparedReport,
-  { encryption: before = {} }: ComparedReport,
+  { encryption: now = {} }: GateReportForComparison,
+  { encryption: before = {} }: GateReportForComparison,
 ): readonly ChangeEffect[] {
   const changed = Object.keys(before).filter((key) => before[key] !== now[key]);
   if (changed.length === 0) return [];
@@ -270,8 +285,12 @@ function compareEncryption(
  * Returns the reason with which `protection.acceptedChanges` accepts the rejection of `key`. An entry that the baseline
  * has too doesn't count, because it was written for an earlier change.
  */
-function findAcceptanceReason(now: ComparedReport, before: ComparedReport, key: string): string | undefined {
-  const read = ({ configuration }: ComparedReport, name: string): unknown => {
+function findAcceptanceReason(
+  now: GateReportForComparison,
+  before: GateReportForComparison,
+  key: string,
+): string | undefined {
+  const read = ({ configuration }: GateReportForComparison, name: string): unknown => {
     const entries = configuration?.settings["protection.acceptedChanges"];
     return isObject(entries) && Object.hasOwn(entries, name) ? entries[name] : undefined;
   };
@@ -286,7 +305,7 @@ function findAcceptanceReason(now: ComparedReport, before: ComparedReport, key: 
  * program, or another Palisade release, can cause that.
  */
 function findUnexplainedNodeChanges(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   keyEffects: readonly ChangeEffect[],
 ): readonly ChangeEffect[] {
   const explained = new Set(keyEffects.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
@@ -308,7 +327,7 @@ function toStepTarget(name: string): ResourceAction["target"] {
  * Estimates the monthly cost in USD after the change. An existing Auto Scaling group ignores a new `size` and only
  * moves into its new bounds, so the report's cost is corrected for that.
  */
-function estimateCost(now: ComparedReport, before: ComparedReport): number | undefined {
+function estimateCost(now: GateReportForComparison, before: GateReportForComparison): number | undefined {
   const sizes = new Map(before.configuration?.groups?.map(({ name, size }) => [name, size]));
   const correction = (now.configuration?.groups ?? []).reduce((sum, { name, min, size, max }) => {
     const kept = Math.min(max, Math.max(min, sizes.get(name) ?? size));

@@ -6,7 +6,7 @@ import { getResourceNameFromUrn } from "../../../model/state";
 import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import { CHECKLIST } from "../../../policy/checklist/checklist";
 import type { PolicySummary } from "../../evaluate/evaluation";
-import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
 import type { GateReport, ReportedFinding } from "./report";
 
 export function renderJunitReport(report: GateReport): string {
@@ -41,7 +41,7 @@ export function renderJunitReport(report: GateReport): string {
   const notices = [
     ["Warnings", "warnings", report.warnings],
     ["Assumed", "assumed", describeNetworkAssumptions(report.assumptions)],
-    ["Not evaluated", "not-evaluated", describeUnevaluatedItems(report.notEvaluated)],
+    ["Not evaluated", "not-evaluated", describePolicyAndCostCoverageGaps(report.notEvaluated)],
   ] as const;
   for (const [title, name, texts] of notices) {
     const suite = texts.length === 0 ? undefined : xml.testSuite().name(title);

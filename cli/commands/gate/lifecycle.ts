@@ -12,13 +12,13 @@ import type { UntypedStateResource } from "../../evaluate/state-view";
 import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
 import { listKubernetesGrants } from "./grants";
 import { computeShortDigest, digestEachInput } from "./resource-changes";
-import { DATA_EXPIRY_TYPE_PATTERN, findReplacingInputs, isDataStore, isStatelessType } from "./resource-types";
-import { readReportableValues } from "./values";
+import { findReplacingInputs, isDataStore, isStatelessType, RETENTION_RESOURCE_TYPE_PATTERN } from "./resource-types";
+import { pickInputValuesSafeToReport } from "./values";
 
 export const resourceLifecycleSchema = z.object({
   /** The digests of nested inputs that can replace the resource, by a path such as "metadata.name". */
   nested: z.record(z.string(), z.string()).optional(),
-  /** The input values that are safe to show, by path. `readReportableValues` selects them. */
+  /** The input values that are safe to show, by path. `pickInputValuesSafeToReport` selects them. */
   guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
   /** The access that the resource grants, one line for each grant, as `listKubernetesGrants` returns it. */
   grants: z.array(z.string()).readonly().optional(),
@@ -86,7 +86,7 @@ export function isControlPlaneOrBastionInstance(urn: string): boolean {
  * Checks whether a resource may hold data. By default, only a provider's resources do, whose types contain a "/",
  * because a component's data is in its children.
  */
-export function mayHoldData(urn: string, lifecycle?: ResourceLifecycle): boolean {
+export function resourceMayHoldData(urn: string, lifecycle?: ResourceLifecycle): boolean {
   return (
     lifecycle?.mayHoldData ??
     (getResourceTypeFromUrn(urn).includes("/") && !isStatelessType(getResourceTypeFromUrn(urn)))
@@ -128,8 +128,8 @@ export function collectResourceLifecycles(
       ];
       aliases.set(urn, former);
       const holdsData = mayResourceHoldData(resource, parents.has(urn));
-      const guards = isTeamResource || isDataStore(urn) ? readReportableValues(inputs) : {};
-      const isExpiryRule = isTeamResource && DATA_EXPIRY_TYPE_PATTERN.test(type);
+      const guards = isTeamResource || isDataStore(urn) ? pickInputValuesSafeToReport(inputs) : {};
+      const isExpiryRule = isTeamResource && RETENTION_RESOURCE_TYPE_PATTERN.test(type);
       const trigger = isTeamResource ? resource.replacementTrigger : undefined;
       const lifecycle = omitUndefined({
         nested:
@@ -147,7 +147,7 @@ export function collectResourceLifecycles(
         trigger: trigger === undefined || trigger === null ? undefined : computeShortDigest(trigger, 8),
         ignored: resource.ignoreChanges,
         aliases: former.length === 0 ? undefined : former,
-        mayHoldData: holdsData === mayHoldData(urn) ? undefined : holdsData,
+        mayHoldData: holdsData === resourceMayHoldData(urn) ? undefined : holdsData,
         provider: isTeamResource ? digestProviderSettings(byUrn.get(readProviderUrn(provider)), resources) : undefined,
         ...(isTeamResource && (holdsData || isExpiryRule || type.startsWith("kubernetes:"))
           ? findReplacingInputSources(resource, replacing)

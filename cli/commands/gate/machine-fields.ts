@@ -6,7 +6,7 @@
 import { parseAllDocuments } from "yaml";
 import { isObject } from "../../../config/read/schema-walk";
 import { splitYamlDocuments } from "../../../policy/stack/yaml-documents";
-import type { EvaluatedState } from "../../evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { computeShortDigest } from "./resource-changes";
 
 /**
@@ -43,7 +43,7 @@ const REDACTED_VALUE_PATTERN = /^(secret|certificate):/;
  * exists. With "throw-away", all secrets count as equal.
  */
 export function digestMachineConfigFields(
-  { deployment }: EvaluatedState,
+  { deployment }: PulumiStateForPolicies,
   secrets: "kept" | "throw-away",
 ): MachineConfigFieldDigests {
   const outputs = deployment.resources.find(({ type }) => type === MACHINE_CONFIGS_TYPE)?.outputs ?? {};

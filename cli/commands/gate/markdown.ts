@@ -3,7 +3,7 @@ import { groupByKey } from "../../../model/grouping";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
 import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import { countPolicyOutcomes, formatPolicyOutcomeCounts } from "../../evaluate/evaluation";
-import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
 import { type BaselineDifference, formatResourceChangeCounts } from "./baseline";
 import { formatTruncatedList, type TextFormatter } from "./effect-text";
 import { splitFlowText } from "./flow-text";
@@ -31,7 +31,7 @@ export function renderPullRequestComment(
     ...overflow,
     ...(difference === undefined ? [] : listDetails(report, difference)),
     { title: "Assumed", lines: describeNetworkAssumptions(report.assumptions).map(text) },
-    { title: "Not evaluated", lines: describeUnevaluatedItems(report.notEvaluated).map(text) },
+    { title: "Not evaluated", lines: describePolicyAndCostCoverageGaps(report.notEvaluated).map(text) },
   ];
   const resources =
     difference === undefined ? Object.keys(report.resources).length : formatResourceChangeCounts(difference);

@@ -4,13 +4,13 @@
  */
 import { groupByKey } from "../../../model/grouping";
 import { ALL_IPV4_ADDRESSES } from "../../../policy/network/cidr-block";
-import { type AddressClassIndex, AddressClassifier } from "../../../policy/reachability/addresses";
+import { IpAddressPartition, type IpEquivalenceClassIndex } from "../../../policy/reachability/addresses";
 import { type ParsedFlow, parseFlow } from "./flow-text";
 
 /** The baseline's flows, prepared for checking whether they cover an added flow. */
 interface BaselineFlows {
   /** The address ranges into which the CIDR blocks of the added and the baseline's flows divide all addresses. */
-  readonly addresses: AddressClassifier;
+  readonly addresses: IpAddressPartition;
   /** The names of the ends that are known to be inside the VPC. */
   readonly insideNames: ReadonlySet<string>;
   /** The baseline's flows, by the key that `toRouteKey` returns. */
@@ -29,7 +29,7 @@ export function findNewlyOpenedFlows(added: readonly string[], before: readonly 
   const all = [...flows, ...former];
   const insideNames = new Set(all.filter((flow) => !hasOutsideEnd(flow)).flatMap(({ from, to }) => [from, to]));
   const baseline: BaselineFlows = {
-    addresses: new AddressClassifier(all.flatMap(({ blocks }) => blocks.map(({ block }) => block))),
+    addresses: new IpAddressPartition(all.flatMap(({ blocks }) => blocks.map(({ block }) => block))),
     insideNames,
     flowsByRoute: groupByKey(former, (flow) => toRouteKey(flow, insideNames)),
     outsideFlows: former.filter((flow) => findOutsideEnd(flow, insideNames) !== undefined),
@@ -50,7 +50,7 @@ function wasPossibleBefore(flow: ParsedFlow, baseline: BaselineFlows): boolean {
   if (flow.prefixList !== undefined) {
     return wider.some((old) => old.prefixList === flow.prefixList || includesEveryAddress(old));
   }
-  const coversRange = (old: ParsedFlow, range: AddressClassIndex): boolean => {
+  const coversRange = (old: ParsedFlow, range: IpEquivalenceClassIndex): boolean => {
     if (!includesRange(old, range, addresses)) return false;
     const hasSameEnds = old.from === flow.from && old.to === flow.to;
     return hasSameEnds || !belongedToOtherNetwork(old, range, baseline);
@@ -65,7 +65,7 @@ function wasPossibleBefore(flow: ParsedFlow, baseline: BaselineFlows): boolean {
  * Checks whether the baseline has an address range in a narrower block, under another name than the outside end of
  * `old`. This matters because the internet's "0.0.0.0/0" leaves out every network that has its own name.
  */
-function belongedToOtherNetwork(old: ParsedFlow, range: AddressClassIndex, baseline: BaselineFlows): boolean {
+function belongedToOtherNetwork(old: ParsedFlow, range: IpEquivalenceClassIndex, baseline: BaselineFlows): boolean {
   const { addresses, insideNames, outsideFlows } = baseline;
   if (findOutsideEnd(old, insideNames) === undefined) return false;
   const nameOutsideEnd = (flow: ParsedFlow): string => flow[findOutsideEnd(flow, insideNames) ?? "from"];
@@ -77,14 +77,14 @@ function belongedToOtherNetwork(old: ParsedFlow, range: AddressClassIndex, basel
 
 function findNarrowestBlock(
   { blocks }: ParsedFlow,
-  range: AddressClassIndex,
-  addresses: AddressClassifier,
+  range: IpEquivalenceClassIndex,
+  addresses: IpAddressPartition,
 ): ParsedFlow["blocks"][number] | undefined {
   const containing = blocks.filter(({ block }) => addresses.has(block, range));
   return containing.toSorted((a, b) => b.block.prefix - a.block.prefix)[0];
 }
 
-function includesRange(flow: ParsedFlow, range: AddressClassIndex, addresses: AddressClassifier): boolean {
+function includesRange(flow: ParsedFlow, range: IpEquivalenceClassIndex, addresses: IpAddressPartition): boolean {
   return findNarrowestBlock(flow, range, addresses)?.isExcluded === false;
 }
 

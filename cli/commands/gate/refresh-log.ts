@@ -4,10 +4,10 @@
  */
 import { z } from "zod";
 import { parseJsonWithSchema } from "../../../operations/backup/store";
-import { RULE_CONTAINER_TYPES } from "../../../policy/stack/additions";
-import type { EvaluatedState } from "../../evaluate/evaluator";
+import { TYPES_WITH_OUT_OF_BAND_RULES } from "../../../policy/stack/additions";
+import type { PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { ExpectedError } from "../../lib/exit";
-import { formatInputName, readFileOrStandardInput } from "../../lib/input-text";
+import { formatFileNameOrStdin, readFileOrStandardInput } from "../../lib/input-text";
 
 const REFRESH_LOG_ADVICE = "name the --event-log of a complete pulumi refresh of this stack";
 const refreshStepSchema = z.object({
@@ -21,14 +21,19 @@ const refreshEventSchema = z.object({ resOutputsEvent: z.object({ metadata: refr
  * groups. Other resources keep their outputs, because the log masks secrets. Throws ExpectedError if the log lacks a
  * result.
  */
-export function applyRefreshLog({ deployment }: EvaluatedState, file: string): EvaluatedState {
+export function applyPulumiRefreshLogToState(
+  { deployment }: PulumiStateForPolicies,
+  file: string,
+): PulumiStateForPolicies {
   const lines = readFileOrStandardInput(file, REFRESH_LOG_ADVICE).split("\n");
   const steps = lines.flatMap((line) => parseJsonWithSchema(refreshEventSchema, line)?.resOutputsEvent.metadata ?? []);
   const resources = deployment.resources.map((resource) => {
-    if (!Object.hasOwn(RULE_CONTAINER_TYPES, resource.type)) return resource;
+    if (!Object.hasOwn(TYPES_WITH_OUT_OF_BAND_RULES, resource.type)) return resource;
     const read = steps.findLast(({ urn }) => urn === resource.urn);
     if (read === undefined)
-      throw new ExpectedError(`${formatInputName(file)}: has no result for ${resource.urn}; ${REFRESH_LOG_ADVICE}`);
+      throw new ExpectedError(
+        `${formatFileNameOrStdin(file)}: has no result for ${resource.urn}; ${REFRESH_LOG_ADVICE}`,
+      );
     return { ...resource, ...read.new };
   });
   return { deployment: { resources } };

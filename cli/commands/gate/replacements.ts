@@ -7,8 +7,8 @@ import {
   type ChartDigestsByUrn,
   INSTANCE_REPLACING_INPUT_PATHS,
   isControlPlaneOrBastionInstance,
-  mayHoldData,
   type ResourceLifecyclesByUrn,
+  resourceMayHoldData,
 } from "./lifecycle";
 import type { MachineConfigDifference } from "./machine-fields";
 import {
@@ -23,7 +23,7 @@ import { isReplacedByValueChange } from "./value-changes";
 import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin, parseStoredPermissions } from "./values";
 
 /** The resource data of one of the two compared reports. An older baseline lacks some of the fields. */
-export interface ReportedResources extends ResourceDigests {
+export interface GateReportResourceData extends ResourceDigests {
   readonly lifecycles?: ResourceLifecyclesByUrn | undefined;
   readonly charts?: ChartDigestsByUrn | undefined;
   readonly release?: string | undefined;
@@ -32,9 +32,9 @@ export interface ReportedResources extends ResourceDigests {
 }
 
 /** The current report, the baseline, and the resources and machine configurations that differ between them. */
-export interface ResourceComparison {
-  readonly now: ReportedResources;
-  readonly before: ReportedResources;
+export interface BaselineResourceComparison {
+  readonly now: GateReportResourceData;
+  readonly before: GateReportResourceData;
   readonly resources: ResourceDifference;
   readonly machines?: MachineConfigDifference | undefined;
 }
@@ -60,7 +60,10 @@ const UNIDENTIFIED_INPUTS = "inputs";
  * Returns the names of a resource's changed inputs, without options and ignored inputs. If the baseline has no digests
  * of individual inputs, a changed resource yields only `UNIDENTIFIED_INPUTS`.
  */
-export function listChangedInputs({ now, before, resources }: ResourceComparison, urn: string): readonly string[] {
+export function listChangedInputs(
+  { now, before, resources }: BaselineResourceComparison,
+  urn: string,
+): readonly string[] {
   const secrets = listDifferingKeys(now.lifecycles?.[urn]?.secretInputs, before.lifecycles?.[urn]?.secretInputs);
   const named = [...new Set([...(resources.properties[urn] ?? []), ...secrets])].filter(
     (input) => !isOptionDigestKey(input),
@@ -69,12 +72,12 @@ export function listChangedInputs({ now, before, resources }: ResourceComparison
   return named.filter((input) => !isIgnored(now, urn, input));
 }
 
-function isIgnored(side: ReportedResources, urn: string, path: string): boolean {
+function isIgnored(side: GateReportResourceData, urn: string, path: string): boolean {
   return side.lifecycles?.[urn]?.ignored?.some((ignoredPath) => isPathWithin(path, ignoredPath)) === true;
 }
 
 /** Checks whether either report hides the value at `path`, or a value that contains it. */
-function isHidden({ before, now }: ResourceComparison, urn: string, path: string): boolean {
+function isHidden({ before, now }: BaselineResourceComparison, urn: string, path: string): boolean {
   const paths = path.split(".").map((_, index, parts) => parts.slice(0, index + 1).join("."));
   return [before, now].some((side) =>
     paths.some((outerPath) => side.lifecycles?.[urn]?.guards?.[outerPath] === HIDDEN_VALUE_PLACEHOLDER),
@@ -86,7 +89,7 @@ function isHidden({ before, now }: ResourceComparison, urn: string, path: string
  * report without `release` stored fewer values, so a value that it lacks counts as unset only if the whole input is.
  */
 function readStoredValue(
-  { lifecycles, properties, release }: ReportedResources,
+  { lifecycles, properties, release }: GateReportResourceData,
   urn: string,
   path: string,
 ): SettingValue | undefined {
@@ -97,7 +100,7 @@ function readStoredValue(
 }
 
 /** Returns the old and new values of a resource's changed inputs, as far as the reports store them. */
-export function listChangedInputValues(comparison: ResourceComparison, urn: string): readonly SettingChange[] {
+export function listChangedInputValues(comparison: BaselineResourceComparison, urn: string): readonly SettingChange[] {
   const old = comparison.before.lifecycles?.[urn]?.guards ?? {};
   const current = comparison.now.lifecycles?.[urn]?.guards ?? {};
   return listDifferingKeys(old, current).flatMap((key) => {
@@ -113,7 +116,7 @@ export function listChangedInputValues(comparison: ResourceComparison, urn: stri
  * for which one report has no digest.
  */
 export function compareInputAtPath(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   path: string,
 ): "same" | "differs" | "unknown" {
@@ -137,9 +140,9 @@ const INPUTS_WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localS
  * Checks whether an input of an AWS resource that appears or disappears may be no change at all. An unset input may
  * have the provider's default, or keep the value that AWS has.
  */
-function mayBeDefault({ before, now }: ResourceComparison, urn: string, path: string): boolean {
+function mayBeDefault({ before, now }: BaselineResourceComparison, urn: string, path: string): boolean {
   if (!getResourceTypeFromUrn(urn).startsWith("aws:")) return false;
-  const readDigest = (side: ReportedResources): string | undefined =>
+  const readDigest = (side: GateReportResourceData): string | undefined =>
     path.includes(".") ? side.lifecycles?.[urn]?.nested?.[path] : side.properties?.[urn]?.[path];
   const old = readDigest(before) ?? UNSET_DIGEST;
   const current = readDigest(now) ?? UNSET_DIGEST;
@@ -152,7 +155,7 @@ function mayBeDefault({ before, now }: ResourceComparison, urn: string, path: st
  * Checks whether a resource takes its region from the AWS provider. It does unless it sets its own region or belongs to
  * a global service.
  */
-function usesProviderRegion({ now }: ResourceComparison, urn: string): boolean {
+function usesProviderRegion({ now }: BaselineResourceComparison, urn: string): boolean {
   const hasOwn = now.properties?.[urn]?.["region"] !== undefined;
   return (
     !hasOwn &&
@@ -169,7 +172,7 @@ const RENDERED_RELEASE_REPLACING_INPUTS = { always: ["name", "namespace"], somet
  * @param earlier The predictions for the resources that were registered before this one, by URN.
  */
 export function predictReplacement(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   earlier: ReadonlyMap<string, ReplacementPrediction>,
 ): ReplacementPrediction {
@@ -219,7 +222,7 @@ export function predictReplacement(
     mayBeReplacedWithSource(comparison, urn, source, earlier),
   );
   const mayUseChangedSecret =
-    current?.hasHiddenInput && (!isObject || mayHoldData(urn, current)) && now.secrets !== before.secrets;
+    current?.hasHiddenInput && (!isObject || resourceMayHoldData(urn, current)) && now.secrets !== before.secrets;
   const possiblePaths = [
     ...(risky.includes("*") || changed.includes(UNIDENTIFIED_INPUTS)
       ? changed
@@ -248,7 +251,7 @@ export function predictReplacement(
  * @param change The input's old and new value, if the reports store them.
  */
 function isReplacedByInput(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   path: string,
   alwaysReplaces: boolean,
@@ -264,13 +267,17 @@ function isReplacedByInput(
   return isCertain ? true : undefined;
 }
 
-function hasChangedTrigger({ before, now }: ResourceComparison, urn: string): boolean {
+function hasChangedTrigger({ before, now }: BaselineResourceComparison, urn: string): boolean {
   const old = before.lifecycles?.[urn]?.trigger;
   const current = now.lifecycles?.[urn]?.trigger;
   return old !== undefined && current !== undefined && old !== current;
 }
 
-function hasChangedProvider({ before, now }: ResourceComparison, urn: string, part: "region" | "target"): boolean {
+function hasChangedProvider(
+  { before, now }: BaselineResourceComparison,
+  urn: string,
+  part: "region" | "target",
+): boolean {
   const old = before.lifecycles?.[urn]?.provider;
   const current = now.lifecycles?.[urn]?.provider;
   return old !== undefined && current !== undefined && old[part] !== current[part];
@@ -280,14 +287,14 @@ function hasChangedProvider({ before, now }: ResourceComparison, urn: string, pa
  * Returns the inputs other than tags that the change removes from `ignoreChanges`. An ignored input may have any value
  * in AWS, which the deployment then overwrites.
  */
-function listNoLongerIgnoredInputs({ before, now }: ResourceComparison, urn: string): readonly string[] {
+function listNoLongerIgnoredInputs({ before, now }: BaselineResourceComparison, urn: string): readonly string[] {
   const ignored = before.lifecycles?.[urn]?.ignored ?? [];
   return ignored.filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
 }
 
 /** Checks whether a change of `source`, from which the resource `urn` takes an input, may replace that resource. */
 function mayBeReplacedWithSource(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   source: string,
   earlier: ReadonlyMap<string, ReplacementPrediction>,
@@ -299,7 +306,7 @@ function mayBeReplacedWithSource(
   // A Kubernetes object without data is replaced only with a source that is deleted before it is created again. Pulumi's
   // engine then first deletes every resource that the source's outputs could replace. To find those, it treats each
   // input that uses such an output as changed entirely.
-  if (getResourceTypeFromUrn(urn).startsWith("kubernetes:") && !mayHoldData(urn, current))
+  if (getResourceTypeFromUrn(urn).startsWith("kubernetes:") && !resourceMayHoldData(urn, current))
     return replacement.isDeletedFirst === true;
   // A replaced subnet or parameter group doesn't count, because data stores refer to it by name, and a new name shows
   // as a changed input of the store.
@@ -319,7 +326,7 @@ const NON_DISRUPTIVE_INSTANCE_INPUTS = ["disableApiTermination", "forceDestroy",
  * Returns the names of the instances and Auto Scaling groups that are removed, or that change in a way that can disrupt
  * nodes.
  */
-export function listPossiblyDisruptedNodes(comparison: ResourceComparison): readonly string[] {
+export function listPossiblyDisruptedNodes(comparison: BaselineResourceComparison): readonly string[] {
   const { before, machines, now } = comparison;
   const configurations = new Set(machines?.fields.flatMap(({ nodes }) => nodes));
   const isTouched = (urn: string): boolean => {
@@ -354,7 +361,7 @@ const NODE_DEPENDENCY_TYPES =
  * (`NODE_DEPENDENCY_TYPES`), because the nodes' own inputs don't show when one of those is replaced: offline, its ID
  * stays the same, and generated keys are random and so cannot be compared.
  */
-export function areNodesUnchanged(comparison: ResourceComparison): boolean {
+export function areNodesUnchanged(comparison: BaselineResourceComparison): boolean {
   const { before, machines, now } = comparison;
   const isKept = (urn: string): boolean =>
     getResourceTypeFromUrn(urn).startsWith("aws:autoscaling/")

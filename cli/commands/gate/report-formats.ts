@@ -3,7 +3,7 @@
 import type { StackEvaluation } from "../../evaluate/evaluation";
 import { readPalisadeVersion } from "../../lib/project";
 import type { BaselineDifference } from "./baseline";
-import { addRejectionsAsFindings, markNewFindingsMandatory, toImpactJson } from "./impact-formats";
+import { addUndeployableChangeFindings, markNewFindingsMandatory, toImpactJson } from "./impact-formats";
 import type { GateReport } from "./report";
 
 /** The result of one run of the gate, from which each output format is rendered. */
@@ -39,12 +39,12 @@ export function renderGateReport(
       return `${JSON.stringify({ ...report, passed, difference: difference && toDifferenceJson(difference) }, null, 2)}\n`;
     case "sarif": {
       const { buildSarifLog } = require("./sarif") as typeof import("./sarif");
-      const completed = addRejectionsAsFindings(markNewFindingsMandatory(report, difference), difference);
+      const completed = addUndeployableChangeFindings(markNewFindingsMandatory(report, difference), difference);
       return `${JSON.stringify(buildSarifLog(completed, readPalisadeVersion()), null, 2)}\n`;
     }
     case "junit": {
       const { renderJunitReport } = require("./junit") as typeof import("./junit");
-      return renderJunitReport(addRejectionsAsFindings(markNewFindingsMandatory(report, difference), difference));
+      return renderJunitReport(addUndeployableChangeFindings(markNewFindingsMandatory(report, difference), difference));
     }
     case "markdown": {
       const { renderPullRequestComment } = require("./markdown") as typeof import("./markdown");

@@ -1,13 +1,13 @@
 /**
  * Builds the gate's report on a stack, which `--format json` writes and a later run can use as its baseline. The report
- * contains the stack file's values, and the resource inputs that `readReportableValues` selects.
+ * contains the stack file's values, and the resource inputs that `pickInputValuesSafeToReport` selects.
  */
 
 import type { ConfigSnapshot } from "../../../model/change/config-snapshot";
 import { omitUndefined } from "../../../model/optional-properties";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { EvaluationFinding, FindingSourceLocation, StackEvaluation } from "../../evaluate/evaluation";
-import type { EvaluatedState } from "../../evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../evaluate/evaluator";
 import type { TypeCheckResult } from "../../evaluate/type-check";
 import type { ChartDigestsByUrn, ResourceLifecyclesByUrn } from "./lifecycle";
 import type { MachineConfigFieldDigests } from "./machine-fields";
@@ -68,7 +68,7 @@ const DIGEST_HEX_DIGITS = 32;
 export function buildGateReport(
   stack: string,
   from: string,
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
   evaluation: StackEvaluation,
   contents: ReportComparisonData = { flows: [], machines: {} },
 ): GateReport {

@@ -11,16 +11,16 @@ import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/s
 import { formatDocsPath } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { APPLICATION_NAMESPACE_TYPE, findOwningApplicationNamespace } from "./grants";
-import { mayHoldData } from "./lifecycle";
-import type { ReplacementPrediction, ReportedResources, ResourceComparison } from "./replacements";
+import { resourceMayHoldData } from "./lifecycle";
+import type { BaselineResourceComparison, GateReportResourceData, ReplacementPrediction } from "./replacements";
 import { compareInputAtPath, listChangedInputs, listChangedInputValues, predictReplacement } from "./replacements";
 import { toOptionDigestKey, toShortTypeName } from "./resource-changes";
-import { DATA_EXPIRY_TYPE_PATTERN, isDataStore } from "./resource-types";
-import { findDeletionProtectionInput, listValueChangeEffects } from "./value-changes";
+import { isDataStore, RETENTION_RESOURCE_TYPE_PATTERN } from "./resource-types";
+import { findDeletionProtectionInput, listEffectsOfInputChange } from "./value-changes";
 import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin } from "./values";
 
 /** The effect of a change on one resource. */
-export interface ResourceEffect extends ChangeEffect {
+export interface ChangeEffectOnResource extends ChangeEffect {
   readonly urn: string;
   /** The resource's inputs that cause the effect. */
   readonly inputs: readonly string[];
@@ -47,7 +47,9 @@ const DELETION_TEXT_BY_TYPE: Readonly<Record<string, string>> = {
  * Returns the effects of a change on resources. Each changed resource of a team gets at least one effect, unless the
  * ApplicationNamespace that created it gets the effect instead.
  */
-export function findResourceEffects(comparison: ResourceComparison): readonly ResourceEffect[] {
+export function findChangeEffectsOnResources(
+  comparison: BaselineResourceComparison,
+): readonly ChangeEffectOnResource[] {
   const { now, before, resources } = comparison;
   const replacements = new Map<string, ReplacementPrediction>();
   const namespaces = Object.keys({ ...before.resources, ...now.resources }).filter(
@@ -66,11 +68,11 @@ export function findResourceEffects(comparison: ResourceComparison): readonly Re
  * @param replacements The replacement predictions so far, to which this function adds the resource's own.
  */
 function findEffectsOnResource(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   namespaces: readonly string[],
   replacements: Map<string, ReplacementPrediction>,
-): readonly ResourceEffect[] {
+): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
   // Apart from data stores, stack file keys describe how Palisade's own resources change, so only their values and
   // protections are compared.
@@ -119,8 +121,8 @@ function findEffectsOnResource(
  * Returns the change of the access that a team's resource grants. Returns undefined if the grants are the same, or if
  * the baseline's release didn't record them.
  */
-function compareGrants({ before, now }: ResourceComparison, urn: string): SettingChange | undefined {
-  const readGrants = (side: ReportedResources): readonly string[] | undefined =>
+function compareGrants({ before, now }: BaselineResourceComparison, urn: string): SettingChange | undefined {
+  const readGrants = (side: GateReportResourceData): readonly string[] | undefined =>
     urn in side.resources ? side.lifecycles?.[urn]?.grants : [];
   const old = readGrants(before);
   const current = readGrants(now);
@@ -129,7 +131,7 @@ function compareGrants({ before, now }: ResourceComparison, urn: string): Settin
   return isSame ? undefined : { key: "access", before: old, after: current };
 }
 
-function classifyChange({ before, now }: ResourceComparison, urn: string): "added" | "changed" | "removed" {
+function classifyChange({ before, now }: BaselineResourceComparison, urn: string): "added" | "changed" | "removed" {
   if (!(urn in now.resources)) return "removed";
   return urn in before.resources ? "changed" : "added";
 }
@@ -138,12 +140,12 @@ function createEffect(
   urn: string,
   kind: ChangeEffect["kind"],
   text: string,
-  more: Partial<ResourceEffect> = {},
-): ResourceEffect {
+  more: Partial<ChangeEffectOnResource> = {},
+): ChangeEffectOnResource {
   return { urn, kind, text, causes: [], inputs: [], ...more };
 }
 
-function hasOption(side: ReportedResources, urn: string, option: string): boolean {
+function hasOption(side: GateReportResourceData, urn: string, option: string): boolean {
   return side.properties?.[urn]?.[toOptionDigestKey(option)] !== undefined;
 }
 
@@ -151,14 +153,14 @@ function hasOption(side: ReportedResources, urn: string, option: string): boolea
  * Checks whether a resource may hold data. Among Palisade's own resources, only the known data stores and namespaces
  * have data that it cannot create again.
  */
-function holdsData(side: ReportedResources, urn: string): boolean {
+function holdsData(side: GateReportResourceData, urn: string): boolean {
   return isFromStackFile(urn)
     ? isDataStore(urn) || getResourceTypeFromUrn(urn) === NAMESPACE_TYPE
-    : mayHoldData(urn, side.lifecycles?.[urn]);
+    : resourceMayHoldData(urn, side.lifecycles?.[urn]);
 }
 
 /** Returns the option or input that makes the deletion of a resource fail, or undefined if there is none. */
-function findDeletionBlocker(side: ReportedResources, urn: string, isProtected: boolean): string | undefined {
+function findDeletionBlocker(side: GateReportResourceData, urn: string, isProtected: boolean): string | undefined {
   if (isProtected) return "protect";
   if (hasOption(side, urn, "retainOnDelete") || isFromStackFile(urn)) return undefined;
   return findDeletionProtectionInput(side.lifecycles?.[urn]?.guards);
@@ -170,7 +172,7 @@ function createRejection(
   blocker: string,
   inputs: readonly string[],
   hint = "",
-): ResourceEffect {
+): ChangeEffectOnResource {
   const fix = isFromStackFile(urn)
     ? `first unprotect it in the state (${formatDocsPath("docs/guides/removal.md#remove-a-protected-resource")})`
     : `${hint}to have it ${verb}, first turn ${blocker} off, and deploy that`;
@@ -183,7 +185,10 @@ function createRejection(
 
 const isInHelmRelease = (urn: string): boolean => urn.includes("helm.sh/v3:Release$");
 
-function describeRemoval({ before, resources }: ResourceComparison, urn: string): readonly ResourceEffect[] {
+function describeRemoval(
+  { before, resources }: BaselineResourceComparison,
+  urn: string,
+): readonly ChangeEffectOnResource[] {
   const isRetained = hasOption(before, urn, "retainOnDelete");
   const blocker = findDeletionBlocker(before, urn, hasOption(before, urn, "protect"));
   const mayBeRenamed =
@@ -203,7 +208,7 @@ function describeRemoval({ before, resources }: ResourceComparison, urn: string)
  * Checks whether the program sets a resource's name, and sets the same one in both reports. Without a fixed name,
  * Pulumi gives a replacement a new one.
  */
-function keepsName({ before, now }: ResourceComparison, urn: string): boolean {
+function keepsName({ before, now }: BaselineResourceComparison, urn: string): boolean {
   const naming = new RegExp(
     `^(?:name|identifier|${toShortTypeName(urn).replace(/\W/g, "")}(?:Name|Id|Identifier)?)$`,
     "i",
@@ -215,14 +220,15 @@ function keepsName({ before, now }: ResourceComparison, urn: string): boolean {
 }
 
 function describeReplacement(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   replacement: ReplacementPrediction,
-): readonly ResourceEffect[] {
+): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
   const { is, inputs } = replacement;
   const hasData =
-    (holdsData(before, urn) || holdsData(now, urn)) && !DATA_EXPIRY_TYPE_PATTERN.test(getResourceTypeFromUrn(urn));
+    (holdsData(before, urn) || holdsData(now, urn)) &&
+    !RETENTION_RESOURCE_TYPE_PATTERN.test(getResourceTypeFromUrn(urn));
   if (is === "none" || (!hasData && !getResourceTypeFromUrn(urn).includes("/"))) return [];
   if (is === "possible" && isInHelmRelease(urn) && getResourceTypeFromUrn(urn).endsWith(":Secret")) return [];
   // A Helm release's ConfigMap is updated in place, because only Pulumi's provider replaces a ConfigMap for new data.
@@ -234,7 +240,7 @@ function describeReplacement(
   return hasData ? [...effects, describeDataLoss(before, urn, replacement)] : effects;
 }
 
-function createWarning(urn: string, text: string, inputs: readonly string[]): ResourceEffect {
+function createWarning(urn: string, text: string, inputs: readonly string[]): ChangeEffectOnResource {
   return createEffect(urn, "capacity", text, { inputs, isWarning: true });
 }
 
@@ -244,11 +250,11 @@ function toReplacementVerb({ is }: ReplacementPrediction): string {
 
 /** Returns the effect of a replacement apart from lost data: a rejection, a warning that `up` may fail, or a notice. */
 function describeDisruption(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   replacement: ReplacementPrediction,
   hasData: boolean,
-): readonly ResourceEffect[] {
+): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
   const { is, inputs, changesRegion, isDeletedFirst, onlyFollows } = replacement;
   const type = getResourceTypeFromUrn(urn);
@@ -267,7 +273,7 @@ function describeDisruption(
     const text = `${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`;
     return [createWarning(urn, text, inputs)];
   }
-  if (hasData || DATA_EXPIRY_TYPE_PATTERN.test(type)) return [];
+  if (hasData || RETENTION_RESOURCE_TYPE_PATTERN.test(type)) return [];
   const kind = toEffectKind(type);
   if (onlyFollows !== undefined && type.startsWith("kubernetes:")) {
     return [createEffect(urn, kind, "may be deleted and created again", { inputs, deletedWith: onlyFollows })];
@@ -276,7 +282,11 @@ function describeDisruption(
 }
 
 /** Returns what a certain or possible replacement does to the data of a resource. */
-function describeDataLoss(before: ReportedResources, urn: string, replacement: ReplacementPrediction): ResourceEffect {
+function describeDataLoss(
+  before: GateReportResourceData,
+  urn: string,
+  replacement: ReplacementPrediction,
+): ChangeEffectOnResource {
   const { is, inputs, isDeletedFirst } = replacement;
   if (is === "possible" || getResourceTypeFromUrn(urn).endsWith(":StatefulSet")) {
     const order = isDeletedFirst ? " (deleted first)" : "";
@@ -293,10 +303,10 @@ function describeDataLoss(before: ReportedResources, urn: string, replacement: R
 
 /** Returns the effects of a resource's changed values, and of its removed `protect` and `retainOnDelete` options. */
 function describeValueAndProtectionChanges(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   replacement?: ReplacementPrediction,
-): readonly ResourceEffect[] {
+): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
   // Palisade's certificates are exempt, because a rotation unprotects them and they can be issued again from their
   // keys.
@@ -311,7 +321,7 @@ function describeValueAndProtectionChanges(
       }),
     );
   const effects = listChangedInputValues(comparison, urn)
-    .flatMap((change) => listValueChangeEffects(getResourceTypeFromUrn(urn), change, now.lifecycles?.[urn]?.guards))
+    .flatMap((change) => listEffectsOfInputChange(getResourceTypeFromUrn(urn), change, now.lifecycles?.[urn]?.guards))
     // Effects of a new size or version don't apply to a replaced resource, because its replacement can have any size
     // and version.
     .filter(({ kind }) => (kind !== "rejected" && kind !== "capacity") || replacement?.is !== "certain");
@@ -345,10 +355,10 @@ function toEffectKind(type: string): ChangeEffect["kind"] {
  * decides which section of the pull request comment shows it.
  */
 function describeRemainingChange(
-  comparison: ResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
-  found: readonly ResourceEffect[],
-): readonly ResourceEffect[] {
+  found: readonly ChangeEffectOnResource[],
+): readonly ChangeEffectOnResource[] {
   const { before, now, resources } = comparison;
   const type = getResourceTypeFromUrn(urn);
   const old = before.lifecycles?.[urn];
@@ -375,7 +385,7 @@ function describeRemainingChange(
   if (verb !== "removed" && NODE_DISRUPTING_TYPES.test(type)) return toEffects("nodes", "may terminate or drain nodes");
   // An expiry rule doesn't count if the same change creates its data store, because there is nothing to delete yet.
   const mayCoverExistingData = current?.sources?.some((source) => source in before.resources) !== false;
-  if (verb !== "removed" && DATA_EXPIRY_TYPE_PATTERN.test(type) && mayCoverExistingData) {
+  if (verb !== "removed" && RETENTION_RESOURCE_TYPE_PATTERN.test(type) && mayCoverExistingData) {
     const isVersioned = current?.guards?.["versioningConfiguration.status"] === "Enabled";
     if (isVersioned && !changed.includes("bucket")) return toEffects("in-place", verb);
     const rises = listChangedInputValues(comparison, urn).map((value) => Number(value.after) > Number(value.before));

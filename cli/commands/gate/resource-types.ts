@@ -123,5 +123,5 @@ export function isStatelessType(type: string): boolean {
 }
 
 /** Matches the resource types that set how long another resource keeps its data. */
-export const DATA_EXPIRY_TYPE_PATTERN =
+export const RETENTION_RESOURCE_TYPE_PATTERN =
   /^aws:.*(?:Lifecycle(?:Policy|Configuration)|BucketVersioning|BackupPolicy|backup\/plan:)/;

@@ -4,7 +4,7 @@ import { getResourceNameFromUrn } from "../../../model/state";
 import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import { POLICIES } from "../../../policy/catalogue";
 import type { FindingSourceLocation } from "../../evaluate/evaluation";
-import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
 import { createFindingLocator } from "./locations";
 import type { GateReport, ReportedFinding } from "./report";
 
@@ -43,7 +43,9 @@ export function buildSarifLog(report: GateReport, version: string): Log {
             toolExecutionNotifications: [
               ...report.warnings,
               ...describeNetworkAssumptions(report.assumptions).map((sentence) => `Assumed: ${sentence}.`),
-              ...describeUnevaluatedItems(report.notEvaluated).map((sentence) => `Not evaluated: ${sentence}.`),
+              ...describePolicyAndCostCoverageGaps(report.notEvaluated).map(
+                (sentence) => `Not evaluated: ${sentence}.`,
+              ),
             ].map((text) => ({ level: "warning", message: { text } })),
           },
         ],

@@ -13,8 +13,13 @@ import { isFromStackFile } from "../../../policy/stack/origin";
 import { listBlockingFindings } from "../../evaluate/evaluation";
 import { describeValuesNotReadOffline } from "../../evaluate/not-evaluated";
 import { formatCountWithNoun, groupIdenticalFindings, sortFindingsBySeverity } from "../../lib/render/findings";
-import { type BaselineDifference, describeLoweredPolicy } from "./baseline";
-import { describeEffects, formatResourceNamesByType, formatTruncatedList, type TextFormatter } from "./effect-text";
+import { type BaselineDifference, describeWeakenedPolicy } from "./baseline";
+import {
+  describeChangeEffects,
+  formatResourceNamesByType,
+  formatTruncatedList,
+  type TextFormatter,
+} from "./effect-text";
 import type { ChangeImpact } from "./impact";
 import type { GateReport, ReportedFinding } from "./report";
 
@@ -55,11 +60,15 @@ export function summarizeGateReport(
   }
   const { fresh, worsened, repeated, advice, impact, warnings } = difference;
   const risks = impact.effects.filter((effect) => "isWarning" in effect);
-  const warned = [...describeEffects(risks, style), ...describeFindings(advice, style), ...warnings.map(style.text)];
+  const warned = [
+    ...describeChangeEffects(risks, style),
+    ...describeFindings(advice, style),
+    ...warnings.map(style.text),
+  ];
   const shown = new Set<SettingChange>();
   const select = (...kinds: readonly EffectKind[]): readonly string[] => {
     const effects = impact.effects.filter((effect) => kinds.includes(effect.kind) && !risks.includes(effect));
-    const lines = describeEffects(effects, style, shown);
+    const lines = describeChangeEffects(effects, style, shown);
     for (const cause of effects.flatMap(({ causes }) => causes)) shown.add(cause);
     return lines;
   };
@@ -77,7 +86,7 @@ export function summarizeGateReport(
       lines: [...describeSuppressedAndLowered(difference, style), ...advisePin(report, difference, style)],
     },
     { title: "Warnings", lines: warned },
-    { title: "Cannot be undone", lines: describeEffects(impact.irreversible, style) },
+    { title: "Cannot be undone", lines: describeChangeEffects(impact.irreversible, style) },
     { title: "Data", lines: select("data") },
     { title: "Access and protections", lines: select("access", "protection") },
     ...(isDeployable
@@ -146,7 +155,7 @@ function describeRejections({ rejected }: ChangeImpact, style: TextFormatter): r
   const keys = (names.length > 3 ? ["*"] : names).map((key) => `${JSON.stringify(key)}: REASON`);
   const entry = style.code(`acceptedChanges: { ${keys.join(", ")} }`);
   return [
-    ...describeEffects(rejected, style),
+    ...describeChangeEffects(rejected, style),
     `If the baseline is not what runs (never deployed, a failed upgrade, an unprotected resource), write ${entry} with a new reason in ${style.code("palisade:protection")}`,
   ];
 }
@@ -183,9 +192,9 @@ function describeSuppressedAndLowered(
   return [
     ...[...entries].flatMap(([entry, same]) => describeFindings(same, style).map((line) => `${line} ${entry}`)),
     ...impact.accepted.flatMap(({ effect: { fix: _, ...effect }, reason }) =>
-      describeEffects([effect], style).map((line) => `${line}. Accepted: ${text(reason)}`),
+      describeChangeEffects([effect], style).map((line) => `${line}. Accepted: ${text(reason)}`),
     ),
-    ...[...groupByKey(lowered, describeLoweredPolicy)].map(
+    ...[...groupByKey(lowered, describeWeakenedPolicy)].map(
       ([what, same]) => `${formatTruncatedList(same.map(({ policy }) => code(policy)))} ${what}`,
     ),
     ...describeFindings(hidden, style).map((line) => `No longer reported: ${line}`),
@@ -231,13 +240,13 @@ function describeOtherChanges({ impact }: BaselineDifference, style: TextFormatt
   const inPlace = impact.effects.filter(
     ({ kind, causes }) => kind === "in-place" && causes[0]?.key !== "protection.acceptedChanges",
   );
-  const plain = describeEffects(
+  const plain = describeChangeEffects(
     inPlace.filter(({ text }) => text === ""),
     style,
   );
   return [
     ...bootstrap.map(({ text }) => `The change ${style.text(text)}`),
-    ...describeEffects(
+    ...describeChangeEffects(
       inPlace.filter(({ text }) => text !== ""),
       style,
     ),

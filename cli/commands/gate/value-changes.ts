@@ -130,7 +130,7 @@ export function findDeletionProtectionInput(values: InputValuesByPath = {}): str
 }
 
 /** Returns the effects of one input's changed value. `now` holds the resource's values after the change. */
-export function listValueChangeEffects(
+export function listEffectsOfInputChange(
   type: string,
   change: SettingChange,
   now: InputValuesByPath = {},

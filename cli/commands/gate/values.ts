@@ -69,7 +69,7 @@ function flattenElement(value: unknown): readonly unknown[] {
  * Returns the input values that are safe to store in a report: numbers, booleans, well-known strings and IAM
  * permissions.
  */
-export function readReportableValues(inputs: object, above: readonly string[] = []): InputValuesByPath {
+export function pickInputValuesSafeToReport(inputs: object, above: readonly string[] = []): InputValuesByPath {
   const entries = Object.entries(inputs).flatMap(
     ([name, rawValue]): readonly (readonly [string, InputValuesByPath[string]])[] => {
       // Cognito's deletion protection is the word "ACTIVE", which is stored as true like that of other services.
@@ -80,7 +80,7 @@ export function readReportableValues(inputs: object, above: readonly string[] = 
       if (value === UNKNOWN_VALUE_MARKER || (isObject(value) && PULUMI_SIGNATURE_KEY in value))
         return [[path, HIDDEN_VALUE_PLACEHOLDER]];
       if (isObject(value) && "Statement" in value) return [[path, listPermissions(value["Statement"])]];
-      if (typeof value === "object") return Object.entries(readReportableValues(value ?? {}, [...above, name]));
+      if (typeof value === "object") return Object.entries(pickInputValuesSafeToReport(value ?? {}, [...above, name]));
       if (typeof value === "string") return SHOWN_STRING_PATHS.test(path) ? [[path, value]] : [];
       return typeof value === "number" || typeof value === "boolean" ? [[path, value]] : [];
     },

@@ -8,7 +8,7 @@ import { parseKeyRotation } from "../../../config/schema/keys-schema";
 import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
 import { type IsolateOptions as IsolateChoices, planNodeIsolation } from "../../../operations/incidents/isolate";
 import { planTalosCaRevocation } from "../../../operations/incidents/revoke";
-import { formatKeyGenerationLine } from "../../../pki/ca-text";
+import { formatKeyGenerationNumberLine } from "../../../pki/ca-text";
 import { formatJoinTokens } from "../../../pki/join-tokens";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -50,7 +50,7 @@ async function printTalosCa(environment: string, options: RevokeOptions): Promis
   }
   const { config } = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
   const bundle = await new ClusterAccessLookups(config).bundle();
-  const generation = formatKeyGenerationLine(parseKeyRotation(config.keys?.rotation).issuing);
+  const generation = formatKeyGenerationNumberLine(parseKeyRotation(config.keys?.rotation).issuing);
   process.stdout.write(
     `${bundle.certs.os.crt}${bundle.certs.os.key.trimEnd()}\n${generation}${formatJoinTokens(bundle)}`,
   );

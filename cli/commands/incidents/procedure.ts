@@ -14,13 +14,13 @@ import type { RunningEnvironment } from "../../../operations/running-environment
 import { formatErrorMessage } from "../../../operations/step-error";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
 import { confirmByEnvironmentName } from "../../lib/prompt";
 import { printNotice, withProgress } from "../../lib/terminal";
 import { withDeployedEnvironment } from "../access/deployed";
 import { addPulumiLockChecks } from "./lock";
 
-export interface IncidentOptions extends ConfigOption {
+export interface IncidentOptions extends ConfigFileOption {
   readonly yes?: true;
 }
 

@@ -5,7 +5,7 @@ import { omitUndefined } from "../../../model/optional-properties";
 import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
 import type { BackupSelection } from "../../../operations/backup/source";
 import { planRebuild } from "../../../operations/incidents/rebuild";
-import { adaptDeployedForRebuild, createRebuildOperations } from "../../../operations/incidents/rebuild-operations";
+import { adaptEnvironmentForRebuild, createRebuildOperations } from "../../../operations/incidents/rebuild-operations";
 import {
   checkBackupWithoutDownload,
   downloadAndVerifyBackup,
@@ -17,7 +17,7 @@ import {
   type BackupLoader,
   type RebuildOptions as RebuildChoices,
   type RestorableSnapshot,
-  SURVIVOR_BACKUP_OPTION,
+  SURVIVING_MEMBER_BACKUP_ID,
 } from "../../../operations/incidents/rebuild-source";
 import { listSecretboxKeys } from "../../../pki/bundle";
 import { loadEnvironmentLeniently } from "../../lib/environment";
@@ -34,13 +34,13 @@ export type RebuildCommandOptions = IncidentOptions &
 export function runRebuildCommand(environment: string, options: RebuildCommandOptions): Promise<number> {
   const selectsEarlierBackup =
     (options.from ?? options.region ?? options.secondAccount ?? options.before) !== undefined;
-  if (options.backup === SURVIVOR_BACKUP_OPTION && selectsEarlierBackup) {
+  if (options.backup === SURVIVING_MEMBER_BACKUP_ID && selectsEarlierBackup) {
     throw new ExpectedError(
-      `--backup ${SURVIVOR_BACKUP_OPTION}: restores no earlier backup; omit --before, --from, --region and --second-account`,
+      `--backup ${SURVIVING_MEMBER_BACKUP_ID}: restores no earlier backup; omit --before, --from, --region and --second-account`,
     );
   }
   return runIncidentProcedure("rebuild", environment, options, async (opened) => {
-    const deployed = adaptDeployedForRebuild(opened);
+    const deployed = adaptEnvironmentForRebuild(opened);
     const { config } = deployed;
     const owner = options.from === undefined ? config : loadEnvironmentLeniently({ environment: options.from }).config;
     const loadFile = async (file: string): Promise<RestorableSnapshot> => {

@@ -92,7 +92,7 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
     vpcNotes.push(...pinned.notes);
   }
   if (lookups !== undefined) {
-    const resolved = await withProgress(lookups.resolveUnverifiedValues(text, check().config));
+    const resolved = await withProgress(lookups.lookUpUnverifiedValuesInAws(text, check().config));
     text = replaceUnverifiedValues(text, resolved.values);
     problems.push(...resolved.problems);
   }

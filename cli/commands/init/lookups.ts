@@ -8,7 +8,7 @@ import { listRegionZones } from "../../../config/schema/regions";
 import type { AmiSelector, StackConfig } from "../../../config/schema/schema";
 import { listZonesWithRequiredTiers } from "../../../model/network/vpc-layout";
 import { describeMissingAmi, findNewestAmi, listInstanceTypesByZone } from "../../lib/aws/catalog";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import {
   BASTION_AMI_NAME_PATTERN,
@@ -20,7 +20,7 @@ import {
 import { findUnverifiedValues, type StringOrList, type UnverifiedValue } from "./unverified-values";
 
 /** The result of looking up a stack file's unverified values. */
-export interface ResolvedStackValues {
+export interface StackFileValueLookupResult {
   /** The verified values, by stack file key. */
   readonly values: ReadonlyMap<string, StringOrList>;
   /** The reasons why the remaining values stay unverified. */
@@ -31,13 +31,13 @@ export interface ResolvedStackValues {
  * Looks up each value that is marked as unverified in `text`. A value that works in the account is kept, because the
  * user may have chosen it. The caller must have checked that the credentials belong to the stack file's account.
  */
-export async function resolveUnverifiedValues(
+export async function lookUpUnverifiedValuesInAws(
   text: string,
   config: StackConfig,
   alarmEmail?: string,
-): Promise<ResolvedStackValues> {
+): Promise<StackFileValueLookupResult> {
   const marks = findUnverifiedValues(text);
-  const ec2 = createAccountSetupClient(EC2, config.account);
+  const ec2 = createRetryingAwsClient(EC2, config.account);
   let placement: Promise<ReadonlyMap<string, StringOrList>> | undefined;
   let bastion: Promise<Ami> | undefined;
   const resolve = async ({ key, value }: UnverifiedValue): Promise<StringOrList | undefined> => {
@@ -172,7 +172,7 @@ async function resolveImage(
  * environment's, and "own" otherwise.
  */
 async function resolveDetector({ account, environment }: StackConfig): Promise<string> {
-  const guardDuty = createAccountSetupClient(GuardDuty, account);
+  const guardDuty = createRetryingAwsClient(GuardDuty, account);
   const [DetectorId] = (await guardDuty.listDetectors()).DetectorIds ?? [];
   if (DetectorId === undefined) return "own";
   // A detector that an earlier `pulumi up` has created must stay "own", because "existing" would delete it.
@@ -183,7 +183,7 @@ async function resolveDetector({ account, environment }: StackConfig): Promise<s
 /** Returns the IPv4 CIDR blocks of all VPCs in the region. */
 export function listVpcCidrsInRegion(region: string): Promise<readonly string[]> {
   return collectPageItems(
-    paginateDescribeVpcs({ client: createAccountSetupClient(EC2, { region }) }, {}),
+    paginateDescribeVpcs({ client: createRetryingAwsClient(EC2, { region }) }, {}),
     ({ Vpcs = [] }) =>
       Vpcs.flatMap((vpc) => vpc.CidrBlockAssociationSet ?? []).flatMap(({ CidrBlock }) => CidrBlock ?? []),
   );

@@ -8,7 +8,7 @@ import type { StackConfig } from "../../../config/schema/schema";
 import type { SettingPath, StackFileSettings } from "./standby-text";
 
 /** The standby's name and location, and the options of `init` that affect its settings. */
-export interface StandbyTarget {
+export interface StandbyEnvironmentOptions {
   readonly environment: string;
   readonly account: string;
   readonly region: string;
@@ -27,7 +27,7 @@ export interface StandbyTarget {
  */
 export class StandbySettingsDraft {
   readonly primary: StackConfig;
-  readonly target: StandbyTarget;
+  readonly target: StandbyEnvironmentOptions;
   readonly settings: StackFileSettings;
   /** The keys to mark as unverified, so that `bootstrap` looks up their values. */
   readonly marks: string[] = [];
@@ -36,7 +36,7 @@ export class StandbySettingsDraft {
   /** The lines of an error that asks for values which only the user knows. */
   readonly questions: string[] = [];
 
-  constructor(primary: StackConfig, settings: StackFileSettings, target: StandbyTarget) {
+  constructor(primary: StackConfig, settings: StackFileSettings, target: StandbyEnvironmentOptions) {
     this.primary = primary;
     this.target = target;
     this.settings = structuredClone(settings);

@@ -2,7 +2,7 @@
  * Derives the network settings of a standby. A setting of the primary that the standby can't use is removed if that
  * only closes a network path. Otherwise the user has to give a new value.
  */
-import { isBehindTransitGateway, listCollectorAndMirrorCidrs } from "../../../config/rules/collector-and-mirrors";
+import { isBehindTransitGateway, listSiemAndRegistryMirrorCidrs } from "../../../config/rules/collector-and-mirrors";
 import { hasTransitGatewayDestination } from "../../../config/rules/egress";
 import { listGateways } from "../../../config/schema/gateways";
 import { listRegionZones } from "../../../config/schema/regions";
@@ -86,7 +86,7 @@ function deriveTransitGateway(draft: StandbySettingsDraft): void {
     primary.network.nat === "transit-gateway" ||
     primary.applications.cidrs.length > 0 ||
     hasTransitGatewayDestination(primary) ||
-    listCollectorAndMirrorCidrs(primary).some(({ block }) => isBehindTransitGateway(primary, block));
+    listSiemAndRegistryMirrorCidrs(primary).some(({ block }) => isBehindTransitGateway(primary, block));
   if (isNeeded) {
     draft.require(key, `the cluster depends on networks behind it, and needs one in ${draft.target.region}`, "tgw-ID");
     return;

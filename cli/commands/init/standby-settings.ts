@@ -3,7 +3,7 @@
  * primary's.
  */
 
-import { formatPathBelowKey } from "../../../config/read/redacted-text";
+import { formatNestedConfigKeyPath } from "../../../config/read/redacted-text";
 import { isObject } from "../../../config/read/schema-walk";
 import { isClusterSpecificSecret } from "../../../config/read/standby-secrets";
 import { getPhysicalName } from "../../../model/names";
@@ -66,7 +66,8 @@ function removeSecrets({ settings, target }: StandbySettingsDraft): readonly str
     if (Array.isArray(value)) return value.map((item, index) => strip(item, key, [...path, index]) ?? "");
     if (!isObject(value)) return value;
     if (Object.keys(value).join() === "secure") {
-      const name = path.length === 0 ? formatPathBelowKey(key, []) : `--path '${formatPathBelowKey(key, path)}'`;
+      const name =
+        path.length === 0 ? formatNestedConfigKeyPath(key, []) : `--path '${formatNestedConfigKeyPath(key, path)}'`;
       commands.push(`${formatCliCommand("shell", target.environment)} -- pulumi config set --secret ${name}`);
       return undefined;
     }

@@ -4,7 +4,7 @@ import { qualifyConfigKey } from "../../../config/read/project-file";
 import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
 import { normalizeLineEnds } from "../../../config/read/stack-yaml";
 import { isSameJsonValue } from "../upgrade/stack-edits";
-import { UNVERIFIED_MARK } from "./unverified-values";
+import { UNVERIFIED_VALUE_YAML_COMMENT } from "./unverified-values";
 
 /** The values below `config` in a stack file, by their key with its namespace, such as "palisade:network". */
 export type StackFileSettings = Record<string, unknown>;
@@ -73,7 +73,7 @@ export class StandbyStackFileEditor {
     // line.
     for (const parent of nodes) if (isMap(parent) || isSeq(parent)) parent.flow = false;
     if (isSeq(node)) node.flow = true;
-    node.comment = UNVERIFIED_MARK.slice(1);
+    node.comment = UNVERIFIED_VALUE_YAML_COMMENT.slice(1);
   }
 
   /**

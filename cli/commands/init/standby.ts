@@ -133,7 +133,7 @@ export async function runInitStandbyCommand(options: InitStandbyOptions, folder:
     draft.notes.push(...pinned.notes);
   }
   if (lookups !== undefined) {
-    const resolved = await withProgress(lookups.resolveUnverifiedValues(text, check().config));
+    const resolved = await withProgress(lookups.lookUpUnverifiedValuesInAws(text, check().config));
     text = replaceUnverifiedValues(text, resolved.values);
     problems.push(...resolved.problems);
   }

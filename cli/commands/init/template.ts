@@ -1,5 +1,5 @@
 /** The templates of the files that the `init` command creates in a team's project. */
-import { NEW_ACCOUNT_LAMBDA_MEMORY_MIB } from "../../../config/schema/backups-schema";
+import { NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB } from "../../../config/schema/backups-schema";
 import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
 import { getArnPartition, listRegionZones } from "../../../config/schema/regions";
 import { NEWEST_REQUIREMENTS_PIN } from "../../../config/schema/requirements";
@@ -13,7 +13,7 @@ import {
   DEFAULT_BASTION_AMI_NAME,
   PLACEHOLDER_ALARM_EMAIL,
 } from "./defaults";
-import { formatYamlValue, UNVERIFIED_MARK } from "./unverified-values";
+import { formatYamlValue, UNVERIFIED_VALUE_YAML_COMMENT } from "./unverified-values";
 
 /** The values that are filled into the templates of a new environment. */
 export interface EnvironmentTemplateValues {
@@ -137,9 +137,9 @@ function renderStackFile(values: EnvironmentTemplateValues): string {
 # ${formatDocsPath("docs/reference/configuration.md")} explains every key.
 config:
   palisade:account:
-    id: "${account}" ${UNVERIFIED_MARK}
+    id: "${account}" ${UNVERIFIED_VALUE_YAML_COMMENT}
     region: ${region}
-    zones: ${formatYamlValue(listRegionZones(region).slice(0, zones))} ${UNVERIFIED_MARK}${replicas}
+    zones: ${formatYamlValue(listRegionZones(region).slice(0, zones))} ${UNVERIFIED_VALUE_YAML_COMMENT}${replicas}
     # Limits for the IAM roles that the stack creates. bootstrap creates the policies.
     permissionsBoundaryArn: ${policies}-boundary
     podBoundaryArn: ${policies}-pod-boundary
@@ -153,23 +153,23 @@ config:
   palisade:access:
     # Users reach the cluster through AWS Session Manager; no port is open to the internet.
     bastion:
-      instanceType: ${chooseInstanceType("bastion", region)} ${UNVERIFIED_MARK}
+      instanceType: ${chooseInstanceType("bastion", region)} ${UNVERIFIED_VALUE_YAML_COMMENT}
       image:
-        owner: "${chooseBastionAmiOwner(region)}" ${UNVERIFIED_MARK}
-        name: ${DEFAULT_BASTION_AMI_NAME} ${UNVERIFIED_MARK}
+        owner: "${chooseBastionAmiOwner(region)}" ${UNVERIFIED_VALUE_YAML_COMMENT}
+        name: ${DEFAULT_BASTION_AMI_NAME} ${UNVERIFIED_VALUE_YAML_COMMENT}
   palisade:talos:
     version: v1.14.1${hasOfficialImage ? "" : ownImage}
     image:
       owner: "${hasOfficialImage ? TALOS_AMI_OWNER_ACCOUNT_ID : account}"
-      name: talos-v1.14.1-${region}-amd64 ${UNVERIFIED_MARK}
+      name: talos-v1.14.1-${region}-amd64 ${UNVERIFIED_VALUE_YAML_COMMENT}
   palisade:kubernetes:
     version: "1.36.2"${sections}
   palisade:backups:
     # init wrote their identities to ${AGE_IDENTITIES_FOLDER}${environment}.
     recipients: [${identities.snapshots.recipient}]
     secretsRecipients: [${identities.secrets.recipient}]
-    # A new AWS account may allow Lambda functions only ${NEW_ACCOUNT_LAMBDA_MEMORY_MIB} MiB. Without this key, backups get a whole vCPU.
-    memoryMiB: ${NEW_ACCOUNT_LAMBDA_MEMORY_MIB}
+    # A new AWS account may allow Lambda functions only ${NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB} MiB. Without this key, backups get a whole vCPU.
+    memoryMiB: ${NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB}
   palisade:tags:
     # Change these to yours.
     owner: platform
@@ -191,7 +191,7 @@ interface TemplateVariant {
  * GB of memory each.
  */
 function buildTrialVariant({ region, alarmEmail }: EnvironmentTemplateValues): TemplateVariant {
-  const instanceType = `${chooseInstanceType("trial", region)} ${UNVERIFIED_MARK}`;
+  const instanceType = `${chooseInstanceType("trial", region)} ${UNVERIFIED_VALUE_YAML_COMMENT}`;
   return {
     summary: "a small cluster to try things out. Nothing in it is protected from deletion.",
     zones: 1,
@@ -221,7 +221,7 @@ function buildTrialVariant({ region, alarmEmail }: EnvironmentTemplateValues): T
 }
 
 function buildProductionVariant({ region, alarmEmail }: EnvironmentTemplateValues): TemplateVariant {
-  const instanceType = `${chooseInstanceType("production", region)} ${UNVERIFIED_MARK}`;
+  const instanceType = `${chooseInstanceType("production", region)} ${UNVERIFIED_VALUE_YAML_COMMENT}`;
   return {
     summary: "a cluster that survives the loss of a zone, and is protected from deletion.",
     zones: 3,
@@ -245,9 +245,9 @@ function buildProductionVariant({ region, alarmEmail }: EnvironmentTemplateValue
   palisade:logs:
     retentionDays: 400
     # Each address has to confirm a message from AWS.
-    alarmEmails: ${alarmEmail === undefined ? `[${PLACEHOLDER_ALARM_EMAIL}] ${UNVERIFIED_MARK}` : formatYamlValue([alarmEmail])}
+    alarmEmails: ${alarmEmail === undefined ? `[${PLACEHOLDER_ALARM_EMAIL}] ${UNVERIFIED_VALUE_YAML_COMMENT}` : formatYamlValue([alarmEmail])}
     # "own" creates the region's GuardDuty detector, "existing" uses the one that is there.
-    threatDetection: own ${UNVERIFIED_MARK}
+    threatDetection: own ${UNVERIFIED_VALUE_YAML_COMMENT}
   palisade:protection:
     deletionProtection: true`,
   };

@@ -4,7 +4,7 @@
  */
 import { isMap, isNode, isSeq, parseDocument } from "yaml";
 
-export const UNVERIFIED_MARK = "# unverified";
+export const UNVERIFIED_VALUE_YAML_COMMENT = "# unverified";
 
 export type StringOrList = string | readonly string[];
 
@@ -24,7 +24,8 @@ export function findUnverifiedValues(text: string): readonly UnverifiedValue[] {
     if (isMap(node)) return node.items.flatMap((pair) => walk(pair.value, `${key}.${String(pair.key)}`));
     if (isSeq(node) && !node.flow) return node.items.flatMap((item, index) => walk(item, `${key}[${index}]`));
     const [start = 0, end = 0] = node.range ?? [];
-    const [mark] = new RegExp(`^[ \\t]+${UNVERIFIED_MARK}[ \\t]*(?=\\r?\\n|$)`).exec(text.slice(end)) ?? [];
+    const [mark] =
+      new RegExp(`^[ \\t]+${UNVERIFIED_VALUE_YAML_COMMENT}[ \\t]*(?=\\r?\\n|$)`).exec(text.slice(end)) ?? [];
     if (mark === undefined) return [];
     const value = node.toJSON() as StringOrList;
     return [{ key: key.replace(/^\.(?:palisade:)?/, ""), value, range: [start, end, end + mark.length] }];

@@ -18,14 +18,14 @@ import {
   POD_AND_SERVICE_CIDR_KEYS,
 } from "../../../model/network/vpc-layout";
 import { omitUndefined } from "../../../model/optional-properties";
-import { findForeignInterfaceProblems } from "../../../operations/network/check-vpc";
+import { findOtherWorkloadEniProblems } from "../../../operations/network/check-vpc";
 import { type DescribedVpc, describeVpc, listVpcCidrBlocks } from "../../../operations/network/describe-vpc";
 import {
   type ExistingVpcSettings,
   findVpcProblems,
   listActiveSubnetRoutes,
 } from "../../../operations/network/vpc-problems";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { listCidrsInStackFile, readRawStackFileSection } from "../../lib/stack-sections";
@@ -80,7 +80,7 @@ export async function addExistingVpcSettings(
     ...parseSubnetsOptions(options.subnets ?? []),
   ]);
 
-  const ec2 = createAccountSetupClient(EC2, account);
+  const ec2 = createRetryingAwsClient(EC2, account);
   const described = await withProgress(describeVpc(ec2, vpcId, [...given.values()].flat()));
   if (described === undefined) {
     throw new ExpectedError(
@@ -136,7 +136,7 @@ export async function addExistingVpcSettings(
     });
   }
   if (loaded !== undefined) {
-    const found = await withProgress(findForeignInterfaceProblems(ec2, loaded.config, loaded.plan));
+    const found = await withProgress(findOtherWorkloadEniProblems(ec2, loaded.config, loaded.plan));
     problems.push(...found.problems);
     notes.push(
       ...found.warnings.map((warning) => `Warning: ${formatProblem(replaceKeysWithOptions(warning, subnets))}.`),

@@ -9,13 +9,13 @@ import { listAllMachinePlans } from "../../../model/machine/plan";
 import { encodeUserData, renderCanonicalDocuments, USER_DATA_LIMIT_BYTES } from "../../../model/user-data";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
 import { writePrivateFolder } from "../../lib/private-folder";
 import { handlePendingSignals } from "../../lib/run-command";
 import { formatHeading, printLines, renderTerminalTable, terminalColors } from "../../lib/terminal";
 import { readBundleFile } from "../secrets/bundle-file";
 
-export interface MachineConfigsOptions extends ConfigOption {
+export interface MachineConfigsOptions extends ConfigFileOption {
   /** The file with the secrets bundle in talosctl's format, plain or encrypted with age. */
   readonly secrets: string;
   /** The age identity file that decrypts an encrypted bundle. */

@@ -20,7 +20,7 @@ import { clearProgressLine, printNotice, showProgressLine } from "../../lib/term
 import { type BaselineReport, parseBaselineReport } from "../gate/baseline";
 import { evaluateStackForGate, loadStackToEvaluate } from "../gate/gate";
 import { renderChangeSummary } from "../gate/text";
-import { findChangedLockfile, linkInstalledPackages } from "./base-packages";
+import { findChangedLockfile, linkPackagesIntoBaseCheckout } from "./base-packages";
 
 /** The supported lockfiles, each with the command that installs packages from it. */
 const INSTALL_COMMANDS = [
@@ -84,7 +84,7 @@ async function evaluateCommit(commit: string, environment: string, ref: string):
   const changed = folders.find((candidate) => findChangedLockfile(candidate, locate(candidate)) !== undefined);
   if (changed === undefined) {
     for (const packageFolder of folders)
-      linkInstalledPackages(join(packageFolder, "node_modules"), repositoryRoot, tree);
+      linkPackagesIntoBaseCheckout(join(packageFolder, "node_modules"), repositoryRoot, tree);
   } else {
     await installEarlierPackages(changed, locate(changed), ref);
   }

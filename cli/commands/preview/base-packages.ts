@@ -18,13 +18,13 @@ export function findChangedLockfile(folder: string, earlier: string): string | u
  * Links the packages in the folder `installed` into the earlier checkout `tree`. A package that is a folder of the
  * repository `top`, as in a workspace, is linked to its earlier version in `tree`.
  */
-export function linkInstalledPackages(installed: string, top: string, tree: string): void {
+export function linkPackagesIntoBaseCheckout(installed: string, top: string, tree: string): void {
   const target = join(tree, relative(top, installed));
   if (!existsSync(installed) || existsSync(target)) return;
   mkdirSync(target, { recursive: true });
   for (const name of readdirSync(installed)) {
     const path = join(installed, name);
-    if (name.startsWith("@")) linkInstalledPackages(path, top, tree);
+    if (name.startsWith("@")) linkPackagesIntoBaseCheckout(path, top, tree);
     else if (existsSync(path)) {
       const real = relative(top, realpathSync(path));
       const isOwn = !real.startsWith("..") && !isAbsolute(real) && !real.split(sep).includes("node_modules");

@@ -4,7 +4,7 @@ import { formatCliCommand } from "../../../policy/spelling";
 import type { EnvironmentSelection } from "../../lib/environment";
 import {
   CONFIG_FILE_OPTION,
-  type ConfigOption,
+  type ConfigFileOption,
   OPTIONAL_ENVIRONMENT_ARGUMENT,
   parseNonEmptyValue,
   prepareThrowAwayKeys,
@@ -12,11 +12,11 @@ import {
 } from "../../lib/options";
 
 /** A function that runs the preview on Pulumi's own engine, and resolves with the exit code. */
-export type EnginePreviewRunner = (
+export type PulumiEnginePreviewRunner = (
   selection: EnvironmentSelection & { readonly json: boolean; readonly download: boolean },
 ) => Promise<number>;
 
-interface PreviewOptions extends ConfigOption {
+interface PreviewOptions extends ConfigFileOption {
   readonly json?: true;
   readonly full?: true;
   readonly against?: string;
@@ -24,7 +24,7 @@ interface PreviewOptions extends ConfigOption {
   readonly download?: true;
 }
 
-export function addPreviewCommand(program: Command, engine?: EnginePreviewRunner): void {
+export function addPreviewCommand(program: Command, engine?: PulumiEnginePreviewRunner): void {
   const command = program
     .command("preview")
     .description("show resources, exposure, cost and policy results")

@@ -4,7 +4,7 @@
  */
 import { addDeploymentWarnings } from "../../evaluate/deployment-warnings";
 import type { StackEvaluation } from "../../evaluate/evaluation";
-import type { EvaluatedState } from "../../evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { addTypeErrorFindings, type TypeCheckResult } from "../../evaluate/type-check";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { addStandbyWarnings } from "./standby-warnings";
@@ -13,7 +13,7 @@ import { addStandbyWarnings } from "./standby-warnings";
 export function addWarningsAndTypeErrors(
   evaluation: StackEvaluation,
   loaded: LoadedEnvironment,
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
   types: TypeCheckResult | undefined,
 ): StackEvaluation {
   const warned = addStandbyWarnings(addDeploymentWarnings(evaluation, loaded, state), loaded, state);

@@ -19,11 +19,11 @@ import { countPlannedVcpus } from "../../lib/instances";
 import { formatCostSummary } from "../../lib/render/cost";
 import {
   formatCountWithNoun,
-  formatFirstNames,
+  formatTruncatedNameList,
   groupIdenticalFindings,
   sortFindingsBySeverity,
 } from "../../lib/render/findings";
-import { describeRaisingThePin } from "../../lib/render/pin";
+import { describeNewerRequirements } from "../../lib/render/pin";
 import { OUTPUT_COLUMNS, terminalColors, wrapText } from "../../lib/terminal";
 
 export interface PreviewSummaryInput {
@@ -59,7 +59,7 @@ export function renderPreviewSummary(screen: PreviewSummaryInput): string {
     ["Network", summarizeNetwork(plan)],
     ["Access", ...listAccessMethods(plan)],
     ["Reachable", ...summarizeReachability(screen)],
-    ["Cost", formatCostSummary(cost, account.region, formatFirstNames)],
+    ["Cost", formatCostSummary(cost, account.region, formatTruncatedNameList)],
     ["Warnings", ...truncateTexts(warnings.others, 3)],
     ["Standby", ...warnings.standby],
     ["Assumed", ...summarizeAssumptions(plan.network)],
@@ -68,13 +68,13 @@ export function renderPreviewSummary(screen: PreviewSummaryInput): string {
       ...describeValuesNotReadOffline(verdict.notEvaluated).map(
         (text) => `${text}. If a policy needs a value, add it to ${getMockFileName(plan.environment)}`,
       ),
-      ...describeTypesWithoutPolicies(verdict.notEvaluated, (types) => formatFirstNames(types, 4)),
+      ...describeTypesWithoutPolicies(verdict.notEvaluated, (types) => formatTruncatedNameList(types, 4)),
     ],
     // Advice is shown only if the stack passed, because otherwise the failures are enough to read.
     ...(verdict.passed
       ? [["Advice", ...truncateTexts([...listCostAdvice(plan), ...listAdvice(verdict)], 3)] as const]
       : []),
-    ["Pin", ...describeRaisingThePin(verdict)],
+    ["Pin", ...describeNewerRequirements(verdict)],
     ["Lowered", ...describeLoweredPolicies(environment, verdict)],
     ["Suppressed", ...summarizeSuppressions(verdict)],
   ];
@@ -158,10 +158,10 @@ function listAccessMethods({ access, facts, network: { vpcId } }: Plan): readonl
   const methods = [
     ...(access.bastion === undefined ? [] : ["a bastion, through Session Manager"]),
     ...(access.clientVpn === undefined ? [] : ["Client VPN"]),
-    ...(facts.adminCidrs.length === 0 ? [] : [`${formatFirstNames(facts.adminCidrs)}, through ${route}`]),
+    ...(facts.adminCidrs.length === 0 ? [] : [`${formatTruncatedNameList(facts.adminCidrs)}, through ${route}`]),
     ...(facts.apiAllowListCidrs.length === 0
       ? []
-      : [`${formatFirstNames(facts.apiAllowListCidrs)}, from the internet, only to the Kubernetes API`]),
+      : [`${formatTruncatedNameList(facts.apiAllowListCidrs)}, from the internet, only to the Kubernetes API`]),
   ];
   return methods.length === 0 ? ["none: only from inside the VPC"] : methods;
 }
@@ -221,7 +221,7 @@ function summarizeReachability({
     ...(matrix !== undefined && differences.length > 0
       ? [terminalColors.red(`${differenceCount} from the port matrix: --full names ${pronoun}`)]
       : []),
-    ...(names.length === 0 ? [] : [`public (INF-23): ${formatFirstNames(names)}`]),
+    ...(names.length === 0 ? [] : [`public (INF-23): ${formatTruncatedNameList(names)}`]),
     ...(isPublic ? [] : ["from the internet: nothing"]),
     ...callers
       .slice(0, MAX_SHOWN_SOURCES)
@@ -280,8 +280,8 @@ function describeLoweredPolicies(environment: string, { rules }: StackEvaluation
   const advisory = rules.filter((policyResult) => policyResult.lowered === true).map(({ policy }) => policy);
   const disabled = rules.filter(({ outcome }) => outcome === "disabled").map(({ policy }) => policy);
   return [
-    ...(advisory.length === 0 ? [] : [`${formatFirstNames(advisory)}: advice only, as ${file} says`]),
-    ...(disabled.length === 0 ? [] : [`${formatFirstNames(disabled)}: switched off, as ${file} says`]),
+    ...(advisory.length === 0 ? [] : [`${formatTruncatedNameList(advisory)}: advice only, as ${file} says`]),
+    ...(disabled.length === 0 ? [] : [`${formatTruncatedNameList(disabled)}: switched off, as ${file} says`]),
   ];
 }
 
@@ -301,7 +301,9 @@ function renderFailures(verdict: StackEvaluation): readonly string[] {
     const verb = first.outcome === "fail" ? "" : "could not be decided: ";
     const lines = [
       "",
-      ...wrapText(`${first.id} ${first.policy}: ${formatFirstNames(names)}`, OUTPUT_COLUMNS).map(terminalColors.red),
+      ...wrapText(`${first.id} ${first.policy}: ${formatTruncatedNameList(names)}`, OUTPUT_COLUMNS).map(
+        terminalColors.red,
+      ),
       ...wrapText(`${verb}${what}. ${first.remediation}`, OUTPUT_COLUMNS - 2).map((line) => `  ${line}`),
     ];
     if (index > 0 && shown.length + lines.length > MAX_FAILURE_LINES)

@@ -6,10 +6,10 @@ import { relative } from "node:path";
 import { POLICIES } from "../../../policy/catalogue";
 import { analyzeReachability } from "../../../policy/reachability/port-matrix-comparison";
 import type { StackEvaluation } from "../../evaluate/evaluation";
-import { evaluateState, getStackViewOfState } from "../../evaluate/evaluator";
+import { evaluatePoliciesOnState, getPolicyStackViewFromState } from "../../evaluate/evaluator";
 import { listReachableFlows } from "../../evaluate/flows";
 import { loadEnforcementLevels, loadSuppressions } from "../../evaluate/policy-settings";
-import { extractMachineConfigs, recordProgram } from "../../evaluate/program";
+import { extractMachineConfigs, recordProgramResourcesOffline } from "../../evaluate/program";
 import { runAlongsideTypeCheck } from "../../evaluate/type-check";
 import { type CostEstimate, estimateMonthlyCost } from "../../lib/cost/cost";
 import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
@@ -20,7 +20,7 @@ import { renderCost } from "../../lib/render/cost";
 import { formatEvaluationSummary, renderPolicyEvaluation } from "../../lib/render/evaluation";
 import { renderHardening } from "../../lib/render/hardening";
 import { renderNetworkTable, renderNodeTable } from "../../lib/render/network";
-import { describeRaisingThePin } from "../../lib/render/pin";
+import { describeNewerRequirements } from "../../lib/render/pin";
 import { renderPortMatrix } from "../../lib/render/ports";
 import { renderPortMatrixComparison } from "../../lib/render/reachability";
 import { renderResourceTree } from "../../lib/render/tree";
@@ -91,11 +91,13 @@ async function recordAndEvaluate(
   showProgressLine("recording the program's resources ...");
   const recordStart = performance.now();
   const { result: recorded, types } = await runAlongsideTypeCheck(() =>
-    recordProgram(loaded.stackFile, "recorded", selection.keys),
+    recordProgramResourcesOffline(loaded.stackFile, "recorded", selection.keys),
   );
   const recordEnd = performance.now();
   showProgressLine(`evaluating ${recorded.registrations} resources ...`);
-  const evaluated = runInterruptibly(() => evaluateState(recorded.withSecrets, POLICIES, loadSuppressions(), levels));
+  const evaluated = runInterruptibly(() =>
+    evaluatePoliciesOnState(recorded.withSecrets, POLICIES, loadSuppressions(), levels),
+  );
   const verdict = addWarningsAndTypeErrors(evaluated, loaded, recorded.withSecrets, types);
   const end = performance.now();
   return {
@@ -134,7 +136,7 @@ function toPreviewJson({ plan, source, recorded, verdict, cost, timings }: Previ
 }
 
 function renderShort({ recorded, ...result }: PreviewResult, folder: string): string {
-  const stack = getStackViewOfState(recorded.withSecrets);
+  const stack = getPolicyStackViewFromState(recorded.withSecrets);
   return renderPreviewSummary({
     ...result,
     folder,
@@ -157,12 +159,12 @@ function renderFull({ plan, source, recorded, verdict, cost, timings }: PreviewR
     "",
     renderNodeTable(plan),
     renderPortMatrix(plan.flows, plan.machines.cluster.kubeSpan),
-    renderPortMatrixComparison(analyzeReachability(getStackViewOfState(recorded.withSecrets))),
+    renderPortMatrixComparison(analyzeReachability(getPolicyStackViewFromState(recorded.withSecrets))),
     formatHeading(`Hardening of the nodes (Talos ${plan.machines.cluster.contract})`),
     renderHardening(plan.machines),
     renderCost(cost, plan.account.region),
     formatHeading("Policies"),
-    ...describeRaisingThePin(verdict).flatMap((text) => [...wrapText(`Pin: ${text}`, OUTPUT_COLUMNS), ""]),
+    ...describeNewerRequirements(verdict).flatMap((text) => [...wrapText(`Pin: ${text}`, OUTPUT_COLUMNS), ""]),
     renderPolicyEvaluation(verdict, "all"),
     "",
     `Files in ${folder}:`,

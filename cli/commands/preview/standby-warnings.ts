@@ -4,14 +4,14 @@
  */
 import { parseConfigValue } from "../../../config/read/json-text";
 import { CONFIG_NAMESPACE } from "../../../config/read/namespace";
-import { formatPathBelowKey } from "../../../config/read/redacted-text";
+import { formatNestedConfigKeyPath } from "../../../config/read/redacted-text";
 import type { StackFile } from "../../../config/read/stack-file";
 import { listMissingSecrets, readPrimaryStackFile } from "../../../config/read/standby-secrets";
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { type EcrImageSource, listEcrImageSources } from "../../../config/schema/ecr";
 import type { StackConfig } from "../../../config/schema/schema";
 import { supportsMutatingAdmissionPolicies } from "../../../model/kubernetes/admission";
-import { planStandbyRedirections } from "../../../model/standby";
+import { planStandbyPodValueRewrites } from "../../../model/standby";
 import { tryOrUndefined } from "../../../pki/attempt";
 import {
   collectKubernetesObjects,
@@ -23,7 +23,7 @@ import { isFromStackFile } from "../../../policy/stack/origin";
 import type { ResourceView } from "../../../policy/stack/stack";
 import { getAtPath, isNonEmptyValue } from "../../../policy/stack/value";
 import type { StackEvaluation } from "../../evaluate/evaluation";
-import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
+import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { toResourceInputsView } from "../../evaluate/state-view";
 import { formatStandbyWarning } from "../../evaluate/warnings";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../lib/environment";
@@ -74,13 +74,13 @@ const FAILOVER_READINESS_CHECKS: readonly StandbyCheck[] = [
 export function addStandbyWarnings(
   evaluation: StackEvaluation,
   { config, stackFile }: LoadedEnvironment,
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
 ): StackEvaluation {
   if (config.standby === undefined) return evaluation;
   const { region, stage } = config.standby;
   const primaryFile = readPrimaryStackFile(stackFile, PROJECT_FOLDER);
   const primary = primaryFile && tryOrUndefined(() => validateAndPlanEnvironment(primaryFile));
-  const objects = collectKubernetesObjects(getStackViewOfState(state)).objects.filter(
+  const objects = collectKubernetesObjects(getPolicyStackViewFromState(state)).objects.filter(
     ({ resource }) => !isFromStackFile(resource.urn),
   );
   // Until the failover, the primary's image sources count too, because manifests in Git and in backups name them and
@@ -104,7 +104,7 @@ export function addStandbyWarnings(
     images: listEcrImageSources(repositories, config.registryMirrors),
     sources: listEcrImageSources([...config.applications.images, ...primarySources], config.registryMirrors),
     redirected: supportsMutatingAdmissionPolicies(config)
-      ? planStandbyRedirections(config).images.map(({ from }) => from)
+      ? planStandbyPodValueRewrites(config).images.map(({ from }) => from)
       : [],
   };
   const checks =
@@ -185,7 +185,7 @@ function checkRegionNames(standby: StandbyContext): readonly string[] {
     const read = parseConfigValue(text);
     const paths = findPaths("value" in read ? read.value : text, !key.startsWith(`${CONFIG_NAMESPACE}:`));
     return paths
-      .map((path) => formatPathBelowKey(key, path))
+      .map((path) => formatNestedConfigKeyPath(key, path))
       .filter((keyPath) => !KEYS_NAMING_PRIMARY_REGION.test(keyPath));
   });
   const inputs = resources.flatMap((resource) =>

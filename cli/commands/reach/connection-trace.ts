@@ -11,9 +11,9 @@ import {
   traceStepsBetweenHosts,
 } from "../../../policy/reachability/host-pairs";
 import {
+  destinationPortsToTrafficSet,
   PortMatrixLookup,
   type ReachabilityAnalysis,
-  toDestinationTraffic,
 } from "../../../policy/reachability/port-matrix-comparison";
 import {
   ALL_TCP_TRAFFIC,
@@ -57,13 +57,13 @@ function createEndMatcher({ network, matrix }: ReachabilityAnalysis, name: strin
 }
 
 /** Returns the ports of the stack file's destination with this name, or undefined if there is no such destination. */
-export function findDestinationTraffic({ matrix }: ReachabilityAnalysis, name: string): TrafficSet | undefined {
+export function findPortsOfNamedDestination({ matrix }: ReachabilityAnalysis, name: string): TrafficSet | undefined {
   const destination = matrix?.destinations?.find((candidate) => candidate.name === name);
-  return destination && toDestinationTraffic(destination);
+  return destination && destinationPortsToTrafficSet(destination);
 }
 
 /** Returns the sorted names of all sources or destinations if `name` matches none of them, and otherwise undefined. */
-export function suggestNamesIfUnknown(
+export function suggestHostNamesIfNoMatch(
   proof: ReachabilityAnalysis,
   side: "source" | "destination",
   name: string,

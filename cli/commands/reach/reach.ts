@@ -12,9 +12,9 @@ import {
   parseAllowedTraffic,
   type TrafficSet,
 } from "../../../policy/reachability/traffic";
-import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
+import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { listReachableFlows } from "../../evaluate/flows";
-import { recordProgram } from "../../evaluate/program";
+import { recordProgramResourcesOffline } from "../../evaluate/program";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { readStateForPolicies } from "../../lib/exported-state";
@@ -25,8 +25,8 @@ import { runInterruptibly } from "../../lib/run-command";
 import { clearProgressLine, OUTPUT_COLUMNS, showProgressLine, terminalColors, wrapText } from "../../lib/terminal";
 import {
   type ConnectionTrace,
-  findDestinationTraffic,
-  suggestNamesIfUnknown,
+  findPortsOfNamedDestination,
+  suggestHostNamesIfNoMatch,
   traceConnection,
 } from "./connection-trace";
 
@@ -41,7 +41,7 @@ export interface ReachCommandOptions {
  * invalid port.
  */
 export async function runReachCommand({ source, question, json }: ReachCommandOptions): Promise<number> {
-  const stack = getStackViewOfState(await loadState(source).finally(clearProgressLine));
+  const stack = getPolicyStackViewFromState(await loadState(source).finally(clearProgressLine));
   const assumptions = describeNetworkAssumptions(
     listNetworkAssumptions(stack).filter(({ policies }) => policies.includes(networkMatchesPortMatrixPolicy.name)),
   );
@@ -59,7 +59,7 @@ export async function runReachCommand({ source, question, json }: ReachCommandOp
   const proof = runInterruptibly(() => analyzeReachability(stack));
   const { from, to, port } = question;
   rejectUnknownNames(proof, from, to);
-  const declared = findDestinationTraffic(proof, to);
+  const declared = findPortsOfNamedDestination(proof, to);
   const trace = traceConnection(
     proof,
     from,
@@ -99,16 +99,16 @@ const EXIT_CODES: Readonly<Record<ConnectionTrace["state"], number>> = {
   undecided: ExitCode.noResult,
 };
 
-async function loadState(source: StackSource): Promise<EvaluatedState> {
+async function loadState(source: StackSource): Promise<PulumiStateForPolicies> {
   if ("state" in source) return readStateForPolicies(source.state);
   showProgressLine("recording the program's resources ...");
   const { stackFile } = loadEnvironment(source);
-  return (await recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER)).withSecrets;
+  return (await recordProgramResourcesOffline(stackFile, "recorded", source.keys, PROJECT_FOLDER)).withSecrets;
 }
 
 function rejectUnknownNames(proof: ReachabilityAnalysis, from: string, to: string): void {
   const check = (argument: string, side: "source" | "destination", name: string) => {
-    const names = suggestNamesIfUnknown(proof, side, name);
+    const names = suggestHostNamesIfNoMatch(proof, side, name);
     const fix = names?.length ? `use one of ${names.join(", ")}` : "the stack has no network";
     return names ? [`${argument}: no ${side} is named ${JSON.stringify(name)}; ${fix}`] : [];
   };

@@ -5,14 +5,14 @@ import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
 import {
   CONFIG_FILE_OPTION,
-  type ConfigOption,
+  type ConfigFileOption,
   REQUIRED_ENVIRONMENT_ARGUMENT,
   toEnvironmentSelection,
 } from "../../lib/options";
 
 const MAX_SECONDS = 3600;
 
-interface ReconcileOptions extends ConfigOption {
+interface ReconcileOptions extends ConfigFileOption {
   readonly look?: true;
   readonly seconds: number;
   readonly json?: true;
@@ -56,8 +56,8 @@ Exit codes:
     )
     .action(async (environment: string, { look, seconds, json, pause, resume, ...options }: ReconcileOptions) => {
       if (pause !== undefined || resume === true) {
-        const { requestHealingPause } = require("./pause") as typeof import("./pause");
-        await requestHealingPause(toEnvironmentSelection(environment, options), pause ?? 0);
+        const { requestAutoHealPause } = require("./pause") as typeof import("./pause");
+        await requestAutoHealPause(toEnvironmentSelection(environment, options), pause ?? 0);
         process.exitCode = ExitCode.passed;
         return;
       }

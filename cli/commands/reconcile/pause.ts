@@ -15,7 +15,7 @@ import { invokeEnvironmentLambda, readDeployedClusterTarget } from "../access/de
  * Asks the reconcile Lambda function to pause automatic healing, and prints the result. Zero minutes end every pause.
  * The command never writes the pause itself, because the Lambda function of an earlier release would end it too soon.
  */
-export async function requestHealingPause(selection: EnvironmentSelection, minutes: number): Promise<void> {
+export async function requestAutoHealPause(selection: EnvironmentSelection, minutes: number): Promise<void> {
   const { plan } = loadEnvironmentLeniently(selection);
   const target = await readDeployedClusterTarget(plan);
   if (target.autoHeal !== true) return void process.stdout.write("healing: off (controlPlane.autoHeal)\n");
@@ -31,11 +31,11 @@ export async function requestHealingPause(selection: EnvironmentSelection, minut
         : problem?.next;
     throw new ExpectedError(`${name} did not confirm the change: ${problem?.message}; ${next}`);
   }
-  process.stdout.write((await describeHealingPause(target)) || "healing: not paused\n");
+  process.stdout.write((await describeAutoHealPause(target)) || "healing: not paused\n");
 }
 
 /** Returns a line of output about the current pause of automatic healing, or "" if healing is not paused. */
-export async function describeHealingPause(target: ClusterTarget): Promise<string> {
+export async function describeAutoHealPause(target: ClusterTarget): Promise<string> {
   if (target.autoHeal !== true) return "";
   try {
     const pause = findActivePause(

@@ -19,7 +19,7 @@ import { type EnvironmentSelection, loadEnvironmentLeniently } from "../../lib/e
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { formatJson, printNotice, renderTerminalTable, withProgress } from "../../lib/terminal";
 import { invokeEnvironmentLambda, readDeployedClusterTarget } from "../access/deployed";
-import { describeHealingPause } from "./pause";
+import { describeAutoHealPause } from "./pause";
 
 /**
  * Joins control plane nodes to the cluster for up to `seconds`, prints the cluster's status, and returns the exit code.
@@ -47,7 +47,7 @@ export async function runReconcileCommand(
       return seconds === undefined ? readClusterStatus(target, dependencies) : reconcile(target, dependencies, seconds);
     });
     process.stdout.write(
-      json ? formatJson(status) : renderClusterStatus(status, target) + (await describeHealingPause(target)),
+      json ? formatJson(status) : renderClusterStatus(status, target) + (await describeAutoHealPause(target)),
     );
     if (status.controlPlanes.length === 0) return ExitCode.noResult;
     return isClusterAsPlanned(status) ? ExitCode.passed : ExitCode.failed;

@@ -2,14 +2,14 @@
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { type ExportedState, parseStackAndProject } from "../../../model/state";
 import {
-  EXPORT_AGAIN_ADVICE,
   exportState,
+  INVALID_STATE_FILE_ADVICE,
   STACK_EXPORT_COMMAND,
   type StateExportError,
 } from "../../../operations/state";
 import { ExpectedError } from "../../lib/exit";
 import { readExportedStateFile } from "../../lib/exported-state";
-import { formatInputName } from "../../lib/input-text";
+import { formatFileNameOrStdin } from "../../lib/input-text";
 import { readProjectName } from "../../lib/project";
 import { PROJECT_FOLDER } from "../../lib/root";
 
@@ -17,15 +17,18 @@ import { PROJECT_FOLDER } from "../../lib/root";
  * Reads the state from the user's own backend, or from `file` ("-" for standard input). Throws `ExpectedError` if the
  * state belongs to another project or stack.
  */
-export async function readEnvironmentState(environment: string, file: string | undefined): Promise<ExportedState> {
-  const name = file === undefined ? STACK_EXPORT_COMMAND : formatInputName(file);
+export async function readEnvironmentPulumiState(
+  environment: string,
+  file: string | undefined,
+): Promise<ExportedState> {
+  const name = file === undefined ? STACK_EXPORT_COMMAND : formatFileNameOrStdin(file);
   const state = file === undefined ? await exportFromBackend(environment) : readExportedStateFile(file);
   const ownProject = readProjectName();
   for (const urn of listAllUrns(state)) {
     const { stack, project } = parseStackAndProject(urn) ?? {};
     if (stack === undefined || project === undefined) {
       throw new ExpectedError(
-        `${name}: has a resource without a stack, got ${escapeControlCharacters(urn)}; ${EXPORT_AGAIN_ADVICE}`,
+        `${name}: has a resource without a stack, got ${escapeControlCharacters(urn)}; ${INVALID_STATE_FILE_ADVICE}`,
       );
     }
     if (project !== ownProject) {

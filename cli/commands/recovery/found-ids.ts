@@ -16,7 +16,10 @@ const MISSING_VALUE_WORDS: ReadonlySet<string> = new Set(["None", "null"]);
  * Returns the resource ID in the text that a lookup command printed. Throws `ExpectedError` if the pending resource
  * can't have this ID.
  */
-export function parseFoundResourceId({ type, label, id: expected }: PendingOperation, printed: string): string {
+export function parseResourceIdFromLookupOutput(
+  { type, label, id: expected }: PendingOperation,
+  printed: string,
+): string {
   const where = escapeControlCharacters(label);
   if (printed === RESOURCE_ID_PLACEHOLDER || MISSING_VALUE_WORDS.has(printed)) {
     throw new ExpectedError(

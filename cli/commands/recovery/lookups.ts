@@ -6,7 +6,7 @@ import {
   type AwsResourceType,
   createArnBuilder,
   type ResourceInputReader,
-  type RecoveryLookup as TypeLookup,
+  type OrphanedResourceLookup as TypeLookup,
 } from "../../../model/aws/service";
 import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
 import type { PropertyMap, PropertyValue } from "../../../model/state";

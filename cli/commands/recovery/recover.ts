@@ -7,8 +7,8 @@ import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { formatJson } from "../../lib/terminal";
 import { rejectExistingFile, writeNewPrivateFile } from "../secrets/private-file";
-import { readEnvironmentState } from "./environment-state";
-import { parseFoundResourceId } from "./found-ids";
+import { readEnvironmentPulumiState } from "./environment-state";
+import { parseResourceIdFromLookupOutput } from "./found-ids";
 import { listPendingOperations } from "./pending";
 import { repairState } from "./repair";
 import { renderRecoveryReport } from "./report";
@@ -39,7 +39,7 @@ export async function runRecoverCommand(environment: string, options: RecoverOpt
   }
   if (output !== undefined) rejectExistingFile(output);
   const found = parseFoundOptions(options.found ?? []);
-  const state = await readEnvironmentState(environment, file);
+  const state = await readEnvironmentPulumiState(environment, file);
   const pending = listPendingOperations(state);
   if (output === undefined) {
     const steps = listRecoverySteps(environment, pending);
@@ -49,7 +49,7 @@ export async function runRecoverCommand(environment: string, options: RecoverOpt
     return pending.length === 0 ? ExitCode.passed : ExitCode.failed;
   }
   if (pending.length === 0) throw new ExpectedError("-o: nothing is pending, so there is nothing to repair");
-  const repair = repairState(state, pending, { found, absent }, parseFoundResourceId);
+  const repair = repairState(state, pending, { found, absent }, parseResourceIdFromLookupOutput);
   // The repaired state counts as unencrypted, because an export with `--show-secrets` has its secrets in plain text.
   writeNewPrivateFile(output, `${JSON.stringify(repair.state, null, 4)}\n`, { encrypted: false });
   const { adopted, cleared } = repair;

@@ -15,7 +15,7 @@ import { RESOURCE_ID_PLACEHOLDER } from "./steps";
 import { rejectIdAlreadyInUse } from "./taken-ids";
 
 /** The results of the lookup commands, which the user passes with `--found` and `--absent`. */
-export interface ResourceLookupAnswers {
+export interface PendingResourceLookupResults {
   /** The IDs that the lookup commands printed, by the resource's label or URN. */
   readonly found: ReadonlyMap<string, string>;
   /** The labels or URNs of the resources for which the lookup command printed nothing. */
@@ -37,7 +37,7 @@ export interface RepairedState {
 export function repairState(
   state: ExportedState,
   pending: readonly PendingOperation[],
-  answers: ResourceLookupAnswers,
+  answers: PendingResourceLookupResults,
   parseId: (operation: PendingOperation, printed: string) => string,
 ): RepairedState {
   rejectUnknownNames(pending, answers);
@@ -72,7 +72,7 @@ export function repairState(
 /** Returns the ID of the resource that a pending creation left behind, or undefined if there is nothing to adopt. */
 function findIdToAdopt(
   operation: PendingOperation,
-  { found, absent }: ResourceLookupAnswers,
+  { found, absent }: PendingResourceLookupResults,
   parseId: (operation: PendingOperation, printed: string) => string,
 ): string | undefined {
   const { urn, label, meaning, id } = operation;
@@ -98,7 +98,10 @@ function findIdToAdopt(
 }
 
 /** Throws if `--found` or `--absent` names something that is not a pending creation. */
-function rejectUnknownNames(pending: readonly PendingOperation[], { found, absent }: ResourceLookupAnswers): void {
+function rejectUnknownNames(
+  pending: readonly PendingOperation[],
+  { found, absent }: PendingResourceLookupResults,
+): void {
   const creations = pending.filter(({ operation }) => operation === "creating");
   const names = new Set(creations.flatMap(({ urn, label }) => [urn, label]));
   const unknownName = [...found.keys(), ...absent].find((name) => !names.has(name));

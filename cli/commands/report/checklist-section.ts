@@ -4,7 +4,7 @@ import { groupByKey } from "../../../model/grouping";
 import { getResourceNameFromUrn } from "../../../model/state";
 import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import { LATEST_CIS_BENCHMARK, listCisControlNumbers, parseCisReference } from "../../../policy/checklist/cis-controls";
-import { formatCountWithNoun, formatFirstNames } from "../../lib/render/findings";
+import { formatCountWithNoun, formatTruncatedNameList } from "../../lib/render/findings";
 import type { ReportedFinding } from "../gate/report";
 import { renderRequiredEvidence } from "./evidence-section";
 import type { ReportedChecklistGroup, ReportedChecklistItem, ReportedPolicy } from "./items";
@@ -91,7 +91,7 @@ function renderReferences(references: readonly string[]): HtmlContent {
 /** Renders the advice of an advisory policy once, followed by the resources that it applies to. */
 function renderAdvice(findings: readonly ReportedFinding[]): EscapedHtml {
   const names = [...new Set(findings.map(({ urn }) => getResourceNameFromUrn(urn)))];
-  return html`<p class="remedy">${findings[0]?.remediation ?? ""} This applies to ${formatFirstNames(names, MAX_SHOWN_FINDINGS)}.</p>`;
+  return html`<p class="remedy">${findings[0]?.remediation ?? ""} This applies to ${formatTruncatedNameList(names, MAX_SHOWN_FINDINGS)}.</p>`;
 }
 
 function renderFindings(findings: readonly ReportedFinding[]): HtmlContent {

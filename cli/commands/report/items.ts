@@ -10,7 +10,7 @@ import {
   CHECKLIST,
   type ChecklistGroup,
   type ChecklistItem,
-  POLICIES_REQUIRED_FOR_ITEM_PASS,
+  POLICIES_REQUIRED_BY_CHECKLIST,
   UNSUPPORTED_CHECKLIST_ITEMS,
 } from "../../../policy/checklist/checklist";
 import { EVIDENCE_REQUIREMENTS, type EvidenceRequirement } from "../../../policy/checklist/evidence";
@@ -19,7 +19,7 @@ import type { FindingSuppression, PolicySummary } from "../../evaluate/evaluatio
 import type { GateReport, ReportedFinding } from "../gate/report";
 
 /** The possible results of a checklist item, from worst to best. An item gets the worst result of its policies. */
-export const ITEM_RESULTS_WORST_FIRST = [
+export const CHECKLIST_RESULTS_WORST_FIRST = [
   "failed",
   "undecided",
   "open",
@@ -35,7 +35,7 @@ export const ITEM_RESULTS_WORST_FIRST = [
 ] as const;
 
 /** The result that the compliance report shows for a checklist item or for one of its policies. */
-export type ChecklistItemResult = (typeof ITEM_RESULTS_WORST_FIRST)[number];
+export type ChecklistItemResult = (typeof CHECKLIST_RESULTS_WORST_FIRST)[number];
 
 /** A policy as the compliance report shows it, with its result, findings and assumptions. */
 export interface ReportedPolicy extends PolicySummary {
@@ -111,13 +111,13 @@ function buildItemResult(
   // A policy that applies to no resource doesn't affect the item's result if there are other results, unless the policy
   // is essential.
   const isEssentialNotApplicable = rules.some(
-    ({ policy, result }) => result === "no-subject" && POLICIES_REQUIRED_FOR_ITEM_PASS.has(policy),
+    ({ policy, result }) => result === "no-subject" && POLICIES_REQUIRED_BY_CHECKLIST.has(policy),
   );
   const relevantResults = allResults.filter((result) => isEssentialNotApplicable || result !== "no-subject");
   const results = relevantResults.length > 0 ? relevantResults : allResults;
   return {
     ...item,
-    result: ITEM_RESULTS_WORST_FIRST.find((result) => results.includes(result)) ?? "no-rule",
+    result: CHECKLIST_RESULTS_WORST_FIRST.find((result) => results.includes(result)) ?? "no-rule",
     rules,
     ...omitUndefined({ evidence }),
   };
@@ -137,11 +137,11 @@ export function listDistinctSuppressions(findings: readonly ReportedFinding[]): 
 }
 
 /** Counts how many checklist items have each result. */
-export function countItemsByResult(
+export function countChecklistItemsByResult(
   items: readonly Pick<ReportedChecklistItem, "result">[],
 ): Readonly<Record<ChecklistItemResult, number>> {
   const count = (result: ChecklistItemResult) => items.filter((item) => item.result === result).length;
-  return Object.fromEntries(ITEM_RESULTS_WORST_FIRST.map((result) => [result, count(result)])) as Record<
+  return Object.fromEntries(CHECKLIST_RESULTS_WORST_FIRST.map((result) => [result, count(result)])) as Record<
     ChecklistItemResult,
     number
   >;

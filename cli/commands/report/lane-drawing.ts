@@ -2,7 +2,7 @@
  * Draws each lane (a group of port matrix flows) as a vertical line through the rows of the network diagram. A dot
  * marks a source, and a label with the port marks a destination.
  */
-import { formatFlowPorts, type NetworkFlowLane } from "./lanes";
+import { formatFlowPorts, type NetworkFlowDiagramLane } from "./lanes";
 import { type EscapedHtml, html } from "./markup";
 import type { NetworkDiagramRow } from "./network-rows";
 
@@ -43,7 +43,7 @@ const COLOUR_BY_SERVICE: Readonly<Record<string, DiagramLane["colour"]>> = {
 };
 
 /** Chooses the title, port labels and colour with which a lane is drawn. */
-export function toDiagramLane({ from, to, services }: NetworkFlowLane): DiagramLane {
+export function toDiagramLane({ from, to, services }: NetworkFlowDiagramLane): DiagramLane {
   const [first] = services;
   const names = services.map(({ service }) => service);
   return {

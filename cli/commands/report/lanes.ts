@@ -10,14 +10,14 @@ import type { NetworkFlow } from "../../../model/network/ports";
 export type PortMatrixPeer = NetworkFlow["to"];
 
 /** A group of port matrix flows in which every source can reach every destination on every listed service. */
-export interface NetworkFlowLane {
+export interface NetworkFlowDiagramLane {
   readonly from: readonly PortMatrixPeer[];
   readonly to: readonly PortMatrixPeer[];
   readonly services: readonly Pick<NetworkFlow, "service" | "protocol" | "fromPort" | "toPort">[];
 }
 
 /** Groups flows with the same sources and destinations into lanes, in the order of the port matrix. */
-export function groupFlowsIntoLanes(flows: readonly NetworkFlow[]): readonly NetworkFlowLane[] {
+export function groupFlowsIntoLanes(flows: readonly NetworkFlow[]): readonly NetworkFlowDiagramLane[] {
   const byDestination = groupByKey(flows, ({ service, to }) => `${service} ${to}`);
   const destinations = [...byDestination.values()].map((group) => ({
     flow: group[0],
@@ -38,7 +38,7 @@ function toPeersKey(peers: readonly PortMatrixPeer[]): string {
 }
 
 /** Formats a flow's ports, such as "6443", "2379-2380" or "8472/udp". The protocol is left out for TCP. */
-export function formatFlowPorts({ fromPort, toPort, protocol }: NetworkFlowLane["services"][number]): string {
+export function formatFlowPorts({ fromPort, toPort, protocol }: NetworkFlowDiagramLane["services"][number]): string {
   const ports = fromPort === toPort ? String(fromPort) : `${fromPort}-${toPort}`;
   return protocol === "tcp" ? ports : `${ports}/${protocol}`;
 }

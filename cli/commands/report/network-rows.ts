@@ -4,7 +4,7 @@ import { hasCentralEgress } from "../../../model/network/central-egress";
 import { type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "../../../model/network/ports";
 import type { SubnetTier } from "../../../model/network/subnet-tiers";
 import type { Plan } from "../../../model/plan";
-import { formatFirstNames } from "../../lib/render/findings";
+import { formatTruncatedNameList } from "../../lib/render/findings";
 import type { PortMatrixPeer } from "./lanes";
 
 /** A horizontal row of the network diagram, which stands for a source or destination of traffic. */
@@ -43,14 +43,14 @@ export function listNetworkDiagramRows(plan: Plan): readonly NetworkDiagramRow[]
   const usersRow: NetworkDiagramRow = { key: "people", title: "users", note: `by ${accessMethods.join(" and ")}` };
   return [
     ...(accessMethods.length === 0 ? [] : [usersRow]),
-    ...listOutsideRow("admin-network", formatFirstNames(facts.adminCidrs, 1)),
-    ...listOutsideRow("api-client", formatFirstNames(facts.apiAllowListCidrs, 1)),
+    ...listOutsideRow("admin-network", formatTruncatedNameList(facts.adminCidrs, 1)),
+    ...listOutsideRow("api-client", formatTruncatedNameList(facts.apiAllowListCidrs, 1)),
     ...listOutsideRow("web-client", "applications only"),
     ...listOutsideRow("web-public-client", "applications only"),
     ...TIER_ORDER.flatMap((tier) => [...listTierRows(plan, tier, hasFlows), ...listDestinationRows(plan, tier)]),
     ...listDestinationRows(plan, "database"),
     ...listOutsideRow("s3", "gateway endpoint"),
-    ...listOutsideRow("existing-endpoint", formatFirstNames(facts.networks["existing-endpoint"] ?? [], 1)),
+    ...listOutsideRow("existing-endpoint", formatTruncatedNameList(facts.networks["existing-endpoint"] ?? [], 1)),
     ...listOutsideRow("internet", `egress only, by ${network.vpcId === undefined ? gateway : "the VPC's routes"}`),
     ...listOutsideRow("siem", "log collector"),
     ...listOutsideRow("registry-mirror", "images"),
@@ -66,7 +66,12 @@ function listDestinationRows({ flows }: Plan, tier: SubnetTier | undefined): rea
   return [...new Map(flows.map(({ to, destination }) => [to, destination]))].flatMap(([key, destination]) =>
     destination === undefined || key === "internet" || destination.segment !== tier
       ? []
-      : { key, title: destination.name, note: formatFirstNames(destination.cidrs, 1), ...(tier && { segment: tier }) },
+      : {
+          key,
+          title: destination.name,
+          note: formatTruncatedNameList(destination.cidrs, 1),
+          ...(tier && { segment: tier }),
+        },
   );
 }
 

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import type { EvidenceRequirement } from "../../../policy/checklist/evidence";
 import type { FindingSuppression } from "../../evaluate/evaluation";
-import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
 import { formatCountWithNoun } from "../../lib/render/findings";
 import {
   buildChecklistResults,
@@ -16,9 +16,9 @@ import {
 } from "./items";
 import {
   CHECKLIST_DISCLAIMER,
+  CHECKLIST_RESULT_LABELS,
   type ComplianceReportInput,
-  describeRequirementsPin,
-  ITEM_RESULT_LABELS,
+  describePinnedRequirementsVersion,
 } from "./section";
 
 const OSCAL_VERSION = "1.1.3";
@@ -37,7 +37,7 @@ export function buildOscalAssessmentResults({ report, made }: ComplianceReportIn
   const caveats = [
     ...report.warnings.map((text) => ` Warning: ${toSingleLine(text)}.`),
     ...describeNetworkAssumptions(report.assumptions).map((text) => ` Assumed: ${toSingleLine(text)}.`),
-    ...describeUnevaluatedItems(report.notEvaluated).map((text) => ` Not evaluated: ${toSingleLine(text)}.`),
+    ...describePolicyAndCostCoverageGaps(report.notEvaluated).map((text) => ` Not evaluated: ${toSingleLine(text)}.`),
   ];
   const time = made.toISOString();
   const id = (...names: readonly string[]) => deriveUuid([stack, ...names]);
@@ -62,7 +62,7 @@ export function buildOscalAssessmentResults({ report, made }: ComplianceReportIn
         {
           uuid: id("result", time),
           title: `Result for ${toSingleLine(stack)}`,
-          description: `${toSingleLine(from)} with ${formatCountWithNoun(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${describeRequirementsPin(report)} ${CHECKLIST_DISCLAIMER}${caveats.join("")}`,
+          description: `${toSingleLine(from)} with ${formatCountWithNoun(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${describePinnedRequirementsVersion(report)} ${CHECKLIST_DISCLAIMER}${caveats.join("")}`,
           props: [{ name: "requirements-version", ns: `urn:uuid:${UUID_NAMESPACE}`, value: report.requirements }],
           start: time,
           end: time,
@@ -91,7 +91,7 @@ export function buildOscalAssessmentResults({ report, made }: ComplianceReportIn
             rules.map((rule) => ({
               uuid: id("observation", rule.policy, time),
               title: rule.policy,
-              description: `${rule.statement}: ${ITEM_RESULT_LABELS[rule.result]}, ${formatCountWithNoun(rule.checked, "resource")} checked.`,
+              description: `${rule.statement}: ${CHECKLIST_RESULT_LABELS[rule.result]}, ${formatCountWithNoun(rule.checked, "resource")} checked.`,
               methods: ["TEST"],
               origins,
               collected: time,
@@ -184,7 +184,7 @@ function explainItemResult({ result, rules, evidence, unsupported }: ReportedChe
   if (result === "passed") return "All its policies passed.";
   const policyResults = rules
     .filter((reported) => reported.result !== "passed")
-    .map((reported) => `${reported.policy}: ${ITEM_RESULT_LABELS[reported.result]}.`);
+    .map((reported) => `${reported.policy}: ${CHECKLIST_RESULT_LABELS[reported.result]}.`);
   return [
     ...policyResults,
     ...describeNetworkAssumptions(rules.flatMap(({ assumptions }) => assumptions)).map((text) => `Assumed: ${text}.`),

@@ -3,7 +3,7 @@
  * hardening of the nodes, and the expected results of kube-bench.
  */
 
-import { EXPECTED_RESULT_HEADINGS, listExpectedKubeBenchResults } from "../../../model/add-ons/kube-bench-results";
+import { KUBE_BENCH_RESULT_HEADINGS, listExpectedKubeBenchResults } from "../../../model/add-ons/kube-bench-results";
 import { groupByKey } from "../../../model/grouping";
 import { hasCentralEgress } from "../../../model/network/central-egress";
 import type { Plan } from "../../../model/plan";
@@ -119,7 +119,7 @@ export function buildKubeBenchSection({ machines }: Plan): ReportSection {
         "reference",
         `Benchmark 1.12, machine configuration ${contract}`,
         ["Controls", "Result", "Why"],
-        Object.entries(EXPECTED_RESULT_HEADINGS).map(([kind, heading]) => [
+        Object.entries(KUBE_BENCH_RESULT_HEADINGS).map(([kind, heading]) => [
           heading,
           expected
             .filter((entry) => entry.kind === kind)

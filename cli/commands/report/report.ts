@@ -5,7 +5,7 @@
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { omitUndefined } from "../../../model/optional-properties";
 import { POLICIES } from "../../../policy/catalogue";
-import { evaluateState } from "../../evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../evaluate/evaluator";
 import { loadSuppressions } from "../../evaluate/policy-settings";
 import { ExitCode } from "../../lib/exit";
 import type { StackSource } from "../../lib/options";
@@ -29,7 +29,9 @@ export async function runReportCommand(source: StackSource, format: ReportFormat
   const createdAt = new Date();
   const { stack, from, state, reported, levels, disposable, plan } =
     await loadStackToEvaluate(source).finally(clearProgressLine);
-  const policyEvaluation = runInterruptibly(() => evaluateState(state, POLICIES, loadSuppressions(createdAt), levels));
+  const policyEvaluation = runInterruptibly(() =>
+    evaluatePoliciesOnState(state, POLICIES, loadSuppressions(createdAt), levels),
+  );
   const evaluation = addFindingIfNothingChecked(policyEvaluation, stack, state.deployment.resources);
   const input = {
     report: buildGateReport(stack, from, reported, evaluation),

@@ -26,12 +26,12 @@ export const CHECKLIST_DISCLAIMER =
   "The checklist is Palisade's own. It is not an industry standard or a certification. Policies evaluate the resources of this stack, not the running system or anything outside the stack.";
 
 /** Returns the sentences that state which version of Palisade's requirements the stack is pinned to. */
-export function describeRequirementsPin({ requirements }: Pick<GateReport, "requirements">): string {
+export function describePinnedRequirementsVersion({ requirements }: Pick<GateReport, "requirements">): string {
   return `The stack enforces Palisade's requirements of ${requirements}. This report attests none of a later version.`;
 }
 
 /** The label that the report shows for each result of an item or policy. */
-export const ITEM_RESULT_LABELS: Readonly<Record<ChecklistItemResult, string>> = {
+export const CHECKLIST_RESULT_LABELS: Readonly<Record<ChecklistItemResult, string>> = {
   failed: "failed",
   undecided: "undecided",
   open: "suppressed",
@@ -47,8 +47,8 @@ export const ITEM_RESULT_LABELS: Readonly<Record<ChecklistItemResult, string>> =
 };
 
 /** The label for each result when it follows a number, as in "2 with advice". */
-export const RESULT_LABELS_AFTER_COUNT: Readonly<Record<ChecklistItemResult, string>> = {
-  ...ITEM_RESULT_LABELS,
+export const CHECKLIST_RESULT_COUNT_LABELS: Readonly<Record<ChecklistItemResult, string>> = {
+  ...CHECKLIST_RESULT_LABELS,
   lowered: "lowered in this environment",
   deferred: "newer than the pin",
   advice: "with advice",
@@ -57,7 +57,7 @@ export const RESULT_LABELS_AFTER_COUNT: Readonly<Record<ChecklistItemResult, str
 };
 
 export function renderResultBadge(result: ChecklistItemResult): EscapedHtml {
-  return html`<span class="badge ${result}">${ITEM_RESULT_LABELS[result]}</span>`;
+  return html`<span class="badge ${result}">${CHECKLIST_RESULT_LABELS[result]}</span>`;
 }
 
 /**

@@ -1,21 +1,21 @@
 /** Renders the top of the HTML report: the gate's result, what was evaluated, and the checklist's results by group. */
 
 import { countPolicyOutcomes } from "../../evaluate/evaluation";
-import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
 import { formatCountWithNoun } from "../../lib/render/findings";
 import type { GateReport } from "../gate/report";
 import {
+  CHECKLIST_RESULTS_WORST_FIRST,
   type ChecklistItemResult,
-  countItemsByResult,
-  ITEM_RESULTS_WORST_FIRST,
+  countChecklistItemsByResult,
   type ReportedChecklistGroup,
 } from "./items";
 import { type EscapedHtml, html } from "./markup";
 import {
   CHECKLIST_DISCLAIMER,
+  CHECKLIST_RESULT_COUNT_LABELS,
   type ComplianceReportInput,
-  describeRequirementsPin,
-  RESULT_LABELS_AFTER_COUNT,
+  describePinnedRequirementsVersion,
   type ReportSection,
 } from "./section";
 
@@ -25,7 +25,7 @@ export function renderReportSummary(
   sections: readonly ReportSection[],
 ): EscapedHtml {
   const items = groups.flatMap((group) => group.items);
-  const { passed } = countItemsByResult(items);
+  const { passed } = countChecklistItemsByResult(items);
   const facts: readonly (readonly [string, string])[] = [
     ["Evaluated", `${report.from}, ${formatCountWithNoun(Object.keys(report.resources).length, "resource")}`],
     ["Created", `${made.toISOString().slice(0, 16).replace("T", " ")} UTC`],
@@ -38,7 +38,7 @@ export function renderReportSummary(
   ];
   const warnings = [
     ...report.warnings.map((text) => html`<p class="warning">Warning: ${text}</p>`),
-    ...describeUnevaluatedItems(report.notEvaluated).map(
+    ...describePolicyAndCostCoverageGaps(report.notEvaluated).map(
       (text) => html`<p class="warning">Not evaluated: ${text}.</p>`,
     ),
   ];
@@ -50,7 +50,7 @@ export function renderReportSummary(
     passed === items.length ? "" : "The others say below what they lack."
   }</p>
 <p>${CHECKLIST_DISCLAIMER}</p>
-<p>${describeRequirementsPin(report)}</p>
+<p>${describePinnedRequirementsVersion(report)}</p>
 ${warnings}
 ${plan?.facts.disposable ? html`<p class="warning">Disposable: nothing in this environment is protected from deletion.</p>` : ""}
 <dl class="facts">${facts.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
@@ -70,13 +70,13 @@ function describePolicyCounts(report: GateReport): string {
   const order = ["assumed", "open", "lowered", "deferred", "advice", "no-subject"] as const;
   const rest = order
     .filter((result) => counts[result] > 0)
-    .map((result) => `${counts[result]} ${RESULT_LABELS_AFTER_COUNT[result]}`);
+    .map((result) => `${counts[result]} ${CHECKLIST_RESULT_COUNT_LABELS[result]}`);
   return `Policies: ${[`${passed} passed`, `${failed} failed`, `${undecided} undecided`, ...rest].join(", ")}.`;
 }
 
 function renderGroupRow({ id, title, items }: ReportedChecklistGroup): EscapedHtml {
-  const counts = countItemsByResult(items);
-  const present = [...ITEM_RESULTS_WORST_FIRST].reverse().filter((result) => counts[result] > 0);
+  const counts = countChecklistItemsByResult(items);
+  const present = [...CHECKLIST_RESULTS_WORST_FIRST].reverse().filter((result) => counts[result] > 0);
   const heading = html`<th role="rowheader" scope="row"><a href="#${id}">${title}</a></th>`;
   const share = html`<td role="cell" class="share">${counts.passed}<span class="of"> of ${items.length}</span></td>`;
   const barParts = present.map((result) => html`<i class="${result}" style="flex:${counts[result]}"></i>`);
@@ -87,5 +87,5 @@ function renderGroupRow({ id, title, items }: ReportedChecklistGroup): EscapedHt
 }
 
 function renderResultCount(result: ChecklistItemResult, count: number, index: number): EscapedHtml {
-  return html`${index === 0 ? "" : ", "}<span class="count ${result}">${count} ${RESULT_LABELS_AFTER_COUNT[result]}</span>`;
+  return html`${index === 0 ? "" : ", "}<span class="count ${result}">${count} ${CHECKLIST_RESULT_COUNT_LABELS[result]}</span>`;
 }

@@ -1,6 +1,6 @@
 /** Decides which settings the `rotate` command writes next, and what it must wait for first. */
 import {
-  findRotationRevert,
+  findRevertingRotationValue,
   formatKeyRotation,
   type KeyRotationSettings,
   parseKeyRotation,
@@ -10,9 +10,9 @@ import { describeNodesByRotationStage, formatRotationStage } from "../../../mode
 import { omitUndefined } from "../../../model/optional-properties";
 import type { KeyRotationReport } from "../../../operations/reconcile/key-rotation";
 import { formatCliCommand } from "../../../policy/spelling";
-import type { ConfigOption } from "../../lib/options";
+import type { ConfigFileOption } from "../../lib/options";
 
-export interface RotateOptions extends ConfigOption {
+export interface RotateOptions extends ConfigFileOption {
   readonly dryRun?: true;
   readonly revert?: true;
   readonly renew?: true;
@@ -26,14 +26,14 @@ export interface RotateOptions extends ConfigOption {
 const TOKEN_LIFETIME_MILLISECONDS = 3_600_000;
 
 /** Returns the `keys` settings to write: the next stage of the rotation, the previous stage, or a renewal date. */
-export function chooseNextKeySettings(
+export function chooseNextKeyRotationSettings(
   { keys }: StackConfig,
   { renew, revert }: RotateOptions,
   now: Date,
 ): KeyRotationSettings {
   if (renew) return { ...keys, renewedOn: now.toISOString().slice(0, 10) };
   const next = { rotation: formatKeyRotation(parseKeyRotation(keys?.rotation).position + 1) };
-  return omitUndefined({ ...keys, ...(revert ? findRotationRevert(keys?.rotation) : next) });
+  return omitUndefined({ ...keys, ...(revert ? findRevertingRotationValue(keys?.rotation) : next) });
 }
 
 /** Lists the reasons why the key rotation can't go on to its next stage yet. */

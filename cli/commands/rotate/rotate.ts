@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import {
-  findRotationRevert,
+  findRevertingRotationValue,
   KEY_ROTATION_RUNBOOK_LINK,
   type KeyRotationSettings,
   type KeyRotationStage,
@@ -29,7 +29,12 @@ import { formatSettingChange, renderTitledList } from "../upgrade/render";
 import type { StackFileEdit } from "../upgrade/stack-edits";
 import { prepareStackEdit, type StackFileWithText } from "../upgrade/step";
 import { reportNothingWritten, saveStackFile } from "../upgrade/upgrade";
-import { chooseBackupSigners, chooseNextKeySettings, listRotationBlockers, type RotateOptions } from "./next-stage";
+import {
+  chooseBackupSigners,
+  chooseNextKeyRotationSettings,
+  listRotationBlockers,
+  type RotateOptions,
+} from "./next-stage";
 
 /** What the user should expect from deploying each stage of a rotation. */
 const STAGE_NOTICES: Readonly<Record<KeyRotationStage, readonly string[]>> = {
@@ -54,11 +59,11 @@ export async function runRotateCommand(environment: string, options: RotateOptio
   const source: StackFileWithText = { ...loaded, name: basename(file), text: readFileSync(file, "utf8") };
   const { config, plan } = source;
   const now = new Date();
-  if (options.revert && findRotationRevert(config.keys?.rotation) === undefined)
+  if (options.revert && findRevertingRotationValue(config.keys?.rotation) === undefined)
     return reportNothingWritten(source, [
       `--revert: no rotation is at the stage accept or issue; if you have not deployed the last change, restore the file (${KEY_ROTATION_RUNBOOK_LINK})`,
     ]);
-  const keys = chooseNextKeySettings(config, options, now);
+  const keys = chooseNextKeyRotationSettings(config, options, now);
   const key = options.renew ? "renewedOn" : "rotation";
   const edit: StackFileEdit = { path: Object.keys(keys).length === 0 ? ["keys"] : ["keys", key], value: keys[key] };
   const keysStep = prepareStackEdit(source, [edit]);

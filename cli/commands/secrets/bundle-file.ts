@@ -4,8 +4,13 @@ import { AgeError, decryptAgeFile, findAgeHeaderLine, isAgeFile } from "../../..
 import type { SecretsBundle } from "../../../pki/bundle";
 import { parseSecretsBundle } from "../../../pki/bundle-yaml";
 import { ExpectedError } from "../../lib/exit";
-import { formatInputName, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
-import { createInputFileError, listFilePermissionWarnings, type PrivateInput, readPrivateInput } from "./private-input";
+import { formatFileNameOrStdin, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
+import {
+  createInputFileError,
+  listFilePermissionWarnings,
+  readSecretFileOrStdin,
+  type SecretInputContent,
+} from "./private-input";
 
 /** The text of a secrets bundle file, after decryption. */
 export interface BundleText {
@@ -22,10 +27,10 @@ export async function readBundleText(file: string, identityFile?: string): Promi
       "--identity: is - like the bundle; name a file for one of them, because there is only one standard input",
     );
   }
-  const read = await readPrivateInput(file);
+  const read = await readSecretFileOrStdin(file);
   if (!isAgeFile(read.bytes)) {
     const unused =
-      identityFile === undefined ? [] : [`${formatInputName(file)}: is not encrypted; --identity was not needed`];
+      identityFile === undefined ? [] : [`${formatFileNameOrStdin(file)}: is not encrypted; --identity was not needed`];
     return toPlainBundleText(file, read, unused);
   }
   if (identityFile === undefined) {
@@ -45,7 +50,7 @@ export async function readBundleText(file: string, identityFile?: string): Promi
 
 /** Reads the text of an unencrypted secrets bundle without validating it. Rejects an encrypted file. */
 export async function readPlainBundleText(file: string): Promise<BundleText> {
-  const read = await readPrivateInput(file);
+  const read = await readSecretFileOrStdin(file);
   if (isAgeFile(read.bytes)) throw createInputFileError(file, "is already encrypted", "name a plain file");
   return toPlainBundleText(file, read);
 }
@@ -54,7 +59,7 @@ export async function readPlainBundleText(file: string): Promise<BundleText> {
 export async function readAgeIdentities(
   file: string,
 ): Promise<{ readonly identities: string; readonly warnings: readonly string[] }> {
-  const read = pipedIdentities.get(file) ?? (await readPrivateInput(file));
+  const read = pipedIdentities.get(file) ?? (await readSecretFileOrStdin(file));
   if (file === STANDARD_INPUT_ARGUMENT || /^\/(?:dev|proc)\//.test(file)) pipedIdentities.set(file, read);
   // An encrypted identity file isn't UTF-8 text. It is passed on as Latin-1, so that the later error can report that it
   // is encrypted.
@@ -66,13 +71,13 @@ export async function readAgeIdentities(
  * The age identities that were read from pipes, by file name. They are cached because a pipe can be read only once, and
  * a command may open several snapshots.
  */
-const pipedIdentities = new Map<string, PrivateInput>();
+const pipedIdentities = new Map<string, SecretInputContent>();
 
 /**
  * Rejects a file that has text before its age-encrypted part. npm adds such lines if its output is redirected to a
  * file.
  */
-function rejectTextBeforeAgeHeader(file: string, { bytes }: PrivateInput): void {
+function rejectTextBeforeAgeHeader(file: string, { bytes }: SecretInputContent): void {
   const line = findAgeHeaderLine(bytes);
   if (line === undefined) return;
   throw createInputFileError(
@@ -82,7 +87,7 @@ function rejectTextBeforeAgeHeader(file: string, { bytes }: PrivateInput): void 
   );
 }
 
-function toPlainBundleText(file: string, read: PrivateInput, warnings: readonly string[] = []): BundleText {
+function toPlainBundleText(file: string, read: SecretInputContent, warnings: readonly string[] = []): BundleText {
   rejectTextBeforeAgeHeader(file, read);
   return {
     text: decodeUtf8(file, read.bytes),
@@ -109,9 +114,10 @@ export async function readBundleFile(
 /** Formats a bundle's problems as a heading, such as "secrets.yaml has 2 problems:", and one line for each. */
 export function formatBundleProblems(file: string, problems: readonly Problem[]): string {
   const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-  return [`${formatInputName(file)} has ${count}:`, ...problems.map((problem) => `  ${formatProblem(problem)}`)].join(
-    "\n",
-  );
+  return [
+    `${formatFileNameOrStdin(file)} has ${count}:`,
+    ...problems.map((problem) => `  ${formatProblem(problem)}`),
+  ].join("\n");
 }
 
 function decodeUtf8(file: string, bytes: Buffer): string {

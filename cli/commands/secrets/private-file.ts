@@ -20,12 +20,12 @@ import { ExpectedError } from "../../lib/exit";
 import { resolveFromUserFolder } from "../../lib/root";
 import { cleanUpOnSignal, rememberWrittenPath } from "../../lib/run-command";
 import {
+  DISK_LACKS_FILE_MODES_ADVICE,
+  DISK_LACKS_FILE_MODES_MESSAGE,
   getSystemErrorCode,
   isAccessibleToOtherUsers,
-  NO_FILE_PERMISSIONS_FIX,
-  NO_FILE_PERMISSIONS_PROBLEM,
   PRIVATE_FILE_MODE,
-  WRITE_FIXES_BY_ERROR_CODE,
+  WRITE_ERROR_ADVICE_BY_CODE,
 } from "../../lib/system";
 
 /**
@@ -58,7 +58,7 @@ export function writeNewPrivateFile(file: string, text: string, { encrypted }: {
     const handle = openSync(temporaryFile, "wx", PRIVATE_FILE_MODE);
     try {
       if (!encrypted && isAccessibleToOtherUsers(fstatSync(handle)))
-        throw createOutputFileError(file, NO_FILE_PERMISSIONS_PROBLEM, NO_FILE_PERMISSIONS_FIX);
+        throw createOutputFileError(file, DISK_LACKS_FILE_MODES_MESSAGE, DISK_LACKS_FILE_MODES_ADVICE);
       writeFileSync(handle, text, { flush: true });
     } finally {
       closeSync(handle);
@@ -93,7 +93,7 @@ export async function streamToNewPrivateFile(file: string, content: ByteStream):
     const handle = await open(temporaryFile, "wx", PRIVATE_FILE_MODE);
     try {
       if (isAccessibleToOtherUsers(await handle.stat()))
-        throw createOutputFileError(file, NO_FILE_PERMISSIONS_PROBLEM, NO_FILE_PERMISSIONS_FIX);
+        throw createOutputFileError(file, DISK_LACKS_FILE_MODES_MESSAGE, DISK_LACKS_FILE_MODES_ADVICE);
       await writeFile(handle, content);
       await handle.sync();
     } finally {
@@ -123,7 +123,7 @@ function flushFolder(folder: string): void {
 }
 
 const FIXES: Readonly<Record<string, string>> = {
-  ...WRITE_FIXES_BY_ERROR_CODE,
+  ...WRITE_ERROR_ADVICE_BY_CODE,
   ENOENT: "name a file in an existing folder",
   ENOTDIR: "name a file in an existing folder",
 };

@@ -3,13 +3,13 @@ import { closeSync, constants, fstatSync, openSync, readFileSync, readSync, type
 import { Socket } from "node:net";
 import { isatty } from "node:tty";
 import { ExpectedError } from "../../lib/exit";
-import { formatInputName, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
+import { formatFileNameOrStdin, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
 import { resolveFromUserFolder } from "../../lib/root";
 import { formatFileMode, getSystemErrorCode } from "../../lib/system";
 import { containsAgeIdentity } from "./identity-text";
 
 /** The content of a file or pipe with secrets. */
-export interface PrivateInput {
+export interface SecretInputContent {
   readonly bytes: Buffer;
   /** The file's mode, such as "0644", if users other than its owner can read it. */
   readonly openMode?: string;
@@ -22,7 +22,7 @@ const MAX_INPUT_BYTES = 2 * 1024 * 1024;
  * Reads a file or pipe with secrets. `file` is relative to the user's folder, or "-" for standard input. Throws
  * ExpectedError if it can't be read.
  */
-export async function readPrivateInput(file: string): Promise<PrivateInput> {
+export async function readSecretFileOrStdin(file: string): Promise<SecretInputContent> {
   if (containsAgeIdentity(file)) {
     throw new ExpectedError(
       "a file's name: is an identity, a secret that is now in your shell's history; name the file that holds it, and consider making a new identity",
@@ -38,13 +38,13 @@ export async function readPrivateInput(file: string): Promise<PrivateInput> {
 }
 
 /** Returns a warning for standard error if other users can read the file, or else an empty list. */
-export function listFilePermissionWarnings(file: string, { openMode }: PrivateInput): readonly string[] {
+export function listFilePermissionWarnings(file: string, { openMode }: SecretInputContent): readonly string[] {
   if (openMode === undefined) return [];
   const fix = "remove that permission (chmod 600), and consider who may have read it";
-  return [`${formatInputName(file)}: can be read by others than its owner, got mode ${openMode}; ${fix}`];
+  return [`${formatFileNameOrStdin(file)}: can be read by others than its owner, got mode ${openMode}; ${fix}`];
 }
 
-async function readStandardInput(): Promise<PrivateInput> {
+async function readStandardInput(): Promise<SecretInputContent> {
   // A terminal is rejected, because the command would wait for input that nobody expects to type, and a typed key would
   // show on the screen.
   if (isatty(0))
@@ -59,7 +59,7 @@ async function readStandardInput(): Promise<PrivateInput> {
   return readRegularFile(STANDARD_INPUT_ARGUMENT, 0, status);
 }
 
-async function readNamedFile(file: string): Promise<PrivateInput> {
+async function readNamedFile(file: string): Promise<SecretInputContent> {
   rejectClosedDescriptor(file);
   // Without O_NONBLOCK, opening a pipe without a writer would block forever, and Ctrl-C couldn't end it.
   const handle = openSync(resolveFromUserFolder(file), constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
@@ -76,7 +76,7 @@ async function readNamedFile(file: string): Promise<PrivateInput> {
   }
 }
 
-function readRegularFile(file: string, handle: number, status: Stats): PrivateInput {
+function readRegularFile(file: string, handle: number, status: Stats): SecretInputContent {
   if (!status.isFile()) throw createInputFileError(file, "is neither a file nor a pipe", "name a file");
   if (status.size > MAX_INPUT_BYTES) throw createTooLargeError(file);
   const isReadableByOthers = process.platform !== "win32" && (status.mode & 0o044) !== 0;
@@ -149,5 +149,5 @@ const FIXES: Readonly<Record<string, string>> = {
 
 /** Returns the error for an input file that can't be used, in the form "file: problem; fix". */
 export function createInputFileError(file: string, problem: string, fix: string): ExpectedError {
-  return new ExpectedError(`${formatInputName(file)}: ${problem}; ${fix}`);
+  return new ExpectedError(`${formatFileNameOrStdin(file)}: ${problem}; ${fix}`);
 }

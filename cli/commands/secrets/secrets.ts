@@ -7,8 +7,8 @@ import { type InvalidBundleResult, parseSecretsBundle, renderBundle } from "../.
 import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { formatInputName, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
-import { markStdoutAsOnlyCopy } from "../../lib/run-command";
+import { formatFileNameOrStdin, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
+import { treatClosedStdoutPipeAsError } from "../../lib/run-command";
 import {
   clearProgressLine,
   formatJson,
@@ -105,8 +105,8 @@ function renderCheckResult(file: string, { keys, problems, warnings }: Omit<Inva
     ...problems.map((problem) => `${terminalColors.red("problem")} ${formatProblem(problem)}`),
     ...(warnings.length + problems.length === 0 ? [] : [""]),
     problems.length === 0
-      ? `${terminalColors.green("PASSED")} ${formatInputName(file)}: all keys of a cluster, each with its certificate`
-      : `${terminalColors.red("FAILED")} ${formatInputName(file)}: ${problemCount}`,
+      ? `${terminalColors.green("PASSED")} ${formatFileNameOrStdin(file)}: all keys of a cluster, each with its certificate`
+      : `${terminalColors.red("FAILED")} ${formatFileNameOrStdin(file)}: ${problemCount}`,
   ];
   return `${lines.join("\n")}\n`;
 }
@@ -114,7 +114,7 @@ function renderCheckResult(file: string, { keys, problems, warnings }: Omit<Inva
 /** Writes a bundle to standard output or to a new file. */
 function writeBundle(output: string, content: string, recipients: readonly string[]): void {
   if (output === STANDARD_OUTPUT) {
-    markStdoutAsOnlyCopy();
+    treatClosedStdoutPipeAsError();
     process.stdout.write(content);
     return;
   }

@@ -6,7 +6,7 @@ import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { renderTalosconfig, type TalosconfigContext } from "../../../pki/talosconfig";
 import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
 import { resolveFromUserFolder } from "../../lib/root";
 import { printNotice, quoteShellWord } from "../../lib/terminal";
 import { signInWithRole } from "../access/sign-in";
@@ -15,7 +15,7 @@ import { rejectExistingFile, writeNewPrivateFile } from "../secrets/private-file
 import { saveDefaultTalosconfig } from "./default-file";
 import { runWithTalosctl } from "./exec";
 
-export interface TalosconfigOptions extends ConfigOption {
+export interface TalosconfigOptions extends ConfigFileOption {
   readonly role: `os:${TalosRole}`;
   readonly hours?: string;
   readonly node: string;

@@ -3,7 +3,7 @@ import { CloudWatch } from "@aws-sdk/client-cloudwatch";
 import type { Plan } from "../../../model/plan";
 import type { TemporaryCredentials } from "../../../operations/aws-client";
 import { isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { describeUnfinishedBootstrap } from "../bootstrap/backend";
 
@@ -17,7 +17,7 @@ export async function requireUpToDateDeployRole(
   credentials: TemporaryCredentials | undefined,
   waitSeconds: number,
 ): Promise<void> {
-  const cloudWatch = createAccountSetupClient(CloudWatch, { region: account.region, credentials });
+  const cloudWatch = createRetryingAwsClient(CloudWatch, { region: account.region, credentials });
   const isDenied = (error: unknown): boolean => isAwsErrorOfKind(error, "denied") && !error.isDeniedByScp;
   try {
     await retryUntilConsistent(() => cloudWatch.getDashboard({ DashboardName: prefix }), isDenied, waitSeconds);

@@ -16,7 +16,7 @@ import { printWarningWithCiAnnotation } from "./warning";
  * Restores missing downloads from the state bucket to the project folder, and returns the downloads of which the bucket
  * has no good copy. A failure is only a warning, because the Pulumi program downloads what is still missing.
  */
-export async function restoreDownloadsFromBucket(
+export async function restorePinnedFilesFromStateBucket(
   backend: S3StateBackend,
   downloads: readonly PinnedChart[],
   root = PROJECT_FOLDER,
@@ -50,7 +50,7 @@ export async function restoreDownloadsFromBucket(
 /**
  * Copies downloads to the state bucket, if this machine has them with their pinned digest. A failure is only a warning.
  */
-export async function cacheDownloadsInBucket(
+export async function cachePinnedFilesInStateBucket(
   backend: S3StateBackend,
   downloads: readonly PinnedChart[],
   root = PROJECT_FOLDER,

@@ -9,11 +9,11 @@ import { exportState } from "../../../operations/state";
 import { POLICIES } from "../../../policy/catalogue";
 import {
   DEPLOYED_FINDINGS_ENV_VAR,
-  type DeployedFinding,
+  type FindingInDeployedStack,
   formatUtcDay,
   readProjectSuppressions,
 } from "../../../policy/suppressions";
-import { type EvaluatedState, evaluateState } from "../../evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { selectResourcesForPolicies } from "../../lib/exported-state";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { printNotice } from "../../lib/terminal";
@@ -35,7 +35,7 @@ interface PulumiRunContext {
  * Writes the deployed stack's findings to a file, and returns the environment variable that gives the policy pack its
  * path. It reads the state only if a suppression has expired, or may expire during the run.
  */
-export async function writeFindingsForExpiredSuppressions(
+export async function saveFindingsIfSuppressionsExpire(
   run: PulumiRunContext,
   now: Date = new Date(),
 ): Promise<NodeJS.ProcessEnv> {
@@ -55,12 +55,12 @@ export async function writeFindingsForExpiredSuppressions(
     printWarningWithCiAnnotation("pulumi stack export --show-secrets failed, so expired suppressions accept nothing");
   });
   const file = join(run.folder, "deployed-findings.json");
-  writeFileSync(file, JSON.stringify(state === undefined ? [] : listDeployedFindings(state)));
+  writeFileSync(file, JSON.stringify(state === undefined ? [] : listFindingsOfDeployedState(state)));
   return { [DEPLOYED_FINDINGS_ENV_VAR]: file };
 }
 
 /** Lists the policy findings of a deployed state, and the URNs of control plane instances that are missing from it. */
-export function listDeployedFindings(state: EvaluatedState): readonly DeployedFinding[] {
+export function listFindingsOfDeployedState(state: PulumiStateForPolicies): readonly FindingInDeployedStack[] {
   const urns = state.deployment.resources.map(({ urn }) => urn);
   // A refresh removes a lost node's instance from the state, together with its findings. The node's network interface
   // stays, so the instance's URN is derived from that of the interface.
@@ -69,7 +69,7 @@ export function listDeployedFindings(state: EvaluatedState): readonly DeployedFi
     .map((urn) => urn.split(NODE_INTERFACE_URN_PART).join(NODE_INSTANCE_URN_PART))
     .filter((urn) => !urns.includes(urn));
   return [
-    ...evaluateState(state).findings.map(({ urn, policy, message }) => ({ urn, policy, message })),
+    ...evaluatePoliciesOnState(state).findings.map(({ urn, policy, message }) => ({ urn, policy, message })),
     ...lostNodes.map((urn) => ({ urn })),
   ];
 }

@@ -18,7 +18,7 @@ import type { S3StateBackend } from "../bootstrap/backend";
  * the deletion before a replacement fails, Pulumi 3.259 never answers the program (executeChain in
  * pkg/resource/deploy/step_executor.go). A rolling replacement must also stop at its first failure.
  */
-export function mayContinueOnError(state: readonly StateResource[]): boolean {
+export function isContinueOnErrorFlagSafe(state: readonly StateResource[]): boolean {
   return (
     !readDeployedEnvironment(state).hasCluster &&
     !state.some(({ urn }) => urn.includes("ControlPlane$aws:ec2/instance:"))
@@ -39,7 +39,7 @@ function hasUpSucceeded(state: readonly StateResource[]): boolean {
  *
  * @param before The resources in the state before this run.
  */
-export async function reportFailedParts(
+export async function reportFailedOptionalParts(
   environment: string,
   errors: readonly PulumiRunError[],
   before: readonly StateResource[],
@@ -69,7 +69,7 @@ export async function reportFailedParts(
   printNotice(
     `Then suppress the findings of ${formatCliCommand("preview", environment)} (${formatDocsPath("docs/guides/troubleshooting.md#optional-parts")}).`,
   );
-  if (!mayContinueOnError(state)) printNotice("Nodes exist, so the next up stops at its first error.");
+  if (!isContinueOnErrorFlagSafe(state)) printNotice("Nodes exist, so the next up stops at its first error.");
   if (state.some(({ protect }) => protect) && !hasUpSucceeded(state)) {
     printNotice("Until up succeeds, nothing stops pulumi destroy from deleting the nodes.");
   }

@@ -5,7 +5,7 @@
 import type { StateResource } from "../../../model/state";
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
 import { findFirstProblem } from "../../../operations/diagnose/finding";
-import { POD_SETTLING_SECONDS } from "../../../operations/kubernetes/add-ons";
+import { UNPROBED_POD_MIN_READY_SECONDS } from "../../../operations/kubernetes/add-ons";
 import { formatCliCommand } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { cleanUpOnSignal } from "../../lib/run-command";
@@ -14,10 +14,10 @@ import { S3StateBackend } from "../bootstrap/backend";
 import { runDiagnosis } from "../diagnose/diagnose";
 import { type PulumiRunSummary, saveFailedRun } from "../diagnose/last-run";
 import { renderDiagnosis, renderProblemDetails, sanitizeCheckResult } from "../diagnose/render";
-import { reportFailedParts } from "./optional-parts";
+import { reportFailedOptionalParts } from "./optional-parts";
 import { type DeployRoleSession, setProcessCredentials } from "./role-session";
 
-const ADD_ON_TIMEOUT_SECONDS = POD_SETTLING_SECONDS + 30;
+const ADD_ON_TIMEOUT_SECONDS = UNPROBED_POD_MIN_READY_SECONDS + 30;
 /**
  * Matches the duplicate errors of a run with `--continue-on-error`, in which Pulumi's SDK reports each failed resource
  * again as an exception of the program.
@@ -56,7 +56,7 @@ export async function reportUpOutcome(
   // Turning an optional part off leads to another `up`, which needs a complete state. So that advice is left out if the
   // state was unreadable or must be recovered first.
   if (before === undefined || needsStateRecovery) return;
-  await reportFailedParts(environment, errors, before, new S3StateBackend(loaded.config));
+  await reportFailedOptionalParts(environment, errors, before, new S3StateBackend(loaded.config));
 }
 
 async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {

@@ -12,7 +12,7 @@ import { ignoreMissingResource, isAwsErrorOfKind } from "../../../operations/aws
 import { formatErrorMessage } from "../../../operations/step-error";
 import { loadX509Library } from "../../../pki/x509-library";
 import { formatCliCommand } from "../../../policy/spelling";
-import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { printNotice } from "../../lib/terminal";
 
@@ -99,7 +99,7 @@ export async function compareRevocationLists(
   );
 }
 
-export const ENDPOINT_HAS_NEWER_LIST_MESSAGE =
+export const VPN_HAS_NEWER_CRL_MESSAGE =
   "the endpoint has a newer list, and keeps it; put your CA's latest into the stack file";
 
 /**
@@ -112,13 +112,13 @@ export async function importRevocationList(
   pem: string,
   credentials?: TemporaryCredentials,
 ): Promise<void> {
-  const ec2 = createAccountSetupClient(EC2, { region: config.account.region, credentials });
+  const ec2 = createRetryingAwsClient(EC2, { region: config.account.region, credentials });
   try {
     const endpoints = await compareRevocationLists(ec2, config, pem);
     if (endpoints.length === 0)
       printNotice(`${REVOCATION_LIST_KEY}: not imported, because the endpoint does not exist`, "Warning: ");
     for (const { ClientVpnEndpointId, state } of endpoints) {
-      if (state === "newer") printNotice(`${REVOCATION_LIST_KEY}: ${ENDPOINT_HAS_NEWER_LIST_MESSAGE}`, "Warning: ");
+      if (state === "newer") printNotice(`${REVOCATION_LIST_KEY}: ${VPN_HAS_NEWER_CRL_MESSAGE}`, "Warning: ");
       if (state !== "outdated") continue;
       const CertificateRevocationList = `${pem.trim().replaceAll("\r", "")}\n`;
       await ec2.importClientVpnClientCertificateRevocationList({ ClientVpnEndpointId, CertificateRevocationList });

@@ -10,7 +10,7 @@ import type { TemporaryCredentials } from "../../../operations/aws-client";
 import { ignoreMissingResource, isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
 import type { CallerIdentity } from "../../../operations/aws-identity";
 import { formatCliCommand } from "../../../policy/spelling";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { promptUser } from "../../lib/prompt";
 import { withProgress } from "../../lib/terminal";
@@ -59,7 +59,7 @@ export async function assumeDeployRole(
   requireCallerCanAssumeRoles(caller);
   const { environment, account } = config;
   const roles = listDeployRoleArns(config);
-  let sts = createAccountSetupClient(STS, account);
+  let sts = createRetryingAwsClient(STS, account);
   const isDenied = (error: unknown) => isAwsErrorOfKind(error, "denied");
   const ignoreDenied = (error: unknown) => (isDenied(error) ? undefined : Promise.reject(error));
   if (mfa.mfaCode === undefined) {
@@ -68,7 +68,7 @@ export async function assumeDeployRole(
   }
   // STS also answers with a denial if the role doesn't exist. IAM's GetRole shows the difference, if the caller is
   // allowed to call it.
-  const iam = createAccountSetupClient(IAM, account);
+  const iam = createRetryingAwsClient(IAM, account);
   const RoleName = roles[0]?.split("/").at(-1);
   const existingRole = await iam
     .getRole({ RoleName })
@@ -78,7 +78,7 @@ export async function assumeDeployRole(
     throw new ExpectedError(describeUnfinishedBootstrap(environment, `the role ${RoleName} does not exist`));
   }
   if (await hasLongTermKeys(sts, caller)) {
-    sts = createAccountSetupClient(STS, {
+    sts = createRetryingAwsClient(STS, {
       region: account.region,
       credentials: await signInWithMfa(sts, iam, caller, mfa),
     });
@@ -121,14 +121,14 @@ export function createRenewingCredentialProvider(session: DeployRoleSession): ()
 }
 
 /** Signs an IAM user in with MFA for the rest of the process, so that one code is enough to assume several roles. */
-export async function signProcessInWithMfa(
+export async function startProcessWideMfaSession(
   account: StackConfig["account"],
   caller: CallerIdentity,
   mfa: MfaOptions,
 ): Promise<void> {
-  const sts = createAccountSetupClient(STS, account);
+  const sts = createRetryingAwsClient(STS, account);
   if (await hasLongTermKeys(sts, caller))
-    setProcessCredentials(await signInWithMfa(sts, createAccountSetupClient(IAM, account), caller, mfa));
+    setProcessCredentials(await signInWithMfa(sts, createRetryingAwsClient(IAM, account), caller, mfa));
 }
 
 /** Returns whether the caller is an IAM user with long-term access keys, which GetSessionToken requires. */

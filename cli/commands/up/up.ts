@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { listDownloads } from "../../../model/downloads";
-import { describeIdleStandby } from "../../../model/standby";
+import { formatStandbyAwaitsFailover } from "../../../model/standby";
 import { isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatErrorMessage } from "../../../operations/step-error";
@@ -24,15 +24,15 @@ import { StackFileText } from "../bootstrap/stack-text";
 import { type PulumiRunSummary, readPulumiEventLog } from "../diagnose/last-run";
 import { preparePolicyPack } from "../policy/policy-pack";
 import { requireUpToDateDeployRole } from "./deploy-role-check";
-import { cacheDownloadsInBucket, restoreDownloadsFromBucket } from "./download-cache";
-import { writeFindingsForExpiredSuppressions } from "./expired-suppressions";
-import { mayContinueOnError } from "./optional-parts";
+import { cachePinnedFilesInStateBucket, restorePinnedFilesFromStateBucket } from "./download-cache";
+import { saveFindingsIfSuppressionsExpire } from "./expired-suppressions";
+import { isContinueOnErrorFlagSafe } from "./optional-parts";
 import { reportUpOutcome } from "./outcome";
 import { buildPulumiEnvVariables, describeUntestedPulumiVersion, requirePulumiCli } from "./pulumi";
 import { importRevocationList, requireValidRevocationList } from "./revocation-list";
 import { runAsDeployRole } from "./role-process";
 import { assumeDeployRole, IAM_PROPAGATION_SECONDS, isCallerDeployRole, type MfaOptions } from "./role-session";
-import { waitForWorkerRefreshes } from "./workers";
+import { waitForWorkerInstanceRefreshes } from "./workers";
 
 /** The options of the `up` command, apart from those that it passes on to Pulumi. */
 export interface UpOptions extends MfaOptions {
@@ -87,7 +87,7 @@ export async function runUpCommand(
     (found) => found?.resources ?? [],
     () => undefined,
   );
-  const continuesOnError = before !== undefined && mayContinueOnError(before);
+  const continuesOnError = before !== undefined && isContinueOnErrorFlagSafe(before);
   preparePolicyPack({ silent: true, allowsExpired: true });
   const args = [
     ...["up", "--stack", environment, "--policy-pack", "policy"],
@@ -102,9 +102,9 @@ export async function runUpCommand(
   const folder = mkdtempSync(join(tmpdir(), "palisade-up-"));
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
   process.once("exit", removeFolder);
-  const uncachedDownloads = await withProgress(restoreDownloadsFromBucket(backend, listDownloads(loaded.plan)));
+  const uncachedDownloads = await withProgress(restorePinnedFilesFromStateBucket(backend, listDownloads(loaded.plan)));
   const env = { AWS_REGION: config.account.region, ...(await buildPulumiEnvVariables(backend)) };
-  const policyVariables = await writeFindingsForExpiredSuppressions({ environment, env, folder });
+  const policyVariables = await saveFindingsIfSuppressionsExpire({ environment, env, folder });
   // The printed command leaves out the user's own options, because they may contain a secret.
   printNotice(formatShellCommand(["pulumi", ...args]), "Running: ");
   const ownLog = findEventLog(pulumiArgs);
@@ -116,7 +116,7 @@ export async function runUpCommand(
       ...args,
       ...(ownLog === undefined ? ["--event-log", eventLog] : []),
       ...pulumiArgs,
-      ...(continuesOnError ? [] : overrideContinueOnError(pulumiArgs)),
+      ...(continuesOnError ? [] : buildArgsToDisableContinueOnError(pulumiArgs)),
     ],
     session,
     region: config.account.region,
@@ -139,7 +139,7 @@ export async function runUpCommand(
     // The Pulumi program has now downloaded the files that the state bucket lacks. The session is renewed before they
     // are uploaded, because the first session may have expired.
     const credentials = await session?.renew().catch(() => session.first);
-    await withProgress(cacheDownloadsInBucket(new S3StateBackend(config, credentials), uncachedDownloads));
+    await withProgress(cachePinnedFilesInStateBucket(new S3StateBackend(config, credentials), uncachedDownloads));
   }
   let hasDeployed = code === 0;
   const ownVariables = { ...process.env };
@@ -169,7 +169,9 @@ export async function runUpCommand(
   if (revocationList !== undefined && hasDeployed) {
     await withProgress(importRevocationList(config, revocationList, await session?.renew().catch(() => session.first)));
   }
-  return code === 0 && hasDeployed ? await waitForWorkerRefreshes(loaded.plan, session, options.wait !== false) : code;
+  return code === 0 && hasDeployed
+    ? await waitForWorkerInstanceRefreshes(loaded.plan, session, options.wait !== false)
+    : code;
 }
 
 /** Throws if an argument or a variable would make Pulumi select another stack, skip the preview or exclude resources. */
@@ -217,7 +219,7 @@ async function requireStackInBackend(backend: S3StateBackend, environment: strin
 
 /** Returns whether the run's only error is the expected one with which the Pulumi program of a standby ends. */
 function isExpectedStandbyError(environment: string, { errors, violatesPolicy }: PulumiRunSummary): boolean {
-  const expected = describeIdleStandby(environment);
+  const expected = formatStandbyAwaitsFailover(environment);
   return !violatesPolicy && errors.length > 0 && errors.every(({ message }) => message.includes(expected));
 }
 
@@ -238,7 +240,7 @@ function findOption(args: readonly string[], option: string, variables: readonly
  * Returns the arguments that turn off the user's `--continue-on-error`, and warns about it. They must come last,
  * because the last value of an option overrides earlier values and environment variables.
  */
-export function overrideContinueOnError(args: readonly string[]): readonly string[] {
+export function buildArgsToDisableContinueOnError(args: readonly string[]): readonly string[] {
   const variables = ["PULUMI_OPTION_CONTINUE_ON_ERROR", "PULUMI_CONTINUE_ON_ERROR"];
   const enabledBy = findOption(args, "--continue-on-error", variables);
   if (enabledBy === undefined) return [];

@@ -1,7 +1,7 @@
 /** Waits for the instance refreshes of the worker groups, which Auto Scaling runs after Pulumi has ended. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Plan } from "../../../model/plan";
-import { buildRolloutsRow, listInstanceRefreshes } from "../../../operations/status";
+import { buildInstanceRefreshStatusRow, listInstanceRefreshes } from "../../../operations/status";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { ExitCode } from "../../lib/exit";
 import { printNotice, withProgress } from "../../lib/terminal";
@@ -13,7 +13,7 @@ const POLL_INTERVAL_MILLISECONDS = 30_000;
  * Polls the workers' instance refreshes until they have ended, or only once if `waits` is false, and returns the exit
  * code. It needs no time limit, because a node that doesn't join or drain stops its refresh.
  */
-export async function waitForWorkerRefreshes(
+export async function waitForWorkerInstanceRefreshes(
   plan: Plan,
   session: DeployRoleSession | undefined,
   waits: boolean,
@@ -23,7 +23,7 @@ export async function waitForWorkerRefreshes(
     for (let shown = ""; ; await withProgress(sleep(POLL_INTERVAL_MILLISECONDS))) {
       const refreshes = await listInstanceRefreshes(plan, await getCredentials?.());
       if (refreshes.every(({ status }) => status === "Successful")) return ExitCode.passed;
-      const { state, detail } = buildRolloutsRow(refreshes);
+      const { state, detail } = buildInstanceRefreshStatusRow(refreshes);
       if (state === "failed") {
         printNotice(
           `the stack file is not fully deployed, because an instance refresh has stopped: ${detail}`,

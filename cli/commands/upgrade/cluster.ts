@@ -22,9 +22,13 @@ export interface ClusterObservation {
 }
 
 /** The observation of a run with `--offline`, which doesn't call AWS. */
-export const OFFLINE_OBSERVATION: ClusterObservation = { isSignedIn: false, reason: "--offline", refreshes: [] };
+export const CLUSTER_OBSERVATION_WHEN_OFFLINE: ClusterObservation = {
+  isSignedIn: false,
+  reason: "--offline",
+  refreshes: [],
+};
 /** The observation of an environment that has not been deployed yet. */
-export const NO_CLUSTER_OBSERVATION: ClusterObservation = {
+export const UNDEPLOYED_CLUSTER_OBSERVATION: ClusterObservation = {
   isSignedIn: true,
   reason: "the cluster does not exist yet",
   refreshes: [],
@@ -39,19 +43,19 @@ export async function observeRunningCluster(plan: Plan): Promise<ClusterObservat
     await requireCallerInAccount(plan.account);
   } catch (error) {
     if (!isAwsErrorOfKind(error, "credentials", "unreachable")) throw error;
-    return { ...OFFLINE_OBSERVATION, reason: error.message };
+    return { ...CLUSTER_OBSERVATION_WHEN_OFFLINE, reason: error.message };
   }
   try {
     const status = parseClusterStatus(
       JSON.stringify(await invokeEnvironmentLambda(plan, plan.reconcile.name, { request: "look" })),
     );
-    // Without etcd the result is a copy of `NO_CLUSTER_OBSERVATION`, so the environment doesn't count as new. Its nodes
+    // Without etcd the result is a copy of `UNDEPLOYED_CLUSTER_OBSERVATION`, so the environment doesn't count as new. Its nodes
     // may exist, and `up` still compares the stack file with them.
-    if (status.cluster === "none") return { ...NO_CLUSTER_OBSERVATION, reason: "etcd does not exist yet" };
+    if (status.cluster === "none") return { ...UNDEPLOYED_CLUSTER_OBSERVATION, reason: "etcd does not exist yet" };
     return { isSignedIn: true, status, refreshes: await listInstanceRefreshes(plan) };
   } catch (error) {
     if (!(error instanceof ExpectedError || error instanceof ClusterTargetError)) throw error;
-    if (error instanceof ExpectedError && error.code === ErrorCode.notDeployed) return NO_CLUSTER_OBSERVATION;
+    if (error instanceof ExpectedError && error.code === ErrorCode.notDeployed) return UNDEPLOYED_CLUSTER_OBSERVATION;
     throw new ExpectedError(`${error.message}\nTo start from the stack file alone, add --offline.`);
   }
 }

@@ -67,7 +67,7 @@ export async function findAmiFamily(ec2: EC2 | undefined, use: ConfiguredAmi, re
 }
 
 /** Lists the Talos releases for which every family has an AMI. Families with an unknown naming are ignored. */
-export function listReleasesWithAllAmis(families: readonly AmiFamily[]): readonly string[] {
+export function listTalosReleasesInAllAmiFamilies(families: readonly AmiFamily[]): readonly string[] {
   const known = families.filter(({ naming }) => naming !== undefined);
   return [...(known[0]?.amis.keys() ?? [])].filter((release) => known.every(({ amis }) => amis.has(release)));
 }

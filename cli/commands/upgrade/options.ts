@@ -7,14 +7,14 @@ import {
   type TalosOrKubernetes,
 } from "../../../config/schema/releases";
 import { ExpectedError } from "../../lib/exit";
-import type { ConfigOption } from "../../lib/options";
+import type { ConfigFileOption } from "../../lib/options";
 import type { ConfiguredAmi } from "./images";
 
 const AMI_ID_PATTERN = /^ami-[0-9a-f]+$/;
 const AMI_NAME_PATTERN = /^(?!ami-)[\w ()[\]./'@-]+$/;
 
 /** The command line options of the `upgrade` command. */
-export interface UpgradeOptions extends ConfigOption {
+export interface UpgradeOptions extends ConfigFileOption {
   readonly dryRun?: true;
   readonly offline?: true;
   readonly talos?: string;

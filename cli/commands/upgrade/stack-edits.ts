@@ -2,7 +2,7 @@
 import { isAlias, isMap, isScalar, isSeq, type ParsedNode, parseDocument, stringify, type YAMLMap } from "yaml";
 import { CONFIG_NAMESPACE } from "../../../config/read/namespace";
 import { qualifyConfigKey } from "../../../config/read/project-file";
-import { formatPathBelowKey } from "../../../config/read/redacted-text";
+import { formatNestedConfigKeyPath } from "../../../config/read/redacted-text";
 import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
 import type { StackFile } from "../../../config/read/stack-file";
 
@@ -41,7 +41,7 @@ export function applyStackFileEdits(
     const [section, ...below] = path;
     const key = `${CONFIG_NAMESPACE}:${section}`;
     const steps = [key, ...below];
-    const names = steps.map((_, index) => formatPathBelowKey(key, below.slice(0, index)));
+    const names = steps.map((_, index) => formatNestedConfigKeyPath(key, below.slice(0, index)));
     const length = names.findIndex((name) => stackFile.inherited?.includes(name)) + 1;
     const { node, depth } = followPath(text, steps, project);
     if (depth < length && isMap(node)) {

@@ -4,7 +4,7 @@
  */
 import { ConfigError, formatProblem } from "../../../config/error";
 import { readProjectFile } from "../../../config/read/project-file";
-import { formatPathBelowKey } from "../../../config/read/redacted-text";
+import { formatNestedConfigKeyPath } from "../../../config/read/redacted-text";
 import { parseStackFile } from "../../../config/read/stack-file";
 import type { SettingChange } from "../../../config/schema/change-conditions";
 import { compareConfigurations, listRejectedChanges } from "../../../model/change/compare";
@@ -47,7 +47,7 @@ function toComparableConfiguration({ config, plan }: LoadedEnvironment): ConfigS
 }
 
 /** Lists the reasons why `up` would reject a change to these versions, regardless of their AMIs. */
-export function listVersionRejections(
+export function listVersionChangeBlockers(
   source: StackFileWithText,
   { talos, kubernetes }: TalosAndKubernetesVersions,
 ): readonly string[] {
@@ -73,7 +73,7 @@ export function prepareStackEdit(
     if (edits.some(({ path, value }) => !isSameJsonValue(readStackFileValue(parsed, path) ?? undefined, value))) {
       const values = edits.map(
         ({ path: [section, ...below], value = "nothing" }) =>
-          `${formatPathBelowKey(section, below)} to ${typeof value === "string" ? value : JSON.stringify(value)}`,
+          `${formatNestedConfigKeyPath(section, below)} to ${typeof value === "string" ? value : JSON.stringify(value)}`,
       );
       return {
         problems: [

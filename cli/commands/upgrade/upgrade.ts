@@ -18,7 +18,7 @@ import {
 } from "../../../model/change/upgrade-step";
 import { getMinorVersion } from "../../../model/control-plane/cluster-target";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
-import { createAccountSetupClient } from "../../lib/aws/client";
+import { createRetryingAwsClient } from "../../lib/aws/client";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { toEnvironmentSelection } from "../../lib/options";
@@ -26,12 +26,17 @@ import { writeOutputFile } from "../../lib/output-files";
 import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
 import { handlePendingSignals } from "../../lib/run-command";
 import { formatHeading, printLines, withProgress } from "../../lib/terminal";
-import { type ClusterObservation, NO_CLUSTER_OBSERVATION, OFFLINE_OBSERVATION, observeRunningCluster } from "./cluster";
-import { chooseAmiForRelease, findAmiFamily, listConfiguredAmis, listReleasesWithAllAmis } from "./images";
+import {
+  CLUSTER_OBSERVATION_WHEN_OFFLINE,
+  type ClusterObservation,
+  observeRunningCluster,
+  UNDEPLOYED_CLUSTER_OBSERVATION,
+} from "./cluster";
+import { chooseAmiForRelease, findAmiFamily, listConfiguredAmis, listTalosReleasesInAllAmiFamilies } from "./images";
 import { parseUpgradeOptions, type UpgradeOptions, type UpgradeRequest } from "./options";
 import { formatSettingChange, renderParagraph, renderTitledList, renderVersionTable } from "./render";
 import type { StackFileEdit } from "./stack-edits";
-import { listVersionRejections, type PreparedStackEdit, prepareStackEdit, type StackFileWithText } from "./step";
+import { listVersionChangeBlockers, type PreparedStackEdit, prepareStackEdit, type StackFileWithText } from "./step";
 
 /**
  * The states of an instance refresh that ended without success. In any other state except "Successful", the refresh is
@@ -51,11 +56,13 @@ export async function runUpgradeCommand(environment: string, options: UpgradeOpt
   const uses = listConfiguredAmis(config);
   const request = parseUpgradeOptions(options, uses);
 
-  const observation = options.offline ? OFFLINE_OBSERVATION : await withProgress(observeRunningCluster(plan));
-  const ec2 = observation.isSignedIn ? createAccountSetupClient(EC2, plan.account) : undefined;
+  const observation = options.offline
+    ? CLUSTER_OBSERVATION_WHEN_OFFLINE
+    : await withProgress(observeRunningCluster(plan));
+  const ec2 = observation.isSignedIn ? createRetryingAwsClient(EC2, plan.account) : undefined;
   const families = await withProgress(Promise.all(uses.map((use) => findAmiFamily(ec2, use, current.talos))));
   const available = listAvailableReleases(
-    listReleasesWithAllAmis(families.filter(({ key }) => !request.images.has(key))),
+    listTalosReleasesInAllAmiFamilies(families.filter(({ key }) => !request.images.has(key))),
   );
   printLines(
     renderVersionTable(current, available, observation.status),
@@ -65,7 +72,7 @@ export async function runUpgradeCommand(environment: string, options: UpgradeOpt
   const unfinished = listUnfinishedRollouts(observation, current, environment);
   if (unfinished.length > 0) return reportNothingWritten(source, unfinished);
 
-  const isNew = observation === NO_CLUSTER_OBSERVATION;
+  const isNew = observation === UNDEPLOYED_CLUSTER_OBSERVATION;
   const hasSingleControlPlaneNode = config.controlPlane.count === 1 && !isNew;
   const target = chooseTarget(current, available, request, hasSingleControlPlaneNode);
   const hasNewTalos = target.talos !== current.talos;
@@ -92,7 +99,7 @@ export async function runUpgradeCommand(environment: string, options: UpgradeOpt
     );
     return ExitCode.passed;
   }
-  const rejections = listVersionRejections(source, target);
+  const rejections = listVersionChangeBlockers(source, target);
   if (rejections.length > 0 && !isNew) return reportNothingWritten(source, rejections);
 
   const lookups = (hasNewTalos ? families : []).map((family) =>

@@ -6,10 +6,10 @@
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { connectToNodes } from "../../../operations/access/deployed";
 import { API_LOAD_BALANCER_PORT } from "../../../operations/access/routes";
-import { readVersionIfReady } from "../../../operations/kubernetes/api";
+import { readApiServerVersionIfReady } from "../../../operations/kubernetes/api";
 import type { OperationLogger } from "../../../operations/log";
 import {
-  createVerifyAccessFromBundle,
+  connectForVerifyUsingBundle,
   type VerifyClusterOptions,
   type VerifyResultRow,
   verifyCluster,
@@ -48,7 +48,7 @@ export async function runVerifyCommand(environment: string, options: VerifyOptio
     user
       ? verifyAsUser(loaded, user, args)
       : withDeployedEnvironment(loaded, log, async (deployed) =>
-          verifyCluster(await createVerifyAccessFromBundle(deployed), args),
+          verifyCluster(await connectForVerifyUsingBundle(deployed), args),
         ),
   );
   const cells = rows.map(({ id, check, result, seen }) => [id, check, result, escapeControlCharacters(seen)]);
@@ -70,7 +70,7 @@ async function verifyAsUser(
   try {
     const name = plan.access.kubernetes.serverName;
     const endpoint = { server: await reach(name, API_LOAD_BALANCER_PORT), name, authority: ca, client };
-    const release = await readVersionIfReady(endpoint).catch(() => undefined);
+    const release = await readApiServerVersionIfReady(endpoint).catch(() => undefined);
     const api = release === undefined ? undefined : endpoint;
     return await verifyCluster(
       { config, controlPlanes: plan.reconcile.target.controlPlanes, talos: { ...talos, reach }, api },

@@ -8,12 +8,12 @@ import { planVolumeRestore, type RestoreVolumeOptions } from "../../../operation
 import { listVolumeSources, type VolumeSource, type VolumeSourceLocation } from "../../../operations/volumes/sources";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
 import { formatJson, printLines, printNotice, renderGroupedTable, withProgress } from "../../lib/terminal";
 import { type IncidentOptions, runIncidentProcedure } from "../incidents/procedure";
 import { type EtcdSnapshotOptions, readEtcdDatabase } from "../incidents/snapshot-files";
 
-export type ListVolumesOptions = ConfigOption & VolumeSourceLocation & { readonly json?: true };
+export type ListVolumesOptions = ConfigFileOption & VolumeSourceLocation & { readonly json?: true };
 export type RestoreVolumeCommandOptions = IncidentOptions & RestoreVolumeOptions & EtcdSnapshotOptions;
 
 const COLUMNS = [

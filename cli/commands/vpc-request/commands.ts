@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { formatCliCommand, formatPipedCliCommand } from "../../../policy/spelling";
 import {
   CONFIG_FILE_OPTION,
-  type ConfigOption,
+  type ConfigFileOption,
   parseNonEmptyValue,
   REQUIRED_ENVIRONMENT_ARGUMENT,
   toEnvironmentSelection,
@@ -27,7 +27,7 @@ Examples:
   ${formatCliCommand("vpc-request prod --cidr 10.60.0.0/22")}
   ${formatPipedCliCommand("vpc-request prod")} > request.txt`,
     )
-    .action((environment: string, options: ConfigOption & { readonly cidr?: string }) => {
+    .action((environment: string, options: ConfigFileOption & { readonly cidr?: string }) => {
       const { runVpcRequestCommand } = require("./request") as typeof import("./request");
       process.exitCode = runVpcRequestCommand(toEnvironmentSelection(environment, options), options.cidr);
     });

@@ -13,7 +13,7 @@ import { getNodeDomain } from "../../../model/names";
 import { hasInterfaceEndpoints, listEndpointServices } from "../../../model/network/endpoints";
 import { ANY_CIDR, type RoutePlan } from "../../../model/network/network";
 import { NETWORK_ACL_ENTRY_QUOTA, type NetworkAclEntry, PATH_MTU_RULE } from "../../../model/network/network-acl";
-import { MAX_REQUESTED_ACL_ENTRIES, planRequestedAcls } from "../../../model/network/requested-acls";
+import { MAX_REQUESTED_ACL_ENTRIES, planAclsRequestedFromVpcOwner } from "../../../model/network/requested-acls";
 import type { SubnetTier } from "../../../model/network/subnet-tiers";
 import type { Plan } from "../../../model/plan";
 import { formatCliCommand } from "../../../policy/spelling";
@@ -180,7 +180,7 @@ function describeAcls(config: StackConfig, { network, flows }: Plan): Lines {
     ...wrap(
       "ACLs that allow everything will do: security groups and host firewalls filter. Stricter ones must allow these entries. Ports are the destination's. ICMP type 3, code 4 is for Path MTU Discovery. The subnets of your gateways and central endpoints must pass this traffic too.",
     ),
-    ...planRequestedAcls(config, network, flows).flatMap(({ tiers, ingress, egress }) => [
+    ...planAclsRequestedFromVpcOwner(config, network, flows).flatMap(({ tiers, ingress, egress }) => [
       "",
       `  ${tiers.join(", ")}:`,
       ...describeEntries("Inbound ", "Source", ingress),

@@ -1,6 +1,6 @@
 /** Creates AWS clients for the commands that set up an account. Their calls reject with `AwsError`. */
 import {
-  type AwsClientTarget,
+  type AwsRegionAndCredentials,
   type AwsSdkClient,
   createClient,
   SLOW_CALL_OPTIONS,
@@ -13,9 +13,9 @@ export { collectPageItems } from "../../../operations/aws-call";
  * Creates an AWS client that tries each call up to five times, because the setup commands send many calls at once,
  * which AWS may throttle.
  */
-export function createAccountSetupClient<T extends AwsSdkClient>(
+export function createRetryingAwsClient<T extends AwsSdkClient>(
   Service: new (settings: object) => T,
-  target: AwsClientTarget,
+  target: AwsRegionAndCredentials,
 ): T {
   return createClient(Service, target, { ...SLOW_CALL_OPTIONS, attempts: 5, explain: toAwsError });
 }

@@ -12,10 +12,10 @@ import {
   type PolicySummary,
   type StackEvaluation,
 } from "../../evaluate/evaluation";
-import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
 import { separateStandbyWarnings } from "../../evaluate/warnings";
 import { joinWordsIntoLines, OUTPUT_COLUMNS, renderBullet, renderTerminalTable, terminalColors } from "../terminal";
-import { type FindingGroup, formatFirstNames, groupIdenticalFindings, sortFindingsBySeverity } from "./findings";
+import { type FindingGroup, formatTruncatedNameList, groupIdenticalFindings, sortFindingsBySeverity } from "./findings";
 
 const OUTCOME_LABELS: Readonly<Record<PolicySummary["outcome"], string>> = {
   pass: "passed",
@@ -76,7 +76,7 @@ export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "
     ),
     ...renderBlock(
       terminalColors.bold("Not evaluated"),
-      describeUnevaluatedItems(evaluation.notEvaluated).map(escapeControlCharacters),
+      describePolicyAndCostCoverageGaps(evaluation.notEvaluated).map(escapeControlCharacters),
     ),
     ...renderBlock(terminalColors.yellow("Standby"), warnings.standby, renderBullet),
     ...warnings.others.flatMap((warning) => renderBlock(terminalColors.yellow("warning"), [warning])),
@@ -141,7 +141,7 @@ function renderFindings({ first, findings, what, names }: FindingGroup): string 
   const about =
     findings.length === 1
       ? [`${getResourceNameFromUrn(urn)} (${getResourceTypeFromUrn(urn)})`, message]
-      : [`${names.length} resources: ${formatFirstNames(names)}`, what];
+      : [`${names.length} resources: ${formatTruncatedNameList(names)}`, what];
   return [
     `${terminalColors.bold(id)} ${policy}: ${verb}`,
     ...about.flatMap((text) => wrapIndented(text.split(" "))),

@@ -55,7 +55,7 @@ function nameAffectedResource(urn: string, part: string | undefined): string {
 }
 
 /** Joins the first few names and counts the rest, as in "a, b, c and 158 more". */
-export function formatFirstNames(names: readonly string[], shown = 3): string {
+export function formatTruncatedNameList(names: readonly string[], shown = 3): string {
   const rest = names.length - shown;
   return rest > 0 ? `${names.slice(0, shown).join(", ")} and ${rest} more` : names.join(", ");
 }

@@ -1,13 +1,13 @@
 import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
 import { formatDocsPath } from "../../../policy/spelling";
 import type { StackEvaluation } from "../../evaluate/evaluation";
-import { formatCountWithNoun, formatFirstNames } from "./findings";
+import { formatCountWithNoun, formatTruncatedNameList } from "./findings";
 
 /**
  * Returns one sentence that says which policies and findings the newest requirements pin would enforce. Returns an
  * empty list if the stack already has the newest pin.
  */
-export function describeRaisingThePin({
+export function describeNewerRequirements({
   requirements: pin,
   rules,
   findings,
@@ -17,7 +17,7 @@ export function describeRaisingThePin({
   const unsuppressed = findings.filter(
     ({ deferred, suppression }) => deferred !== undefined && suppression === undefined,
   );
-  const names = formatFirstNames([...new Set(unsuppressed.map(({ policy }) => policy))]);
+  const names = formatTruncatedNameList([...new Set(unsuppressed.map(({ policy }) => policy))]);
   const findingsText =
     unsuppressed.length === 0 ? "no findings" : `${formatCountWithNoun(unsuppressed.length, "finding")}: ${names}`;
   const policies = formatCountWithNoun(newer.length, "more policy", "more policies");

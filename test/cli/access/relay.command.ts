@@ -4,8 +4,8 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { setTimeout as pause } from "node:timers/promises";
 import {
   KubernetesApiRelay,
+  keepRelayOpenForProcess,
   type RelayUpstream,
-  registerRelayCaller,
   requestRelayStop,
   type TcpEndpoint,
 } from "../../../operations/access/relay";
@@ -119,7 +119,7 @@ it("stops some time after its last connection has closed", async () => {
 it("runs on without a connection while a caller runs, because client-go reconnects without asking for a credential", async () => {
   const { relay, port, log } = await relayTo(new MockUpstream(), 200);
   const caller = spawn(process.execPath, ["--eval", "setInterval(() => {}, 1000)"]);
-  await registerRelayCaller(port, caller.pid ?? 0);
+  await keepRelayOpenForProcess(port, caller.pid ?? 0);
   await pause(600);
   expect(log).toEqual([]);
   caller.kill();

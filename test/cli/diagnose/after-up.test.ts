@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadFailedRun, readPulumiEventLog, saveFailedRun } from "../../../cli/commands/diagnose/last-run";
-import { reportFailedParts } from "../../../cli/commands/up/optional-parts";
+import { reportFailedOptionalParts } from "../../../cli/commands/up/optional-parts";
 import { reportUpOutcome } from "../../../cli/commands/up/outcome";
 import { loadEnvironment } from "../../../cli/lib/environment";
 import { awaitAddOns, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
@@ -10,7 +10,7 @@ import type { DiagnosisFinding } from "../../../operations/diagnose/finding";
 import { adviseStateRecovery } from "../../../operations/diagnose/state";
 
 jest.mock("../../../operations/diagnose/diagnose", () => ({ awaitAddOns: jest.fn(), diagnoseEnvironment: jest.fn() }));
-jest.mock("../../../cli/commands/up/optional-parts", () => ({ reportFailedParts: jest.fn() }));
+jest.mock("../../../cli/commands/up/optional-parts", () => ({ reportFailedOptionalParts: jest.fn() }));
 
 const environment = `u${process.pid}`;
 const loaded = loadEnvironment({ environment, file: "test/support/stack/files/Pulumi.staging.yaml" });
@@ -58,15 +58,15 @@ test("a failure is diagnosed, and its errors are kept without secrets until a ru
 });
 
 test("switches of optional parts are offered only on a complete state", async () => {
-  jest.mocked(reportFailedParts).mockClear();
+  jest.mocked(reportFailedOptionalParts).mockClear();
   const next = `Don't run up yet: ${adviseStateRecovery(environment)}`;
   jest
     .mocked(diagnoseEnvironment)
     .mockResolvedValueOnce([{ check: "state", status: "fail", summary: "", next, needsStateRecovery: true }]);
   await end(255, [ERROR, UPDATE]);
-  expect(reportFailedParts).not.toHaveBeenCalled();
+  expect(reportFailedOptionalParts).not.toHaveBeenCalled();
   await end(255, [ERROR, UPDATE]);
-  expect(reportFailedParts).toHaveBeenCalledTimes(1);
+  expect(reportFailedOptionalParts).toHaveBeenCalledTimes(1);
 });
 
 test("a long error keeps its end, where AWS names the reason for a denial", async () => {

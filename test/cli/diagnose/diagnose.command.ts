@@ -10,7 +10,7 @@ import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { getAlarmTopicArn } from "../../../model/arns";
 import { toAwsStepError } from "../../../operations/aws-call";
 import type { DiagnosisCheckResult } from "../../../operations/diagnose/finding";
-import { toUnobservedStatus } from "../../../operations/reconcile/cluster-status";
+import { buildStatusForFailedObservation } from "../../../operations/reconcile/cluster-status";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
 import { runCliCommand } from "../../support/cli/command";
 import { simulateDeployRoleRequest } from "../../support/model/deploy-role/decision";
@@ -301,7 +301,7 @@ describe("leads to the fix", () => {
     const timeout = toAwsStepError("read-configuration", "a", "secretsmanager:GetSecretValue", {
       name: "TimeoutError",
     });
-    expect((await diagnose({ look: toUnobservedStatus(timeout) })).problem).toMatch(
+    expect((await diagnose({ look: buildStatusForFailedObservation(timeout) })).problem).toMatch(
       /Next: .*management subnets.*route/,
     );
   });

@@ -1,13 +1,16 @@
 /** What `doctor` says of an organization's boundary, and whether @cloud-copilot/iam-simulate agrees. */
 import { runUnsafeSimulation } from "@cloud-copilot/iam-simulate";
 import fc from "fast-check";
-import { describeExternalBoundaries, listExternalBoundaries } from "../../../cli/commands/bootstrap/boundaries";
+import {
+  describeExternalBoundaries,
+  listExternalPermissionsBoundaries,
+} from "../../../cli/commands/bootstrap/boundaries";
 import {
   type IamPolicyJson,
   type IamStatementJson,
   toIamPolicyJson,
 } from "../../../cli/commands/bootstrap/iam-documents";
-import { checkBoundaryAllowsRoles } from "../../../cli/commands/doctor/boundaries";
+import { checkBoundaryAllowsRoleActions } from "../../../cli/commands/doctor/boundaries";
 import { evaluateBoundaryCoverage } from "../../../cli/commands/doctor/boundary-coverage";
 import type { StackConfig } from "../../../config/schema/schema";
 import { buildDeployRolePolicies } from "../../../model/deploy-role/policies";
@@ -36,10 +39,10 @@ const policies = buildDeployRolePolicies(config, Object.keys(IAM_ACTIONS_BY_RESO
 const ALLOW_ALL = { Effect: "Allow", Action: "*", Resource: "*" };
 
 function compare(name: string, ...statements: readonly object[]): readonly string[] {
-  return listExternalBoundaries(config, policies)
+  return listExternalPermissionsBoundaries(config, policies)
     .filter(({ key }) => key === `account.${name}BoundaryArn`)
     .flatMap((boundary) =>
-      checkBoundaryAllowsRoles(config, boundary, toIamPolicyJson(statements as readonly IamStatementJson[])),
+      checkBoundaryAllowsRoleActions(config, boundary, toIamPolicyJson(statements as readonly IamStatementJson[])),
     )
     .map(({ status, message }) => `${status} ${message}`);
 }

@@ -1,6 +1,6 @@
 /** Every key of the stack file that can name something in AWS has a lookup in `doctor`. */
 import { z } from "zod";
-import { REFERENCE_CHECKS_BY_KEY } from "../../../cli/commands/doctor/references";
+import { AWS_LOOKUP_CHECKS_BY_CONFIG_KEY } from "../../../cli/commands/doctor/references";
 import { getObjectShape, unwrapSchema } from "../../../config/read/schema-walk";
 import { defineKey, getKeyDocumentation } from "../../../config/schema/key-declaration";
 import { stackConfigSchema } from "../../../config/schema/schema";
@@ -48,7 +48,7 @@ function listKeys(schema: z.ZodType, path = "", example?: unknown): readonly (re
 const isBelow = (path: string, entry: string): boolean => path === entry || /^[.[]/.test(path.replace(entry, ""));
 
 function listForgotten(schema: z.ZodType): readonly string[] {
-  const entries = Object.keys({ ...REFERENCE_CHECKS_BY_KEY, ...CHECKED_ELSEWHERE, ...NOT_IN_AWS });
+  const entries = Object.keys({ ...AWS_LOOKUP_CHECKS_BY_CONFIG_KEY, ...CHECKED_ELSEWHERE, ...NOT_IN_AWS });
   return listKeys(schema).flatMap(([path, isReference]) =>
     isReference && !entries.some((entry) => path.startsWith(entry) && isBelow(path, entry)) ? path : [],
   );

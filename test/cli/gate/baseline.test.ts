@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { type BaselineReport, compareWithBaseline, parseBaselineReport } from "../../../cli/commands/gate/baseline";
 import { buildGateReport, type GateReport } from "../../../cli/commands/gate/report";
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { talosApiAdminsOnlyPolicy } from "../../../policy/network/security-groups";
 import { planEditedSample } from "../../support/model/change/edited-configs";
 import { createResource, createState } from "../../support/policy/fixture";
@@ -60,7 +60,12 @@ it("counts it as worse if a rule now lets in everybody, or another rule lets in 
   const opened = (...blocks: readonly string[]) => {
     const ingress = blocks.map((block) => ({ protocol: "tcp", fromPort: 50000, toPort: 50000, cidrBlocks: [block] }));
     const state = createState(createResource("aws:ec2/securityGroup:SecurityGroup", "nodes", { ingress }));
-    return buildGateReport("test", "Pulumi.test.yaml", state, evaluateState(state, [talosApiAdminsOnlyPolicy]));
+    return buildGateReport(
+      "test",
+      "Pulumi.test.yaml",
+      state,
+      evaluatePoliciesOnState(state, [talosApiAdminsOnlyPolicy]),
+    );
   };
   const before = opened("10.0.0.0/8");
   expect(names(opened("10.0.0.0/9"), before)).toEqual({ ...NONE, known: ["nodes"] });

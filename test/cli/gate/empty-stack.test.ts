@@ -1,6 +1,6 @@
 /** No verdict fails without a finding that says why. */
 import { addFindingIfNothingChecked } from "../../../cli/commands/gate/empty-stack";
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { createState } from "../../support/policy/fixture";
 import { STACK } from "./reports";
 
@@ -8,7 +8,7 @@ it.each([
   ["has no resource", []],
   ["has nothing but itself", [STACK]],
 ])("a stack that %s", (_, resources) => {
-  const verdict = evaluateState(createState(...resources));
+  const verdict = evaluatePoliciesOnState(createState(...resources));
   expect(verdict).toMatchObject({ passed: false, findings: [] });
   const told = addFindingIfNothingChecked(verdict, "test", resources);
   expect(told).toMatchObject({ passed: false, counts: { fail: 1 }, findings: [{ id: "CMP-09", outcome: "fail" }] });

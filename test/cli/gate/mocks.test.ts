@@ -1,17 +1,17 @@
 /** When a mocked read takes the all-clears away. */
-import { assessChangeImpact, type ComparedReport } from "../../../cli/commands/gate/impact";
+import { assessChangeImpact, type GateReportForComparison } from "../../../cli/commands/gate/impact";
 import { compareResourceDigests } from "../../../cli/commands/gate/resource-changes";
 
 const READ = "organization/dns/prod";
 const RECORD = "urn:pulumi:prod::palisade::aws:route53/record:Record::status";
-const BEFORE: ComparedReport = {
+const BEFORE: GateReportForComparison = {
   resources: { [RECORD]: "a" },
   properties: { [RECORD]: { zoneId: "a" } },
   notEvaluated: { values: [`${READ} (mocked)`] },
   mocked: { program: "a", mocks: { [READ]: "a" } },
 };
 
-function assess(change: Partial<ComparedReport>) {
+function assess(change: Partial<GateReportForComparison>) {
   const now = { ...BEFORE, ...change };
   return assessChangeImpact(now, BEFORE, { resources: compareResourceDigests(now, BEFORE) });
 }
@@ -20,7 +20,7 @@ test("a mocked read is not unknown while the program, its mocks and its resource
   expect(assess({}).unknown).toEqual([]);
 });
 
-test.each<Partial<ComparedReport>>([
+test.each<Partial<GateReportForComparison>>([
   { mocked: { program: "b", mocks: { [READ]: "a" } } },
   { mocked: { program: "a", mocks: { [READ]: "b" } } },
   { mocked: undefined },

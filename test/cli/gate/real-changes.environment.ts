@@ -1,9 +1,9 @@
 /** The details of a comment, for recorded resources without their configuration. pull-requests.environment.ts has the summary. */
 import { compareWithBaseline, parseBaselineReport } from "../../../cli/commands/gate/baseline";
-import { collectComparisonData } from "../../../cli/commands/gate/comparison-data";
+import { collectResourceDataForBaselineDiff } from "../../../cli/commands/gate/comparison-data";
 import { renderPullRequestComment } from "../../../cli/commands/gate/markdown";
 import { buildGateReport, type GateReport } from "../../../cli/commands/gate/report";
-import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { getRecordedEnvironment, recordStackFile } from "../../support/stack/recorded-environment";
 import { readTestStackFile } from "../../support/stack/test-environments";
@@ -22,13 +22,13 @@ async function recorded(
   return (await recordStackFile({ ...stackFile, values: change(stackFile.values) })).deployment;
 }
 
-function reportOf(state: EvaluatedState, secrets: "kept" | "throw-away" = "throw-away"): GateReport {
+function reportOf(state: PulumiStateForPolicies, secrets: "kept" | "throw-away" = "throw-away"): GateReport {
   return buildGateReport(
     "prod",
     "Pulumi.prod.yaml",
     state,
-    evaluateState(state),
-    collectComparisonData(state, secrets),
+    evaluatePoliciesOnState(state),
+    collectResourceDataForBaselineDiff(state, secrets),
   );
 }
 
@@ -41,14 +41,14 @@ function comment(now: GateReport, before: GateReport): { readonly shown: readonl
 }
 
 function edited(
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
   change: (resource: UntypedStateResource) => UntypedStateResource,
-): EvaluatedState {
+): PulumiStateForPolicies {
   return { deployment: { resources: state.deployment.resources.map(change) } };
 }
 
-let before: EvaluatedState;
-let unchanged: EvaluatedState;
+let before: PulumiStateForPolicies;
+let unchanged: PulumiStateForPolicies;
 beforeAll(async () => {
   before = (await getRecordedEnvironment("prod")).deployment;
   unchanged = await prod((values) => values);
@@ -92,7 +92,7 @@ it("another retention of logs, by the name of the input", async () => {
 });
 
 /** `change`: of each node's configuration. */
-function reconfigured(state: EvaluatedState, change: (yaml: string) => string): EvaluatedState {
+function reconfigured(state: PulumiStateForPolicies, change: (yaml: string) => string): PulumiStateForPolicies {
   return edited(state, (resource) => {
     if (resource.type !== CONFIGS) return resource;
     const documents = resource.outputs["documents"] as Readonly<Record<string, string>>;
@@ -118,7 +118,7 @@ it("a new or removed document of the machine configurations, once", () => {
   const more = reconfigured(before, (yaml) =>
     [yaml.trimEnd(), "---", ...rule, "  ports: [9100]", "  protocol: tcp", ""].join("\n"),
   );
-  const row = (now: EvaluatedState, then: EvaluatedState) =>
+  const row = (now: PulumiStateForPolicies, then: PulumiStateForPolicies) =>
     comment(reportOf(now), reportOf(then)).text.match(/Machine configurations\*\*\n(.*)\n\n/)?.[1];
   expect(row(more, before)).toBe("- `new NetworkRuleConfig node-exporter` on 5 nodes");
   expect(row(before, more)).toBe("- `gone NetworkRuleConfig node-exporter` on 5 nodes");

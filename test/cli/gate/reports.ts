@@ -1,7 +1,7 @@
 /** A report as a gate makes it, of a small stack. */
-import { collectComparisonData } from "../../../cli/commands/gate/comparison-data";
+import { collectResourceDataForBaselineDiff } from "../../../cli/commands/gate/comparison-data";
 import { buildGateReport, type GateReport } from "../../../cli/commands/gate/report";
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { fail, type ResourceScopedPolicy, toPolicyResults, undecided } from "../../../policy/definition";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../policy/levels";
@@ -62,8 +62,8 @@ export function reportOf(
     "test",
     "Pulumi.test.yaml",
     state,
-    evaluateState(state, rules, suppressions, levels),
-    collectComparisonData(state, "kept"),
+    evaluatePoliciesOnState(state, rules, suppressions, levels),
+    collectResourceDataForBaselineDiff(state, "kept"),
   );
 }
 

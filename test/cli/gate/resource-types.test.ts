@@ -1,8 +1,8 @@
 import {
-  DATA_EXPIRY_TYPE_PATTERN,
   findReplacingInputs,
   isDataStore,
   isStatelessType,
+  RETENTION_RESOURCE_TYPE_PATTERN,
 } from "../../../cli/commands/gate/resource-types";
 import { ENVIRONMENT_COMPONENT_TYPE } from "../../../policy/stack/environment";
 import { listStoreTypes } from "../../rigs/providers/bridge-names";
@@ -46,7 +46,7 @@ test.each([
   "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration",
   "aws:s3/bucketVersioningV2:BucketVersioningV2",
 ])("%s can expire the data of another resource", (type) => {
-  expect(type).toMatch(DATA_EXPIRY_TYPE_PATTERN);
+  expect(type).toMatch(RETENTION_RESOURCE_TYPE_PATTERN);
 });
 
 test.each([

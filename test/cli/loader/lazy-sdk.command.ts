@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 
 const PROGRAM = `
-require("./cli/offline/lazy-sdk").loadSdk();
+require("./cli/offline/lazy-sdk").loadPulumiSdkLazily();
 const { automation, runtime } = require("@pulumi/pulumi");
 const loaded = Object.keys(require.cache).filter((file) => /typescript-shim|arborist|grpc|automation/.test(file));
 const names = [automation.LocalWorkspace.name, require("@grpc/grpc-js").Server.name];

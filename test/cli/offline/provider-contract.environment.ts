@@ -1,5 +1,5 @@
 /** The mocks echo inputs. These tests hold them to what real providers returned in `npm run test:providers`. */
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalogue";
 import { COMPUTED, readBehavior, replayBehavior } from "../../e2e/providers/provider-behavior";
 import { getRecordedState } from "../../support/policy/recorded-states";
@@ -14,7 +14,7 @@ test.each([
     ({ outputs }, index) => outputs !== state.deployment.resources[index]?.outputs,
   );
   expect(changed.length).toBeGreaterThan(100);
-  const [mocked, real] = [evaluateState(state, POLICIES), evaluateState(replayed, POLICIES)];
+  const [mocked, real] = [evaluatePoliciesOnState(state, POLICIES), evaluatePoliciesOnState(replayed, POLICIES)];
   expect(real.findings).toEqual(mocked.findings);
   expect(real.rules).toEqual(mocked.rules);
 });

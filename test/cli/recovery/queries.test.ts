@@ -1,6 +1,6 @@
 /** The --query of every lookup, evaluated: it prints the import id where the resource is there, and nothing where it is not. */
 import { search } from "jmespath";
-import { parseFoundResourceId } from "../../../cli/commands/recovery/found-ids";
+import { parseResourceIdFromLookupOutput } from "../../../cli/commands/recovery/found-ids";
 import { RESOURCE_LOOKUPS_BY_TYPE } from "../../../cli/commands/recovery/lookups";
 import type { PendingOperation } from "../../../cli/commands/recovery/pending";
 import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
@@ -54,7 +54,9 @@ describe.each(Object.entries(ANSWERS))("%s", (type, { inputs, id, there, gone })
       known: [],
       ...(expected === undefined ? {} : { id: expected }),
     };
-    expect(printedLines(there, command()).map((line) => parseFoundResourceId(operation, line))).toEqual([id]);
+    expect(printedLines(there, command()).map((line) => parseResourceIdFromLookupOutput(operation, line))).toEqual([
+      id,
+    ]);
   });
 
   it("prints nothing if it does not exist", () => {

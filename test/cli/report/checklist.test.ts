@@ -4,7 +4,7 @@ import {
   CHECKLIST,
   CHECKLIST_ITEMS,
   type ChecklistItemId,
-  POLICIES_REQUIRED_FOR_ITEM_PASS,
+  POLICIES_REQUIRED_BY_CHECKLIST,
   UNSUPPORTED_CHECKLIST_ITEMS,
 } from "../../../policy/checklist/checklist";
 import { EVIDENCE_REQUIREMENTS } from "../../../policy/checklist/evidence";
@@ -40,8 +40,8 @@ it("lets no policy speak for an item that needs evidence", () => {
 });
 
 it("has only essential policies that exist", () => {
-  expect(POLICIES.filter(({ name }) => POLICIES_REQUIRED_FOR_ITEM_PASS.has(name))).toHaveLength(
-    POLICIES_REQUIRED_FOR_ITEM_PASS.size,
+  expect(POLICIES.filter(({ name }) => POLICIES_REQUIRED_BY_CHECKLIST.has(name))).toHaveLength(
+    POLICIES_REQUIRED_BY_CHECKLIST.size,
   );
 });
 

@@ -2,8 +2,8 @@
 
 import {
   buildChecklistResults,
-  countItemsByResult,
-  ITEM_RESULTS_WORST_FIRST,
+  CHECKLIST_RESULTS_WORST_FIRST,
+  countChecklistItemsByResult,
 } from "../../../cli/commands/report/items";
 import { CHECKLIST_ITEMS } from "../../../policy/checklist/checklist";
 import { EVIDENCE_REQUIREMENTS } from "../../../policy/checklist/evidence";
@@ -96,8 +96,8 @@ it("asks for commands that name the environment, and for none of Palisade's own 
 
 it("counts every item once", () => {
   const items = buildChecklistResults(reportOf([createScriptedResource("a")])).flatMap((group) => group.items);
-  const counts = countItemsByResult(items);
+  const counts = countChecklistItemsByResult(items);
   expect(items.map(({ id }) => id)).toEqual(CHECKLIST_ITEMS.map(({ id }) => id));
-  expect(ITEM_RESULTS_WORST_FIRST.reduce((sum, result) => sum + counts[result], 0)).toBe(112);
+  expect(CHECKLIST_RESULTS_WORST_FIRST.reduce((sum, result) => sum + counts[result], 0)).toBe(112);
   expect([counts.passed, counts.evidence]).toEqual([1, EVIDENCE_REQUIREMENTS.length]);
 });

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { writeMockPlugins } from "../../rigs/engine/mock-plugins";
 import { exportedState } from "./exported-state";
@@ -65,7 +65,7 @@ export class EngineEvaluator {
   }
 
   /** One state at a time: the next answer is this state's. Throws where the engine could not analyse it. */
-  async analyze(state: EvaluatedState): Promise<Answer> {
+  async analyze(state: PulumiStateForPolicies): Promise<Answer> {
     this.child.stdin.write(`${JSON.stringify(exportedState(state))}\n`);
     const { done, value } = await this.answers.next();
     if (done === true) {

@@ -1,11 +1,11 @@
 /** States of the tests in the form that the engine reads. */
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../../../cli/offline/deployment";
 import { createResource, UNKNOWN_STRING } from "../../support/policy/fixture";
 
 /** As `pulumi stack export --show-secrets` writes it, with what a resource of the tests leaves out. */
-export function exportedState({ deployment }: EvaluatedState) {
+export function exportedState({ deployment }: PulumiStateForPolicies) {
   return {
     version: 3,
     deployment: {
@@ -42,7 +42,7 @@ const ORIGIN = createResource("random:index/randomId:RandomId", "origin");
  * With a resource that every input comes from that is not known and of which the state does not say where it comes from. In a program it is
  * always some resource's, and the SDK says whose; small states of tests leave it out.
  */
-export function withOrigins(state: EvaluatedState): EvaluatedState {
+export function withOrigins(state: PulumiStateForPolicies): PulumiStateForPolicies {
   const given = state.deployment.resources;
   const resources = given.map(withOrigin);
   const same = resources.every((made, index) => made === given[index]);

@@ -1,7 +1,7 @@
 /** The same questions for each environment; a file of tests for each, since one run of the program costs seconds. */
 import { gunzipSync } from "node:zlib";
 import type { EvaluationFinding } from "../../../cli/evaluate/evaluation";
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
 import type { RecordedResource, StackExport } from "../../../cli/offline/deployment";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
@@ -18,7 +18,7 @@ interface EngineObservations {
   readonly state: readonly Compared[];
   readonly stateText: string;
   /** As `npm run gate -- --state` reads it, its secrets encrypted or shown. */
-  readonly exported: Readonly<Record<"encrypted" | "shown", EvaluatedState>>;
+  readonly exported: Readonly<Record<"encrypted" | "shown", PulumiStateForPolicies>>;
   /** Texts in the inputs of what the stand-in of AWS has made. */
   readonly cloud: readonly string[];
 }
@@ -66,7 +66,7 @@ export function parityOf(environment: TestEnvironmentName): void {
     const evaluateOffline = (ids: "recorded" | "unknown") => {
       const recorded = offline.get(ids)?.withSecrets;
       if (recorded === undefined) throw new Error("nothing was recorded");
-      return evaluateWithSuppressions(recorded as EvaluatedState);
+      return evaluateWithSuppressions(recorded as PulumiStateForPolicies);
     };
 
     it("has the same resources in the engine's state: URNs, parents, inputs, protection, dependencies, providers", () => {

@@ -1,10 +1,14 @@
 /** What the engine says of a state, beside what the offline evaluator says of it, in the words of the engine. */
 
 import type { EvaluationFinding } from "../../../cli/evaluate/evaluation";
-import { type EvaluatedState, evaluateState, getStackViewOfState } from "../../../cli/evaluate/evaluator";
+import {
+  evaluatePoliciesOnState,
+  getPolicyStackViewFromState,
+  type PulumiStateForPolicies,
+} from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalogue";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../policy/levels";
-import { isEnforcedUnderPin } from "../../../policy/requirements";
+import { isEnforcedUnderRequirementsPin } from "../../../policy/requirements";
 import { readRequirementsPin } from "../../../policy/stack/environment";
 import { findStackFileAdvice } from "../../../policy/stack-file-advice";
 import { findSuppression } from "../../../policy/suppressions";
@@ -27,15 +31,15 @@ const TITLES = new Map(POLICIES.map(({ name, id, statement }) => [name, `${id}: 
 /** `levels`: those that the engine was started with. */
 export async function compare(
   engine: EngineEvaluator,
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
   levels: EnforcementLevels = DEFAULT_ENFORCEMENT_LEVELS,
 ): Promise<Compared> {
   const { stops, violations } = await engine.analyze(state);
   // Policies that are newer than the pin warn on standard error.
-  const pin = readRequirementsPin(getStackViewOfState(state));
-  const enforced = POLICIES.filter(({ since }) => isEnforcedUnderPin(since, pin));
+  const pin = readRequirementsPin(getPolicyStackViewFromState(state));
+  const enforced = POLICIES.filter(({ since }) => isEnforcedUnderRequirementsPin(since, pin));
   // The pack reads the same file: what it accepts is no violation.
-  const findings = evaluateState(state, enforced, undefined, levels).findings.filter(
+  const findings = evaluatePoliciesOnState(state, enforced, undefined, levels).findings.filter(
     (finding) => findSuppression(PROJECT_SUPPRESSIONS, finding) === undefined,
   );
   return {

@@ -1,5 +1,5 @@
 /** Suite of one environment: so that two run at a time, each with an engine of its own. */
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { RecordedStack } from "../../../cli/offline/recorder";
 import { type ViolatingState, violatingStates } from "../../policy/violating-states";
 import { UNKNOWN_STRING } from "../../support/policy/fixture";
@@ -14,7 +14,7 @@ export function describePolicyParity(environment: TestEnvironmentName, least: nu
   const engine = engineOfGroup();
   const compared = new Set<string>();
 
-  async function expectParity(name: string, state: EvaluatedState): Promise<void> {
+  async function expectParity(name: string, state: PulumiStateForPolicies): Promise<void> {
     const { engine: said, offline } = await compare(engine(), state);
     compared.add(name);
     expect(said).toEqual(offline);
@@ -28,7 +28,7 @@ export function describePolicyParity(environment: TestEnvironmentName, least: nu
       if (stack === undefined) throw new Error(`${environment}: is not recorded`);
       return stack;
     };
-    const state = (): EvaluatedState => recording().withSecrets;
+    const state = (): PulumiStateForPolicies => recording().withSecrets;
 
     beforeAll(async () => {
       stack = await getRecordedEnvironment(environment, ids);
@@ -63,7 +63,7 @@ export function describePolicyParity(environment: TestEnvironmentName, least: nu
   });
 }
 
-function rootless(state: EvaluatedState): EvaluatedState {
+function rootless(state: PulumiStateForPolicies): PulumiStateForPolicies {
   const draft = new EditableState(toFirstPreviewState(state));
   const instance = draft.first("aws:ec2/instance:Instance", { "palisade:role": "control-plane" });
   draft.change(instance, { userDataBase64: UNKNOWN_STRING }, { propertyDependencies: {} });

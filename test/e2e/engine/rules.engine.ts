@@ -1,7 +1,7 @@
 /** The engine with the compiled pack says of every small stack in the tests of the rules what the offline evaluator says of it. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { getPolicyReport } from "../../support/policy/fixture";
 import { engineOfGroup } from "./engine-evaluator";
 import { withOrigins } from "./exported-state";
@@ -9,7 +9,7 @@ import { compare } from "./parity";
 
 interface Case {
   readonly test: string | undefined;
-  readonly state: EvaluatedState;
+  readonly state: PulumiStateForPolicies;
 }
 
 const mockCases: Case[] = [];

@@ -16,7 +16,7 @@ import { TALOS_PORT, TalosClient } from "../../../operations/talos/client";
 import {
   computeTalosFingerprint,
   fetchServerCertificate,
-  findLastConsoleFingerprint,
+  findLastCertFingerprintInConsole,
 } from "../../../operations/talos/peer";
 import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { generateSecretsBundle } from "../../../pki/new-bundle";
@@ -165,7 +165,7 @@ test(
     await waitFor("maintenance mode, and its fingerprint on the console", async () => {
       const certificate = await fetchServerCertificate(api, 10_000);
       expect(certificate === undefined ? "no answer" : computeTalosFingerprint(certificate)).toBe(
-        findLastConsoleFingerprint(instance.console),
+        findLastCertFingerprintInConsole(instance.console),
       );
     });
     expect(instance.console).toMatch(/nftables chains updated.*ingress/);

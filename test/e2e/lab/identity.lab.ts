@@ -19,7 +19,7 @@ import { KUBELET_CLIENT_SIGNER, KUBELET_SERVING_SIGNER } from "../../../operatio
 import { withTalosClient } from "../../../operations/reconcile/session";
 import { TalosClient } from "../../../operations/talos/client";
 import type { CertificateAndKey } from "../../../pki/bundle";
-import { parseCaText } from "../../../pki/ca-text";
+import { parseCaCertificateAndKey } from "../../../pki/ca-text";
 import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { deriveControlPlaneJoinToken, parseJoinTokens } from "../../../pki/join-tokens";
 import { Site } from "../../rigs/drills/site";
@@ -354,7 +354,9 @@ test("revoke closes open connections to the Talos API", async () => {
 test("after revoke, the old join tokens and kubectl certificates are rejected", async () => {
   // What pulumi up does with this value.
   const { stdout } = await site.command(["revoke", "--print-authority"]);
-  Object.assign(site.secrets, parseJoinTokens(stdout), { certs: { ...old.certs, os: parseCaText(stdout) } });
+  Object.assign(site.secrets, parseJoinTokens(stdout), {
+    certs: { ...old.certs, os: parseCaCertificateAndKey(stdout) },
+  });
   for (const token of [old.bootstrapToken, deriveControlPlaneJoinToken(old)])
     await expectIdentity(token, "Unauthorized");
   await expect(callTrustd(old.trustdToken)).rejects.toThrow(/unauthenticated/i);

@@ -5,7 +5,7 @@ import { getEc2Tag } from "../../../operations/aws-call";
 import { withTalosClient } from "../../../operations/reconcile/session";
 import { TalosClient } from "../../../operations/talos/client";
 import type { CertificateAndKey } from "../../../pki/bundle";
-import { parseCaText } from "../../../pki/ca-text";
+import { parseCaCertificateAndKey } from "../../../pki/ca-text";
 import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { Site } from "../../rigs/drills/site";
 import { until } from "../../rigs/lab/until";
@@ -108,7 +108,7 @@ test("revoke ends a leaked talosconfig on every node, and functions work through
   ];
   expect(await answering(atob(ca), { crt: atob(crt), key: atob(key) })).toBe(4);
   expect(await answering(os.crt + atob(ca), leaked)).toBe(0);
-  expect(parseCaText((await site.command(["revoke", "--print-authority"])).stdout)?.crt).toBe(atob(ca));
+  expect(parseCaCertificateAndKey((await site.command(["revoke", "--print-authority"])).stdout)?.crt).toBe(atob(ca));
   expect((await site.command(["revoke"])).said).not.toContain("interrupted");
 });
 

@@ -11,7 +11,7 @@ import { type BackupContext, saveBackup } from "../../../operations/backup/backu
 import { findFreePort, type RestoreTestResult, runRestoreTest } from "../../../operations/backup/restore-test";
 import { createBackupStore } from "../../../operations/backup/source";
 import { generateAgeIdentity } from "../../../pki/age";
-import { deriveBackupSigner } from "../../../pki/backup-signature";
+import { deriveBackupSignerPublicKey } from "../../../pki/backup-signature";
 import { renderBundle } from "../../../pki/bundle-yaml";
 import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
@@ -124,7 +124,7 @@ test(`a backup that ${RELEASE} wrote still restores`, async () => {
     new released.exports.BackupStore(work.store.bucket, config.account),
   );
   expect((await restore()).equals(snapshot)).toBe(true);
-  const bundle = await restore("--secrets", "--signer", deriveBackupSigner(work.bundle), "--backup", id);
+  const bundle = await restore("--secrets", "--signer", deriveBackupSignerPublicKey(work.bundle), "--backup", id);
   expect(String(bundle) === renderBundle(work.bundle)).toBe(true);
   expect(await work.store.readTestRecord()).toBeUndefined();
   expect(await runTest()).toMatchObject({ id, objects: 1 });
@@ -150,5 +150,7 @@ test("the second account's copy restores with the stack file, an identity and th
   await createBucket(copy.bucket);
   await fetch(`${url}/v3/kv/deleterange`, { method: "POST", body: JSON.stringify({ key: btoa("/filler") }) });
   await save(saveBackup, copy);
-  expect((await restore("--second-account", "--signer", deriveBackupSigner(work.bundle))).equals(snapshot)).toBe(true);
+  expect(
+    (await restore("--second-account", "--signer", deriveBackupSignerPublicKey(work.bundle))).equals(snapshot),
+  ).toBe(true);
 });

@@ -1,6 +1,6 @@
 /** The function's steps for a change in place, on a real node and with faults. The drill single-node adds the engine. */
 
-import { singleNodeReportSchema } from "../../../model/control-plane/single-node";
+import { soleControlPlaneNodeStatusSchema } from "../../../model/control-plane/single-node";
 import { type Backup, type BackupManifest, toBackupObjectKey } from "../../../operations/backup/store";
 import { Site } from "../../rigs/drills/site";
 import { PREVIOUS_KUBERNETES } from "../../rigs/lab/images";
@@ -72,7 +72,11 @@ test("a change that is staged but not booted stays pending, even if it is revert
 test("after the reboot the node has its data, the new images and etcd's new quota", async () => {
   await site.configure(CHANGES);
   expect(await take("apply")).toMatchObject({ configuration: "outdated" });
-  await until(async () => singleNodeReportSchema.safeParse(await take("inspect")).data?.apiReady === true, 240, 5);
+  await until(
+    async () => soleControlPlaneNodeStatusSchema.safeParse(await take("inspect")).data?.apiReady === true,
+    240,
+    5,
+  );
   expect(await take("inspect")).toMatchObject({ configuration: "current", apiReady: true });
   expect(await site.cluster.kubectl(["get", "configmap", "kept"])).toMatchObject({ code: 0 });
   // containerd reports an image's first tag, so the pod's spec has to tell.

@@ -8,7 +8,7 @@ import { dirname } from "node:path";
 import { locateClusterAccessFile } from "../../../cli/commands/access/log";
 import { loadEnvironment } from "../../../cli/lib/environment";
 import { buildPermissionsBoundary } from "../../../model/deploy-role/boundary";
-import { buildPodBoundary } from "../../../model/deploy-role/pod-boundary";
+import { buildPodPermissionsBoundary } from "../../../model/deploy-role/pod-boundary";
 import { planUserPermissions } from "../../../model/kubernetes/user-permissions";
 import { TALOS_ROLE_NAMES, type TalosRole } from "../../../model/talos-roles";
 import { sendKubernetesRequest } from "../../../operations/kubernetes/api";
@@ -92,7 +92,11 @@ beforeAll(async () => {
   expect((await site.call("etcd-backup")).error).toBeUndefined();
   audit = new Audit({
     plan,
-    documents: { policies: [], boundary: buildPermissionsBoundary(config), podBoundary: buildPodBoundary(config) },
+    documents: {
+      policies: [],
+      boundary: buildPermissionsBoundary(config),
+      podBoundary: buildPodPermissionsBoundary(config),
+    },
   });
   for (const { alias, policy } of plan.keys) {
     const Name = alias.replace("alias/", "");

@@ -11,7 +11,7 @@ import { isHelmRelease } from "../../../model/add-ons/plan";
 import { getEc2Tag } from "../../../operations/aws-call";
 import { toEc2Filters } from "../../../operations/incidents/machines";
 import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
-import { createEmptyPvcGuard, deleteEmptyPvcGuard } from "../../../operations/volumes/pvc-guard";
+import { createEmptyPvcDenyPolicy, deleteEmptyPvcDenyPolicy } from "../../../operations/volumes/pvc-guard";
 import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { type CommandResult, planOf, Site } from "../../rigs/drills/site";
 import { moduleSources } from "../../rigs/lab/programs";
@@ -235,7 +235,7 @@ test("restores a namespace with its volume in one run", async () => {
 
 test("the guard of a failover rejects a PVC that would be empty, and no other", async () => {
   const cluster = await openCluster();
-  await createEmptyPvcGuard(cluster, {
+  await createEmptyPvcDenyPolicy(cluster, {
     name: "guard",
     claims: { except: ["shop/shared"] },
     message: "it would be empty",
@@ -251,7 +251,7 @@ test("the guard of a failover rejects a PVC that would be empty, and no other", 
   await expect(create({ name: "new" })).rejects.toThrow("it would be empty");
   await create({ name: "shared" });
   await create({ name: "scratch", ownerReferences: [{ apiVersion: "v1", kind: "Pod", name: "web", uid: "1" }] });
-  await deleteEmptyPvcGuard(cluster, "guard");
+  await deleteEmptyPvcDenyPolicy(cluster, "guard");
 });
 
 test("a standby gives pods its own registry, role and region", async () => {

@@ -11,7 +11,7 @@ import { type ResourceRecordSet, Route53 } from "@aws-sdk/client-route-53";
 import { S3 } from "@aws-sdk/client-s3";
 import { toIamPolicyJson } from "../../../cli/commands/bootstrap/iam-documents";
 import { checkDnsConflicts } from "../../../cli/commands/doctor/dns";
-import { checkAwsReferences } from "../../../cli/commands/doctor/references";
+import { checkReferencedAwsResources } from "../../../cli/commands/doctor/references";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { type StackConfig, stackConfigSchema } from "../../../config/schema/schema";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
@@ -53,7 +53,7 @@ describe("references", () => {
   async function check(
     edits: readonly ConfigEdit[],
     managed: readonly string[] = [],
-    run = checkAwsReferences,
+    run = checkReferencedAwsResources,
   ): Promise<string> {
     const home: readonly ConfigEdit[] = [
       ["account", { id: ID, region: REGION }],
@@ -224,9 +224,15 @@ describe("references", () => {
       (await ec2.createManagedPrefixList({ PrefixListName: "offices", AddressFamily, MaxEntries: 40 })).PrefixList
         ?.PrefixListId;
     // This lookup plans the flows, which needs the stack file's defaults.
-    const checkWithDefaults: typeof checkAwsReferences = ({ config: { account, applications }, getManaged }) => {
+    const checkWithDefaults: typeof checkReferencedAwsResources = ({
+      config: { account, applications },
+      getManaged,
+    }) => {
       const parsed = stackConfigSchema.parse(createEditedSample([["applications", applications]]));
-      return checkAwsReferences({ config: { ...parsed, account, environment: "dev" } as StackConfig, getManaged });
+      return checkReferencedAwsResources({
+        config: { ...parsed, account, environment: "dev" } as StackConfig,
+        getManaged,
+      });
     };
     const allow = async (prefixListId = "", redirectHttp = false) => {
       const gateway = { exposure: "internet", domain: "example.com", redirectHttp, allowList: { prefixListId } };

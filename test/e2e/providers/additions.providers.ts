@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { IAM } from "@aws-sdk/client-iam";
-import { applyRefreshLog } from "../../../cli/commands/gate/refresh-log";
-import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { applyPulumiRefreshLogToState } from "../../../cli/commands/gate/refresh-log";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
-import { noUndeclaredAdditionsPolicy } from "../../../policy/stack/additions";
+import { noRulesAddedOutsidePulumiPolicy } from "../../../policy/stack/additions";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
@@ -36,8 +36,8 @@ new aws.ec2.NetworkAclRule("entry", { networkAclId, egress: false, ...entry }, o
 const role = new aws.iam.Role("role", { name: "worker", assumeRolePolicy: '${TRUST}' }, opts).name;
 new aws.iam.RolePolicy("policy", { name: "own", role, policy: '${POLICY}' }, opts);`;
 
-const listAdditions = (state: EvaluatedState) =>
-  evaluateState(state, [noUndeclaredAdditionsPolicy])
+const listAdditions = (state: PulumiStateForPolicies) =>
+  evaluatePoliciesOnState(state, [noRulesAddedOutsidePulumiPolicy])
     .findings.map(({ message }) => message.replace(/ must .*/, ""))
     .sort();
 
@@ -53,7 +53,7 @@ test("a refresh that writes no state shows each addition, and no rule that up ha
       const refresh = "pulumi refresh -s staging --non-interactive --preview-only --event-log ../log";
       const script = `. ./env.sh && cd project && PULUMI_DEBUG_COMMANDS=true ${refresh}`;
       await promisify(execFile)("sh", ["-c", script], { cwd: stack.folder, env: process.env });
-      return applyRefreshLog(readSaved(), join(stack.folder, "log"));
+      return applyPulumiRefreshLogToState(readSaved(), join(stack.folder, "log"));
     };
     writeFileSync(join(stack.folder, "project", "index.ts"), PROGRAM);
     succeeded(await stack.up({ policies: false }));

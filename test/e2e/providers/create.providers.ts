@@ -1,9 +1,9 @@
 /** `pulumi up --policy-pack policy` with the real AWS, TLS and random providers, on moto. Then the rest of its lifecycle. */
 
-import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
 import { mockIdAndOutputs } from "../../../cli/offline/aws-resource-model";
-import { noUndeclaredAdditionsPolicy } from "../../../policy/stack/additions";
+import { noRulesAddedOutsidePulumiPolicy } from "../../../policy/stack/additions";
 import { describeRequests, type Lifecycle } from "../../iam/lifecycle";
 import type { Observer } from "../../rigs/drills/moto";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
@@ -14,7 +14,7 @@ import { reviseStackFile } from "./second-revision";
 
 let created: MotoStack | undefined;
 let run: EngineRun;
-let refreshed: EvaluatedState;
+let refreshed: PulumiStateForPolicies;
 let lifecycle: Lifecycle;
 const observed: Parameters<Observer>[] = [];
 
@@ -82,7 +82,7 @@ test("the stack can be updated, refreshed and destroyed", async () => {
 });
 
 test("the refreshed stack has no additions", () => {
-  const { findings, rules } = evaluateState(refreshed, [noUndeclaredAdditionsPolicy]);
+  const { findings, rules } = evaluatePoliciesOnState(refreshed, [noRulesAddedOutsidePulumiPolicy]);
   expect(findings.map(({ urn, message }) => `${urn}: ${message}`)).toEqual([]);
   expect(rules[0]?.checked).toBeGreaterThan(30);
 });

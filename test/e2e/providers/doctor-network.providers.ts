@@ -3,8 +3,8 @@ import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { checkExistingVpcInAws } from "../../../cli/commands/doctor/network";
 import { checkPortMatrixFlows } from "../../../cli/commands/doctor/network-flows";
-import { readExistingVpcView } from "../../../cli/commands/doctor/network-view";
-import { type EvaluatedState, getStackViewOfState } from "../../../cli/evaluate/evaluator";
+import { readStackViewWithExistingVpc } from "../../../cli/commands/doctor/network-view";
+import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { listEndpointServices } from "../../../model/network/endpoints";
 import { describeVpc } from "../../../operations/network/describe-vpc";
@@ -20,7 +20,7 @@ let moto: Moto;
 let ec2: EC2;
 let denied: readonly string[] = [];
 let loaded: LoadedEnvironment;
-let state: EvaluatedState;
+let state: PulumiStateForPolicies;
 let createdVpc: Awaited<ReturnType<typeof buildVpc>>;
 
 /** Workers have their own route table and network ACL. The other tiers use the main table and the default ACL. */
@@ -225,7 +225,12 @@ test("a blackhole hides a wider route", async () => {
   for (const one of described.routeTables.flatMap(({ Routes = [] }) => Routes))
     if (one.DestinationCidrBlock === ADMINS) one.State = "blackhole";
   const results = checkPortMatrixFlows(
-    await readExistingVpcView(ec2, getStackViewOfState(state), described, loaded.plan.endpoints.s3.serviceName),
+    await readStackViewWithExistingVpc(
+      ec2,
+      getPolicyStackViewFromState(state),
+      described,
+      loaded.plan.endpoints.s3.serviceName,
+    ),
   );
   expect(results.map(({ message }) => message)).toEqual([
     `route table ${createdVpc.workerTable} blocks admin-network to worker (50000/tcp); request a route to ${ADMINS} in place of the blackhole`,

@@ -1,7 +1,7 @@
 /** The member guard relies on when the real provider calls the function. A bucket takes the place of the instance. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseMemberGuardRequest } from "../../../operations/reconcile/request";
+import { parseEtcdMemberGuardRequest } from "../../../operations/reconcile/request";
 import { startMoto } from "../../rigs/drills/moto";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
@@ -23,7 +23,7 @@ test("the function is called before a replacement, can stop it, and is not calle
   const moto = await startMoto({ id: "111122223333", region: "us-east-1" }, undefined, ({ method, url, body }) => {
     if (method === "DELETE") events.push("terminate");
     if (!url.includes("/invocations")) return undefined;
-    events.push(`${parseMemberGuardRequest(JSON.parse(String(body)))?.tf.action} guard`);
+    events.push(`${parseEtcdMemberGuardRequest(JSON.parse(String(body)))?.tf.action} guard`);
     if (!refuses) return { text: "null" };
     return { headers: { "x-amz-function-error": "Unhandled" }, text: '{"errorMessage":"etcd has no quorum"}' };
   });

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { UNKNOWN_VALUE_MARKER } from "../../../cli/offline/deployment";
 import { getOrCompute } from "../../../policy/stack/stack";
@@ -81,7 +81,7 @@ function listDifferences(input: unknown, output: unknown, path: readonly string[
 }
 
 /** Returns the state with the outputs that real providers would return. */
-export function replayBehavior({ deployment }: EvaluatedState, behavior: Behavior): EvaluatedState {
+export function replayBehavior({ deployment }: PulumiStateForPolicies, behavior: Behavior): PulumiStateForPolicies {
   const resources = deployment.resources.map((resource) => {
     const entries = Object.entries(behavior[resource.type] ?? {});
     const outputs = entries.reduce<unknown>(

@@ -3,7 +3,7 @@
 import { buildGateReport } from "../../../cli/commands/gate/report";
 import { renderGateReport } from "../../../cli/commands/gate/report-formats";
 import { type EvaluationFinding, listBlockingFindings, type StackEvaluation } from "../../../cli/evaluate/evaluation";
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { StackExport } from "../../../cli/offline/deployment";
 import type { PropertyMap } from "../../../model/state";
@@ -212,7 +212,7 @@ describe("production of 27aa7bf after the steps of the changelog", () => {
       expires: "2027-02-01",
     };
     const suppressions = parseSuppressions(JSON.stringify({ suppressions: [entry] }), POLICIES, entry.created);
-    expect(listFailures(evaluateState(state, POLICIES, suppressions))).toEqual([]);
+    expect(listFailures(evaluatePoliciesOnState(state, POLICIES, suppressions))).toEqual([]);
   });
 
   it("has the resources that deploy() creates, with the same dependencies of the destroy guard", async () => {

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { transformSync } from "@swc/core";
 import type { StackEvaluation } from "../../../cli/evaluate/evaluation";
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { StackExport } from "../../../cli/offline/deployment";
 import type { StackFile } from "../../../config/read/stack-file";
@@ -48,7 +48,7 @@ export function evaluate(project: ReleasedProject, state: StackExport): StackEva
   };
   const levels = parseEnforcementLevels(read("levels.json") ?? "{}", POLICIES);
   if ("problems" in levels) throw new Error(levels.problems.join("\n"));
-  return evaluateState(
+  return evaluatePoliciesOnState(
     state,
     POLICIES,
     parseSuppressions(read("suppressions.yaml") ?? "", POLICIES, "2027-01-01"),

@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
 import { downloadMissingCharts } from "../../../cli/commands/charts/charts";
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { addDigestToChartValues } from "../../../components/kubernetes/add-ons";
 import { getNestedValue } from "../../../config/read/schema-walk";
@@ -177,7 +177,7 @@ function unmet(objects: readonly KubernetesObject[]): Readonly<Record<string, re
     createResource(toPulumiType(object.apiVersion, object.kind), `${object.kind} ${object.metadata.name}`, object),
   );
   const found: Record<string, Set<string>> = {};
-  for (const { policy, urn } of evaluateState(createState(...resources)).findings) {
+  for (const { policy, urn } of evaluatePoliciesOnState(createState(...resources)).findings) {
     if (/ log-forwarder(?:-worker)?$/.test(urn)) continue;
     found[policy] ??= new Set();
     const name = urn.slice(urn.lastIndexOf("::") + 2);

@@ -1,4 +1,4 @@
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { buildApiServerArguments } from "../../../model/machine/api-server";
 import { ARGUMENT_MERGE_POLICIES } from "../../../model/machine/arguments";
 import { POLICIES } from "../../../policy/catalogue";
@@ -121,11 +121,11 @@ describe.each(CONTRACTS)("the policies in %s", (contract) => {
   it.each(denied)("refuse for %s the denied argument %s", (_, name, place) => {
     const documents = applyDocumentChanges(createHardenedDocuments(contract), argument(contract, place, name, "x"));
     const state = { deployment: { resources: [toMachineConfigResource(documents)] } };
-    const failing = evaluateState(state).rules.filter(
+    const failing = evaluatePoliciesOnState(state).rules.filter(
       ({ outcome, level }) => outcome === "fail" && level === "mandatory",
     );
     expect(failing.map(({ id }) => id).filter((id) => id.startsWith("K8S-"))).not.toEqual([]);
-    expect(evaluateState(state, POLICIES).passed).toBe(false);
+    expect(evaluatePoliciesOnState(state, POLICIES).passed).toBe(false);
   });
 });
 

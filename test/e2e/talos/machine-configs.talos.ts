@@ -7,7 +7,7 @@ import { parseAllDocuments } from "yaml";
 import { checkConfig } from "../../../config/read/check";
 import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
 import { listAllMachinePlans, type MachineNodePlan, type MachinePlan } from "../../../model/machine/plan";
-import { mapSecrets, PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
+import { mapSecretsBundleValues, PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { buildPlan, planProblems } from "../../../model/plan";
 import { renderCanonicalDocuments, renderYamlDocuments } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";
@@ -27,12 +27,12 @@ beforeAll(async () => {
 /** A golden with the names of secrets filled in: the file itself is validated, not what is rendered beside it. */
 function filledIn(text: string): string {
   const values = new Map<string, string>();
-  mapSecrets(PLACEHOLDER_SECRETS_BUNDLE, (path, name) => {
+  mapSecretsBundleValues(PLACEHOLDER_SECRETS_BUNDLE, (path, name) => {
     values.set(name, path);
     return name;
   });
   const real = new Map<string, string>();
-  mapSecrets(bundle, (path, value) => {
+  mapSecretsBundleValues(bundle, (path, value) => {
     real.set(path, value);
     return value;
   });

@@ -1,7 +1,7 @@
 /** The table in config/talos has Talos' own Go types. `UPDATE_GOLDEN=1 npm run test:talos -- types` writes it. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { listTypeDeclarations } from "../../../config/talos/types";
+import { listTalosTypeTableLines } from "../../../config/talos/types";
 import { pinnedSource } from "./sources";
 import { ask, CONTRACTS, type Contract } from "./validator";
 
@@ -41,5 +41,5 @@ it("the table has each declaration of the supported versions once", () => {
 });
 
 it.each(CONTRACTS)("Talos %s gets every registered kind with its fields from the table", (contract) => {
-  expect(listTypeDeclarations(contract)).toEqual(tables.get(contract)?.toSorted());
+  expect(listTalosTypeTableLines(contract)).toEqual(tables.get(contract)?.toSorted());
 });

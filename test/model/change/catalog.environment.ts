@@ -1,6 +1,6 @@
 /** What KEY_EFFECTS declares about nodes, groups and permissions is what the plans of the catalog's edits show. */
 import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
-import type { AffectedPlanPart } from "../../../config/schema/effects";
+import type { AffectedEnvironmentPart } from "../../../config/schema/effects";
 import { compareConfigurations } from "../../../model/change/compare";
 import type { ConfigSnapshot } from "../../../model/change/config-snapshot";
 import type { ChangeEffect } from "../../../model/change/effect";
@@ -12,7 +12,7 @@ import { CATALOG, type CatalogEdit } from "./catalog";
 
 const hasStep = ({ steps = [] }: ChangeEffect, target: string): boolean => steps.some((step) => step.target === target);
 
-const IS_ABOUT: Readonly<Record<AffectedPlanPart, (effect: ChangeEffect) => boolean>> = {
+const IS_ABOUT: Readonly<Record<AffectedEnvironmentPart, (effect: ChangeEffect) => boolean>> = {
   "control-plane": (effect) => hasStep(effect, "control-plane"),
   "single-node": ({ text }) => text.startsWith("needs a new disk"),
   workers: ({ text }) => /^replaces (?:the|those) workers of/.test(text),

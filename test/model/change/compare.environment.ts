@@ -1,6 +1,6 @@
 import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../../../config/schema/schema";
 import { listDocumentedKeys } from "../../../dev/config-docs";
-import { buildSnapshotFromPlan } from "../../../model/change/config-snapshot";
+import { buildConfigSnapshotFromPlan } from "../../../model/change/config-snapshot";
 import { CHANGE_EFFECTS_BY_KEY, summarizeKeyEffects } from "../../../model/change/key-effects";
 import { listEffectsOfEdits, planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 
@@ -37,7 +37,7 @@ describe("the table of effects", () => {
 
   it("reads the same values from a plan as from the stack file", () => {
     const { plan, configuration } = planEditedSample(BACKUPS);
-    expect(configuration.settings).toMatchObject(buildSnapshotFromPlan(plan, false).settings);
+    expect(configuration.settings).toMatchObject(buildConfigSnapshotFromPlan(plan, false).settings);
   });
 });
 

@@ -4,7 +4,7 @@ import type { RecordedResource } from "../../../cli/offline/deployment";
 import type { StackConfig } from "../../../config/schema/schema";
 import {
   buildDeployRolePolicies,
-  buildResourceGrants,
+  buildGrantsForAllAwsServices,
   type DeployRolePolicy,
 } from "../../../model/deploy-role/policies";
 import { collectRequiredActions, IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../../model/deploy-role/type-actions";
@@ -234,7 +234,7 @@ it.each(TEST_ENVIRONMENT_NAMES)("%s can change untagged resources in only a few 
 describe("the tables", () => {
   it("no statement allows an action that no type uses", () => {
     const used = collectRequiredActions(Object.keys(IAM_ACTIONS_BY_RESOURCE_TYPE));
-    const grants = TEST_ENVIRONMENT_NAMES.flatMap((name) => buildResourceGrants(of(name).config));
+    const grants = TEST_ENVIRONMENT_NAMES.flatMap((name) => buildGrantsForAllAwsServices(of(name).config));
     const idle = grants
       .filter(({ effect }) => effect !== "Deny")
       .flatMap(({ actions }) => actions.filter((action) => !used.has(action)));

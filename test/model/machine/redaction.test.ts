@@ -1,8 +1,8 @@
-import { mapSecrets, PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
+import { mapSecretsBundleValues, PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 
 test("names every part as talosctl's file does", () => {
   const paths: string[] = [];
-  mapSecrets(PLACEHOLDER_SECRETS_BUNDLE, (path, text) => {
+  mapSecretsBundleValues(PLACEHOLDER_SECRETS_BUNDLE, (path, text) => {
     paths.push(path);
     return text;
   });

@@ -1,7 +1,7 @@
 /** Suppressions without an expiry: for one entry point of the team's, and for nothing else. */
 
 import type { StackEvaluation } from "../../../cli/evaluate/evaluation";
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { POLICIES } from "../../../policy/catalogue";
 import { parseSuppressions, type Suppressions } from "../../../policy/suppressions";
@@ -31,7 +31,7 @@ function declare(changes: FixtureProperties = {}): Suppressions {
 
 function evaluate(changes: FixtureProperties, ...resources: readonly UntypedStateResource[]): StackEvaluation {
   const rules = POLICIES.filter(({ id }) => id === "INF-23");
-  return evaluateState(createState(createEnvironmentResource(), ...resources), rules, declare(changes));
+  return evaluatePoliciesOnState(createState(createEnvironmentResource(), ...resources), rules, declare(changes));
 }
 
 test("a declared resource passes years later, and its finding stays in the verdict", () => {

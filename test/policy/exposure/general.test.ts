@@ -1,5 +1,5 @@
 /** What teams add beside a cluster: everything public or unencrypted is one finding, and the rest is none. */
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { POLICIES } from "../../../policy/catalogue";
 import {
@@ -24,7 +24,7 @@ const createAwsResource = (kind: string, inputs: FixtureProperties = {}, name = 
 
 function find(ids: readonly string[], ...resources: readonly UntypedStateResource[]): readonly string[] {
   const rules = POLICIES.filter(({ id }) => ids.includes(id));
-  const { findings } = evaluateState(
+  const { findings } = evaluatePoliciesOnState(
     createState(createEnvironmentResource(), createAwsProviderResource(), ...resources),
     rules,
   );

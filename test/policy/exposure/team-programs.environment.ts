@@ -1,5 +1,5 @@
 /** Programs of teams on the production stack file, recorded and evaluated as the gate does it. */
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { RecordedStack } from "../../../cli/offline/recorder";
 import { POLICIES } from "../../../policy/catalogue";
 import { parseSuppressions } from "../../../policy/suppressions";
@@ -30,7 +30,7 @@ async function recordBeside(add: (cluster: Cluster, aws: Aws) => Promise<void> |
 }
 
 function listFindings({ withSecrets: judged }: RecordedStack): readonly string[] {
-  const findings = evaluateState(judged).findings.filter(
+  const findings = evaluatePoliciesOnState(judged).findings.filter(
     ({ urn, level }) => level === "mandatory" || /::shop[\w-]*$/.test(urn),
   );
   return findings.map((finding) => `${finding.policy} ${getLogicalResourceName(finding)}: ${finding.message}`);
@@ -129,7 +129,7 @@ test("a distribution, a function and a public load balancer pass with declaratio
     owner: "shop team",
     created: "2026-11-25",
   }));
-  const { findings } = evaluateState(
+  const { findings } = evaluatePoliciesOnState(
     judged,
     POLICIES,
     parseSuppressions(JSON.stringify({ suppressions }), POLICIES, "2036-01-01"),

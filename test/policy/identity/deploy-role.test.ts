@@ -1,4 +1,4 @@
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { StackConfig } from "../../../config/schema/schema";
 import { describeDeployRole } from "../../../model/deploy-role/team-permissions";
 import { deployRoleCannotEscalatePolicy, deployRoleHasBoundaryPolicy } from "../../../policy/identity/deploy-role";
@@ -39,7 +39,7 @@ it.each([
 ])("under the pin %s, a removed boundary is %s", (pin, level) => {
   const draft = new EditableState(createState(createEnvironment("prod", { permissionsBoundaryArn: BOUNDARY }, pin)));
   const expected = DEPLOY_BOUNDARY_MUTATION.apply(draft);
-  const { findings } = evaluateState(draft.state, [deployRoleHasBoundaryPolicy]);
+  const { findings } = evaluatePoliciesOnState(draft.state, [deployRoleHasBoundaryPolicy]);
   expect(findings.map(({ policy, message }) => `${policy} environment: ${message}`)).toEqual(expected);
   expect(findings[0]?.level).toBe(level);
 });

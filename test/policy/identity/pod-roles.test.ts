@@ -1,7 +1,7 @@
 /** Roles of pods name their resources, and a team adds nothing to Palisade's roles. */
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { palisadeRolesNotWidenedPolicy, ROLE_PROPERTY_BY_TYPE } from "../../../policy/identity/cluster-roles";
-import { podRolesNameResourcesPolicy } from "../../../policy/identity/pod-roles";
+import { podRolesScopedToResourcesPolicy } from "../../../policy/identity/pod-roles";
 import { noBroadIamPermissionsPolicy } from "../../../policy/identity/role-permissions";
 import { IAM_ROLE, LAMBDA_FUNCTION } from "../../../policy/stack/aws-types";
 import {
@@ -37,7 +37,7 @@ describe("a role of pods", () => {
   const grant = (name: string, ...statements: readonly FixtureProperties[]): UntypedStateResource =>
     createResource(INLINE, name, { role: name, policy: createIamPolicyJson(...statements) });
   const evaluate = (...statements: readonly FixtureProperties[]): PolicyReport =>
-    getPolicyReport(podRolesNameResourcesPolicy, PROD, reconcile, role, grant("web", ...statements));
+    getPolicyReport(podRolesScopedToResourcesPolicy, PROD, reconcile, role, grant("web", ...statements));
   const read = { Action: "s3:GetObject", Resource: "*" };
   const READS = "allows s3:GetObject on every bucket";
 
@@ -108,7 +108,7 @@ describe("a role of pods", () => {
       role: "web",
       policyArn,
     });
-    expect(getPolicyReport(podRolesNameResourcesPolicy, role, attachment).findings).toEqual([
+    expect(getPolicyReport(podRolesScopedToResourcesPolicy, role, attachment).findings).toEqual([
       expect.stringContaining("AmazonS3ReadOnlyAccess"),
     ]);
   });
@@ -119,7 +119,7 @@ describe("a role of pods", () => {
         roleName: "web",
         policyArns: [`arn:aws:iam::aws:policy/${name}`],
       });
-    expect(getPolicyReport(podRolesNameResourcesPolicy, role, attach("ReadOnlyAccess")).outcome).toBe("fail");
+    expect(getPolicyReport(podRolesScopedToResourcesPolicy, role, attach("ReadOnlyAccess")).outcome).toBe("fail");
     expect(getPolicyReport(noBroadIamPermissionsPolicy, attach("AdministratorAccess")).outcome).toBe("fail");
   });
 
@@ -131,13 +131,13 @@ describe("a role of pods", () => {
       });
     const wide = grant("next", read);
     expect(
-      getPolicyReport(podRolesNameResourcesPolicy, role, trusting({ AWS: createTestRoleArn("web") }), wide),
+      getPolicyReport(podRolesScopedToResourcesPolicy, role, trusting({ AWS: createTestRoleArn("web") }), wide),
     ).toEqual(toFailedReport(`next: ${READS}`));
-    expect(getPolicyReport(podRolesNameResourcesPolicy, trusting({ Service: "lambda.amazonaws.com" }), wide)).toEqual(
-      NOT_APPLICABLE_REPORT,
-    );
+    expect(
+      getPolicyReport(podRolesScopedToResourcesPolicy, trusting({ Service: "lambda.amazonaws.com" }), wide),
+    ).toEqual(NOT_APPLICABLE_REPORT);
     const addOn = createOwn(IAM_ROLE, "next", { name: "next", assumeRolePolicy: POD_TRUST_POLICY_JSON });
-    expect(getPolicyReport(podRolesNameResourcesPolicy, addOn, wide)).toEqual(NOT_APPLICABLE_REPORT);
+    expect(getPolicyReport(podRolesScopedToResourcesPolicy, addOn, wide)).toEqual(NOT_APPLICABLE_REPORT);
   });
 
   test("is recognized by the cluster's issuer, whatever its subject is", () => {
@@ -145,7 +145,7 @@ describe("a role of pods", () => {
     const issuer = createOwn("aws:iam/openIdConnectProvider:OpenIdConnectProvider", "issuer", { url });
     const assumeRolePolicy = POD_TRUST_POLICY_JSON.replace("system:serviceaccount:shop:web", "*:web");
     const loose = createResource(IAM_ROLE, "web", { name: "web", assumeRolePolicy });
-    expect(getPolicyReport(podRolesNameResourcesPolicy, issuer, loose, grant("web", read))).toEqual(
+    expect(getPolicyReport(podRolesScopedToResourcesPolicy, issuer, loose, grant("web", read))).toEqual(
       toFailedReport(`web: ${READS}`),
     );
   });

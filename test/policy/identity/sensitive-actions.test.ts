@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseIamStatements } from "../../../policy/identity/iam";
-import { podRolesNameResourcesPolicy } from "../../../policy/identity/pod-roles";
+import { podRolesScopedToResourcesPolicy } from "../../../policy/identity/pod-roles";
 import { isOverlyBroadStatement } from "../../../policy/identity/role-permissions";
 import { SENSITIVE_ACTIONS } from "../../../policy/identity/sensitive-actions";
 import { IAM_ROLE } from "../../../policy/stack/aws-types";
@@ -38,7 +38,7 @@ const LISTED = SENSITIVE_ACTIONS.flatMap(({ actions, formats }) =>
 function evaluate(statement: FixtureProperties): PolicyReport {
   const inlinePolicies = [{ policy: createIamPolicyJson(statement) }];
   return getPolicyReport(
-    podRolesNameResourcesPolicy,
+    podRolesScopedToResourcesPolicy,
     createResource(IAM_ROLE, "web", { assumeRolePolicy: POD_TRUST_POLICY_JSON, inlinePolicies }),
   );
 }

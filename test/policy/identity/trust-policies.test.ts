@@ -1,6 +1,6 @@
 import {
   crossAccountTrustNeedsExternalIdPolicy,
-  roleTrustNamesCallersPolicy,
+  roleTrustRestrictsCallersPolicy,
 } from "../../../policy/identity/role-trust";
 import {
   createResource,
@@ -34,7 +34,8 @@ const trustGitHubSubjects = (...value: readonly string[]) => ({
 });
 
 describe("trust policies", () => {
-  const judged = (statement: FixtureProperties) => getPolicyReport(roleTrustNamesCallersPolicy, trusting(statement));
+  const judged = (statement: FixtureProperties) =>
+    getPolicyReport(roleTrustRestrictsCallersPolicy, trusting(statement));
 
   test.each<FixtureProperties>([
     { Principal: { Service: ["ec2.amazonaws.com", "lambda.amazonaws.com"] } },
@@ -104,7 +105,7 @@ describe("trust policies", () => {
   });
 
   test("cannot be judged if they are not known", () => {
-    expect(getPolicyReport(roleTrustNamesCallersPolicy, role(UNKNOWN_STRING))).toEqual(NOT_KNOWN);
+    expect(getPolicyReport(roleTrustRestrictsCallersPolicy, role(UNKNOWN_STRING))).toEqual(NOT_KNOWN);
     expect(getPolicyReport(crossAccountTrustNeedsExternalIdPolicy, role(UNKNOWN_STRING))).toEqual(NOT_KNOWN);
   });
 
@@ -112,7 +113,7 @@ describe("trust policies", () => {
     const other = createResource("aws:iam/policy:Policy", "policy", {
       policy: createIamPolicyJson({ Principal: "*" }),
     });
-    expect(getPolicyReport(roleTrustNamesCallersPolicy, other)).toEqual(NOT_APPLICABLE_REPORT);
+    expect(getPolicyReport(roleTrustRestrictsCallersPolicy, other)).toEqual(NOT_APPLICABLE_REPORT);
     expect(getPolicyReport(crossAccountTrustNeedsExternalIdPolicy, other)).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

@@ -1,4 +1,4 @@
-import { kmsKeyPrincipalsNamedPolicy } from "../../../policy/keys/kms-keys";
+import { kmsKeyRestrictsPrincipalsPolicy } from "../../../policy/keys/kms-keys";
 import {
   createResource,
   type FixtureProperties,
@@ -18,7 +18,7 @@ const use = { Action: "kms:Decrypt", Resource: "*" };
 const administration = { ...use, Action: "kms:*", Principal: ACCOUNT_ROOT_PRINCIPAL };
 const getReport = (statement: FixtureProperties) =>
   getPolicyReport(
-    kmsKeyPrincipalsNamedPolicy,
+    kmsKeyRestrictsPrincipalsPolicy,
     key({ policy: createIamPolicyJson(administration, { ...use, ...statement }) }),
   );
 const EVERYBODY = toFailedReport("key: its policy allows every principal (*) without a condition on the caller");
@@ -67,12 +67,12 @@ describe("key-principals", () => {
 
   test("reads a policy that is a resource of its own", () => {
     const beside = (policy: string) => createResource(KEY_POLICY, "policy", { keyId: toResourceId("key"), policy });
-    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key())).toEqual(OWN);
-    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key(), beside(createIamPolicyJson(administration)))).toEqual(
-      PASSED_REPORT,
-    );
+    expect(getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, key())).toEqual(OWN);
     expect(
-      getPolicyReport(kmsKeyPrincipalsNamedPolicy, key(), beside(createIamPolicyJson({ ...use, Principal: "*" }))),
+      getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, key(), beside(createIamPolicyJson(administration))),
+    ).toEqual(PASSED_REPORT);
+    expect(
+      getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, key(), beside(createIamPolicyJson({ ...use, Principal: "*" }))),
     ).toEqual(EVERYBODY);
   });
 
@@ -81,33 +81,33 @@ describe("key-principals", () => {
     const policy = { keyId: UNKNOWN_STRING, policy: createIamPolicyJson(administration) };
     expect(
       getPolicyReport(
-        kmsKeyPrincipalsNamedPolicy,
+        kmsKeyRestrictsPrincipalsPolicy,
         made,
         createResource(KEY_POLICY, "policy", policy, { refersTo: { keyId: [made] } }),
       ),
     ).toEqual(PASSED_REPORT);
-    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, made, createResource(KEY_POLICY, "policy", policy))).toEqual(
-      toUndecidedReport("key: its policy is not known or not a policy document"),
-    );
+    expect(
+      getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, made, createResource(KEY_POLICY, "policy", policy)),
+    ).toEqual(toUndecidedReport("key: its policy is not known or not a policy document"));
   });
 
   test("cannot judge an unknown policy, or one in two resources", () => {
     const unclear = toUndecidedReport("key: its policy is not known or not a policy document");
-    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key({ policy: UNKNOWN_STRING }))).toEqual(unclear);
+    expect(getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, key({ policy: UNKNOWN_STRING }))).toEqual(unclear);
     const beside = (name: string) =>
       createResource(KEY_POLICY, name, { keyId: toResourceId("key"), policy: createIamPolicyJson(administration) });
-    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key(), beside("one"), beside("two"))).toEqual(unclear);
+    expect(getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, key(), beside("one"), beside("two"))).toEqual(unclear);
   });
 
   test("a key is enabled", () => {
     const policy = createIamPolicyJson(administration);
-    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key({ policy, isEnabled: true }))).toEqual(PASSED_REPORT);
-    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key({ policy, isEnabled: false }))).toEqual(
+    expect(getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, key({ policy, isEnabled: true }))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, key({ policy, isEnabled: false }))).toEqual(
       toFailedReport(
         "key: isEnabled must not be false: nothing encrypted with the key could be read, and no backup written",
       ),
     );
-    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key({ policy, isEnabled: UNKNOWN_STRING }))).toEqual(
+    expect(getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, key({ policy, isEnabled: UNKNOWN_STRING }))).toEqual(
       toUndecidedReport("key: isEnabled is not known"),
     );
   });
@@ -115,7 +115,7 @@ describe("key-principals", () => {
   test("ignores other policies", () => {
     const policy = createIamPolicyJson({ ...use, Principal: "*" });
     expect(
-      getPolicyReport(kmsKeyPrincipalsNamedPolicy, createResource("aws:sns/topic:Topic", "topic", { policy })),
+      getPolicyReport(kmsKeyRestrictsPrincipalsPolicy, createResource("aws:sns/topic:Topic", "topic", { policy })),
     ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

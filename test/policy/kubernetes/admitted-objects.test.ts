@@ -1,5 +1,5 @@
 /** What the pack says that admission would answer. test/e2e/lab/admission.lab.ts compares it with real API servers. */
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { POLICIES } from "../../../policy/catalogue";
 import type { PolicyDefinition } from "../../../policy/definition";
@@ -271,7 +271,7 @@ describe("the pin", () => {
     ["0.4.0", "advisory"],
   ])("%s gives a denial the level %s, which no suppression accepts", (requirements, level) => {
     const state = createState(createEnvironmentResource({ requirements }), ...CLUSTER, denied);
-    const { findings } = evaluateState(state, [objectsPassAdmissionPolicy], suppressions);
+    const { findings } = evaluatePoliciesOnState(state, [objectsPassAdmissionPolicy], suppressions);
     expect(findings.filter(({ id }) => id === "K8S-25").map((one) => [one.level, one.suppression])).toEqual([
       [level, undefined],
     ]);

@@ -1,6 +1,6 @@
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalogue";
-import { clusterAdminsListedPolicy, noRolesForEverybodyPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { clusterAdminsRequireMfaPolicy, noRolesForEverybodyPolicy } from "../../../policy/kubernetes/kubernetes-access";
 import { parseSuppressions } from "../../../policy/suppressions";
 import {
   createResource,
@@ -23,7 +23,7 @@ const binding = (role: unknown, subjects: unknown, kind = "ClusterRoleBinding") 
     kind === "RoleBinding" ? { namespace: "apps" } : {},
   );
 
-describeObjectPolicy(clusterAdminsListedPolicy, {
+describeObjectPolicy(clusterAdminsRequireMfaPolicy, {
   clean: [binding("cluster-admin", [group("palisade:administrators")])],
   // Nobody is an administrator of a cluster without bindings.
   needsAddOns: false,
@@ -42,13 +42,13 @@ describe("cluster-administrators", () => {
     { kind: "User", name: "palisade:administrators" },
     { kind: "ServiceAccount", name: "deployer", namespace: "apps" },
   ])("refuses cluster-admin for %j, in every namespace or in one", (subject) => {
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding("cluster-admin", [subject]))).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding("cluster-admin", [subject]))).toEqual(
       findings("binding", [UNLISTED]),
     );
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding("cluster-admin", [subject], "RoleBinding"))).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding("cluster-admin", [subject], "RoleBinding"))).toEqual(
       findings("binding", [UNLISTED]),
     );
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding("view", [subject]))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding("view", [subject]))).toEqual(PASSED_REPORT);
   });
 
   const leads = (role: string) => `subjects.0 must not have ${role}: the role leads to cluster-admin`;
@@ -61,35 +61,35 @@ describe("cluster-administrators", () => {
     "system:node",
   ])("refuses %s for others than administrators, in every namespace or in one", (role) => {
     for (const kind of ["ClusterRoleBinding", "RoleBinding"]) {
-      expect(getPolicyReport(clusterAdminsListedPolicy, binding(role, [account], kind))).toEqual(
+      expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding(role, [account], kind))).toEqual(
         findings("binding", [leads(role)]),
       );
     }
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding(role, [group("palisade:administrators")]))).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding(role, [group("palisade:administrators")]))).toEqual(
       PASSED_REPORT,
     );
   });
 
   test.each(["admin", "edit"])("allows an account %s in a single namespace", (role) => {
     const bound = binding(role, [account], "RoleBinding");
-    expect(getPolicyReport(clusterAdminsListedPolicy, bound)).toEqual(PASSED_REPORT);
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding(role, [account]))).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, bound)).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding(role, [account]))).toEqual(
       findings("binding", [leads(role)]),
     );
     const inputs = { ...bound.inputs, metadata: { name: "binding", namespace: "kube-system" } };
-    expect(getPolicyReport(clusterAdminsListedPolicy, { ...bound, inputs, outputs: inputs })).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, { ...bound, inputs, outputs: inputs })).toEqual(
       findings("binding", [leads(role)]),
     );
   });
 
   test("lets a team accept its own group for one binding, because the rule isn't critical", () => {
     const own = binding("cluster-admin", [group("oidc:platform-admins")]);
-    expect(clusterAdminsListedPolicy.severity).not.toBe("critical");
+    expect(clusterAdminsRequireMfaPolicy.severity).not.toBe("critical");
     const { urn } = own;
     const entry = `
 suppressions:
   - id: ACC-08
-    policy: ${clusterAdminsListedPolicy.name}
+    policy: ${clusterAdminsRequireMfaPolicy.name}
     urn: "${urn}"
     reason: the platform team signs in with a second factor
     owner: platform team
@@ -99,20 +99,24 @@ suppressions:
     const suppressions = parseSuppressions(entry, POLICIES, "2026-12-22");
     expect(suppressions.problems).toEqual([]);
     const other = { ...own, urn: `${urn}-2` };
-    const { findings: found } = evaluateState(createState(own, other), [clusterAdminsListedPolicy], suppressions);
+    const { findings: found } = evaluatePoliciesOnState(
+      createState(own, other),
+      [clusterAdminsRequireMfaPolicy],
+      suppressions,
+    );
     expect(found.filter(({ suppression }) => suppression === undefined).map((finding) => finding.urn)).toEqual([
       other.urn,
     ]);
   });
 
   test("cannot judge unknown subjects or roles", () => {
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding("view", UNKNOWN_STRING))).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding("view", UNKNOWN_STRING))).toEqual(
       hidden("binding", ["subjects is not known"]),
     );
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding("view", [group(UNKNOWN_STRING)]))).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding("view", [group(UNKNOWN_STRING)]))).toEqual(
       hidden("binding", ["subjects.0.name is not known"]),
     );
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding(UNKNOWN_STRING, [group("developers")]))).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding(UNKNOWN_STRING, [group("developers")]))).toEqual(
       hidden("binding", ["roleRef.name is not known"]),
     );
   });
@@ -123,13 +127,13 @@ suppressions:
         metadata: { name: "cluster-admin" },
         ...fields,
       });
-    expect(getPolicyReport(clusterAdminsListedPolicy, patch({ subjects: [account] }))).toEqual(
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, patch({ subjects: [account] }))).toEqual(
       hidden("patch", ["roleRef.name is not known"]),
     );
     expect(
-      getPolicyReport(clusterAdminsListedPolicy, patch({ subjects: [account], roleRef: { name: "view" } })),
+      getPolicyReport(clusterAdminsRequireMfaPolicy, patch({ subjects: [account], roleRef: { name: "view" } })),
     ).toEqual(PASSED_REPORT);
-    expect(getPolicyReport(clusterAdminsListedPolicy, patch({}))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, patch({}))).toEqual(PASSED_REPORT);
   });
 });
 
@@ -144,7 +148,9 @@ describe("rights for everybody", () => {
     const refused = findings("binding", [`subjects.0.name must not be everybody (${name})`]);
     expect(getPolicyReport(noRolesForEverybodyPolicy, binding("cluster-admin", [group(name)]))).toEqual(refused);
     expect(getPolicyReport(noRolesForEverybodyPolicy, binding("view", [{ kind: "User", name }]))).toEqual(refused);
-    expect(getPolicyReport(clusterAdminsListedPolicy, binding("cluster-admin", [group(name)]))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, binding("cluster-admin", [group(name)]))).toEqual(
+      PASSED_REPORT,
+    );
   });
 
   test("are allowed for Kubernetes' own discovery roles", () => {

@@ -1,5 +1,5 @@
 import {
-  imagesPinnedAndListedPolicy,
+  imagesPinnedAndAllowlistedPolicy,
   kubeletTlsVerifiedPolicy,
   noSecretsInEnvVarsPolicy,
   readOnlyRootFileSystemPolicy,
@@ -23,7 +23,7 @@ import {
 import { describeObjectPolicy, findings, hidden } from "../kubernetes-cases";
 
 const TESTED_POLICIES = [
-  imagesPinnedAndListedPolicy,
+  imagesPinnedAndAllowlistedPolicy,
   requestsAndLimitsSetPolicy,
   readOnlyRootFileSystemPolicy,
   noSecretsInEnvVarsPolicy,
@@ -36,7 +36,7 @@ describe("images", () => {
   const FIELD = "spec.containers.0.image";
   const judged = (image: unknown, more: FixtureProperties = {}) =>
     getPolicyReport(
-      imagesPinnedAndListedPolicy,
+      imagesPinnedAndAllowlistedPolicy,
       createEnvironmentResource(),
       createPodResource({ containers: [createContainerSpec({ image })], ...more }),
     );
@@ -62,7 +62,10 @@ describe("images", () => {
 
   test("accepts private registries in a stack without Palisade's component", () => {
     const elsewhere = (image: string) =>
-      getPolicyReport(imagesPinnedAndListedPolicy, createPodResource({ containers: [createContainerSpec({ image })] }));
+      getPolicyReport(
+        imagesPinnedAndAllowlistedPolicy,
+        createPodResource({ containers: [createContainerSpec({ image })] }),
+      );
     expect(elsewhere(`registry.example.com/shop${DIGEST}`)).toEqual(PASSED_REPORT);
     expect(judged(`registry.example.com/shop${DIGEST}`).outcome).toBe("fail");
     expect(elsewhere(`ghcr.io/anybody/shop${DIGEST}`).outcome).toBe("fail");

@@ -1,5 +1,5 @@
 /** Suppressions of Helm charts as 27369fb needed them: they accept what they accepted then, and nothing else. */
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { POLICIES } from "../../../policy/catalogue";
 import { HELM_CHART_TYPE, HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
@@ -40,7 +40,7 @@ function suppress(urn: string, policy = VISIBLE, today = "2026-12-02"): Suppress
 }
 
 function listOpen(suppressions: Suppressions, ...resources: readonly UntypedStateResource[]): readonly string[] {
-  return evaluateState(createState(ROOT, ...resources), POLICIES, suppressions)
+  return evaluatePoliciesOnState(createState(ROOT, ...resources), POLICIES, suppressions)
     .findings.filter(({ suppression }) => suppression === undefined)
     .map(({ policy }) => policy);
 }
@@ -48,7 +48,7 @@ function listOpen(suppressions: Suppressions, ...resources: readonly UntypedStat
 test("an entry on the stack accepts a remote Release with a warning, until it expires", () => {
   const release = createHelmResource(REMOTE);
   expect(listOpen(suppress(ROOT.urn), release)).toEqual([]);
-  expect(evaluateState(createState(ROOT, release), POLICIES, suppress(ROOT.urn)).warnings).toEqual([
+  expect(evaluatePoliciesOnState(createState(ROOT, release), POLICIES, suppress(ROOT.urn)).warnings).toEqual([
     expect.stringContaining("accepts Helm charts without a digest"),
   ]);
   expect(listOpen(suppress(ROOT.urn, VISIBLE, "2027-03-01"), release)).toContain(VISIBLE);

@@ -3,7 +3,7 @@ import { CILIUM_ADD_ON } from "../../../model/add-ons/cilium";
 import { listHelmReleases, planAddOns } from "../../../model/add-ons/plan";
 import { getLocalChartPath } from "../../../model/add-ons/release";
 import { planNetwork } from "../../../model/network/network";
-import { objectsVisibleInStackPolicy } from "../../../policy/kubernetes/object-evaluation";
+import { kubernetesObjectsEvaluablePolicy } from "../../../policy/kubernetes/object-evaluation";
 import { REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
 import { isFromAllowedImageSource } from "../../../policy/stack/image-references";
 import { createStackConfig } from "../../support/model/stack-config";
@@ -32,7 +32,7 @@ describe("reviewed charts", () => {
   });
 
   it.each(releases)("$name passes as an add-on, with images from listed registries", ({ name, chart, images }) => {
-    expect(getPolicyReport(objectsVisibleInStackPolicy, release(name, getLocalChartPath(chart)))).toEqual(
+    expect(getPolicyReport(kubernetesObjectsEvaluablePolicy, release(name, getLocalChartPath(chart)))).toEqual(
       PASSED_REPORT,
     );
     for (const image of images) expect([image, isFromAllowedImageSource(image, false)]).toEqual([image, true]);
@@ -42,8 +42,8 @@ describe("reviewed charts", () => {
     const unseen = toUndecidedReport(
       "cilium: the chart was not checked: its path does not exist; give the path from the folder of Pulumi.yaml (digest: none)",
     );
-    expect(getPolicyReport(objectsVisibleInStackPolicy, release("cilium", "./other.tgz"))).toEqual(unseen);
+    expect(getPolicyReport(kubernetesObjectsEvaluablePolicy, release("cilium", "./other.tgz"))).toEqual(unseen);
     const own = getLocalChartPath(CILIUM_ADD_ON.chart).replace("/charts/", "/absent/");
-    expect(getPolicyReport(objectsVisibleInStackPolicy, release("cilium", own, ""))).toEqual(unseen);
+    expect(getPolicyReport(kubernetesObjectsEvaluablePolicy, release("cilium", own, ""))).toEqual(unseen);
   });
 });

@@ -1,5 +1,5 @@
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { clusterAdminsListedPolicy, noRbacEscalationPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { clusterAdminsRequireMfaPolicy, noRbacEscalationPolicy } from "../../../policy/kubernetes/kubernetes-access";
 import {
   createResource,
   type FixtureProperties,
@@ -178,7 +178,7 @@ describe("a role that is not in the stack", () => {
     "%s fails beyond a team's namespace",
     (role) => {
       const outcomes = SCOPES.map(
-        (scope) => getPolicyReport(clusterAdminsListedPolicy, HOST, bind(role, scope)).outcome,
+        (scope) => getPolicyReport(clusterAdminsRequireMfaPolicy, HOST, bind(role, scope)).outcome,
       );
       expect(outcomes).toEqual(["pass", "fail", "fail", "fail", "fail", "fail"]);
     },
@@ -186,6 +186,6 @@ describe("a role that is not in the stack", () => {
 
   it("is not confused with a team's own role of that name", () => {
     const role = createRole(allow("/pods", "list"), {}, "cluster-autoscaler");
-    expect(getPolicyReport(clusterAdminsListedPolicy, role, bind("cluster-autoscaler"))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(clusterAdminsRequireMfaPolicy, role, bind("cluster-autoscaler"))).toEqual(PASSED_REPORT);
   });
 });

@@ -2,7 +2,7 @@ import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { policyFacts } from "../../../components/policy-facts";
 import { planUserPermissions } from "../../../model/kubernetes/user-permissions";
 import { buildPlan } from "../../../model/plan";
-import { clusterAdminsListedPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { clusterAdminsRequireMfaPolicy } from "../../../policy/kubernetes/kubernetes-access";
 import {
   createEnvironmentResource,
   createResource,
@@ -26,11 +26,15 @@ const binding = planUserPermissions(config).objects.find(({ metadata }) => metad
 
 test("the administrator groups of the stack file may have cluster-admin", () => {
   expect(
-    getPolicyReport(clusterAdminsListedPolicy, environmentResource, createResource(BINDING, "admins", { ...binding })),
+    getPolicyReport(
+      clusterAdminsRequireMfaPolicy,
+      environmentResource,
+      createResource(BINDING, "admins", { ...binding }),
+    ),
   ).toEqual(PASSED_REPORT);
   expect(
     getPolicyReport(
-      clusterAdminsListedPolicy,
+      clusterAdminsRequireMfaPolicy,
       createEnvironmentResource(),
       createResource(BINDING, "admins", { ...binding }),
     ).outcome,
@@ -43,5 +47,5 @@ test.each([
   { kind: "User", name: "sso:platform-team" },
 ])("$kind $name may not", (subject) => {
   const other = createResource(BINDING, "other", { ...binding, subjects: [subject] });
-  expect(getPolicyReport(clusterAdminsListedPolicy, environmentResource, other).outcome).toBe("fail");
+  expect(getPolicyReport(clusterAdminsRequireMfaPolicy, environmentResource, other).outcome).toBe("fail");
 });

@@ -1,5 +1,5 @@
 import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
-import { destinationsNeedAllowPolicy } from "../../../policy/kubernetes/team-isolation";
+import { destinationEgressNeedsOptInPolicy } from "../../../policy/kubernetes/team-isolation";
 import {
   createEnvironmentResource,
   createResource,
@@ -25,7 +25,7 @@ describe("two destinations in the database subnets", () => {
     const objects = buildNamespaceObjects({ name: "shop", allow }, { destinations: planned }).map((one) =>
       createResource(toPulumiType(one.apiVersion, one.kind), one.metadata.name, one),
     );
-    return getPolicyReport(destinationsNeedAllowPolicy, createEnvironmentResource({ portMatrix }), ...objects);
+    return getPolicyReport(destinationEgressNeedsOptInPolicy, createEnvironmentResource({ portMatrix }), ...objects);
   }
 
   test("need different ports, unless the namespace allows both", () => {
@@ -45,8 +45,12 @@ describe("a namespace's own policy for a destination", () => {
     const spec = { podSelector: {}, egress: [{ to: [{ ipBlock: { cidr } }], ports: [{ port: 5432 }] }] };
     const policy = createObjectResource("networking.k8s.io/v1", "NetworkPolicy", "own", { spec });
     const cluster = createEnvironmentResource({ portMatrix, vpcCidr: "10.20.0.0/16" });
-    return getPolicyReport(destinationsNeedAllowPolicy, cluster, createNamespaceResource("apps", { labels }), policy)
-      .outcome;
+    return getPolicyReport(
+      destinationEgressNeedsOptInPolicy,
+      cluster,
+      createNamespaceResource("apps", { labels }),
+      policy,
+    ).outcome;
   }
 
   test("fails, because Cilium would drop its traffic, unless the namespace is exempt", () => {

@@ -1,4 +1,4 @@
-import { objectsVisibleInStackPolicy } from "../../../policy/kubernetes/object-evaluation";
+import { kubernetesObjectsEvaluablePolicy } from "../../../policy/kubernetes/object-evaluation";
 import {
   createEnvironmentResource,
   createResource,
@@ -14,24 +14,26 @@ import { MISSING } from "../kubernetes-cases";
 describe("kubernetes-objects-must-be-in-the-stack", () => {
   test("passes for objects, and for the children of a chart", () => {
     const chart = createResource("kubernetes:helm.sh/v4:Chart", "chart", { chart: "cilium" });
-    expect(getPolicyReport(objectsVisibleInStackPolicy, chart, { ...createPodResource(), parent: chart.urn })).toEqual(
-      PASSED_REPORT,
-    );
+    expect(
+      getPolicyReport(kubernetesObjectsEvaluablePolicy, chart, { ...createPodResource(), parent: chart.urn }),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("cannot judge a group of files", () => {
     expect(
       getPolicyReport(
-        objectsVisibleInStackPolicy,
+        kubernetesObjectsEvaluablePolicy,
         createResource("kubernetes:yaml/v2:ConfigGroup", "group", { files: ["a.yaml"] }),
       ),
     ).toEqual(toUndecidedReport("group: its objects are not in the stack, so they cannot be evaluated"));
   });
 
   test("ignores other resources, and leaves Palisade's cluster without objects open", () => {
-    expect(getPolicyReport(objectsVisibleInStackPolicy, createResource("aws:ec2/vpc:Vpc", "vpc"))).toEqual(
+    expect(getPolicyReport(kubernetesObjectsEvaluablePolicy, createResource("aws:ec2/vpc:Vpc", "vpc"))).toEqual(
       NOT_APPLICABLE_REPORT,
     );
-    expect(getPolicyReport(objectsVisibleInStackPolicy, createEnvironmentResource())).toEqual(toFailedReport(MISSING));
+    expect(getPolicyReport(kubernetesObjectsEvaluablePolicy, createEnvironmentResource())).toEqual(
+      toFailedReport(MISSING),
+    );
   });
 });

@@ -1,7 +1,7 @@
 import {
   getNestedField,
-  listItemFields,
-  listStringItems,
+  listElementsWithFieldPaths,
+  listStringsInArray,
   MachineConfig,
   parseDecimalInteger,
   parseMachineConfigText,
@@ -70,12 +70,12 @@ describe("a machine configuration", () => {
   });
 
   test("names elements by their index", () => {
-    const list = listItemFields(config("machine: {certSANs: [a, b]}").main("machine", "certSANs"));
+    const list = listElementsWithFieldPaths(config("machine: {certSANs: [a, b]}").main("machine", "certSANs"));
     expect(list).toEqual([
       { field: "machine.certSANs.0", value: "a" },
       { field: "machine.certSANs.1", value: "b" },
     ]);
-    expect(listItemFields({ field: "x", value: "a" })).toEqual([]);
+    expect(listElementsWithFieldPaths({ field: "x", value: "a" })).toEqual([]);
   });
 });
 
@@ -112,7 +112,7 @@ describe("values are read as Talos reads them", () => {
   });
 
   test("a list of texts has its texts", () => {
-    expect(listStringItems(["a", null, true, "b"])).toEqual(["a", "b"]);
-    expect(listStringItems("a")).toEqual([]);
+    expect(listStringsInArray(["a", null, true, "b"])).toEqual(["a", "b"]);
+    expect(listStringsInArray("a")).toEqual([]);
   });
 });

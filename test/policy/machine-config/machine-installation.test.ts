@@ -1,4 +1,4 @@
-import { installerPinnedPolicy, releasesSupportedPolicy } from "../../../policy/machine-config/node-features";
+import { installerPinnedPolicy, talosAndKubernetesSupportedPolicy } from "../../../policy/machine-config/node-features";
 import { getPolicyReport, PASSED_REPORT } from "../../support/policy/fixture";
 import {
   applyDocumentChanges,
@@ -9,7 +9,7 @@ import {
 import { describeMachineConfigPolicy } from "../machine-config-cases";
 
 describeMachineConfigPolicy(installerPinnedPolicy);
-describeMachineConfigPolicy(releasesSupportedPolicy);
+describeMachineConfigPolicy(talosAndKubernetesSupportedPolicy);
 
 describe("machine-installation", () => {
   test.each([

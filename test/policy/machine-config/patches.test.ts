@@ -1,5 +1,5 @@
 /** The policies on configurations that were patched as a stack file patches them. */
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { getTalosTypes, MAIN_DOCUMENT_KIND } from "../../../config/talos/types";
 import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
@@ -23,7 +23,7 @@ function listFindings(contract: TalosMinorVersion, patches: readonly string[]): 
   const documents = machines.controlPlanes.flatMap((node) =>
     buildMachineConfigDocuments(machines.cluster, node, PLACEHOLDER_SECRETS_BUNDLE),
   );
-  const { findings } = evaluateState(
+  const { findings } = evaluatePoliciesOnState(
     createState(toMachineConfigResource(documents as readonly TalosDocument[])),
     POLICIES,
   );

@@ -1,17 +1,21 @@
-import { matchesEventPattern, OWN_ACCOUNT_VALUE, type SampleEvent } from "../../../policy/monitoring/security-events";
+import {
+  ACCOUNT_SPECIFIC_PLACEHOLDER,
+  matchesEventPattern,
+  type SampleEvent,
+} from "../../../policy/monitoring/security-events";
 import { type ResourceValue, UNKNOWN } from "../../../policy/stack/value";
 
 const RECORD = {
   eventName: "DisableKey",
   eventSource: "kms.amazonaws.com",
-  awsRegion: OWN_ACCOUNT_VALUE,
+  awsRegion: ACCOUNT_SPECIFIC_PLACEHOLDER,
   readOnly: false,
   errorCode: null,
   userIdentity: { type: "Root" },
   resources: [{ ARN: "arn:one" }, { ARN: "arn:two" }],
   severity: 8,
 } satisfies SampleEvent;
-const EVENT: SampleEvent = { source: "aws.kms", account: OWN_ACCOUNT_VALUE, detail: RECORD };
+const EVENT: SampleEvent = { source: "aws.kms", account: ACCOUNT_SPECIFIC_PLACEHOLDER, detail: RECORD };
 
 const detail = (pattern: ResourceValue) => matchesEventPattern({ detail: pattern }, EVENT);
 

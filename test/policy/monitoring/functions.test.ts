@@ -1,7 +1,4 @@
-import {
-  lambdaEncryptedWithNamedCallersPolicy,
-  lambdaMaintainedAndPrivatePolicy,
-} from "../../../policy/monitoring/functions";
+import { lambdaEncryptionAndInvokersPolicy, lambdaRuntimeAndAuthPolicy } from "../../../policy/monitoring/functions";
 import {
   createResource,
   type FixtureProperties,
@@ -25,7 +22,7 @@ const key = createResource("aws:kms/key:Key", "key", {}, { id: null });
 
 describe("what a function runs on and who may call it", () => {
   const judged = (type: string, inputs: FixtureProperties) =>
-    getPolicyReport(lambdaMaintainedAndPrivatePolicy, createResource(type, "made", inputs));
+    getPolicyReport(lambdaRuntimeAndAuthPolicy, createResource(type, "made", inputs));
 
   test("passes for a supported runtime, and for an image", () => {
     for (const runtime of ["nodejs24.x", "python3.14", "provided.al2023"])
@@ -61,7 +58,7 @@ describe("a function's environment", () => {
   const environment = { variables: { LEVEL: "info", STRIPE_KEY: "made-up" } };
   const NEEDS_KEY = "made: kmsKeyArn must name a key: an environment variable may hold a credential";
   const judged = (inputs: FixtureProperties) =>
-    getPolicyReport(lambdaEncryptedWithNamedCallersPolicy, createResource(FUNCTION, "made", inputs));
+    getPolicyReport(lambdaEncryptionAndInvokersPolicy, createResource(FUNCTION, "made", inputs));
 
   test("needs a key if a variable is sensitive", () => {
     expect(judged({})).toEqual(PASSED_REPORT);
@@ -95,14 +92,14 @@ describe("a function's environment", () => {
     expect(judged({ environment: { variables: { A: "[secret]" } } }).outcome).toBe("inconclusive");
     const own = createResource(FUNCTION, "made", { environment: { variables: { LEVEL: "info" } } });
     const urn = `urn:pulumi:test::palisade::palisade:index:Environment$${FUNCTION}::made`;
-    expect(getPolicyReport(lambdaEncryptedWithNamedCallersPolicy, { ...own, urn })).toEqual(toFailedReport(NEEDS_KEY));
+    expect(getPolicyReport(lambdaEncryptionAndInvokersPolicy, { ...own, urn })).toEqual(toFailedReport(NEEDS_KEY));
   });
 
   test("may have a key without an ARN yet", () => {
     const inputs = { environment, kmsKeyArn: UNKNOWN_STRING };
     expect(
       getPolicyReport(
-        lambdaEncryptedWithNamedCallersPolicy,
+        lambdaEncryptionAndInvokersPolicy,
         createResource(FUNCTION, "made", inputs, { refersTo: { kmsKeyArn: [key] } }),
         key,
       ),
@@ -114,7 +111,7 @@ describe("a function's environment", () => {
 describe("a permission to call", () => {
   const judged = (inputs: FixtureProperties) =>
     getPolicyReport(
-      lambdaEncryptedWithNamedCallersPolicy,
+      lambdaEncryptionAndInvokersPolicy,
       createAwsProviderResource(),
       createResource(PERMISSION, "made", inputs),
     );
@@ -154,7 +151,7 @@ describe("a permission to call", () => {
     );
     expect(
       getPolicyReport(
-        lambdaEncryptedWithNamedCallersPolicy,
+        lambdaEncryptionAndInvokersPolicy,
         createResource(PERMISSION, "made", { principal: TEST_ACCOUNT_ID }),
       ),
     ).toEqual(
@@ -166,7 +163,7 @@ describe("a permission to call", () => {
     const rule = createResource("aws:cloudwatch/eventRule:EventRule", "rule", {}, { id: null });
     const inputs = { principal: "events.amazonaws.com", sourceArn: UNKNOWN_STRING };
     const made = createResource(PERMISSION, "made", inputs, { refersTo: { sourceArn: [rule] } });
-    expect(getPolicyReport(lambdaEncryptedWithNamedCallersPolicy, made, rule)).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(lambdaEncryptionAndInvokersPolicy, made, rule)).toEqual(PASSED_REPORT);
     expect(judged(inputs)).toEqual(toUndecidedReport("made: sourceArn is not known"));
     expect(judged({ principal: UNKNOWN_STRING })).toEqual(toUndecidedReport("made: principal is not known"));
   });

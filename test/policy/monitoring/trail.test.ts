@@ -1,4 +1,4 @@
-import { cloudTrailRecordsAccountPolicy as testedPolicy } from "../../../policy/monitoring/trail";
+import { cloudTrailCoversAllRegionsPolicy as testedPolicy } from "../../../policy/monitoring/trail";
 import {
   createEnvironmentResource,
   createResource,

@@ -1,5 +1,5 @@
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { clusterPartsSeparatedPolicy } from "../../../policy/network/interfaces";
+import { clusterNetworkSeparationPolicy } from "../../../policy/network/interfaces";
 import {
   createResource,
   type FixtureProperties,
@@ -35,7 +35,7 @@ const controlPlane = createResource(EC2_INSTANCE_TOKEN, "control-plane", {
   ...at("control-plane"),
 });
 const getReport = (...resources: readonly UntypedStateResource[]) =>
-  getPolicyReport(clusterPartsSeparatedPolicy, ...network, controlPlane, ...resources);
+  getPolicyReport(clusterNetworkSeparationPolicy, ...network, controlPlane, ...resources);
 
 const worker = (inputs: FixtureProperties = {}) =>
   createResource(LAUNCH_TEMPLATE_TOKEN, "worker", {
@@ -123,7 +123,7 @@ describe("segments", () => {
         vpcSecurityGroupIds: ["sg-of-all"],
       });
     expect(
-      getPolicyReport(clusterPartsSeparatedPolicy, node("first", "controlplane"), node("second", "worker")),
+      getPolicyReport(clusterNetworkSeparationPolicy, node("first", "controlplane"), node("second", "worker")),
     ).toEqual(
       toFailedReport(
         "first: has a security group from outside the stack that is shared by control plane nodes and workers",
@@ -152,7 +152,7 @@ describe("segments", () => {
         { ...tagged(role), vpcSecurityGroupIds: [UNKNOWN_STRING] },
         { id: null, refersTo: { vpcSecurityGroupIds: [group] } },
       );
-    expect(getPolicyReport(clusterPartsSeparatedPolicy, group, node("control-plane"), node("worker"))).toEqual(
+    expect(getPolicyReport(clusterNetworkSeparationPolicy, group, node("control-plane"), node("worker"))).toEqual(
       toFailedReport("one: is shared by control plane nodes and workers"),
     );
   });
@@ -163,7 +163,7 @@ describe("segments", () => {
     });
     expect(
       getPolicyReport(
-        clusterPartsSeparatedPolicy,
+        clusterNetworkSeparationPolicy,
         ...network,
         balancer,
         createResource(EC2_INSTANCE_TOKEN, "web", at("worker")),

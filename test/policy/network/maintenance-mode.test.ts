@@ -1,5 +1,5 @@
 import { encodeUserData, renderYamlDocuments } from "../../../model/user-data";
-import { maintenanceModeOnlyProvisioningPolicy } from "../../../policy/network/maintenance-mode";
+import { maintenanceModeFirewalledPolicy } from "../../../policy/network/maintenance-mode";
 import { EC2_INSTANCE, LAMBDA_FUNCTION, SUBNET } from "../../../policy/stack/aws-types";
 import {
   createResource,
@@ -24,7 +24,7 @@ function evaluate(
 ): PolicyReport {
   const rule = { apiVersion: "v1alpha1", kind: "NetworkRuleConfig", name: "talos-api", ingress: [{ subnet }] };
   return getPolicyReport(
-    maintenanceModeOnlyProvisioningPolicy,
+    maintenanceModeFirewalledPolicy,
     createResource("aws:ec2/vpc:Vpc", "vpc", { cidrBlock: "10.0.0.0/16" }),
     createResource(SUBNET, "management", { cidrBlock: "10.0.32.0/23", tags: MANAGEMENT }),
     createResource(SUBNET, "worker", { cidrBlock: "10.0.128.0/20" }),

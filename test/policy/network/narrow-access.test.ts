@@ -1,5 +1,5 @@
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { userAccessLimitedPolicy } from "../../../policy/network/user-access";
+import { vpnBastionAndSshRestrictedPolicy } from "../../../policy/network/user-access";
 import {
   createEnvironmentResource,
   createResource,
@@ -29,20 +29,20 @@ describe("authorization of a VPN's clients", () => {
     createResource("aws:ec2clientvpn/authorizationRule:AuthorizationRule", name, { targetNetworkCidr, accessGroupId });
 
   test("passes for a segment of the VPC", () => {
-    expect(getPolicyReport(userAccessLimitedPolicy, vpc, rule("10.20.16.0/20"))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpc, rule("10.20.16.0/20"))).toEqual(PASSED_REPORT);
   });
 
   test.each(["0.0.0.0/0", "0.0.0.0/1", "10.0.0.0/8", "10.20.0.0/18", "10.20.0.0/16", "::/0"])(
     "fails for %s",
     (cidr) => {
-      expect(getPolicyReport(userAccessLimitedPolicy, vpc, rule(cidr))).toEqual(toFailedReport(WIDE));
+      expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpc, rule(cidr))).toEqual(toFailedReport(WIDE));
     },
   );
 
   test("knows the VPC of another stack from the environment's facts", () => {
     expect(
       getPolicyReport(
-        userAccessLimitedPolicy,
+        vpnBastionAndSshRestrictedPolicy,
         createEnvironmentResource({ vpcCidr: "10.30.0.0/20" }),
         rule("10.30.0.0/20"),
       ),
@@ -50,7 +50,7 @@ describe("authorization of a VPN's clients", () => {
   });
 
   test("cannot judge an unknown network", () => {
-    expect(getPolicyReport(userAccessLimitedPolicy, vpc, rule(UNKNOWN_STRING))).toEqual(
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpc, rule(UNKNOWN_STRING))).toEqual(
       toUndecidedReport("rule: targetNetworkCidr is not known"),
     );
   });
@@ -72,31 +72,33 @@ describe("groups of a VPN's clients", () => {
   const OPEN = toFailedReport("rule: accessGroupId must name a group: without it everybody who can sign on is let in");
 
   test("pass by name, and with certificates only, which have no groups", () => {
-    expect(getPolicyReport(userAccessLimitedPolicy, vpn(SIGN_ON), rule({ accessGroupId: "operators" }))).toEqual(
+    expect(
+      getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpn(SIGN_ON), rule({ accessGroupId: "operators" })),
+    ).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpn([CERTIFICATES]), rule(everybody))).toEqual(
       PASSED_REPORT,
     );
-    expect(getPolicyReport(userAccessLimitedPolicy, vpn([CERTIFICATES]), rule(everybody))).toEqual(PASSED_REPORT);
   });
 
   test("fail for everybody who can sign on, also before the VPN has an id", () => {
-    expect(getPolicyReport(userAccessLimitedPolicy, vpn(SIGN_ON), rule(everybody))).toEqual(OPEN);
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpn(SIGN_ON), rule(everybody))).toEqual(OPEN);
     expect(
-      getPolicyReport(userAccessLimitedPolicy, vpn([{ type: "directory-service-authentication" }]), rule({})),
+      getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpn([{ type: "directory-service-authentication" }]), rule({})),
     ).toEqual(OPEN);
     const made = vpn(SIGN_ON);
     const unnamed = rule({ ...everybody, clientVpnEndpointId: UNKNOWN_STRING }, { clientVpnEndpointId: [made] });
-    expect(getPolicyReport(userAccessLimitedPolicy, made, unnamed)).toEqual(OPEN);
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, made, unnamed)).toEqual(OPEN);
   });
 
   test("cannot be judged if the group, the VPN or its authentication is not known", () => {
-    expect(getPolicyReport(userAccessLimitedPolicy, vpn(SIGN_ON), rule({ accessGroupId: UNKNOWN_STRING }))).toEqual(
-      toUndecidedReport("rule: accessGroupId is not known"),
-    );
+    expect(
+      getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpn(SIGN_ON), rule({ accessGroupId: UNKNOWN_STRING })),
+    ).toEqual(toUndecidedReport("rule: accessGroupId is not known"));
     const unclear = toUndecidedReport(
       "rule: has no accessGroupId, and it is not known whether its VPN asks for a sign-on, which has groups",
     );
-    expect(getPolicyReport(userAccessLimitedPolicy, rule(everybody))).toEqual(unclear);
-    expect(getPolicyReport(userAccessLimitedPolicy, vpn(UNKNOWN_STRING), rule(everybody))).toEqual(unclear);
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, rule(everybody))).toEqual(unclear);
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, vpn(UNKNOWN_STRING), rule(everybody))).toEqual(unclear);
   });
 });
 
@@ -115,14 +117,14 @@ describe("remote logins", () => {
     ],
   ])("fail for %s", (_, opening, message) => {
     test.each(listVariantsInCluster("worker", opening))("$spelling", ({ stack, at }) => {
-      expect(getPolicyReport(userAccessLimitedPolicy, ...stack)).toEqual(toFailedReport(`${at}: ${message}`));
+      expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, ...stack)).toEqual(toFailedReport(`${at}: ${message}`));
     });
   });
 
   test.each(listVariantsInCluster("worker", { from: 443, to: 443, peer: anyone }))(
     "pass for other ports, $spelling",
     ({ stack }) => {
-      expect(getPolicyReport(userAccessLimitedPolicy, ...stack)).toEqual(PASSED_REPORT);
+      expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, ...stack)).toEqual(PASSED_REPORT);
     },
   );
 
@@ -130,7 +132,7 @@ describe("remote logins", () => {
     "cannot be judged without the ports, $spelling",
     ({ stack, at }) => {
       const says = (name: string) => `${at}: protocol or ports are not known, so ${name} may be open`;
-      expect(getPolicyReport(userAccessLimitedPolicy, ...stack)).toEqual(
+      expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, ...stack)).toEqual(
         toUndecidedReport(says("SSH (22/tcp)"), says("Remote Desktop (3389/tcp)")),
       );
     },
@@ -138,9 +140,9 @@ describe("remote logins", () => {
 
   test("are ignored for egress", () => {
     const egress = [{ protocol: "tcp", fromPort: 22, toPort: 22, cidrBlocks: ["0.0.0.0/0"] }];
-    expect(getPolicyReport(userAccessLimitedPolicy, createSecurityGroupResource("worker", { egress }))).toEqual(
-      NOT_APPLICABLE_REPORT,
-    );
+    expect(
+      getPolicyReport(vpnBastionAndSshRestrictedPolicy, createSecurityGroupResource("worker", { egress })),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });
 
@@ -151,14 +153,18 @@ describe("a bastion", () => {
 
   test("passes with a security group without ingress", () => {
     expect(
-      getPolicyReport(userAccessLimitedPolicy, createSecurityGroupResource("admin"), bastion([toResourceId("admin")])),
+      getPolicyReport(
+        vpnBastionAndSshRestrictedPolicy,
+        createSecurityGroupResource("admin"),
+        bastion([toResourceId("admin")]),
+      ),
     ).toEqual(PASSED_REPORT);
   });
 
   test("fails with a security group with ingress", () => {
     expect(
       getPolicyReport(
-        userAccessLimitedPolicy,
+        vpnBastionAndSshRestrictedPolicy,
         createSecurityGroupResource("admin", { ingress }),
         bastion([toResourceId("admin")]),
       ),
@@ -166,7 +172,7 @@ describe("a bastion", () => {
   });
 
   test.each([UNKNOWN_STRING, "sg-elsewhere"])("cannot be judged with group %s", (id) => {
-    expect(getPolicyReport(userAccessLimitedPolicy, bastion([id]))).toEqual(
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, bastion([id]))).toEqual(
       toUndecidedReport("bastion: a security group of it is not in the stack or not known"),
     );
   });
@@ -179,7 +185,7 @@ describe("a bastion", () => {
       { vpcSecurityGroupIds: [UNKNOWN_STRING] },
       { id: null, refersTo: { vpcSecurityGroupIds: [open] } },
     );
-    expect(getPolicyReport(userAccessLimitedPolicy, open, made)).toEqual(
+    expect(getPolicyReport(vpnBastionAndSshRestrictedPolicy, open, made)).toEqual(
       toFailedReport("bastion: its security group open lets somebody in; Session Manager needs no rule"),
     );
   });

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { summarizeCidrBlocks } from "../../../cli/evaluate/flows";
 import { blockContains, type CidrBlock, parseCidrBlock } from "../../../policy/network/cidr-block";
-import { AddressClassifier } from "../../../policy/reachability/addresses";
+import { IpAddressPartition } from "../../../policy/reachability/addresses";
 
 /** Few addresses, so that blocks hold each other and stand side by side. */
 const block = fc
@@ -22,7 +22,7 @@ test("some of many networks are described by the narrowest blocks", () => {
       fc.uniqueArray(fc.tuple(block, fc.boolean()), { selector: ([text]) => text, minLength: 1 }),
       (given) => {
         const networks = given.map(([text, isMeant]) => ({ text, isMeant, block: blockOf(text) }));
-        const addresses = new AddressClassifier(networks.map((network) => network.block));
+        const addresses = new IpAddressPartition(networks.map((network) => network.block));
         const kindOf = (network: { readonly block: CidrBlock }) => addresses.of(network.block).from;
         const told = summarizeCidrBlocks(
           addresses,

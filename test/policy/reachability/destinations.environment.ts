@@ -3,9 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as Aws from "@pulumi/aws";
-import { findDestinationTraffic, traceConnection } from "../../../cli/commands/reach/connection-trace";
+import { findPortsOfNamedDestination, traceConnection } from "../../../cli/commands/reach/connection-trace";
 import { listNetworkDiagramRows } from "../../../cli/commands/report/network-rows";
-import { type EvaluatedState, evaluateState, getStackViewOfState } from "../../../cli/evaluate/evaluator";
+import {
+  evaluatePoliciesOnState,
+  getPolicyStackViewFromState,
+  type PulumiStateForPolicies,
+} from "../../../cli/evaluate/evaluator";
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { RecordingOptions } from "../../../cli/offline/recorder";
 import type { StackFile } from "../../../config/read/stack-file";
@@ -119,7 +123,7 @@ async function recordWith(
   { environment: stack, values: config, secretKeys }: StackFile,
   ids: RecordingOptions["ids"],
   create: (aws: typeof Aws, cluster: Cluster) => unknown,
-): Promise<EvaluatedState> {
+): Promise<PulumiStateForPolicies> {
   jest.resetModules();
   const { recordResources } =
     require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
@@ -141,16 +145,16 @@ async function recordWith(
 /** The services above have only their network settings, so rules about encryption and tags are left out. */
 const NETWORK_POLICIES = POLICIES.filter(({ id }) => /^INF-(?:0\d|1[0-5]|19|21)$/.test(id));
 
-function listFindings(state: EvaluatedState): readonly string[] {
-  return evaluateState(state, NETWORK_POLICIES).findings.map(({ message }) => message);
+function listFindings(state: PulumiStateForPolicies): readonly string[] {
+  return evaluatePoliciesOnState(state, NETWORK_POLICIES).findings.map(({ message }) => message);
 }
 
 describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
-  let state: EvaluatedState;
+  let state: PulumiStateForPolicies;
   let proof: ReachabilityAnalysis;
   beforeAll(async () => {
     state = await recordWith(EVERYTHING, ids, createServices);
-    proof = analyzeReachability(getStackViewOfState(state));
+    proof = analyzeReachability(getPolicyStackViewFromState(state));
   }, 120_000);
 
   const reach = (from: string, to: string, port: number) =>
@@ -161,7 +165,7 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
   });
 
   test.each(DESTINATIONS)("workers reach $name by its name, on its ports only", ({ name, ports: [port = 0] }) => {
-    const declared = findDestinationTraffic(proof, name) ?? [];
+    const declared = findPortsOfNamedDestination(proof, name) ?? [];
     expect(traceConnection(proof, "worker", name, declared)).toMatchObject({ state: "reachable", traffic: declared });
     expect(reach("worker", name, port + 1).state).toBe("blocked");
     expect(traceConnection(proof, "control-plane", name, declared).state).toBe("blocked");
@@ -304,7 +308,7 @@ test("a database passes in an environment with one zone", async () => {
   expect(listFindings(state)).toEqual([]);
   expect(
     traceConnection(
-      analyzeReachability(getStackViewOfState(state)),
+      analyzeReachability(getPolicyStackViewFromState(state)),
       "worker",
       "orders",
       portRangeToTraffic("tcp", 5432, 5432),
@@ -328,8 +332,8 @@ test.each([
   const sections = { network: { destinations }, kubernetes: { dnsReplicas: 3, dnsMemoryMiB: 256 } };
   const state = await recordWith(changeSections(readTestStackFile("staging"), sections), "recorded", () => {});
   expect(listFindings(state)).toEqual([]);
-  expect(evaluateState(state).findings.filter(({ urn }) => urn?.includes("coredns"))).toEqual([]);
-  const proof = analyzeReachability(getStackViewOfState(state));
+  expect(evaluatePoliciesOnState(state).findings.filter(({ urn }) => urn?.includes("coredns"))).toEqual([]);
+  const proof = analyzeReachability(getPolicyStackViewFromState(state));
   for (const protocol of protocols) {
     const reach = (from: string, port: number) =>
       traceConnection(proof, from, protocol, portRangeToTraffic(protocol, port, port)).state;

@@ -1,5 +1,5 @@
 /** The rules for Path MTU Discovery let ICMP through network ACLs, but no connection. */
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalogue";
 import { EGRESS_RULE_TOKEN, INGRESS_RULE_TOKEN, SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
 import { EditableState } from "../../support/policy/recorded-states";
@@ -36,5 +36,5 @@ it.each([
     const networkAclId = draft.first("aws:ec2/networkAcl:NetworkAcl", { "palisade:segment": segment });
     draft.add("aws:ec2/networkAclRule:NetworkAclRule", segment, rule, { networkAclId });
   }
-  expect(evaluateState(draft.state, MATRIX).findings.map(({ message }) => message)).toEqual(expected);
+  expect(evaluatePoliciesOnState(draft.state, MATRIX).findings.map(({ message }) => message)).toEqual(expected);
 });

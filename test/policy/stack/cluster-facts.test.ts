@@ -1,10 +1,10 @@
 import { toResourceOutputsView, type UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { readMachineConfigPolicyFacts } from "../../../policy/stack/environment";
+import { readMachineConfigPolicySettings } from "../../../policy/stack/environment";
 import { StackView } from "../../../policy/stack/stack";
 import { createEnvironmentResource, UNKNOWN_STRING } from "../../support/policy/fixture";
 
 const factsOf = (...resources: readonly UntypedStateResource[]) =>
-  readMachineConfigPolicyFacts(new StackView(resources.map((made) => toResourceOutputsView(made))));
+  readMachineConfigPolicySettings(new StackView(resources.map((made) => toResourceOutputsView(made))));
 
 describe("cluster-facts", () => {
   test.each([

@@ -1,7 +1,7 @@
 import { toResourceOutputsView } from "../../../cli/evaluate/state-view";
 import { policyFacts } from "../../../components/policy-facts";
 import { buildPlan } from "../../../model/plan";
-import { readPolicyFacts } from "../../../policy/stack/environment";
+import { readSettingsForPolicies } from "../../../policy/stack/environment";
 import { StackView } from "../../../policy/stack/stack";
 import { disposableConfig, prodConfig } from "../../support/model/environments";
 import { createEnvironmentResource } from "../../support/policy/fixture";
@@ -14,18 +14,18 @@ test.each([
   ["prod", prodConfig],
 ])("every fact that the program of %s writes is read", (_, config) => {
   const facts = policyFacts(buildPlan(config));
-  expect(readPolicyFacts(stackOf(createEnvironmentResource({ ...facts })))).toEqual(facts);
+  expect(readSettingsForPolicies(stackOf(createEnvironmentResource({ ...facts })))).toEqual(facts);
 });
 
 test("a fact that is hidden, or of another form, hides no other; of two environments none is read", () => {
   const facts = { trail: "existing", isolated: "yes", disposable: true };
-  expect(readPolicyFacts(stackOf(createEnvironmentResource(facts)))).toMatchObject({
+  expect(readSettingsForPolicies(stackOf(createEnvironmentResource(facts)))).toMatchObject({
     trail: "existing",
     disposable: true,
   });
-  expect(readPolicyFacts(stackOf(createEnvironmentResource(facts)))).not.toHaveProperty("isolated");
+  expect(readSettingsForPolicies(stackOf(createEnvironmentResource(facts)))).not.toHaveProperty("isolated");
   expect(
-    readPolicyFacts(stackOf(createEnvironmentResource(facts), createEnvironmentResource({ trail: "own" }))),
+    readSettingsForPolicies(stackOf(createEnvironmentResource(facts), createEnvironmentResource({ trail: "own" }))),
   ).toEqual({});
-  expect(readPolicyFacts(stackOf())).toEqual({});
+  expect(readSettingsForPolicies(stackOf())).toEqual({});
 });

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { policyFacts } from "../../../components/policy-facts";
 import { OFFICIAL_TALOS_SCHEMATIC_ID } from "../../../config/schema/contracts";
@@ -31,7 +31,7 @@ function recordExtension(name: string): object {
 test.each(NODE_IMAGE_MUTATIONS)("$rule reports $change", ({ apply }) => {
   const draft = new EditableState(createState(createEnvironmentResource()));
   const expected = apply(draft);
-  const { findings } = evaluateState(draft.state, TESTED_POLICIES);
+  const { findings } = evaluatePoliciesOnState(draft.state, TESTED_POLICIES);
   expect(findings.map(({ policy, message }) => `${policy} environment: ${message}`)).toEqual(expected);
 });
 
@@ -48,7 +48,7 @@ test.each([
   const { config } = validateAndPlanEnvironment(
     changeStackFileSection(changeStackFileSection(base, "talos", talos), "encryption", { diskKey }),
   );
-  const { findings } = evaluateState(
+  const { findings } = evaluatePoliciesOnState(
     createState(createEnvironmentResource(policyFacts(buildPlan(config)))),
     TESTED_POLICIES,
   );
@@ -68,7 +68,7 @@ test.each([
   const base = changeStackFileSection(readTestStackFile("staging"), "talos", talos);
   const workers = JSON.stringify([{ name: "gpu", size: 1, min: 1, max: 2, ...pool }]);
   const { plan } = validateAndPlanEnvironment({ ...base, values: { ...base.values, "palisade:workers": workers } });
-  const { findings } = evaluateState(createState(createEnvironmentResource(policyFacts(plan))), [
+  const { findings } = evaluatePoliciesOnState(createState(createEnvironmentResource(policyFacts(plan))), [
     amiHasGpuDriversPolicy,
   ]);
   expect(findings.map(({ policy }) => policy)).toEqual(expected);

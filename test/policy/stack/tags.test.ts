@@ -1,4 +1,4 @@
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { listMissingRequiredTags, requiredTagsPolicy } from "../../../policy/stack/every-resource";
 import {
   createResource,
@@ -69,7 +69,9 @@ test("leaves out default tags that a resource does not get", () => {
     getPolicyReport(requiredTagsPolicy, tagging, { ...vpc({}), custom: true, provider: `${tagging.urn}::1` }),
   ).toEqual(PASSED_REPORT);
   // Only an offline preview has a resource without a provider, so this state can't be compared with the engine.
-  const { findings } = evaluateState(createState(tagging, { ...vpc({}), custom: true }), [requiredTagsPolicy]);
+  const { findings } = evaluatePoliciesOnState(createState(tagging, { ...vpc({}), custom: true }), [
+    requiredTagsPolicy,
+  ]);
   expect(toFailedReport(...findings.map(({ message }) => `vpc: ${message}`))).toEqual(lacks("vpc"));
   expect(getPolicyReport(requiredTagsPolicy, tagging, createResource("aws:autoscaling/group:Group", "group"))).toEqual(
     lacks("group"),

@@ -1,4 +1,4 @@
-import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { onlyEvaluableResourcesPolicy } from "../../../policy/stack/every-resource";
 import {
   createResource,
@@ -43,7 +43,7 @@ test.each(["aws:ec2/securityGroup:SecurityGroup", "pulumi:providers:aws-native",
 );
 
 test("a stack doesn't pass if only the rules for every resource judged anything", () => {
-  const verdict = evaluateState(
+  const verdict = evaluatePoliciesOnState(
     createState(createResource("somebody:else/group:Group", "group", { ingress: "everybody" })),
   );
   expect(verdict.findings).toEqual([]);

@@ -6,7 +6,7 @@ import {
   parseBooleanValue,
   type ResourceProperties,
   type ResourceValue,
-  toListOrHidden,
+  toListUnlessUnknownOrSecret,
   toResourceProperties,
   UNKNOWN,
 } from "../../../policy/stack/value";
@@ -111,11 +111,14 @@ describe("reading", () => {
   });
 
   test("elements treats a single value as a list of one", () => {
-    expect(toListOrHidden(["x", "y"])).toEqual(["x", "y"]);
-    expect(toListOrHidden("x")).toEqual(["x"]);
-    expect(toListOrHidden({ a: 1 })).toEqual([{ a: 1 }]);
-    expect([toListOrHidden(undefined), toListOrHidden(null)]).toEqual([[], []]);
-    expect([toListOrHidden(UNKNOWN), toListOrHidden(HIDDEN_SECRET)]).toEqual([UNKNOWN, HIDDEN_SECRET]);
+    expect(toListUnlessUnknownOrSecret(["x", "y"])).toEqual(["x", "y"]);
+    expect(toListUnlessUnknownOrSecret("x")).toEqual(["x"]);
+    expect(toListUnlessUnknownOrSecret({ a: 1 })).toEqual([{ a: 1 }]);
+    expect([toListUnlessUnknownOrSecret(undefined), toListUnlessUnknownOrSecret(null)]).toEqual([[], []]);
+    expect([toListUnlessUnknownOrSecret(UNKNOWN), toListUnlessUnknownOrSecret(HIDDEN_SECRET)]).toEqual([
+      UNKNOWN,
+      HIDDEN_SECRET,
+    ]);
   });
 
   test("of flags knows the strings of some properties", () => {

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
 import { allowedTrafficNotBlockedPolicy } from "../../../policy/kubernetes/blocked-traffic";
 import { metricsOnlyForScraperPolicy } from "../../../policy/kubernetes/component-metrics";
@@ -29,16 +29,19 @@ test("passes the gate", () => {
   expect(run("gate")).toContain("PASSED staging");
 });
 
-let state: EvaluatedState;
+let state: PulumiStateForPolicies;
 beforeAll(() => {
   run("preview", "staging");
-  state = JSON.parse(readFileSync(join(project, ".palisade", "staging", "state.json"), "utf8")) as EvaluatedState;
+  state = JSON.parse(
+    readFileSync(join(project, ".palisade", "staging", "state.json"), "utf8"),
+  ) as PulumiStateForPolicies;
 });
 
 describe("the metrics of the components", () => {
   const rules = [metricsOnlyForScraperPolicy, componentArgumentsSafePolicy, controlPlaneHardenedPolicy];
-  const listMessages = (draft: EditableState): string => JSON.stringify(evaluateState(draft.state, rules).findings);
-  const find = (name: RegExp): EvaluatedState["deployment"]["resources"][number] => {
+  const listMessages = (draft: EditableState): string =>
+    JSON.stringify(evaluatePoliciesOnState(draft.state, rules).findings);
+  const find = (name: RegExp): PulumiStateForPolicies["deployment"]["resources"][number] => {
     const found = state.deployment.resources.find(({ urn }) => name.test(urn));
     if (found === undefined) throw new Error(`no resource matches ${name}`);
     return found;
@@ -79,7 +82,7 @@ describe("an allow", () => {
   ])("without %s fails, and names the hop", (removed, message) => {
     const draft = new EditableState(state);
     for (const resource of state.deployment.resources.filter(({ urn }) => removed.test(urn))) draft.remove(resource);
-    const { findings } = evaluateState(draft.state, [allowedTrafficNotBlockedPolicy]);
+    const { findings } = evaluatePoliciesOnState(draft.state, [allowedTrafficNotBlockedPolicy]);
     const own = findings.filter(({ urn }) => urn.includes("::shop-allow-"));
     expect(own.map((finding) => finding.message)).toEqual([expect.stringMatching(message)]);
   });

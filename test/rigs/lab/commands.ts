@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import {
   CONFIG_FILE_OPTION,
-  type ConfigOption,
+  type ConfigFileOption,
   OPTIONAL_ENVIRONMENT_ARGUMENT,
   toEnvironmentSelection,
 } from "../../../cli/lib/options";
@@ -37,7 +37,7 @@ Exit codes:
   1  it is not, and keeps running so that you can inspect it
   2  could not be started (bad configuration, no root, a tool's error)`,
     )
-    .action(async (environment: string, options: ConfigOption) => {
+    .action(async (environment: string, options: ConfigFileOption) => {
       process.exitCode = await load().startCluster(toEnvironmentSelection(environment, options));
     });
 

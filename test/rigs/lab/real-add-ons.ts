@@ -6,7 +6,7 @@ import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { CILIUM_ADD_ON } from "../../../model/add-ons/cilium";
 import { CLOUD_CONTROLLER_ADD_ON } from "../../../model/add-ons/cloud-controller";
 import { GATEWAY_API_ADD_ON } from "../../../model/add-ons/gateway-api";
-import { buildManifestWrapperFiles, getLocalChartPath, type PinnedChart } from "../../../model/add-ons/release";
+import { buildChartFilesForManifest, getLocalChartPath, type PinnedChart } from "../../../model/add-ons/release";
 import type { Plan } from "../../../model/plan";
 import { AWS_MOCK } from "./add-on-images";
 import type { MockSettings } from "./cloud-controller-mock";
@@ -23,7 +23,7 @@ export function prepareCharts(lab: Lab): Readonly<Record<string, string>> {
   const gatewayApi = join(lab.folder, GATEWAY_API_ADD_ON.chart.name);
   mkdirSync(join(gatewayApi, "templates"), { recursive: true });
   for (const [name, text] of Object.entries({
-    ...buildManifestWrapperFiles(GATEWAY_API_ADD_ON.chart),
+    ...buildChartFilesForManifest(GATEWAY_API_ADD_ON.chart),
     "manifest.yaml": manifest,
   })) {
     writeFileSync(join(gatewayApi, name), text);

@@ -2,12 +2,12 @@
 import type { Command } from "commander";
 import {
   CONFIG_FILE_OPTION,
-  type ConfigOption,
+  type ConfigFileOption,
   OPTIONAL_ENVIRONMENT_ARGUMENT,
   toEnvironmentSelection,
 } from "../../../cli/lib/options";
 
-interface Options extends ConfigOption {
+interface Options extends ConfigFileOption {
   readonly nodes?: true;
   readonly keep?: true;
   readonly json?: true;

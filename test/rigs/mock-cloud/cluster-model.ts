@@ -13,7 +13,7 @@ import {
   ISOLATED_NODE_TAG,
 } from "../../../model/control-plane/cluster-target";
 import { omitUndefined } from "../../../model/optional-properties";
-import { parseMemberGuardRequest } from "../../../operations/reconcile/request";
+import { parseEtcdMemberGuardRequest } from "../../../operations/reconcile/request";
 import { computeSecretDigests } from "../../../pki/key-digests";
 import type { FunctionRunner } from "./aws-model";
 import type { CloudResource } from "./cloud";
@@ -50,7 +50,7 @@ export class ClusterModel implements FunctionRunner {
     if (step === "apply") this.applyConfigurations(instances, target);
     if (request === "single-node") return JSON.stringify({ configuration: "current", apiReady: true, fixed: {} });
     const before = this.members();
-    const member = parseMemberGuardRequest(JSON.parse(payload));
+    const member = parseEtcdMemberGuardRequest(JSON.parse(payload));
     if (member !== undefined) {
       if (member.tf.action === "delete")
         writeFileSync(this.file, JSON.stringify(removeMember(before, instances, member.identity)));

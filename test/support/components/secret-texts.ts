@@ -1,5 +1,5 @@
 /** Finds parts of a secrets bundle in a text. */
-import { mapSecrets } from "../../../model/machine/redaction";
+import { mapSecretsBundleValues } from "../../../model/machine/redaction";
 import type { SecretsBundle } from "../../../pki/bundle";
 
 /** The length of the pieces that are searched for. It is long enough that no text contains a piece by chance. */
@@ -8,7 +8,7 @@ const PIECE_LENGTH = 12;
 /** Returns the values of a secrets bundle by their paths, such as "certs.os.key". */
 export function getBundleValuesByPath(bundle: SecretsBundle): Readonly<Record<string, string>> {
   const parts: Record<string, string> = {};
-  mapSecrets(bundle, (path, text) => {
+  mapSecretsBundleValues(bundle, (path, text) => {
     parts[path] = text;
     return text;
   });

@@ -1,6 +1,6 @@
 /** Stack files of environments whose network another team manages, and changes to them that policies must reject. */
 import { join } from "node:path";
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";
 import { changeStackFileSection } from "../stack/changed-settings";
@@ -25,7 +25,7 @@ export const CENTRAL_EGRESS_STACK_FILE = changeStackFileSection(readTestStackFil
 export async function recordStackFileState(
   stackFile: StackFile,
   ids: (typeof ID_RECORDING_MODES)[number],
-): Promise<EvaluatedState> {
+): Promise<PulumiStateForPolicies> {
   return (await recordStackFile(stackFile, ids)).withSecrets;
 }
 

@@ -1,7 +1,7 @@
 /** Builds small stacks in the form of a state file, and evaluates a single policy on them. */
 
 import type { PolicySummary } from "../../../cli/evaluate/evaluation";
-import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import type { PolicyDefinition } from "../../../policy/definition";
 import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
@@ -45,7 +45,7 @@ export function createResource(
   };
 }
 
-export function createState(...resources: readonly UntypedStateResource[]): EvaluatedState {
+export function createState(...resources: readonly UntypedStateResource[]): PulumiStateForPolicies {
   return { deployment: { resources } };
 }
 
@@ -58,7 +58,7 @@ export interface PolicyReport {
 
 /** Evaluates a policy on a stack of these resources, and returns its outcome and findings. */
 export function getPolicyReport(policy: PolicyDefinition, ...resources: readonly UntypedStateResource[]): PolicyReport {
-  const evaluation = evaluateState(createState(...resources), [policy]);
+  const evaluation = evaluatePoliciesOnState(createState(...resources), [policy]);
   return {
     outcome: evaluation.rules[0]?.outcome ?? "not-applicable",
     findings: evaluation.findings.map(

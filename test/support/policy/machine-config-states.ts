@@ -3,7 +3,7 @@
  * configuration.
  */
 import { parseAllDocuments } from "yaml";
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import type { MachineConfigMutation } from "../../policy/machine-config/mutation";
 import { MACHINE_CONFIG_MUTATIONS } from "../../policy/machine-config-mutations";
@@ -32,10 +32,10 @@ export function listMachineConfigMutations(environment: TestEnvironmentName): re
  * rewritten.
  */
 export function changeMachineConfigInState(
-  { deployment }: EvaluatedState,
+  { deployment }: PulumiStateForPolicies,
   role: string,
   changes: readonly DocumentChange[],
-): EvaluatedState {
+): PulumiStateForPolicies {
   const environment = getOnlyResource(deployment.resources, ENVIRONMENT);
   const configs = getOnlyResource(deployment.resources, MACHINE_CONFIGS);
   const texts = configs.outputs["documents"] as Texts;

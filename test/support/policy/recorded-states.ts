@@ -1,7 +1,7 @@
 /** Returns the real program's resources, and lets tests change them as a hostile pull request could. */
 
 import type { PolicySummary } from "../../../cli/evaluate/evaluation";
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { readBehavior, replayBehavior } from "../../e2e/providers/provider-behavior";
 import { getResourcesWithSecrets, type TestEnvironmentName } from "../stack/recorded-environment";
@@ -12,7 +12,7 @@ export const ID_RECORDING_MODES = ["recorded", "unknown"] as const;
 export async function getRecordedState(
   environment: TestEnvironmentName,
   ids: (typeof ID_RECORDING_MODES)[number],
-): Promise<EvaluatedState> {
+): Promise<PulumiStateForPolicies> {
   return { deployment: { resources: await getResourcesWithSecrets(environment, ids) } };
 }
 
@@ -56,7 +56,7 @@ export function getNonPassingOutcomes(
 }
 
 /** Returns the state with the defaults and unknown values that real providers return before the first deployment. */
-export function toFirstPreviewState(state: EvaluatedState): EvaluatedState {
+export function toFirstPreviewState(state: PulumiStateForPolicies): PulumiStateForPolicies {
   return replayBehavior(state, readBehavior("preview"));
 }
 
@@ -75,11 +75,11 @@ export const REQUIRED_TAG_VALUES: FixtureProperties = {
 export class EditableState {
   private resources: readonly UntypedStateResource[];
 
-  constructor(state: EvaluatedState) {
+  constructor(state: PulumiStateForPolicies) {
     this.resources = state.deployment.resources;
   }
 
-  get state(): EvaluatedState {
+  get state(): PulumiStateForPolicies {
     return { deployment: { resources: this.resources } };
   }
 

@@ -4,7 +4,7 @@
  */
 import * as proto from "@pulumi/pulumi/proto/analyzer_pb";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
-import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { getLogicalResourceName } from "../stack/recorded-environment";
 import type { FixtureProperties } from "./fixture";
@@ -84,7 +84,7 @@ export function toAnalyzeRequest(resource: UntypedStateResource): proto.AnalyzeR
  */
 const messages = new WeakMap<UntypedStateResource, proto.AnalyzerResource>();
 
-export function toAnalyzeStackRequest({ deployment }: EvaluatedState): proto.AnalyzeStackRequest {
+export function toAnalyzeStackRequest({ deployment }: PulumiStateForPolicies): proto.AnalyzeStackRequest {
   return new proto.AnalyzeStackRequest().setResourcesList(
     deployment.resources.map((resource) => {
       const message = messages.get(resource) ?? toAnalyzerResource(resource);

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { EvaluationFinding, PolicySummary, StackEvaluation } from "../../../cli/evaluate/evaluation";
-import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalogue";
 import type { PolicyDefinition } from "../../../policy/definition";
 import { findSuppression, parseSuppressions, type Suppressions } from "../../../policy/suppressions";
@@ -29,10 +29,10 @@ export const PROJECT_SUPPRESSIONS: Suppressions = parseSuppressions(FILE, POLICI
  * result.
  */
 export function evaluateWithSuppressions(
-  state: EvaluatedState,
+  state: PulumiStateForPolicies,
   policies: readonly PolicyDefinition[] = POLICIES,
 ): Pick<StackEvaluation, "passed" | "findings" | "rules"> {
-  const evaluation = evaluateState(state, policies);
+  const evaluation = evaluatePoliciesOnState(state, policies);
   const isSuppressed = (finding: EvaluationFinding) => findSuppression(PROJECT_SUPPRESSIONS, finding) !== undefined;
   const findings = evaluation.findings.filter((finding) => !isSuppressed(finding));
   const isFullySuppressed = ({ policy }: PolicySummary) =>

@@ -23,8 +23,9 @@ export async function recordStackFile(
   keys: ThrowAwayKeys = cachedKeys,
 ): Promise<RecordedStack> {
   jest.resetModules();
-  const { recordProgram } = require("../../../cli/evaluate/program") as typeof import("../../../cli/evaluate/program");
-  return await recordProgram(stackFile, ids, keys);
+  const { recordProgramResourcesOffline } =
+    require("../../../cli/evaluate/program") as typeof import("../../../cli/evaluate/program");
+  return await recordProgramResourcesOffline(stackFile, ids, keys);
 }
 
 /** Returns the recording of a test environment. It is recorded once for all test files that a Jest worker runs. */

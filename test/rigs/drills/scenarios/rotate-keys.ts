@@ -4,7 +4,7 @@ import { createReadStream } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { OIDC_ISSUER_FILE_PATHS } from "../../../../model/iam/bucket-policies";
 import { EtcdDatabase } from "../../../../operations/etcd/database";
-import { isEncryptedWith } from "../../../../operations/etcd/stored-object";
+import { isEncryptedWithAnyKey } from "../../../../operations/etcd/stored-object";
 import { hasReadyCondition } from "../../../../operations/kubernetes/api";
 import type { SecretsBundle } from "../../../../pki/bundle";
 import { until } from "../../lab/until";
@@ -156,7 +156,7 @@ async function countSecrets(drill: Drill, { secretboxEncryptionSecret }: Secrets
   await drill.execute(`npx palisade restore drill --identity snapshots.txt --backup ${id} -o ${id}.db`);
   const database = await EtcdDatabase.open(createReadStream(drill.project.file(`${id}.db`)));
   const secrets = await database.readValues((key) => key.startsWith("/registry/secrets/"));
-  return [...secrets.values()].filter((value) => isEncryptedWith(value, [secretboxEncryptionSecret])).length;
+  return [...secrets.values()].filter((value) => isEncryptedWithAnyKey(value, [secretboxEncryptionSecret])).length;
 }
 
 /** As STS does: with the key of the issuer's file that the token names. */

@@ -4,7 +4,7 @@
  */
 import type { StackConfig } from "../../../../config/schema/schema";
 import { type MachinePlan, planMachines } from "../../../../model/machine/plan";
-import { mapSecrets, PLACEHOLDER_SECRETS_BUNDLE } from "../../../../model/machine/redaction";
+import { mapSecretsBundleValues, PLACEHOLDER_SECRETS_BUNDLE } from "../../../../model/machine/redaction";
 import { planNetwork } from "../../../../model/network/network";
 import { planNetworkFlows } from "../../../../model/network/ports";
 import type { SecretsBundle } from "../../../../pki/bundle";
@@ -105,6 +105,6 @@ export function planMachinesForConfig(config: StackConfig): MachinePlan {
  * A secrets bundle whose values name their own paths, so that a document shows which secrets it contains. Certificates
  * and keys look like PEM.
  */
-export const SELF_DESCRIBING_BUNDLE: SecretsBundle = mapSecrets(PLACEHOLDER_SECRETS_BUNDLE, (path) =>
+export const SELF_DESCRIBING_BUNDLE: SecretsBundle = mapSecretsBundleValues(PLACEHOLDER_SECRETS_BUNDLE, (path) =>
   path.startsWith("certs.") ? `-----BEGIN ${path}-----\n` : `marked-${path}`,
 );

@@ -1,7 +1,7 @@
 /** Creates Helm resources, and lists the policy pack's findings for them. */
 
 import type { EvaluationFinding } from "../../../../cli/evaluate/evaluation";
-import { evaluateState } from "../../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState } from "../../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../../cli/evaluate/state-view";
 import { POLICIES } from "../../../../policy/catalogue";
 import { HELM_RELEASE_TYPE } from "../../../../policy/kubernetes/helm-render";
@@ -20,6 +20,6 @@ export function listUnsuppressedFindings(
   const common = { id: "K8S-10", reason: "the platform team has read it", owner: "platform" };
   const suppressions = entries.map((entry) => ({ ...common, created: "2026-12-01", expires: "2027-02-28", ...entry }));
   const parsedSuppressions = parseSuppressions(JSON.stringify({ suppressions }), POLICIES, "2026-12-02");
-  const { findings } = evaluateState(createState(...resources), POLICIES, parsedSuppressions);
+  const { findings } = evaluatePoliciesOnState(createState(...resources), POLICIES, parsedSuppressions);
   return findings.filter(({ id, suppression }) => id.startsWith("K8S-") && suppression === undefined);
 }
