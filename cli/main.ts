@@ -1,6 +1,6 @@
 /**
- * Runs a command of the installed package. The exit code is 0 if the command passed, 1 if its check failed, and 2 if it
- * could not produce a result.
+ * The entry point of the CLI in the installed npm package. The exit code is 0 if the command passed, 1 if its check
+ * failed, and 2 if it could not produce a result.
  */
 import { createCommandLine } from "./commands/index";
 import { addInitCommand } from "./commands/init/commands";

@@ -4,7 +4,10 @@ import { Component } from "./component";
 export interface DestroyGuardArgs {
   /** Whether to reject `pulumi destroy`. */
   readonly protect: boolean;
-  /** The resource, with all its children, that a destroy must not delete before it is rejected. */
+  /**
+   * The resource to protect, usually the `Environment`. The guard depends on it, so that `pulumi destroy` fails at the
+   * guard before it deletes this resource or any of its children.
+   */
   readonly guards: pulumi.Resource;
 }
 

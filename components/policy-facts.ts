@@ -66,7 +66,10 @@ function describeComponentScraper({ facts: { scraper } }: Plan): EnvironmentSett
   return scraper === undefined || components.length === 0 ? undefined : { ...scraper, components };
 }
 
-/** Returns the port matrix in a compact form, because every saved state of the stack contains it. */
+/**
+ * Returns the port matrix (the allowed network flows) for the CrossGuard policies. The form is compact, because every
+ * saved Pulumi state of the stack contains it.
+ */
 function describePortMatrix({ flows, facts }: Plan): EnvironmentSettingsForPolicies["portMatrix"] {
   const destinations = [...new Set(flows.flatMap(({ destination }) => destination ?? []))];
   const networks = destinations.filter(({ segment, cidrs }) => segment === undefined && cidrs.length > 0);

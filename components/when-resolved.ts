@@ -1,16 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
 
 /**
- * Calls `next` with a value: synchronously if the value is plain, or once it resolves if it is a promise. Resource
- * options such as `ignoreChanges` take no promise, so the creation of nodes may have to wait like this.
+ * Calls `next` with a value: synchronously if the value is plain, or once it resolves if it is a promise. This is
+ * needed to create resources whose options depend on a promise, because options such as `ignoreChanges` accept only
+ * plain values.
  */
 export function whenResolved<T, R>(value: T | Promise<T>, next: (value: T) => R | Promise<R>): R | Promise<R> {
   return value instanceof Promise ? value.then(next) : next(value);
 }
 
 /**
- * Returns an output that a preview can always read. It has the value of `output`, or `fallback` if `output` or
- * `prerequisite` is unknown because it depends on a resource that doesn't exist yet.
+ * Returns `output`, or `fallback` if `output` or `prerequisite` is unknown. A value is unknown in a preview if it
+ * depends on a resource that doesn't exist yet.
  */
 export function withFallbackIfUnknown(
   output: pulumi.Output<string>,

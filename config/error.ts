@@ -1,6 +1,6 @@
 /**
- * Defines the error for an invalid configuration. The error lists all problems together, each with its path, its value
- * (unless the value is secret) and a fix.
+ * Defines the error for an invalid configuration. The error collects all problems, each with its path, its value
+ * (unless the value is secret) and a fix. Its message shows the first 50.
  */
 import { escapeControlCharacters } from "./read/visible-text";
 
@@ -26,13 +26,14 @@ export function formatProblem(problem: Problem): string {
 }
 
 /**
- * The most problems that the error message lists. Nobody reads more before starting to fix them, and the rest appears
- * after those fixes.
+ * The most problems that the error message lists. The remaining problems are only counted, because users start to fix a
+ * long list before they have read all of it.
  */
 const MAX_PROBLEMS_SHOWN = 50;
 
 /**
- * The error for an invalid configuration. The message lists the problems, each with its path, its value and a fix.
+ * The error for an invalid configuration. The message lists up to 50 problems, each with its path, its value if it may
+ * be shown, and a fix.
  * @param subject The name of what was validated, for the first line of the message.
  * @param problems The problems that the validation found.
  */

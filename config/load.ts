@@ -17,9 +17,10 @@ export interface ConfigSource extends ConfigValues {
 }
 
 /**
- * Reads and validates the stack's configuration. Throws a `ConfigError` that has all problems.
+ * Reads and validates the stack's configuration. Throws a `ConfigError` with the problems that it finds.
  * @param source The result of `pulumiConfigSource()`.
- * @param planProblems The function `planProblems`, which runs if the configuration is otherwise valid.
+ * @param planProblems Finds the problems that only show in the plan. Pass the function `planProblems`. It runs if the
+ * configuration is otherwise valid.
  */
 export function loadConfig(
   source: ConfigSource,
@@ -47,8 +48,9 @@ export function pulumiConfigSource(): ConfigSource {
     environment: pulumi.getStack(),
     values: pulumi.runtime.allConfig(),
     now: new Date(),
-    // The project's root directory is passed on, because with `main` in Pulumi.yaml the program runs in another folder.
-    // If the language host doesn't name the root, the SDK returns the text "rootDirectory" instead of an absolute path.
+    // The project's root directory is passed on, because the working directory is another folder if Pulumi.yaml sets
+    // `main`. Only an absolute path is used, because the SDK returns the text "rootDirectory" if the language host
+    // doesn't name the root.
     ...(isAbsolute(root) ? { directory: root } : {}),
     isSecret: isConfigSecret,
     secret: (key) => new pulumi.Config(CONFIG_NAMESPACE).requireSecret(key.slice(CONFIG_NAMESPACE.length + 1)),

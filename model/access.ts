@@ -54,15 +54,15 @@ export interface ClientVpnPlan {
 }
 
 /**
- * The one address at which all clients outside the cluster call the Kubernetes API. The route from a client's machine
- * to the API is chosen only when the client connects.
+ * The address at which clients outside the cluster call the Kubernetes API: a local port on the client's own machine.
+ * How the traffic gets from that port to the API is chosen only when the client connects.
  */
 export interface KubernetesAccessPlan {
   /** The TLS server name, which is one of the names in the API servers' certificates. */
   readonly serverName: string;
   /**
-   * The port at 127.0.0.1 on the client's own machine. It is part of the stack's state, so it is the same on every
-   * machine.
+   * The port at 127.0.0.1 on the client's own machine. It must be the same on every machine, because the kubeconfig in
+   * the stack's state contains it.
    */
   readonly localPort: number;
 }

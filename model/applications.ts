@@ -27,13 +27,16 @@ export interface GatewayPlan extends ConfiguredGateway {
   readonly gatewayPort: number;
   /** The set identifier that distinguishes this gateway's weighted DNS records from another cluster's. */
   readonly recordSetId: string;
-  /** True if the gateway's DNS records replace those of another environment, as at the end of a failover. */
+  /**
+   * True if the gateway's DNS records may overwrite existing records. This is set for a standby environment, which
+   * takes over the primary's records at the end of a failover.
+   */
   readonly overwritesRecords?: true;
 }
 
 /**
- * The path that the load balancer's health check requests. Envoy answers 404 unless it has also accepted the teams'
- * routes.
+ * The path that the load balancer's health check requests from Envoy. Envoy answers 404 until it has accepted its
+ * routes, including the teams' routes, so the check passes only on a node that can route requests.
  */
 export const GATEWAY_HEALTH_CHECK_PATH = "/palisade-health";
 

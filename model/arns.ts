@@ -38,7 +38,10 @@ export type LogGroupKey =
 export const ALERT_LOG_GROUP_KEYS = ["alert-talos-api", "alert-kernel", "alert-falco", "alert-kube-bench"] as const;
 export type AlertLogGroupKey = (typeof ALERT_LOG_GROUP_KEYS)[number];
 
-/** The Lambda functions that run on a schedule. */
+/**
+ * The Lambda functions that are scheduled jobs. The `reconcile` function isn't listed, because its triggers are planned
+ * separately.
+ */
 export const SCHEDULED_LAMBDA_KEYS = ["etcd-backup", "restore-test", "certificate-monitor"] as const;
 export type ScheduledLambdaKey = (typeof SCHEDULED_LAMBDA_KEYS)[number];
 
@@ -64,7 +67,10 @@ export type IamRoleKey =
   | "pod-certificates"
   | "pod-volumes";
 
-/** The key of one of the environment's EventBridge rules. The audit plan describes the alarm that each rule raises. */
+/**
+ * The key of an EventBridge rule that raises an alarm or forwards events to the home region. The audit plan describes
+ * the alarms.
+ */
 export type EventRuleKey =
   | (typeof HOME_REGION_EVENT_RULE_KEYS)[number]
   | "account-sign-in-forwarding"
@@ -81,7 +87,10 @@ export type BackupGeneration = (typeof BACKUP_GENERATIONS)[number];
 /** The prefix of the S3 objects that the incident commands write as records. */
 export const INCIDENTS_S3_PREFIX = "incidents/";
 
-/** The encryption context of the file keys that KMS wraps for the restore test. */
+/**
+ * The KMS encryption context under which an etcd backup's age file key is encrypted, so that the restore test can
+ * decrypt the backup.
+ */
 export const RESTORE_TEST_ENCRYPTION_CONTEXT = { purpose: "restore-test" } as const;
 export const RESTORE_TEST_KMS_CONDITION = {
   "kms:EncryptionContext:purpose": RESTORE_TEST_ENCRYPTION_CONTEXT.purpose,
@@ -118,7 +127,7 @@ export function getKmsKeyAlias(config: StackConfig, purpose: KmsKeyPurpose): str
 
 /**
  * Returns the name of one of the environment's IAM roles. It stays within IAM's limit of 64 characters for environment
- * names of up to 36 characters.
+ * names of up to 30 characters.
  */
 export function getRoleName(config: StackConfig, key: IamRoleKey): string {
   return getPhysicalName(config, key);
@@ -129,7 +138,8 @@ export function getRoleArn(config: StackConfig, key: IamRoleKey): string {
 }
 
 /**
- * Lists the ARNs of the deploy roles, which run Pulumi. They read back what they write, so they can read every secret.
+ * Lists the ARNs of the deploy roles, which run Pulumi. These roles can read all of the environment's secrets, because
+ * Pulumi reads back the secrets that it writes.
  */
 export function listDeployRoleArns(config: StackConfig): readonly string[] {
   return config.account.deployRoleArns ?? [buildRoleArn(config, getPhysicalName(config, "deploy"))];
@@ -217,7 +227,10 @@ export function forwardsGlobalEvents(config: StackConfig): boolean {
   return getArnPartition(config.account.region) === "aws" && config.account.region !== GLOBAL_EVENTS_REGION;
 }
 
-/** Lists the regions whose CloudTrail event history has the environment's calls. Calls to IAM are global events. */
+/**
+ * Lists the regions whose CloudTrail event history has the environment's API calls: the home region, and us-east-1 for
+ * calls to global services such as IAM.
+ */
 export function listCloudTrailEventRegions(config: StackConfig): readonly string[] {
   return [config.account.region, ...(forwardsGlobalEvents(config) ? [GLOBAL_EVENTS_REGION] : [])];
 }
@@ -232,8 +245,8 @@ export function hasBackupReplicas(config: StackConfig): boolean {
 }
 
 /**
- * The keys of the EventBridge rules in the home region. Rules that forward events are in the regions that the events
- * come from.
+ * The keys of the EventBridge rules that raise alarms, which are in the home region. The rules that forward events
+ * aren't listed, because they are in the regions that the events come from.
  */
 export const HOME_REGION_EVENT_RULE_KEYS = [
   "root-use",

@@ -1,6 +1,6 @@
 /**
- * Lists the images, charts and endpoints that the environment pulls from or connects to. An isolated site must mirror
- * them.
+ * Lists the images, charts and endpoints that the environment pulls from or connects to, so that a site without
+ * internet access knows what to mirror.
  */
 
 import { getTalosSchematicId } from "../config/schema/image-contents";
@@ -26,9 +26,7 @@ export interface ImageReference {
   readonly source: string;
 }
 
-/**
- * Lists the environment's machine images, container images, charts and endpoints, in that order and without duplicates.
- */
+/** Lists the environment's machine images, container images, charts and endpoints, in that order. */
 export function planImages(config: StackConfig, addOns: AddOnsPlan): readonly ImageReference[] {
   const containers = listContainerImages(config, addOns);
   return [...listMachineImages(config), ...containers, ...listCharts(addOns), ...listEndpoints(config, containers)];
@@ -105,8 +103,9 @@ function listCharts(addOns: AddOnsPlan): readonly ImageReference[] {
 }
 
 /**
- * Returns an image's location in its registry's mirror, or the reference itself if the registry has no mirror. If a
- * mirror serves several registries at one address, the client names the registry (`ns`).
+ * Returns an image's location in its registry's mirror, or the reference itself if the registry has no mirror. If the
+ * mirror serves several registries at one address, the result ends with "(ns=<registry>)", the query parameter by which
+ * a client selects the registry.
  */
 function getMirroredReference(config: StackConfig, reference: string): string {
   const [registry, path] = splitRegistry(reference);

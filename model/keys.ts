@@ -67,7 +67,7 @@ export function planSnapshotCopyKmsKey(config: StackConfig, region: string): Kms
   return { ...planKey(config, "volumes", buildSnapshotKeyPolicy(config, region)), description };
 }
 
-/** Plans the KMS keys of the home region. */
+/** Plans the home region's KMS encryption keys, one for each `KmsKeyPurpose`. */
 export function planKmsKeys(config: StackConfig): readonly KmsKeyPlan[] {
   return [
     planKey(config, "volumes", buildVolumesKeyPolicy(config)),

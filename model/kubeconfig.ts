@@ -8,7 +8,10 @@ import type { KubernetesAccessPlan } from "./access";
 export interface CredentialCommand {
   readonly command: string;
   readonly args: readonly string[];
-  /** True if client-go passes the kubeconfig's CAs to the command, which reports outdated CAs. */
+  /**
+   * True if client-go should pass the kubeconfig's CA certificates to the command, so that the command can tell the
+   * user when they are outdated.
+   */
   readonly provideClusterInfo?: true;
 }
 
@@ -24,8 +27,8 @@ const USER = "palisade-operator";
 
 /**
  * Returns the credential plugin's command for kubeconfigs that are kept in the stack's state. The command runs in the
- * project's folder. `refresh` and `destroy` run what the last `up` wrote, so these arguments must keep working even if
- * everything else about the command changes.
+ * project's folder. Later releases of Palisade must keep accepting these arguments, because `refresh` and `destroy` use
+ * the kubeconfig that the last `up` stored.
  */
 export function buildCredentialCommand(environment: string, cliEntryPoint = "cli/start.mjs"): CredentialCommand {
   return { command: "node", args: [cliEntryPoint, "cluster-access", "credential", environment] };

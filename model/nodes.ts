@@ -34,8 +34,9 @@ export interface ControlPlanePlan {
   readonly volume: NodeVolumeConfig;
   readonly terminationProtection: boolean;
   /**
-   * Whether the provider may lift termination protection to replace an instance. This is true only where the destroy
-   * guard rejects a destroy instead.
+   * Whether the AWS provider may turn off EC2 termination protection to replace an instance (`forceDestroy`). This is
+   * true only in environments that aren't disposable, where the protected `DestroyGuard` resource still makes `pulumi
+   * destroy` fail.
    */
   readonly liftsProtection?: boolean;
 }
@@ -65,8 +66,8 @@ export interface WorkerGroupPlan {
 
 const NODE_IDENTITIES = ["a", "b", "c", "d", "e"] as const;
 /**
- * The offset of the first control plane address in a subnet. AWS reserves the offsets 0 to 3. The other lower addresses
- * stay free for what users add manually in an incident.
+ * The offset of the first control plane address in a subnet. AWS reserves the offsets 0 to 3, and 4 to 9 stay free for
+ * resources that users add manually during an incident.
  */
 const FIRST_ADDRESS_OFFSET = 10;
 

@@ -75,7 +75,7 @@ import { findStackFileWarnings } from "./warnings";
 export interface Plan {
   readonly project: string;
   readonly environment: string;
-  /** The prefix of every physical name and console name: "palisade-<environment>". */
+  /** The prefix of the environment's resource names in AWS: "palisade-<environment>". */
   readonly prefix: string;
   /** The suffix of the environment's own Auto Scaling service-linked role. */
   readonly autoscalingRoleSuffix: string;
@@ -122,32 +122,39 @@ export interface Plan {
   readonly access: AccessPlan;
   readonly addOns: AddOnsPlan;
   /**
-   * The add-ons for the previous minor version of Kubernetes, which the control plane may still run while its upgrade
-   * is held back.
+   * The add-ons for the previous minor version of Kubernetes. They are needed while a Kubernetes upgrade is held back,
+   * because the control plane may then still run that version.
    */
   readonly addOnsBeforeUpgrade: AddOnsPlan;
-  /** The optional parts that are turned off, or that need a part that is turned off. */
+  /**
+   * The optional parts of the environment (such as the dashboard) that are turned off, directly or because they depend
+   * on a part that is turned off.
+   */
   readonly disabledParts: readonly OptionalPartName[];
   readonly images: readonly ImageReference[];
   readonly warnings: readonly string[];
   /** The instance types whose family this release doesn't know, so that only AWS can check them. */
   readonly unknownTypes: readonly UnknownInstanceType[];
   /**
-   * The settings that the policies need from the configuration. They are registered as outputs of the root component.
+   * The settings that the CrossGuard policies need from the configuration. They are registered as outputs of the root
+   * component.
    */
   readonly facts: {
     readonly adminCidrs: readonly string[];
     readonly apiAllowListCidrs: readonly string[];
-    /** The disabled optional parts whose missing resources no other policy would report. */
+    /**
+     * The optional parts that are turned off, and whose missing resources make no CrossGuard policy fail. They are
+     * listed so that a policy can report that they are off.
+     */
     readonly disabledParts: readonly OptionalPartName[];
     readonly disposable: boolean;
     readonly imageSources: readonly string[];
     /**
-     * The CIDR blocks of the port matrix's external peers, except the peers whose addresses the configuration doesn't
-     * define.
+     * The CIDR blocks of each external peer of the port matrix, such as the admin networks. Peers for which the
+     * configuration has no addresses are left out.
      */
     readonly networks: Readonly<Record<string, readonly string[]>>;
-    /** The subnet tier of each role's network interfaces. */
+    /** The subnet tier of each security group role, such as "management" for the role "admin". */
     readonly segments: Readonly<Partial<Record<SecurityGroupRole, SubnetTier>>>;
     readonly deletionProtection: boolean;
     readonly administratorGroups: readonly string[];
@@ -205,7 +212,10 @@ export function buildPlan(config: StackConfig): Plan {
   return freezeDeeply(omitUndefined(planOnDemand(config)) as Plan);
 }
 
-/** Returns a plan that computes each part when the part is first read, so that only that part's keys must be valid. */
+/**
+ * Returns a plan whose properties are computed when they are first read. A caller that reads only some properties can
+ * therefore use a configuration whose other settings are invalid.
+ */
 export function planOnDemand(config: StackConfig): Plan {
   const plan = {} as Plan;
   const getPreviousVersion = (): string => `1.${getMinorVersion(config.kubernetes.version) - 1}.0`;
@@ -268,7 +278,7 @@ export function planOnDemand(config: StackConfig): Plan {
   return plan;
 }
 
-/** Collects the settings that the policies need from the configuration. */
+/** Collects the settings that the CrossGuard policies need from the configuration. */
 function planPolicyInputs(config: StackConfig, disabledParts: readonly OptionalPartName[]): Plan["facts"] {
   const peerCidrs = CONFIGURED_EXTERNAL_PEERS.map((peer) => [peer, listExternalPeerCidrs(config, peer)] as const);
   const administrators = config.access.singleSignOn?.groups.administrators ?? [];

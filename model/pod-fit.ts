@@ -36,8 +36,8 @@ const MEMORY_OVERHEAD = 0.075;
 const TIGHT_FIT_SHARE = 0.9;
 
 /**
- * The patterns of Helm values that may move pods, and of Talos patches that may change what Talos requests and
- * reserves.
+ * The two patterns below match customizations that make the fit of pods uncertain, so that a lack of room is only a
+ * warning: Helm values that may move pods, and Talos patches that may change what Talos requests and reserves.
  */
 const POD_MOVING_VALUES = /"(?:nodeSelector|tolerations|affinity)"|"(?:enabled|create)":false/;
 const RESOURCE_CHANGING_PATCH = /resources|system-?reserved|eviction-?hard/i;

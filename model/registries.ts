@@ -57,22 +57,23 @@ export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
 }
 
 /**
- * The Docker Hub names of images that Palisade pins in another registry, because Docker Hub limits anonymous pulls by
- * IP address. Each publisher's release workflow pushes the same manifests to both registries.
+ * The Docker Hub name of each image that Palisade pulls from another registry by default. Palisade avoids Docker Hub
+ * because it limits anonymous pulls by IP address. Each publisher's release workflow pushes the same manifests to both
+ * registries.
  */
 const DOCKER_HUB_NAMES: Readonly<Record<string, string>> = {
-  // Fluent Bit is pushed to both by .github/workflows/staging-release.yaml of fluent/fluent-bit.
+  // Fluent Bit is pushed to both registries by .github/workflows/staging-release.yaml of fluent/fluent-bit.
   "ghcr.io/fluent/fluent-bit": "docker.io/fluent/fluent-bit",
-  // kube-bench is pushed to both by .github/workflows/publish.yml of aquasecurity/kube-bench.
+  // kube-bench is pushed to both registries by .github/workflows/publish.yml of aquasecurity/kube-bench.
   "public.ecr.aws/aquasecurity/kube-bench": "docker.io/aquasec/kube-bench",
-  // Falco is pushed to both by .github/workflows/reusable_publish_docker.yaml of falcosecurity/falco.
+  // Falco is pushed to both registries by .github/workflows/reusable_publish_docker.yaml of falcosecurity/falco.
   "public.ecr.aws/falcosecurity/falco": "docker.io/falcosecurity/falco",
 };
 
 /**
- * Returns the reference under which nodes pull a pinned image, with `pins.images` applied. The image keeps its Docker
- * Hub name if the stack file has a mirror or a signature rule for Docker Hub, because the mirror may be the only
- * source, and another name would fall under another signature rule.
+ * Returns the reference under which nodes pull an add-on's image, with `pins.images` applied. An image in
+ * `DOCKER_HUB_NAMES` gets its Docker Hub name if the stack file has a mirror or a signature rule for Docker Hub. The
+ * mirror may be the nodes' only source, and the signature rule wouldn't match the image's other name.
  */
 export function chooseImageReferenceToPull(config: StackConfig, pinned: string): string {
   const { registryMirrors, talos } = config;
@@ -82,7 +83,10 @@ export function chooseImageReferenceToPull(config: StackConfig, pinned: string):
   return image.replace(/^[^:@]+/, (repository) => DOCKER_HUB_NAMES[repository] ?? repository);
 }
 
-/** Returns an image's repository in a form that is the same for both names of an image that is also on Docker Hub. */
+/**
+ * Returns an image's repository without its tag or digest. An image in `DOCKER_HUB_NAMES` gets its Docker Hub name, so
+ * that its names in both registries compare as equal.
+ */
 export function getCanonicalRepository(image: string): string {
   const { repository } = splitImageReference(image);
   return DOCKER_HUB_NAMES[repository] ?? repository;

@@ -10,8 +10,8 @@ import { planNetwork } from "./network/network";
 import { planControlPlane } from "./nodes";
 
 /**
- * The name prefix of the secrets bundle's secret, below "/palisade/<environment>/". Neither this prefix nor that of the
- * machine configurations may begin with the other.
+ * The name prefix of the Secrets Manager secret that holds the secrets bundle, below "/palisade/<environment>/". This
+ * prefix and `MACHINE_CONFIG_SECRET_PREFIX` must not begin with each other, because secrets are matched by prefix.
  */
 export const BUNDLE_SECRET_PREFIX = "talos-secrets";
 export const MACHINE_CONFIG_SECRET_PREFIX = "machine-config";
@@ -104,8 +104,8 @@ function planSecret(
 
 /**
  * Builds a secret's resource policy. It has only Deny statements, because the readers' own IAM policies allow the
- * access. For TLS requests from this account only reading is denied, so nobody is locked out of administering the
- * secret.
+ * access. It denies all requests from other accounts or without TLS. Within the account it denies only reading by
+ * anyone but `readers`, so nobody is locked out of administering the secret.
  *
  * For an assumed role, aws:PrincipalArn is the role's ARN. For a service that calls on behalf of a user or role, it is
  * the ARN of that user or role.

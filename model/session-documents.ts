@@ -59,9 +59,9 @@ function buildShellDocument(config: StackConfig): Readonly<Record<string, unknow
 }
 
 /**
- * Builds the document for port-forwarding sessions, which allows only the hosts and ports that the port matrix lets
- * administrators reach. Session Manager doesn't log forwarded traffic. CloudTrail records who opened a session and
- * where to, and the audit logs of the Kubernetes and Talos APIs record the rest.
+ * Builds the SSM document for port-forwarding sessions, which allows tunnels only to the Kubernetes API's name and the
+ * nodes' addresses, on the ports of the Kubernetes and Talos APIs. Session Manager doesn't log forwarded traffic.
+ * CloudTrail records who opened a session and where to, and the audit logs of the two APIs record the rest.
  */
 function buildTunnelDocument(config: StackConfig, network: NetworkPlan): Readonly<Record<string, unknown>> {
   return {

@@ -1,5 +1,6 @@
 /**
- * Plans what a standby does differently from the primary, which is the environment whose applications it takes over.
+ * Plans what a standby environment does differently from its primary. A standby takes over the primary's applications
+ * in a failover.
  */
 import { type EcrImageSource, listEcrImageSources } from "../config/schema/ecr";
 import { type ConfiguredGateway, listGateways } from "../config/schema/gateways";
@@ -43,9 +44,10 @@ export function planStandbyPodValueRewrites(config: StackConfig): StandbyPodValu
 }
 
 /**
- * Plans a replacement for each source of `applications.images` in the primary's region whose replica is in that list
- * too. Admission would reject any other replica, although the original image may work. The replica is in the source's
- * own account, or in the standby's account if the primary is in another account.
+ * Plans the redirections of pods' images from ECR in the primary's region to its replica in the standby's region. An
+ * image is redirected only if `applications.images` lists both, because admission would reject an unlisted replica,
+ * while the original image may still work. The replica is looked for in the original's account first, and then in the
+ * standby's account.
  */
 function planImageRedirections(config: StackConfig, oldRegion: string): readonly PrefixReplacement[] {
   const { account, applications, registryMirrors } = config;
@@ -66,8 +68,9 @@ function planImageRedirections(config: StackConfig, oldRegion: string): readonly
 }
 
 /**
- * Groups the gateways' DNS names by who writes their records. It reads the configuration, because a standby's plan has
- * no records until the standby is active.
+ * Groups the gateways' DNS names by their `dnsRecord` setting, which says who writes their records. Names without a
+ * hosted zone count as "none". It reads the configuration instead of the plan, because a standby's plan has no records
+ * until the standby is active.
  */
 export function groupGatewayNamesByRecordOwner({
   applications,

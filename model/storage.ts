@@ -32,8 +32,8 @@ export interface BucketPlan {
    */
   readonly bucketKey: boolean;
   /**
-   * The default Object Lock retention in days, in governance mode. If undefined, objects can be locked but aren't by
-   * default.
+   * The default Object Lock retention in days, in governance mode. If it is undefined, the bucket has no default
+   * retention.
    */
   readonly lockDays?: number;
   readonly lifecycle: {
@@ -112,9 +112,9 @@ export function planBackupsBucket(config: StackConfig, region: string): BucketPl
 }
 
 /**
- * Plans the bucket for the two public files with which others verify service account tokens: the issuer's discovery
- * document and its keys. Every token names the bucket's URL as its issuer, so the bucket exists from the start. It
- * stays empty and closed until something outside the cluster needs to verify a token.
+ * Plans the bucket for the OIDC discovery document and the public keys with which outside services verify service
+ * account tokens. Every token names the bucket's URL as its issuer, so the bucket always exists. Its policy may make
+ * objects public only while IRSA is on.
  */
 function planIssuerBucket(config: StackConfig): BucketPlan {
   return {

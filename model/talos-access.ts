@@ -42,7 +42,8 @@ export function planTalosAccess(config: StackConfig): TalosAccessPlan {
     monitor: planScheduledLambda(config, "certificate-monitor", {
       description: "Checks certificates, clocks and etcd on every node",
       handler: "certificateMonitor",
-      // The schedule is a cron expression, because a rate would run at once, before a new cluster is up.
+      // The schedule is a cron expression, because an EventBridge rate expression would start the first run at once,
+      // before a new cluster is up.
       schedule: "cron(0 8 * * ? *)",
       variables: {
         ENVIRONMENT: config.environment,

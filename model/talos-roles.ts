@@ -1,6 +1,7 @@
 /**
  * The Talos API roles that users can get, without the prefix "os:", with the default and maximum lifetime of their
- * certificates. The hardening guide allows 168, 720 and 2,160 hours.
+ * certificates in hours. These lifetimes are far below the hardening guide's limits of 168 (admin), 720 (operator) and
+ * 2,160 hours (reader).
  */
 export const TALOS_ROLES = {
   admin: { hours: 1, mostHours: 4, needsMfa: true },
@@ -13,8 +14,9 @@ export type TalosRole = keyof typeof TALOS_ROLES;
 export const TALOS_ROLE_NAMES = Object.keys(TALOS_ROLES) as readonly TalosRole[];
 
 /**
- * Lists the Talos roles that also get kubectl access. os:admin always does, because it can create an administrator's
- * kubeconfig anyway. The other roles would gain permissions, so they need `access.talos.kubectl`.
+ * Lists the Talos roles whose users also get kubectl access. os:admin always does, because it can create an
+ * administrator's kubeconfig anyway. For the other roles kubectl is an additional permission, so they get it only if
+ * `access.talos.kubectl` is true.
  */
 export function listKubectlRoles({ kubectl }: { readonly kubectl: boolean }): readonly TalosRole[] {
   return kubectl ? TALOS_ROLE_NAMES : ["admin"];

@@ -22,8 +22,8 @@ const ALTERNATIVE_FIXES: Readonly<Record<OutboundHost["caller"], string>> = {
 };
 
 /**
- * Reports the stack file's hosts that nodes can't reach. A host is a warning instead of a problem if the result is
- * uncertain, or if the pinned requirements predate the check.
+ * Reports the stack file's hosts that nodes can't reach. A host gets only a warning if the result is uncertain, or if
+ * `requirements.version` is older than the version that introduced the check.
  */
 export function checkHostReachability(
   config: StackConfig,
@@ -31,13 +31,15 @@ export function checkHostReachability(
   const planned = { config, network: planNetwork(config), flows: planNetworkFlows(config) };
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
-  // Patches are searched too, because a patch may give nodes a proxy, a mirror or a static address for a host.
+  // A host isn't reported if a Talos patch mentions it or sets an HTTPS proxy, because the patch may give nodes a
+  // proxy, a mirror or a static address for the host.
   const patches = JSON.stringify(config.patches ?? {});
   for (const host of listOutboundHosts(config)) {
     const obstacle = findObstacle(planned, host);
     if (obstacle === undefined || patches.includes(host.name) || /https_proxy/i.test(patches)) continue;
     const { isCertain, ...texts } = obstacle;
-    // The requirements of 0.4.0 accept a Flux repository that only workers reach, so that case is enforced from 0.5.0.
+    // Flux runs on control plane nodes, so a repository that only workers can reach doesn't work.
+    // `requirements.version` 0.4.0 accepted that case, so it is an error only from 0.5.0 on.
     const isOnlyClosedToFlux =
       host.caller === "flux" && findObstacle(planned, { ...host, caller: "worker" })?.isCertain !== true;
     const enforcedSince = isOnlyClosedToFlux ? "0.5.0" : "0.4.0";
@@ -63,7 +65,8 @@ function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: 
   const hop = findConnectionBlocker(planned, role, address);
   if (hop !== undefined) return describe(`port ${address.port} is closed at their ${hop}`);
   const peers = planned.flows.flatMap(({ from, to, toPort }) => (from === role && toPort === address.port ? to : []));
-  // The results for a gateway's names are uncertain, because a more specific DNS record may lead elsewhere.
+  // A host name that one of the cluster's gateways serves gets at most a warning from here on, because a more specific
+  // DNS record may lead somewhere else.
   const gateway = findGatewayForHost(name, listGateways(applications));
   if (gateway?.kind === "internal")
     return peers.includes("web-load-balancer") ? undefined : describe("the internal gateway is closed to them", false);
@@ -77,7 +80,7 @@ function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: 
     network.vpcId !== undefined ||
     network.nat === "transit-gateway" ||
     peers.some((peer) => /^(?:destination:|registry-mirror|siem)/.test(peer));
-  // The result for a private name is uncertain, because the name may be an alias of a public address.
+  // A host name in a private domain gets only a warning, because it may be an alias of a public address.
   return PRIVATE_DOMAIN_PATTERN.test(name) && !hasPrivateRoute
     ? describe("no private network is open to them", false)
     : undefined;

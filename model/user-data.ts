@@ -9,7 +9,7 @@ export const USER_DATA_LIMIT_BYTES = 16384;
 /** The error for user data that is too large, which EC2 would reject at launch. */
 export class UserDataError extends Error {
   override readonly name = "UserDataError";
-  /** The nodes whose user data is too large: "workers" or "controlPlane". */
+  /** The name of the nodes whose user data is too large, such as "controlPlane" or "worker-<pool>". */
   readonly where: string;
   /** The compressed size of the user data, in bytes. */
   readonly bytes: number;
@@ -75,10 +75,10 @@ function renderYaml(document: object): string {
 }
 
 /**
- * Returns `text` gzipped and in base64, as EC2's API accepts user data and Talos reads it. The compressor is a
- * dependency of the project instead of Node's zlib, whose output depends on the platform, because different bytes would
- * replace every control plane node. Throws a `UserDataError` above the limit, which `findUserDataProblems` reports
- * earlier.
+ * Returns `text` gzipped and in base64, the form of user data that EC2's API accepts and Talos reads. It compresses
+ * with fflate, because the output of Node's zlib depends on the platform, and different bytes would replace every
+ * control plane node. Throws a `UserDataError` if the result exceeds EC2's limit, which `findUserDataProblems` checks
+ * in advance.
  */
 export function encodeUserData(text: string, where: string): string {
   const bytes = compress(text);

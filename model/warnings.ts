@@ -1,5 +1,5 @@
 /**
- * Collects the warnings about a valid stack file: settings that are risky, or that releases have interpreted
+ * Collects the warnings about a valid stack file: settings that are risky, or that different releases of Palisade treat
  * differently.
  */
 
@@ -58,8 +58,9 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
 }
 
 /**
- * Warns of host names that the private DNS zone hides. The advice differs from that of the corresponding error, because
- * the zone of a deployed environment can't change.
+ * Warns of the stack file's host names that won't resolve in the VPC, because they are inside the private DNS zone. The
+ * warning has its own advice, unlike the validation error for the same case, because the zone of a deployed environment
+ * can't change.
  */
 function warnOfHiddenNames(config: StackConfig): readonly Problem[] {
   const location = { path: "palisade:network.dnsZone", got: JSON.stringify(config.network.dnsZone) };
@@ -79,8 +80,9 @@ function warnOfDnsServers(config: StackConfig): readonly Problem[] {
 }
 
 /**
- * Warns of tag names that don't match `TagKey` in the API models of Data Lifecycle Manager and GuardDuty. The
- * provider's default tags can't be left off a single resource.
+ * Warns of tag names that Data Lifecycle Manager and GuardDuty may reject, because they don't match `TagKey` in those
+ * services' API models. Palisade can't omit such a tag for these services only, because the AWS provider's default tags
+ * apply to every resource.
  */
 function warnOfTagNames({ backups, logs, tags }: StackConfig): readonly Problem[] {
   if (backups === undefined && logs.threatDetection !== "own") return [];

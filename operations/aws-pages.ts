@@ -24,8 +24,8 @@ const LIMIT_FIELDS = ["MaxResults", "maxResults", "MaxRecords", "MaxItems", "Max
  * Repeats an AWS request until there are no more pages, and concatenates the lists of all pages. If the request has a
  * limit such as `MaxResults`, reading stops once there are at least that many results.
  *
- * A request that has a token field, even an undefined one, gets a single page, because its caller follows the tokens.
- * The SDK's paginators do that, so use them for a long list that you read only in part.
+ * A request that has a field such as `NextToken`, even an undefined one, gets a single page, because its caller is
+ * paginating by itself. The SDK's paginators set that field, so use them to read only part of a long list.
  */
 export async function readAllPages<Response extends { readonly output: object }>(
   input: object,

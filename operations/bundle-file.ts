@@ -1,16 +1,23 @@
 /**
- * Provides the Lambda functions' JavaScript bundle as a file. An installed package includes the bundle. A source
- * checkout builds it and caches it until the sources change, because the build takes longer than the rest of a preview.
+ * Provides the Lambda functions' JavaScript bundle as a file. The installed npm package includes the bundle. A source
+ * checkout of Palisade builds it, and caches it until the sources change, because the build takes longer than the rest
+ * of a preview.
  */
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 
 const ROOT = dirname(__dirname);
-/** The path of the prebuilt Lambda bundle in an installed package. dev/package.mjs creates this file. */
+/**
+ * The path of the prebuilt Lambda bundle, which exists only in the installed npm package. dev/package.mjs creates this
+ * file.
+ */
 const PREBUILT_BUNDLE = join(__dirname, "functions.bundle.js");
 const CACHE_FOLDER = join(ROOT, "node_modules", ".cache", "palisade-functions");
-/** The source folders from which code can end up in the Lambda bundle. The installed packages are its other input. */
+/**
+ * Palisade's source folders from which code can end up in the Lambda bundle. A change in them invalidates the cached
+ * bundle, as does a change of the installed npm packages.
+ */
 const SOURCE_FOLDERS = ["operations", "model", "pki"] as const;
 const SPELLING_FILE = join("policy", "spelling.ts");
 /** The file in which npm records the packages that it has installed. */
@@ -42,7 +49,10 @@ function getOrBuildBundle(): string {
   return join(CACHE_FOLDER, name);
 }
 
-/** Returns the path and the content of every file that can affect the Lambda bundle, in alternating order. */
+/**
+ * Reads the files that can affect the Lambda bundle, and returns a flat list in which each file's path is followed by
+ * its content.
+ */
 function readBundleSources(): readonly string[] {
   const files = SOURCE_FOLDERS.flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })

@@ -24,8 +24,8 @@ export function fileMatchesDigest(file: string, { digest }: Pick<PinnedChart, "d
 }
 
 /**
- * Returns whether a chart on disk has its pinned digest. For a plain manifest, the chart files that Palisade generates
- * around it must be unchanged too.
+ * Returns whether a chart on disk has its pinned digest. If the download is a plain manifest that Palisade wraps in a
+ * Helm chart, the generated chart files must be unchanged too.
  */
 export function isChartIntact(chart: PinnedChart, root = "."): boolean {
   if (!fileMatchesDigest(join(root, listLocalChartFiles(chart)[0]), chart)) return false;

@@ -1,5 +1,5 @@
 /**
- * Reports the results of the health checks with which the gateways' load balancers request a route from every gateway
+ * Checks the target health of the gateways' load balancers. Their health checks request a route from every gateway
  * node.
  */
 import type { Plan } from "../model/plan";

@@ -22,8 +22,9 @@ export function toProblemCountMetric(
 }
 
 /**
- * Computes the readings for etcd's quota, missing node agents and broken add-ons. The `status` command can also compute
- * these from the response of an earlier release's Lambda function, which contains no readings.
+ * Computes the health readings for etcd's quota, missing node agents and broken add-ons. They have their own function
+ * so that the `status` command can compute them itself when a Lambda function of an earlier Palisade release returns no
+ * readings.
  */
 export function computeBasicHealthMetrics(
   nodes: NodeHealthSummary | undefined,

@@ -1,6 +1,6 @@
 /**
- * The host and port to connect to in order to reach an address in the environment. Inside the VPC this is the address
- * itself, and elsewhere it is the local end of a tunnel.
+ * The host and port to connect to in order to reach an address in the environment. This is the address itself if it can
+ * be reached directly, as inside the VPC, and otherwise the local end of a tunnel.
  */
 export interface HostAndPort {
   readonly host: string;

@@ -21,8 +21,8 @@ export interface RunningEnvironment {
 
 /**
  * Returns the states of the control plane nodes as the reconcile Lambda function sees them, or an empty list if the
- * invocation fails. The Lambda function runs inside the VPC, whereas from outside a broken tunnel looks like a dead
- * cluster.
+ * invocation fails. The Lambda function is asked because it runs inside the VPC. From outside, a broken tunnel to the
+ * VPC looks like a dead cluster.
  */
 export function readNodeStatesViaLambda(deployed: RunningEnvironment): Promise<ClusterStatus["controlPlanes"]> {
   return deployed.invoke(deployed.plan.reconcile.name, { request: "look" }).then(

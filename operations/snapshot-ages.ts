@@ -11,7 +11,8 @@ export interface SnapshotAges {
   readonly isOverdue: boolean;
   readonly detail: string;
   /**
-   * The time of the newest snapshot of the volume that is furthest behind. It is absent if any volume has no snapshot.
+   * The time up to which every volume can be restored: the oldest of the volumes' latest snapshots. It is absent if any
+   * volume has no snapshot.
    */
   readonly recoveryPoint?: Date;
 }
@@ -59,8 +60,9 @@ export function checkSnapshotAges(
 }
 
 /**
- * Describes the snapshot copies in a backup region, for use while the home region doesn't respond. The copies alone
- * don't show which volumes still exist, or how long before its copy a snapshot was taken.
+ * Describes the snapshot copies in a backup region, for use while the home region doesn't respond. It gives only their
+ * number and age, because the copies alone don't show which volumes still exist, or how much earlier the original
+ * snapshots were taken.
  */
 export function describeSnapshotCopies(copies: readonly VolumeSource[]): string {
   const completed = listCompleted(copies).filter(({ pvc }) => pvc !== undefined);

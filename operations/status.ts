@@ -37,7 +37,8 @@ export interface StatusRow {
   readonly state: "ok" | "failed" | "unknown";
   readonly detail: string;
   /**
-   * The time after which a restore from the row's region would lose writes. Only rows of backups and volumes have it.
+   * The time of the newest data that a restore from the row's region would recover. Only rows of backups and volumes
+   * have it.
    */
   readonly recoveryPoint?: Date;
 }
@@ -312,8 +313,8 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
 }
 
 /**
- * Returns the "rollouts" status row, which fails if a worker group's latest instance refresh has neither succeeded nor
- * is still under way.
+ * Returns the "rollouts" status row, which fails if a worker group's latest instance refresh is neither successful nor
+ * in progress.
  */
 export function buildInstanceRefreshStatusRow(refreshes: readonly InstanceRefreshStatus[]): StatusRow {
   const open = refreshes.filter(({ status }) => status !== "Successful");

@@ -45,8 +45,8 @@ export const OPERATION_STEPS = [
 export type OperationStep = (typeof OPERATION_STEPS)[number];
 
 /**
- * A problem that keeps the cluster from matching the plan, with the step that failed and advice. Its texts are written
- * for users and contain no secret.
+ * An error in one step of an operation on the cluster, with the name of that step and advice on what to do. Its texts
+ * are written for users and contain no secret.
  */
 export class StepError extends Error {
   override readonly name = "StepError";
@@ -55,7 +55,10 @@ export class StepError extends Error {
   readonly node: string | undefined;
   /** The advice that tells the user what to do next. */
   readonly next: string;
-  /** When the error counts as a problem. "early" marks an error that is normal in the first minutes of an instance. */
+  /**
+   * Whether the error is expected for a while: "early" marks an error that is normal in the first minutes of an
+   * instance, and "always" one that is a problem at any time.
+   */
   readonly when: "early" | "always";
 
   constructor(

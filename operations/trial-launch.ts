@@ -11,7 +11,7 @@ import { formatErrorMessage } from "./step-error";
 
 /**
  * Returns the reason why EC2 wouldn't launch a replacement for the instance `id` from the AMI, or undefined if it
- * would. Rejects with an `AwsError` if a call fails for another reason, so that the result is unknown.
+ * would. Rejects with an `AwsError` if an AWS call fails in a way that doesn't answer this question.
  */
 export async function findLaunchProblem(ec2: EC2, plan: Plan, ami: string, id: string): Promise<string | undefined> {
   const { architecture, instanceType, volume } = plan.controlPlane;

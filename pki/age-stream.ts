@@ -10,8 +10,8 @@ import {
 export type ByteStream = AsyncIterable<Uint8Array>;
 
 /**
- * A custom kind of age recipient: a service that wraps and unwraps the file key, and never reveals its own key. age
- * itself skips kinds of recipients that it doesn't know.
+ * A service that acts as a custom kind of age recipient: it wraps and unwraps the file key, and never reveals its own
+ * key. The `age` tool can still decrypt the file for the other recipients, because it skips kinds that it doesn't know.
  */
 export interface AgeKeyWrappingService {
   readonly kind: string;

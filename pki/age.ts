@@ -45,16 +45,16 @@ export function findAgeHeaderLine(bytes: Uint8Array): number | undefined {
 }
 
 /**
- * Validates age recipients, and throws an `AgeError` for the first one that can't be used. The check is quick, so call
- * it before you create keys.
+ * Validates age recipients, and throws an `AgeError` for the first one that can't be used. Call it before generating
+ * keys that will be encrypted for these recipients, so that a mistake shows early. The check is quick.
  */
 export function validateAgeRecipients(recipients: readonly string[]): void {
-  // X25519 recipients are validated without the age library, which is slow to load, because every stack file is
-  // validated. Such a recipient is only 32 bytes and their checksum.
+  // X25519 recipients are validated without the age library, because it is slow to load and this check runs for every
+  // stack file. An X25519 recipient is only 32 bytes and their checksum.
   const isX25519 = (text: string) =>
     RECIPIENT_PATTERN.test(text) && tryOrUndefined(() => bech32.decodeToBytes(text))?.bytes.length === 32;
   if (recipients.length > 0 && recipients.every(isX25519)) return;
-  // Creating an encrypter validates all other lists of recipients, and throws for an invalid one.
+  // Any other list of recipients is validated by creating an encrypter, which throws for an invalid one.
   createAgeEncrypter(recipients);
 }
 
@@ -108,7 +108,9 @@ export function toIdentityMismatchError(error: unknown): AgeError | undefined {
   return new AgeError("identity", "does not match any recipient of the file", "use the identity of one of them");
 }
 
-/** Generates an age identity. Returns its recipient, and as `file` the text that age-keygen would write. */
+/**
+ * Generates an age identity. Returns its recipient, and as `file` the text of an identity file in age-keygen's format.
+ */
 export async function generateAgeIdentity(): Promise<{ readonly file: string; readonly recipient: string }> {
   const identity = await loadAgeLibrary().generateX25519Identity();
   const recipient = await loadAgeLibrary().identityToRecipient(identity);
@@ -165,7 +167,10 @@ export function createAgeEncrypter(recipients: readonly string[]): AgeEncrypter 
   return encrypter;
 }
 
-/** Adds a recipient to an encrypter. Returns a fault if the recipient cannot be added. */
+/**
+ * Adds a recipient to an encrypter. If that isn't possible, it returns what is wrong with the recipient and how to fix
+ * it.
+ */
 function addRecipient(encrypter: AgeEncrypter, text: string): BundleProblemWithoutPath | undefined {
   if (/^AGE-(?:SECRET-KEY|PLUGIN)-/i.test(text)) {
     return {

@@ -22,8 +22,9 @@ const SPKI_PREFIX_HEX = "302a300506032b6570032100";
 const SIGNER_PREFIX = "ed25519-";
 
 /**
- * Derives the private key that signs backups from the secretbox key. The secretbox key is on no worker and in no
- * snapshot, and stays the same after `revoke` and after a move to a new account.
+ * Derives the private key that signs backups from the secretbox key, which encrypts Secrets in etcd. That key is
+ * suitable because it is on no worker and in no snapshot, and stays the same after the `revoke` command and after a
+ * move to a new account.
  */
 function deriveSigningKey({ secretboxEncryptionSecret }: SigningSecrets): KeyObject {
   const seed = hkdfSync("sha256", Buffer.from(secretboxEncryptionSecret, "base64"), "", "palisade backup signer", 32);

@@ -1,4 +1,4 @@
-/** Decodes base64 strictly, because Go's decoder rejects input that lenient decoders accept. */
+/** Decodes base64 strictly, because Talos uses Go's decoder, which rejects input that lenient decoders accept. */
 
 /**
  * Decodes one line of padded base64. Returns undefined for any other text, including one whose leftover bits aren't

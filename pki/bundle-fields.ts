@@ -22,7 +22,7 @@ export const REQUIRED_BUNDLE_FIELDS = [
   "certs.os.key",
 ] as const;
 
-/** The fields that only the secrets bundle of a rotated cluster has. talosctl ignores them. */
+/** The fields that a secrets bundle has only during or after a key rotation. talosctl ignores them. */
 const ROTATION_FIELDS = ["rotation.accepted", "rotation.retired"] as const;
 
 /** The dotted path of a field in the secrets bundle's YAML, such as "certs.os.key". */
@@ -51,8 +51,8 @@ export function parseBundleFields(text: string): ParsedBundleFields | { readonly
     return reject("is larger than 1 MiB", "use a secrets bundle, which has about 9 kilobytes");
   const lineCounter = new LineCounter();
   // The failsafe schema keeps every scalar as text, as talosctl does, so that a token of digits doesn't become a
-  // number. `BundleFieldReader` finds duplicate keys, because the library's `uniqueKeys` would compare each key with
-  // every other.
+  // number. `uniqueKeys` is off, because the YAML library would compare each key with every other. `BundleFieldReader`
+  // finds duplicate keys instead.
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false, schema: "failsafe" });
   const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
   if (errors.length > 0) return { noBundle: toSyntaxProblems(errors, lineCounter) };
@@ -114,8 +114,8 @@ class BundleFieldReader {
   hasKnownField = false;
   readonly #seen = new Set<string>();
   /**
-   * The paths of the maps that were read. If a map is missing or invalid, only that is reported, and not each field
-   * below it.
+   * The paths of the YAML maps that were read. A field is reported as missing only if its map is among them, so that a
+   * missing or invalid map is reported once, and not for each of its fields.
    */
   readonly #maps = new Set<string>();
 

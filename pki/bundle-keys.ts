@@ -122,7 +122,10 @@ class KeyPairValidator {
     }
   }
 
-  /** Decodes and parses a field of the bundle. Returns undefined if it is missing, or after reporting its fault. */
+  /**
+   * Decodes and parses a field of the bundle. Returns undefined if the field is missing or invalid, and records a
+   * problem if it is invalid.
+   */
   #parseField<T extends object>(
     field: BundleFieldPath,
     parse: (block: PemBlock) => T | { readonly fault: BundleProblemWithoutPath },

@@ -1,4 +1,4 @@
-/** A problem in a secrets bundle. It never contains a value of the bundle. */
+/** A problem in a secrets bundle. It never contains a secret from the bundle. */
 export interface BundleProblem {
   /**
    * The field with the problem, as the file names it, such as `certs.os.key`. For a YAML syntax error it is a line,
@@ -7,7 +7,7 @@ export interface BundleProblem {
   readonly path: string;
   /** The description of what is wrong, in lower case and without a period, such as "is missing". */
   readonly message: string;
-  /** A public detail of what was found, such as an algorithm or a date. It is never a value of the bundle. */
+  /** A public detail of what was found, such as an algorithm or a date. It is never a secret. */
   readonly got?: string;
   /** The advice that tells the user how to fix the problem. */
   readonly fix: string;

@@ -1,6 +1,6 @@
 /**
- * Reads and writes secrets bundles in the format of talosctl's `secrets.yaml`. No message contains a value of the
- * bundle.
+ * Reads and writes secrets bundles in the format of talosctl's `secrets.yaml`. No error message contains a secret from
+ * the bundle.
  */
 
 import { stringify } from "yaml";
@@ -67,7 +67,10 @@ export function parseSecretsBundle(
   return { bundle, ...report };
 }
 
-/** Returns the YAML of a secrets bundle, byte for byte as talosctl writes it. */
+/**
+ * Returns the YAML of a secrets bundle, byte for byte as talosctl writes it. A bundle with accepted or retired keys
+ * also gets Palisade's own `rotation` section.
+ */
 export function renderBundle(bundle: SecretsBundle): string {
   const { certs, accepted, retired } = bundle;
   const rotation = {

@@ -4,8 +4,8 @@
  */
 
 /**
- * The lifetime of a CA certificate: ten years, as in the CAs that Talos creates. To stop trusting a CA sooner, retire
- * it, which both incidents and rotations do by changing the configuration.
+ * The lifetime of a CA certificate: ten years, as in the CAs that Talos creates. To stop trusting a CA sooner, incident
+ * commands and key rotations remove it from the machine configuration.
  */
 export const CA_LIFETIME_HOURS = 87_600;
 /** The size in bits of the RSA key that signs service account tokens. */
@@ -47,7 +47,10 @@ export interface SecretsBundle {
     /** The CA of the Talos API. */
     readonly os: CertificateAndKey;
   };
-  /** The second set of keys during a rotation, which nodes trust, but which issues nothing. */
+  /**
+   * The second set of keys during a key rotation. Nodes trust these keys, but issue no certificates or tokens with
+   * them.
+   */
   readonly accepted?: SecretsBundle;
   /** The former secretbox keys. They are used only for decryption, so that older backups can be restored. */
   readonly retired?: readonly string[];
@@ -57,16 +60,16 @@ export const BUNDLE_CA_NAMES = ["etcd", "k8s", "k8sAggregator", "os"] as const;
 export type BundleCaName = (typeof BUNDLE_CA_NAMES)[number];
 
 /**
- * Returns the concatenated PEM certificates with which to verify a peer: the issuing CA, and during a rotation also the
- * accepted CA.
+ * Returns the concatenated PEM certificates with which to verify a peer: the CA that issues certificates, and during a
+ * key rotation also the second CA that nodes trust.
  */
 export function joinTrustedCaCertificates({ certs, accepted }: SecretsBundle, name: BundleCaName): string {
   return certs[name].crt + (accepted?.certs[name].crt ?? "");
 }
 
 /**
- * Returns all secretbox keys of a bundle: the current key, the accepted key and the retired keys. Only the first key
- * encrypts.
+ * Returns all secretbox keys of a bundle: the current key, then the second key of a rotation in progress, and then the
+ * retired keys. Only the first key encrypts.
  */
 export function listSecretboxKeys({
   secretboxEncryptionSecret,
@@ -77,15 +80,18 @@ export function listSecretboxKeys({
 }
 
 /**
- * Returns the bundle without its accepted set of keys, whose secretbox key becomes a retired key. A new cluster needs
- * the bundle in this form to read this cluster's data.
+ * Returns the bundle without `accepted`, the second set of keys of a rotation in progress. That set's secretbox key is
+ * kept among the retired keys, so that a new cluster with this bundle can still read this cluster's data.
  */
 export function retireSecondaryRotationKeys(bundle: SecretsBundle): SecretsBundle {
   const { accepted, ...issuing } = bundle;
   return accepted === undefined ? bundle : { ...issuing, retired: listSecretboxKeys(bundle).slice(1) };
 }
 
-/** Returns the issuing set of keys, followed by the accepted set during a rotation. */
+/**
+ * Returns the sets of keys that nodes trust: the bundle's own, and during a key rotation also the second set in
+ * `accepted`.
+ */
 export function listTrustedKeySets(bundle: SecretsBundle): readonly SecretsBundle[] {
   return bundle.accepted === undefined ? [bundle] : [bundle, bundle.accepted];
 }

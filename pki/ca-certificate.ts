@@ -23,7 +23,7 @@ export interface CertificateSummary {
  */
 export type ExtendedKeyUsage = "serverAuth" | "clientAuth";
 
-/** Parses a PEM block as an X.509 certificate, or returns the fault that prevents it. */
+/** Parses a PEM block as an X.509 certificate. If that fails, it returns what is wrong as `fault`. */
 export function parseCertificateBlock({
   label,
   der,
@@ -46,7 +46,8 @@ export function parseCertificateBlock({
 const DAY_MS = 24 * 3600 * 1000;
 
 export function summarizeCertificate(certificate: X509Certificate, now: Date): CertificateSummary {
-  // The dates are parsed from text, because Pulumi may run the program with Node 20, which has them in no other form.
+  // The dates are parsed from text, because Pulumi may run the program with Node 20, which provides a certificate's
+  // dates only as text.
   const notAfter = new Date(certificate.validTo);
   return {
     // Node returns undefined for an empty subject, contrary to its type.

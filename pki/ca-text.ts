@@ -20,8 +20,8 @@ export function parseCaCertificateAndKey(text: string): CertificateAndKey | unde
 }
 
 /**
- * Returns the line of a CA's text that records the key generation in which `revoke` replaced the CA, or "" for
- * generation 0. A later key rotation supersedes that CA.
+ * Returns the line that records, in a CA's text, during which key generation the `revoke` command replaced the CA, or
+ * "" for generation 0. The generation is recorded because a later key rotation supersedes the replacement CA.
  */
 export function formatKeyGenerationNumberLine(generation: number): string {
   return generation === 0 ? "" : `generation: ${generation}\n`;

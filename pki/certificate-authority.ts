@@ -9,8 +9,8 @@ export type CaKeyAlgorithm = "ECDSA-P256" | "Ed25519";
 export interface SelfSignedCaOptions {
   readonly algorithm: CaKeyAlgorithm;
   /**
-   * The organization in the CA's subject. If it is omitted, the subject is empty. It is not free text, because the
-   * X.509 library treats quotes and other characters as syntax.
+   * The organization in the CA's subject. If it is omitted, the subject is empty. Only fixed values are allowed,
+   * because the X.509 library treats quotes and other characters as syntax.
    */
   readonly organization?: "etcd" | "kubernetes" | "talos";
   /** The start of the CA's validity, to the second. The CA expires `CA_LIFETIME_HOURS` later. */

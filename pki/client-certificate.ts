@@ -80,7 +80,7 @@ export async function issueCertificateForPublicKey(
   });
 }
 
-/** Signs a certificate that has the given fields as the signer's CA, and returns it in PEM. */
+/** Creates a certificate with the given fields, signs it with the signer's CA, and returns it in PEM. */
 export async function signCertificate(
   { crt, key, hash, crypto = webcrypto }: CertificateSigner,
   fields: Omit<X509CertificateCreateWithKeyParams, "signingKey">,

@@ -1,6 +1,6 @@
 /**
- * Parses just enough DER to find where an element ends and which algorithm signed a certificate. Go rejects a
- * certificate that has trailing bytes, but OpenSSL doesn't check for them.
+ * Parses just enough DER to find which algorithm signed a certificate, and where an element ends. The end is needed to
+ * detect trailing bytes after a certificate, which Go rejects but OpenSSL ignores.
  */
 
 interface ContentRange {

@@ -1,7 +1,7 @@
 /**
- * Creates an intermediate CA below the Talos CA, whose private key stays in a service, and summarizes the public data
- * of a cluster's CAs. Nodes need no setting for the intermediate CA, because clients present its certificate with their
- * own.
+ * Creates an intermediate CA that the Talos CA signs, and summarizes the public data of a cluster's CAs. The
+ * intermediate CA's private key stays in a signing service such as KMS. Nodes need no setting for the intermediate CA,
+ * because clients present its certificate with their own.
  */
 
 import { createHash, webcrypto, X509Certificate } from "node:crypto";
@@ -12,8 +12,9 @@ import { loadX509Library } from "./x509-library";
 
 /**
  * Creates the certificate of the intermediate CA, which can sign client certificates, but no server certificates and no
- * other CAs. Its name contains a digest of the root, so what it signed under a revoked root stays invalid. With an
- * Ed25519 root, which Talos creates by default, the same inputs give the same bytes.
+ * other CAs. Its name contains a digest of the root CA, so that client certificates from before a revocation of the
+ * root stay invalid under the new root. With an Ed25519 root, which Talos creates by default, the same inputs give the
+ * same bytes.
  */
 export async function createIntermediateCaCertificate(root: CertificateAndKey, publicKey: string): Promise<string> {
   const x509 = loadX509Library();
@@ -34,8 +35,8 @@ export async function createIntermediateCaCertificate(root: CertificateAndKey, p
 }
 
 /**
- * Creates a signer whose private key stays in a service. `sign` must return an ECDSA signature with P-256 and SHA-256,
- * in DER. The X.509 library calls it in place of Web Crypto.
+ * Creates a signer whose private key stays in a signing service such as KMS. The X.509 library calls `sign` in place of
+ * Web Crypto, and `sign` must return an ECDSA signature with P-256 and SHA-256, in DER.
  */
 export function createRemoteSigner(crt: string, sign: (message: Uint8Array) => Promise<Uint8Array>): CertificateSigner {
   const algorithm = { name: "ECDSA", namedCurve: "P-256" };
@@ -79,7 +80,10 @@ export function splitPemCertificates(pem: string): readonly string[] {
   return pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
 }
 
-/** Returns the public key of each certificate in a PEM text, as DER in base64. A renewed CA keeps its public key. */
+/**
+ * Returns the public key of each certificate in a PEM text, as DER in base64. Unlike a fingerprint, the public key
+ * still identifies a CA after its renewal.
+ */
 export function listCertificatePublicKeys(pem: string): readonly string[] {
   return splitPemCertificates(pem).map((crt) =>
     exportPublicKeyDer(new X509Certificate(crt).publicKey).toString("base64"),

@@ -1,7 +1,7 @@
 /**
- * Derives, stores and reads the tokens with which nodes join the cluster. Control plane nodes join with another
- * bootstrap token than the bundle's, because that one is in the workers' user data. Talos lets the token in a control
- * plane node's configuration obtain a kubelet certificate for any node name.
+ * Derives, stores and reads the tokens with which nodes join the cluster. Control plane nodes get a bootstrap token of
+ * their own, because Talos lets the token in their configuration obtain a kubelet certificate for any node name. The
+ * secrets bundle's token must not have that power, because it is in the workers' user data.
  */
 import { createHash, createHmac } from "node:crypto";
 import { type Document, parseAllDocuments } from "yaml";
@@ -10,11 +10,15 @@ import type { SecretsBundle } from "./bundle";
 export type JoinTokens = Pick<SecretsBundle, "bootstrapToken" | "trustdToken">;
 
 /**
- * Matches the YAML comment that stores the workers' bootstrap token in a control plane node's configuration. Talos has
- * no field for a second token, and the `reconcile` Lambda function reads nothing but this configuration.
+ * Matches the YAML comment that stores the workers' bootstrap token in a control plane node's configuration. A comment
+ * is used because Talos has no field for a second token, and the `reconcile` Lambda function reads nothing but this
+ * configuration.
  */
 const WORKER_COMMENT = /^# workers join with ([0-9a-z]{6}\.[0-9a-z]{16})\n/m;
-/** Matches the YAML comment that stores the bootstrap tokens of the accepted set of keys during a rotation. */
+/**
+ * Matches the YAML comment that stores the second pair of bootstrap tokens (control plane and workers), which the
+ * cluster also accepts during a key rotation.
+ */
 const ACCEPTED_COMMENT = /^# also accepted: (\S+) (\S+)\n/m;
 
 /** Derives a token in the format of a bootstrap token from a key, with a different result for each purpose. */
@@ -63,8 +67,8 @@ export function renderConfigWithControlPlaneToken(
 }
 
 /**
- * Reads the bootstrap tokens of the accepted set of keys from a control plane node's configuration. Returns undefined
- * if no rotation is in progress.
+ * Reads the second pair of bootstrap tokens, which the cluster also accepts during a key rotation, from a control plane
+ * node's configuration. Returns undefined if no rotation is in progress.
  */
 export function readSecondaryRotationJoinTokens(
   configuration: string,
@@ -75,7 +79,7 @@ export function readSecondaryRotationJoinTokens(
 
 /**
  * Reads the workers' bootstrap token from a control plane node's configuration. Returns undefined if all nodes share
- * one token, as in the configurations that commit 27369fb wrote.
+ * one token, as in the configurations that Palisade 0.1.0 (commit 27369fb) wrote.
  */
 export function readWorkerJoinToken(configuration: string): string | undefined {
   return WORKER_COMMENT.exec(configuration)?.[1];
@@ -100,8 +104,8 @@ export function formatJoinTokens({ bootstrapToken, trustdToken }: JoinTokens): s
 }
 
 /**
- * Parses the join tokens from the `palisade:talosAuthority` secret. Returns undefined for a value that commit 27369fb
- * wrote, whose `revoke` command rotated no tokens.
+ * Parses the join tokens from the `palisade:talosAuthority` secret. Returns undefined for a value without tokens, as
+ * Palisade 0.1.0 (commit 27369fb) wrote it, because that release's `revoke` command didn't rotate them.
  */
 export function parseJoinTokens(text: string): JoinTokens | undefined {
   const [, bootstrapToken, trustdToken] =

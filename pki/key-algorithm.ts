@@ -11,8 +11,8 @@ export interface KeyAlgorithm {
 }
 
 /**
- * The supported elliptic curves, each with the length of its public key in DER. A key with explicit curve parameters is
- * longer, and Go can't read it.
+ * The supported elliptic curves, each with the length of its public key in DER. The length is used to detect keys with
+ * explicit curve parameters, which are longer and which Go can't read.
  */
 const CURVES: ReadonlyMap<string, { readonly name: string; readonly bytes: number }> = new Map([
   ["prime256v1", { name: "P-256", bytes: 91 }],
@@ -21,7 +21,8 @@ const CURVES: ReadonlyMap<string, { readonly name: string; readonly bytes: numbe
 ]);
 
 /**
- * The smallest accepted RSA key size. It gives 128 bits of strength, like P-256, because a CA is used for ten years.
+ * The smallest accepted RSA key size. It gives 128 bits of strength, like P-256, which is required because a CA is used
+ * for ten years.
  */
 const MIN_RSA_BITS = 3072;
 

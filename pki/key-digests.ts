@@ -20,8 +20,8 @@ type ImmutableSecrets = Readonly<
 >;
 
 /**
- * The private keys of the CAs, which stay the same when the certificates are renewed. The Lambda function of Palisade
- * 0.3.0 doesn't report them.
+ * The private keys of the CAs, which stay the same when the certificates are renewed. They are optional, because the
+ * Lambda function of Palisade 0.3.0 doesn't report their digests.
  */
 type CaPrivateKeys = Partial<Record<`certs.${"etcd" | "k8s" | "k8saggregator" | "os"}.key`, unknown>>;
 
@@ -64,8 +64,8 @@ export function listChangedSecretPaths(
 }
 
 /**
- * Returns the paths whose digests differ, among the paths that both sides have. A certificate is compared only if the
- * two sides don't both have its private key.
+ * Returns the paths whose digests differ, among the paths that both sides have. If both sides have the digest of a CA's
+ * private key, that is compared instead of the CA's certificate.
  */
 export function listDifferingDigestPaths(left: SecretDigestsByPath, right: SecretDigestsByPath): readonly string[] {
   const shared = Object.keys(left).filter((path) => path in right);

@@ -17,7 +17,7 @@ export interface PemBlock {
 const SINGLE_BLOCK_PATTERN =
   /^-----BEGIN ([A-Z0-9 ]{1,40})-----\n((?:[A-Za-z0-9+/=]{1,200}\n)+)-----END ([A-Z0-9 ]{1,40})-----\n$/;
 
-/** Parses a text that is exactly one PEM block, or returns the fault that prevents it. */
+/** Parses a text that must be exactly one PEM block. If it isn't, it returns what is wrong as `fault`. */
 export function parsePemBlock(text: string): PemBlock | { readonly fault: BundleProblemWithoutPath } {
   const [, label, lines, end] = SINGLE_BLOCK_PATTERN.exec(text) ?? [];
   if (label === undefined || lines === undefined || label !== end) return { fault: describePemFault(text) };

@@ -15,8 +15,8 @@ interface KeyFormat {
 }
 
 /**
- * The format of the key under each supported PEM header. Node doesn't know "ED25519 PRIVATE KEY", so it is given only
- * the DER and its format, and never the header.
+ * The format of the key under each supported PEM header. Node is given the DER and this format instead of the PEM text,
+ * because it doesn't know the header "ED25519 PRIVATE KEY".
  */
 const KEY_FORMATS_BY_HEADER: ReadonlyMap<string, KeyFormat> = new Map<string, KeyFormat>([
   ["RSA PRIVATE KEY", { type: "pkcs1", keyType: "rsa" }],
@@ -25,7 +25,7 @@ const KEY_FORMATS_BY_HEADER: ReadonlyMap<string, KeyFormat> = new Map<string, Ke
   ["PRIVATE KEY", { type: "pkcs8" }],
 ]);
 
-/** Parses a PEM block as a private key, or returns the fault that prevents it. */
+/** Parses a PEM block as a private key. If that fails, it returns what is wrong as `fault`. */
 export function parsePrivateKeyBlock({
   label,
   der,

@@ -17,8 +17,8 @@ const HOUR_MS = 3_600_000;
 const AUTHORITY_KEY_IDENTIFIER = "2.5.29.35";
 
 /**
- * Renews the self-signed CAs of a secrets bundle for ten years from `date`. The same inputs give the same bytes,
- * because otherwise every `up` would replace the workers.
+ * Renews the self-signed CAs of a secrets bundle for ten years from `date`. The result is deterministic, because
+ * otherwise every `pulumi up` would see new certificates and replace the workers.
  */
 export async function renewBundleCas(bundle: SecretsBundle, date: string): Promise<SecretsBundle> {
   // The validity starts a day before `date`, so that today's date works in every time zone.

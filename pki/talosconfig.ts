@@ -7,7 +7,10 @@ export interface TalosconfigContext {
   /** The certificate of the CA that issues the nodes' certificates. */
   readonly authority: string;
   readonly client: CertificateAndKey;
-  /** The address of a single node. The firewall prevents nodes from proxying calls to each other. */
+  /**
+   * The address of the node to call. It is a single node, because the firewall prevents nodes from proxying calls to
+   * each other.
+   */
   readonly address: string;
   /** The endpoint at which this machine reaches the node, if that differs from the node's address. */
   readonly endpoint?: string;

@@ -1,6 +1,6 @@
 /**
  * Lists what the policies have to assume about a network that another team manages. A policy that depends on an
- * assumption still fails for what the stack shows, but never counts as passed.
+ * assumption still reports the violations that it can see in the stack, but never counts as passed.
  */
 
 import { formatCliCommand } from "./spelling";

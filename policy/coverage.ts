@@ -7,9 +7,14 @@ import { isFromStackFile } from "./stack/origin";
 import type { StackView } from "./stack/stack";
 
 export interface TypesWithoutPolicies {
-  /** The types of other providers, whose resources are only searched for secrets. */
+  /**
+   * The resource types of providers for which Palisade has no policies. Their resources are only searched for secrets.
+   */
   readonly types: readonly string[];
-  /** The AWS and Kubernetes types to which only the general policies apply. */
+  /**
+   * The AWS and Kubernetes types that have no policy of their own, and are checked only by the policies that apply to
+   * many types.
+   */
   readonly generalChecksOnly: readonly string[];
 }
 
@@ -79,7 +84,10 @@ function sortUnique(names: readonly string[]): readonly string[] {
   return [...new Set(names)].sort();
 }
 
-/** Returns the sentences that name the uncovered types, for every output format. `formatList` may shorten a list. */
+/**
+ * Returns the sentences that name the types without a specific policy. All output formats use them, and may pass
+ * `formatList` to shorten a list.
+ */
 export function describeTypesWithoutPolicies(
   { types, generalChecksOnly }: TypesWithoutPolicies,
   formatList: (names: readonly string[]) => string = (names) => names.join(", "),

@@ -21,7 +21,10 @@ export interface PolicyResult {
   readonly outcome: PolicyOutcome;
   /** What is wrong and what is allowed, in lower case and without a full stop. It is empty for a pass. */
   readonly message: string;
-  /** Identifies what could not be checked. Only a suppression with the same digest accepts the finding. */
+  /**
+   * The digest of what the finding is about, such as a Helm chart that couldn't be checked or an unreviewed Helm value.
+   * If it is set, only a suppression with the same digest accepts the finding.
+   */
   readonly digest?: string | undefined;
 }
 
@@ -54,7 +57,9 @@ export interface PolicyMetadata {
   readonly id: `${"INF" | "CRT" | "ACC" | "K8S" | "MON" | "BCK" | "CMP"}-${number}`;
   /** The name of the CrossGuard policy, "<noun>-must-…". It is unique, and never changes once it is published. */
   readonly name: string;
-  /** The release that added the policy. If a stack pins older requirements, the policy only warns. */
+  /**
+   * The Palisade release that added the policy. If a stack's `requirements.version` is older, the policy only warns.
+   */
   readonly since: RequirementsVersion;
   readonly statement: string;
   readonly severity: "low" | "medium" | "high" | "critical";
@@ -66,14 +71,14 @@ export interface PolicyMetadata {
   readonly references: readonly string[];
   readonly remediation: string;
   /**
-   * Marks a policy that applies to every stack. Its pass therefore doesn't show that the stack had anything to
-   * evaluate.
+   * Marks a policy that applies to every stack, even an empty one. Its results are ignored when deciding whether a
+   * stack had anything to evaluate.
    */
   readonly appliesToEveryStack?: true;
   /**
-   * Returns the property changes that would make a resource pass. A change must have only one right value, lose no data
-   * and replace no resource. It is applied only at the enforcement level `remediate`, and only to resources that don't
-   * already pass.
+   * Returns the property changes that would make a resource pass. Only safe changes may be returned: the property has
+   * just one right value, and setting it loses no data and replaces no resource. The changes are applied only at the
+   * enforcement level `remediate`, and only to resources that don't already pass.
    */
   readonly remediate?: (resource: ResourceView) => readonly PropertyChange[];
 }
@@ -112,8 +117,8 @@ export function defineStackPolicy(policy: StackPolicyArgs): StackScopedPolicy {
 }
 
 /**
- * Moves a result about a part of an existing VPC to that part's parent, the environment's component. The engine accepts
- * findings only for resources of the stack, and the parts of an existing VPC are not among them.
+ * Moves a result about a resource of an existing VPC, such as a subnet, to the environment's component. The Pulumi
+ * engine accepts findings only for resources of the stack, and an existing VPC's resources are outside it.
  */
 function moveToStackResource(stack: StackView, result: PolicyResult): PolicyResult {
   const part = stack.existing.find(({ urn }) => urn === result.urn);
@@ -139,8 +144,8 @@ export function defineResourcePolicy({
 }
 
 /**
- * Defines a stack policy that checks each resource of `types`, except the parts of an existing VPC. Use it instead of
- * `defineResourcePolicy` if the check needs other resources, or the outputs that AWS assigns.
+ * Defines a stack policy that checks each resource of `types`, except those of an existing VPC, which the stack doesn't
+ * manage. Use it instead of `defineResourcePolicy` if the check needs other resources, or the outputs that AWS assigns.
  */
 export function defineStackPolicyForEach({
   types,

@@ -1,7 +1,7 @@
 /**
- * Reads the enforcement level of each policy in one environment. The files are CrossGuard's own configuration
- * (`--policy-pack-config`), which the offline preview and the gate read as the engine does. The engine ignores unknown
- * policy names, and also lowers critical policies. Palisade rejects both.
+ * Reads the enforcement level of each policy for one environment, from CrossGuard's own configuration files
+ * (`--policy-pack-config`). The offline preview and the `gate` command apply the levels as the Pulumi engine does.
+ * Unlike the engine, Palisade rejects a file that names an unknown policy or lowers a critical one.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -51,8 +51,9 @@ export function isLevelLowered(
 }
 
 /**
- * Returns whether a policy only warns because it is newer than the stack's requirements pin. A policy that the levels
- * name or lower is not deferred. A stricter level for `all` doesn't end the deferral.
+ * Returns whether a policy only warns because it is newer than the stack file's `requirements.version` (`pin`). The
+ * result is false if the environment's levels name the policy or lower it. A stricter level for `all` doesn't change
+ * the result.
  */
 export function isDeferredByRequirementsPin(
   definition: PolicyMetadata,
@@ -76,7 +77,8 @@ export function readEnforcementLevels(
   pin = DEFAULT_REQUIREMENTS_PIN,
 ): EnforcementLevelsOrProblems {
   const name = `${environment}.json`;
-  // The file is looked up in the folder's listing, not by path, because an exported state may give its stack any name.
+  // The name is first looked up in the folder's listing, and not opened as a path, because the environment's name may
+  // come from an exported state and be any text.
   if (!existsSync(folder) || !readdirSync(folder).includes(name)) return DEFAULT_ENFORCEMENT_LEVELS;
   const parsed = parseEnforcementLevels(readFileSync(join(folder, name), "utf8"), definitions, pin);
   return "problems" in parsed
@@ -85,8 +87,8 @@ export function readEnforcementLevels(
 }
 
 /**
- * Returns the problems of every levels file in the folder. All files are validated because the engine passes a pack
- * neither the name of the file in use nor that file's errors.
+ * Returns the problems of every enforcement levels file in the folder. All files are validated, because the Pulumi
+ * engine tells a policy pack neither which file is in use nor what is wrong with it.
  */
 export function findLevelsFileProblems(folder: string, definitions: readonly PolicyDefinition[]): readonly string[] {
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".json")) : [];

@@ -23,9 +23,9 @@ import { findStackFileAdvice } from "./stack-file-advice";
 import { createSuppressionsFilePolicy, findSuppression, NO_SUPPRESSIONS, type Suppressions } from "./suppressions";
 
 /**
- * The inputs of each resource, by URN. The engine gives stack policies only outputs, but first sends each resource's
- * inputs to the resource policies of the same process. Some resource policies are critical, so they cannot all be
- * disabled, and the inputs always arrive.
+ * The inputs of each resource, by URN, which are saved for the stack policies because the engine gives those only
+ * outputs. They are collected from the resource policies, which the engine calls first in the same process. This always
+ * works, because some resource policies are critical and can't be disabled.
  */
 type InputsByUrn = Map<string, ResourceValidationArgs["props"]>;
 
@@ -34,10 +34,11 @@ const NO_COSTS_NOTICE = `No costs: ${formatCliCommand("preview")} estimates them
 /**
  * Converts policy definitions to CrossGuard policies.
  *
- * @param suppressions A suppressed finding is not reported as a violation. One more policy validates the suppressions
- * file.
- * @param notify Receives warnings, what was not evaluated, and the findings of policies that are newer than the pin.
- * These aren't reported as violations, because a level such as `"all": "mandatory"` would turn them into failures.
+ * @param suppressions The accepted findings, which are not reported as violations. An additional policy validates the
+ * suppressions file.
+ * @param notify Receives warnings, notices about what was not evaluated, and the findings of policies that are newer
+ * than the stack's `requirements.version`. These aren't reported as violations, because a level such as `"all":
+ * "mandatory"` would turn them into failures.
  * @param loadLevels Returns the enforcement levels of an environment. It may throw.
  */
 export function toCrossGuardPolicies(
@@ -108,7 +109,10 @@ export function toCrossGuardPolicies(
   });
 }
 
-/** Returns a reporter that prints a policy's violations as warnings, for a policy that is newer than the pin. */
+/**
+ * Returns a reporter that prints a policy's violations as warnings instead of failing the run. It is used for a policy
+ * that is newer than the stack file's `requirements.version`.
+ */
 function createWarningReporter(
   { id, name, since }: PolicyDefinition,
   notify: (notice: string) => void,
@@ -194,8 +198,8 @@ function toResourceView(
 
 /**
  * Builds the view of a resource for stack policies, from its outputs and inputs. `inputs` is undefined for a resource
- * that the program has dropped but `--target` keeps. A resource that is only read never gets here (see `news` and
- * `reads` in the engine's step_executor.go).
+ * that was removed from the program but stays in the stack because of `--target`. Resources that the program only reads
+ * are never passed to this function (see `news` and `reads` in the engine's step_executor.go).
  */
 function toStackResourceView(
   resource: StackValidationArgs["resources"][number],

@@ -8,15 +8,18 @@ import { type ResourceView, StackView } from "./stack/stack";
 import { getAtPath, isObjectValue, isUnknownOrSecret, type ResourceValue } from "./stack/value";
 import { findSuppression, type Suppressions } from "./suppressions";
 
-/** The key and value that mark an archive in a Pulumi state, and the field that marks an archive in the SDK. */
+/**
+ * These three constants identify a Pulumi archive. In a state, the key `SIGNATURE_KEY` has the value
+ * `ARCHIVE_SIGNATURE`. In the SDK, the object has the field `ARCHIVE_FIELD`.
+ */
 const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
 const ARCHIVE_SIGNATURE = "0def7320c3a5731c473e5ecbe6d01bc7";
 const ARCHIVE_FIELD = "__pulumiArchive";
 
 /**
  * Returns the changes that correct a resource which doesn't pass the policy. Returns none if the finding is suppressed,
- * or if the policy cannot correct it. If the policy's `remediate` throws, nothing changes, and the evaluation that
- * follows reports the problem.
+ * if the policy cannot correct it, or if the policy's `remediate` throws. In the last two cases, the evaluation that
+ * follows reports the finding.
  */
 export function findRemediationChanges(
   definition: PolicyDefinition,
@@ -61,8 +64,9 @@ function containsAssetArchive(value: ResourceValue): boolean {
 }
 
 /**
- * Writes changes into the properties that the SDK passes to a remediation. That object throws when an unknown value is
- * read, and keeps a secret property secret when it is written.
+ * Writes changes into the properties object that the policy SDK passes to a remediation. The object is changed in
+ * place, because reading one of its unknown values throws, and because it keeps a secret property secret when it is
+ * written.
  */
 export function writePropertyChanges(props: Record<string, unknown>, changes: readonly PropertyChange[]): void {
   for (const { path, value } of changes) {

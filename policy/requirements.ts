@@ -1,17 +1,23 @@
 /**
- * The versions of Palisade's requirements. The pack cannot import `config/schema/requirements.ts`, so this file is a
- * copy.
+ * The values of the stack file's `requirements.version`, which decides which policies are enforced. This file copies
+ * `config/schema/requirements.ts`, because the policy pack cannot import it.
  */
 
-/** The versions that a stack file can pin, oldest first. A released version never gets another policy. */
+/**
+ * The values that a stack file's `requirements.version` can have, oldest first. Once a version is released, no policy
+ * is added to it.
+ */
 export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as const;
 export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 
-/** The requirements version of a stack that pins none. */
+/** The requirements version that applies if a stack file doesn't set `requirements.version`. */
 export const DEFAULT_REQUIREMENTS_PIN: RequirementsVersion = "0.2.0";
 export const NEWEST_REQUIREMENTS_PIN: RequirementsVersion = "0.5.0";
 
-/** Returns whether a requirement that was added in `since` is enforced under the pin. */
+/**
+ * Returns whether a requirement is enforced, which is the case if the stack's `requirements.version` (`pin`) is at
+ * least the version that added it (`since`).
+ */
 export function isEnforcedUnderRequirementsPin(since: RequirementsVersion, pin: RequirementsVersion): boolean {
   return REQUIREMENTS_VERSIONS.indexOf(since) <= REQUIREMENTS_VERSIONS.indexOf(pin);
 }

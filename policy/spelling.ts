@@ -1,6 +1,7 @@
 /**
- * Formats commands and paths of the manual so that they work where the user is: in a checkout, or in a project that has
- * installed the package. Every folder may import this file. It is in `policy/` because the pack is compiled on its own.
+ * Formats commands and documentation paths for messages, so that they work both in a checkout of Palisade and in a
+ * project that has installed the npm package. Code in any folder may import this file. It is in `policy/`, because the
+ * policy pack is compiled on its own.
  */
 
 /**
@@ -21,7 +22,8 @@ export function formatCliCommand(...parts: readonly string[]): string {
 /** Formats a command. `npmRun` is the start of the command line if the command is one of a checkout's npm scripts. */
 function formatCommandWith(npmRun: string, parts: readonly string[]): string {
   const [name, ...args] = parts.join(" ").split(" ");
-  // `init` is always run with npx, because only the package has that command.
+  // `init` is always written with npx, because only the installed npm package, unlike a checkout of Palisade, has that
+  // command.
   if (IS_PACKAGE || name === "init") return ["npx palisade", name, ...args].join(" ");
   return [npmRun, name, ...(args.length === 0 ? [] : ["--", ...args])].join(" ");
 }
@@ -34,7 +36,10 @@ export function formatPipedCliCommand(...parts: readonly string[]): string {
   return formatCommandWith("npm run --silent", parts);
 }
 
-/** Returns the path of a manual page from the user's project folder. `page` is the path from Palisade's root. */
+/**
+ * Returns the path of a documentation page relative to the user's project folder. `page` is its path in Palisade's
+ * repository.
+ */
 export function formatDocsPath(page: string): string {
   return IS_PACKAGE ? `node_modules/palisade/${page}` : page;
 }

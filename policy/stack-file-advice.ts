@@ -93,9 +93,9 @@ export const STACK_FILE_KEYS_BY_COMPONENT: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns advice on how to fix a finding in the stack file. A policy without an entry in `STACK_FILE_ADVICE` gets its
- * own remediation text, followed by the keys of the resource's component, if those are listed. Returns undefined
- * otherwise, and for a resource of the team's own.
+ * Returns advice on how to fix a finding in the stack file: the policy's entry in `STACK_FILE_ADVICE`. If it has none,
+ * the advice is the policy's own remediation text, followed by the stack file keys of the resource's component. Returns
+ * undefined if those keys aren't listed either, or if the team's own code created the resource.
  */
 export function findStackFileAdvice(policy: string, urn: string): string | undefined {
   if (!isFromStackFile(urn)) return undefined;

@@ -1,6 +1,7 @@
 /**
- * Lets a standby environment inherit the suppressions of its primary. A standby runs its primary's program, so it has
- * the same findings, and one entry can be reviewed, renewed and removed for both.
+ * Lets a standby environment, which takes over in a failover, inherit the suppressions of its primary environment. A
+ * standby runs its primary's program and so has the same findings. One entry can thus be reviewed, renewed and removed
+ * for both.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

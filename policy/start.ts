@@ -26,7 +26,8 @@ import {
 export function startPolicyPack(folder: string): void {
   const problems = findLevelsFileProblems(join(folder, "config"), POLICIES);
   if (problems.length > 0) {
-    // The engine is waiting for the server's port. It prints this text instead, and stops before the program runs.
+    // If the pack exits before it reports its server's port, the Pulumi engine prints this text and stops before the
+    // program runs.
     process.stderr.write(`${problems.join("\n")}\n`);
     process.exit(1);
   }
@@ -56,7 +57,10 @@ export function startPolicyPack(folder: string): void {
   });
 }
 
-/** Reads the findings of the deployed stack from the file that `up` provides. Returns undefined in other runs. */
+/**
+ * Reads the findings of the deployed stack from the file that the `up` command provides when a suppression expires
+ * today or has expired. Returns undefined if there is no such file.
+ */
 function readDeployedFindings(): readonly FindingInDeployedStack[] | undefined {
   const file = process.env[DEPLOYED_FINDINGS_ENV_VAR];
   return file ? (JSON.parse(readFileSync(file, "utf8")) as readonly FindingInDeployedStack[]) : undefined;

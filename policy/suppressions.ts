@@ -28,13 +28,16 @@ export interface Suppression {
   /** The pattern of the resources' URNs, "urn:pulumi:<stack>::...", in which `*` matches any text. */
   readonly urn: string;
   /**
-   * The digest of the finding. It is required if the finding has one, such as for a Helm chart or value that was not
-   * checked.
+   * The digest that a finding prints to identify exactly what is accepted, such as the contents of an unchecked Helm
+   * chart or value. It is required if the finding has one.
    */
   readonly digest?: string | undefined;
   readonly reason: string;
   readonly owner: string;
-  /** The dates are days in UTC, such as "2026-11-25". `expires` is the last day on which the suppression applies. */
+  /**
+   * The day on which the suppression was created, in UTC, such as "2026-11-25". `expires` has the same format, and is
+   * the last day on which the suppression applies.
+   */
   readonly created: string;
   readonly expires?: string | undefined;
   /** Declares that the resource is meant to be public permanently. It takes the place of `expires`. */
@@ -43,13 +46,16 @@ export interface Suppression {
   readonly line: number;
   /** Set on the copy of an entry that a standby stack inherits from its primary. */
   readonly inherited?: true;
-  /** The only findings that an expired entry still suppresses. It is set only during `up`. */
+  /**
+   * The findings that the deployed stack already has. It is set only on an expired entry during `up`, and the entry
+   * then suppresses only these findings.
+   */
   readonly deployed?: readonly FindingInDeployedStack[];
 }
 
 /**
- * A finding in the state of the deployed stack. A lost node that awaits its replacement is listed with only its `urn`,
- * which then covers all findings of that node.
+ * A policy finding in the state of the deployed stack. For a control plane node whose instance is lost and awaits
+ * replacement, only `urn` is set, and the record stands for all findings of that node.
  */
 export interface FindingInDeployedStack {
   readonly urn: string;
@@ -71,8 +77,8 @@ interface SuppressibleFinding extends FindingIdentity {
   readonly digest?: string | undefined;
   readonly severity?: PolicyMetadata["severity"];
   /**
-   * The message of a failure. It is omitted for an undecided finding, because a preview knows fewer values than the
-   * state.
+   * The message of a failure, which an expired suppression compares with the deployed finding's message. It is omitted
+   * for an undecided finding, whose message may differ because a preview knows fewer values than the state.
    */
   readonly message?: string | undefined;
 }
@@ -268,8 +274,8 @@ function findEntryProblems(
     const given = [item.id, item.policy].filter((part) => part !== undefined).join(" ");
     problems.push(`id, policy: no rule is ${given}`);
   }
-  // An entry for a whole checklist item stays valid if a later release adds a critical policy to the item. It doesn't
-  // suppress that policy's findings.
+  // A critical policy can't be suppressed. But an entry for a whole checklist item stays valid if a later release adds
+  // a critical policy to that item. The entry then suppresses only the findings of the item's other policies.
   const namesCriticalPolicy = namedPolicies.some(
     ({ severity, since }) =>
       severity === "critical" && (since === DEFAULT_REQUIREMENTS_PIN || namedPolicies.length === 1),
@@ -308,7 +314,8 @@ export function formatUtcDay(moment: Date): string {
 
 /**
  * Returns the suppression that applies to a finding, if any. A critical finding is never suppressed. If `stack` is
- * given, an entry that suppressed a Helm chart before charts had digests applies too.
+ * given, a Helm chart's finding is also matched by an entry without a digest, which was written before chart findings
+ * had digests.
  */
 export function findSuppression(
   suppressions: Suppressions,
@@ -358,8 +365,8 @@ function listMatchingEntries({ entries }: Suppressions, finding: SuppressibleFin
 }
 
 /**
- * Returns the stack's suppressions that match none of its findings. An entry for several stacks (`*`) is returned only
- * if this stack has a resource that the entry names.
+ * Returns the suppressions for this stack that match none of its findings. An entry with `*` in its stack name is
+ * returned only if its URN pattern matches a resource of this stack.
  *
  * @param urns The URNs of all resources of the stack.
  */
@@ -382,9 +389,9 @@ export function listUnusedSuppressions(
 }
 
 /**
- * Returns warnings about suppressions that match nothing, that accept Helm charts without a digest, or that declare a
- * resource public which cannot be. `findings` must be those of all policies. The engine evaluates each policy
- * separately, so only the offline preview and the gate can give these warnings.
+ * Returns warnings about suppressions that match nothing, that accept Helm charts without a digest, or that have
+ * `public: true` for a resource that may not be public. `findings` must be those of all policies, so only the offline
+ * preview and the `gate` command can give these warnings. The Pulumi engine evaluates each policy separately.
  */
 export function listSuppressionWarnings(
   suppressions: Suppressions,

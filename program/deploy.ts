@@ -35,7 +35,10 @@ export { PodRole, type PodRoleArgs } from "../components/kubernetes/pod-role";
 export type { Allowed } from "../config/schema/allow";
 export type { Quota } from "../config/schema/quota-schema";
 
-/** The outputs of the stack. Return them from the program, with any of your own. A policy requires `caFingerprints`. */
+/**
+ * The outputs of the stack. Return them from the program, together with any of your own. A CrossGuard policy requires
+ * that the stack exports `caFingerprints`.
+ */
 export interface ClusterOutputs {
   /** URL of the Kubernetes API, for clients inside the VPC. */
   readonly apiEndpoint: string;
@@ -106,8 +109,8 @@ export interface Cluster extends ApplicationClusterContext {
     /** The Kubernetes provider, which waits until the API answers. */
     readonly provider: pulumi.ProviderResource;
     /**
-     * The component that contains the nodes. When it is deleted in the same run, Pulumi doesn't call the cluster to
-     * delete your resource.
+     * The component that contains the nodes, for Pulumi's `deletedWith` option. If the nodes are deleted in the same
+     * run as your resource, Pulumi doesn't call the cluster to delete the resource.
      */
     readonly deletedWith: pulumi.Resource;
     /** The add-ons that workloads need: CRDs, the StorageClass, admission policies and network policies. */
@@ -166,13 +169,14 @@ async function createCluster(): Promise<Cluster> {
     { providers: { aws: provider } },
   );
 
-  // `recordOutputsUsedInHelmValues` is registered after the environment is created, because the policies compute no digest of
-  // Palisade's own charts.
+  // This transformation records which values of a team's Helm charts are Pulumi outputs, so that policies can leave
+  // them out of a chart's digest. It is registered after the environment is created, because Palisade's own charts need
+  // no digest.
   pulumi.runtime.registerStackTransformation(recordOutputsUsedInHelmValues);
 
   const guard = new DestroyGuard("destroy-guard", { protect: plan.storage.protect, guards: environment });
-  // `ReadyCluster` is protected like the destroy guard. Otherwise a rejected destroy would delete it, and the next run
-  // would create it again.
+  // `ReadyCluster` is protected whenever the destroy guard is. Otherwise a `pulumi destroy` that the guard rejects
+  // would still delete it, and the next run would create it again.
   new ReadyCluster("cluster", { ready: environment.clusterReady }, { protect: plan.storage.protect });
   await stopIfStandbyAwaitsFailover(config, guard);
 
@@ -209,8 +213,9 @@ async function createCluster(): Promise<Cluster> {
       endpoints: plan.endpoints,
       buckets: collectProgramBuckets(provider, plan.account.region),
       deployPermissions: config.account.deployPermissions,
-      // The requirements version is left out for an existing VPC, because the VPC's owner sets the policy of its S3
-      // endpoint.
+      // From `requirements.version` 0.4.0, a `PodRole` permission that the S3 endpoint's policy blocks can be an error
+      // instead of a warning. The version is not passed on for an existing VPC, because there the VPC's owner sets that
+      // policy.
       ...(config.network.vpcId === undefined && { requirements: config.requirements.version }),
       ...selectPodBoundary(config),
     },
@@ -225,8 +230,8 @@ function selectImportedBundle(secrets: ReturnType<typeof loadConfig>["secrets"])
 }
 
 /**
- * Loads and validates the stack's configuration. An invalid one fails with a list of all its problems and no stack
- * trace, because the reader wrote a stack file and not this program.
+ * Loads and validates the stack's configuration. If it is invalid, the error lists all problems and has no stack trace,
+ * because the user has to correct the stack file and not this code.
  */
 function loadStackConfig(): ReturnType<typeof loadConfig> {
   try {

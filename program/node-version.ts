@@ -5,7 +5,10 @@
  */
 import { RunError } from "@pulumi/pulumi/errors";
 
-/** Returns whether a Node.js version can't `require` ES modules, which needs 20.19, or 22.12 and later. */
+/**
+ * Returns whether a Node.js version is too old to `require` ES modules. Node.js can do that from 20.19 within version
+ * 20, and in 22.12 and all later versions.
+ */
 export function isNodeTooOld(version: string): boolean {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   if (major === 20) return minor < 19;

@@ -13,8 +13,9 @@ const TYPE_WITHOUT_OVERRIDE = "aws:s3/bucketObject:BucketObject";
 type Tags = Readonly<Record<string, unknown>>;
 
 /**
- * Returns a resource transformation that leaves out the default tags of `provider` from an S3 object that would have
- * too many tags with them. For a `BucketObject`, which can't leave them out, the transformation throws an error.
+ * Returns a resource transformation that removes the default tags of `provider` from an S3 object if the object would
+ * otherwise have more than 10 tags. For the deprecated `BucketObject`, which can't opt out of default tags, it throws
+ * an error in that case.
  */
 export function limitS3ObjectTags(provider: pulumi.ProviderResource, defaults: Tags): pulumi.ResourceTransformation {
   return ({ type, name, props, opts }) => {

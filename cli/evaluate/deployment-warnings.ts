@@ -10,8 +10,9 @@ import type { StackEvaluation } from "./evaluation";
 import type { PulumiStateForPolicies } from "./evaluator";
 
 /**
- * Adds warnings about missing deploy permissions, another state backend, and sample backup recipients. These don't fail
- * the evaluation, because the team may deploy with a role of its own, and may not have deployed the environment yet.
+ * Adds warnings about missing permissions of the deploy role, a conflicting Pulumi backend, and backup recipients that
+ * are still the sample values. They are only warnings, because the team may deploy with a role of its own, and may not
+ * have deployed the environment yet.
  */
 export function addDeploymentWarnings(
   evaluation: StackEvaluation,
@@ -29,7 +30,7 @@ export function addDeploymentWarnings(
 
 /**
  * Returns a warning for each resource type for which the deploy role has no IAM permissions. Each type gets its own
- * warning, so that a comparison with a baseline can tell new types from known ones.
+ * warning, so that the gate can tell which types are new when it compares the warnings with those of an earlier commit.
  */
 export function describeMissingPermissions(
   config: StackConfig,

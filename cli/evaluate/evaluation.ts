@@ -12,16 +12,20 @@ export interface EvaluationFinding {
   readonly severity: PolicyMetadata["severity"];
   readonly level: PolicyMetadata["level"];
   /**
-   * The requirements version from which this finding is mandatory. Under the stack's older pin, it is only advisory.
+   * The requirements version from which this finding is mandatory. It is set only if the stack's `requirements.version`
+   * is older, which makes the finding advisory.
    */
   readonly deferred?: RequirementsVersion;
   readonly outcome: Exclude<PolicyOutcome, "pass">;
   readonly urn: string;
   readonly message: string;
   readonly remediation: string;
-  /** The digest that a suppression of this finding must name. */
+  /**
+   * The digest of the content that could not be checked, such as a Helm chart. A suppression applies to the finding
+   * only if it names this digest.
+   */
   readonly digest?: string;
-  /** The suppression that applies to the finding. A suppressed finding stays open, but doesn't fail the gate. */
+  /** The suppression that applies to the finding. A suppressed finding is still reported, but doesn't fail the gate. */
   readonly suppression?: FindingSuppression;
   readonly source?: FindingSourceLocation;
 }
@@ -36,8 +40,8 @@ export interface FindingSuppression {
   readonly reason: string;
   readonly owner: string;
   /**
-   * The last day on which the suppression applies, as "YYYY-MM-DD" in UTC. It is missing if the resource is declared
-   * public, which does not expire.
+   * The last day on which the suppression applies, as "YYYY-MM-DD" in UTC. It is missing for a suppression that
+   * declares a resource public on purpose, because that kind of suppression doesn't expire.
    */
   readonly expires?: string;
 }
@@ -58,16 +62,19 @@ export interface PolicySummary {
    */
   readonly outcome: PolicyOutcome | "assumed" | "suppressed" | "not-applicable" | "disabled";
   /**
-   * Set if the policy is mandatory by definition, but only advisory in this environment. It then counts as lowered,
-   * whatever its outcome.
+   * Set if the policy is mandatory by default, but this environment's settings lower it to advisory. Summaries then
+   * count it as lowered, whatever its outcome.
    */
   readonly lowered?: true;
   /**
-   * The version that added the policy, if that is newer than the stack's pin. The policy then only warns, and counts as
-   * deferred, whatever its outcome.
+   * The requirements version that added the policy, if that is newer than the stack's `requirements.version`. The
+   * policy then only warns, and summaries count it as deferred, whatever its outcome.
    */
   readonly deferred?: RequirementsVersion;
-  /** The number of resources that the policy checked. The next four fields count them by outcome. */
+  /**
+   * The number of resources that the policy checked. The next four fields count them by outcome, except that `passed`
+   * is 0 if the policy depends on a network that another team manages.
+   */
   readonly checked: number;
   readonly passed: number;
   readonly failed: number;
@@ -83,11 +90,11 @@ export interface PolicySummary {
 /** The result of evaluating all policies on a stack. */
 export interface StackEvaluation {
   /**
-   * True if no mandatory policy has a failed or undecided finding that isn't suppressed, and at least one policy found
+   * True if every failed or undecided finding of a mandatory policy is suppressed, and at least one policy found
    * resources to check.
    */
   readonly passed: boolean;
-  /** The requirements version that the stack pins. */
+  /** The version of Palisade's requirements that the stack enforces (`requirements.version`). */
   readonly requirements: RequirementsVersion;
   /**
    * The number of policies with each result. `rules` is the total. `fail` and `inconclusive` count only policies that
@@ -141,7 +148,10 @@ export interface PolicyOutcomeCounts {
   readonly passed: number;
   readonly failed: number;
   readonly undecided: number;
-  /** The policies that depend on a network which another team manages. They don't count as passed. */
+  /**
+   * The number of policies that have no findings, but depend on a network that another team manages. They don't count
+   * as passed.
+   */
   readonly assumed: number;
   /** The advisory policies with findings. They don't fail the stack. */
   readonly advice: number;
@@ -152,7 +162,10 @@ export interface PolicyOutcomeCounts {
    * The policies that this environment lowers to advisory or disables. They don't count as passed, whatever they found.
    */
   readonly lowered: number;
-  /** The policies that are newer than the stack's requirements pin. They don't count as passed. */
+  /**
+   * The number of policies that were added after the stack's `requirements.version`, and so only warn. They don't count
+   * as passed.
+   */
   readonly deferred: number;
 }
 

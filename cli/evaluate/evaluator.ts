@@ -83,7 +83,7 @@ interface EvaluationContext extends StateViews {
   readonly pin: StackEvaluation["requirements"];
 }
 
-/** Evaluates one policy, and applies its enforcement level, the suppressions and the requirements pin. */
+/** Evaluates one policy, and applies its enforcement level, the suppressions and the stack's `requirements.version`. */
 function evaluateOnePolicy(definition: PolicyDefinition, context: EvaluationContext): EvaluatedPolicy {
   const { corrected, inputs, stack, suppressions, assumptions, levels, pin } = context;
   const level = getEnforcementLevel(levels, definition);
@@ -117,8 +117,8 @@ function getCachedViews(state: PulumiStateForPolicies): StateViews {
 }
 
 /**
- * Returns the stack view of a state. It is built only once, because policies cache results for each view and share
- * them.
+ * Returns the view of a state that stack policies evaluate. The same object is returned for the same state, because
+ * policies cache and share their analyses by view object.
  */
 export function getPolicyStackViewFromState(state: PulumiStateForPolicies): StackView {
   return getCachedViews(state).stack;
@@ -154,7 +154,8 @@ const isCorrectedBy =
     remedies.some(({ policy }) => policy === name);
 
 /**
- * Remediates a resource as the engine does before it evaluates: each policy receives the output of the previous policy.
+ * Applies the policies' remediations to a resource in order, as Pulumi's engine does before it validates the resource.
+ * Each policy receives the output of the previous policy.
  */
 function remediateResource(
   resource: ResourceView,
@@ -179,7 +180,10 @@ interface EvaluatedPolicy {
   readonly result: PolicySummary;
 }
 
-/** Makes the result and the mandatory findings of a policy advisory, because the policy is newer than the pin. */
+/**
+ * Makes a policy's result and its mandatory findings advisory, for a policy that was added after the stack's
+ * `requirements.version`.
+ */
 function markDeferred(
   { appliesToEveryStack, findings, result }: EvaluatedPolicy,
   { since }: PolicyDefinition,
@@ -284,8 +288,8 @@ function summarizePolicy(
 }
 
 /**
- * Returns whether a failure at this enforcement level stops a deployment ("mandatory") or not ("advisory"). At the
- * level `remediate`, a resource that can't be corrected stops it too.
+ * Returns whether a failure at this enforcement level stops a deployment ("mandatory") or not ("advisory"). The level
+ * `remediate` counts as mandatory, because a failure that can't be corrected stops the deployment.
  */
 function toFindingLevel(level: PolicyEnforcementLevel): PolicySummary["level"] {
   return level === "mandatory" || level === "remediate" ? "mandatory" : "advisory";

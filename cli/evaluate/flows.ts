@@ -29,8 +29,9 @@ export interface ReachableFlow {
   /** What the traffic passes through besides the VPC, sorted, such as "NAT gateway" or "load balancer api". */
   readonly via: readonly string[];
   /**
-   * The addresses of the end outside the VPC, such as "10.200.10.0/24". An entry like "not 10.200.10.8/32" excludes a
-   * part of a wider block. The list is empty if both ends are inside the VPC.
+   * The CIDR blocks of the source or destination that is outside the VPC, such as "10.200.10.0/24". An entry like "not
+   * 10.200.10.8/32" excludes a part of a wider block. The list is empty if both ends are inside the VPC, or if the
+   * outside end is an AWS service.
    */
   readonly addresses: readonly string[];
   /** False if the connection depends on a value that is not known yet. */
@@ -60,7 +61,10 @@ interface TrafficBetweenEnds extends FlowEnds {
   readonly maybe: TrafficSet;
 }
 
-/** Merges the traffic of all pairs that have the same names, the same route and the same outside address. */
+/**
+ * Merges the allowed traffic of the host pairs that have the same source and destination names, the same route, and the
+ * same address outside the VPC.
+ */
 function mergeTrafficByEnds(network: NetworkModel, pairs: readonly HostPair[]): readonly TrafficBetweenEnds[] {
   const trafficByEnds = new Map<string, TrafficBetweenEnds>();
   for (const pair of pairs) {
@@ -106,14 +110,15 @@ function toReachableFlows(network: NetworkModel, pairs: readonly HostPair[]): re
 }
 
 /**
- * Returns the end of a pair that is outside the VPC, if its addresses are known. The addresses of AWS services aren't.
+ * Returns the host of a pair that is outside the VPC. Returns undefined if both hosts are inside, or if the outside one
+ * is an AWS service, whose addresses are unknown.
  */
 function findOutsideEnd({ from, to }: HostPair): ExternalHost | undefined {
   const end = "place" in from ? to : from;
   return "place" in end || end.far.service !== undefined ? undefined : end;
 }
 
-/** Describes the outside addresses of flows that differ only in those addresses. */
+/** Returns the combined CIDR blocks outside the VPC for a group of flows that differ only in their outside address. */
 function describeOutsideAddresses(
   { outside, addresses }: NetworkModel,
   flows: readonly Pick<FlowEnds, "outsider">[],
@@ -163,16 +168,16 @@ function compare(a: string, b: string): number {
 }
 
 /**
- * Describes the `selected` blocks among `all` with as few entries as possible, such as "0.0.0.0/0", "not
- * 203.0.113.0/24". For each address, the narrowest listed block that contains it applies. `all` must be in ascending
- * order.
+ * Describes the `selected` CIDR blocks with as few entries as possible, such as ["0.0.0.0/0", "not 203.0.113.0/24"]. If
+ * several entries contain an address, the narrowest one applies. `all` has both the selected and the unselected blocks,
+ * and must be in ascending order.
  */
 export function summarizeCidrBlocks(
   addresses: IpAddressPartition,
   selected: ReadonlySet<IpEquivalenceClassIndex>,
   all: readonly IpEquivalenceClassIndex[],
 ): readonly string[] {
-  // This stack has the blocks that enclose the current one, with the narrowest last.
+  // The CIDR blocks that enclose the current block, from the widest to the narrowest.
   const enclosing: IpEquivalenceClassIndex[] = [];
   return all.flatMap((kind) => {
     const block = addresses.blockOf(kind);

@@ -15,8 +15,8 @@ export interface PolicyAndCostCoverageGaps extends TypesWithoutPolicies {
   /** The items that may have a fixed fee which the cost estimate leaves out. */
   readonly costs: readonly string[];
   /**
-   * The values that the program reads from outside its stack. Resources that depend on them may be missing. The field
-   * is absent if there are none.
+   * The names of the values that the program reads from outside its stack, which an offline preview can't read.
+   * Resources that depend on them may be missing from the evaluation. The field is absent if there are none.
    */
   readonly values?: readonly string[];
 }

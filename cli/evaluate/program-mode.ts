@@ -61,8 +61,8 @@ export function readProgramLoadSettings(project: string): ProgramLoadSettings {
       `Pulumi.yaml: runtime.options.tsconfig names no file, got ${runtime.tsconfig}; correct or remove it`,
     );
   }
-  // `noCheck` is read here only from plain JSON. A tsconfig with comments is left to the type check, which has the
-  // parser for it.
+  // This function reads `noCheck` only from a tsconfig that is plain JSON. If the file has comments, the type check is
+  // started anyway, and reads `noCheck` with TypeScript's own parser.
   const variable = process.env["PULUMI_NODEJS_TRANSPILE_ONLY"];
   const onlyCompiles = variable
     ? variable === "true"

@@ -58,8 +58,8 @@ export async function recordProgramResourcesOffline(
 const recordingsWithoutIds = new WeakMap<StackFile, Promise<RecordedStack>>();
 
 /**
- * Records the program with unknown resource IDs, without creating keys. All parts of a command that need no IDs share
- * this one recording.
+ * Records the program with unknown resource IDs, without generating private keys. The recording is cached for each
+ * stack file, because a process can run the program only once.
  */
 export function recordResourcesWithUnknownIds(stackFile: StackFile): Promise<RecordedStack> {
   const recording = recordingsWithoutIds.get(stackFile) ?? recordProgramResourcesOffline(stackFile, "unknown");
@@ -68,8 +68,9 @@ export function recordResourcesWithUnknownIds(stackFile: StackFile): Promise<Rec
 }
 
 /**
- * Returns the stack file's configuration with a new, unencrypted secrets bundle in place of an imported one, which
- * can't be decrypted offline. The new bundle needs no age identity and no separate Talos CA, so those keys are removed.
+ * Returns the stack file's configuration with the imported cluster keys replaced, because they can't be decrypted
+ * offline. An imported secrets bundle is replaced by a new, unencrypted one, and its age identity is removed. A
+ * separate Talos CA (`talosAuthority`) is removed too.
  */
 export async function replaceImportedSecretsBundle(
   stackFile: StackFile,

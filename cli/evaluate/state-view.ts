@@ -19,8 +19,8 @@ export function toResourceInputsView(resource: UntypedStateResource): ResourceVi
 }
 
 /**
- * Returns the view of a resource for stack policies: its outputs, with its inputs in place of those that the provider
- * hides.
+ * Returns the view of a resource for stack policies: its outputs merged over its inputs. If an output is missing,
+ * unknown or an unreadable secret, the input is used instead.
  */
 export function toResourceOutputsView(resource: UntypedStateResource): ResourceView {
   const props = mergeInputsAndOutputs(

@@ -1,6 +1,7 @@
 /**
- * Checks the program's types in a second process, in parallel with the policy evaluation. The type check takes several
- * times as long as the evaluation, so its result is reused while the files that it depends on stay the same.
+ * Checks the program's types in a second process, while this process runs the program offline. The type check takes
+ * several times as long as the policy evaluation, so a result without errors is reused while the files that it depends
+ * on stay the same.
  */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -53,7 +54,8 @@ function isReusable(result: TypeCheckResult | undefined): result is TypeCheckRes
  * Runs `evaluate` in parallel with the type check, and returns both results. `types` is undefined if Pulumi checks no
  * types. Throws ExpectedError or ConfigError.
  *
- * @param earlier The type check result of a baseline, which is reused if its files are unchanged.
+ * @param earlier The type check result from the gate's baseline report. It is reused if it has no errors and its files
+ * are unchanged.
  */
 export async function runAlongsideTypeCheck<Result>(
   evaluate: () => Promise<Result>,
@@ -70,8 +72,8 @@ export async function runAlongsideTypeCheck<Result>(
   const typeCheckOutput = runCheck(cancellation.signal);
   const result = await evaluate().catch(async (error: unknown) => {
     if (isPalisadeError(error)) cancel();
-    // Type errors are reported instead of the program's own error. A misspelled name makes the program throw here,
-    // while Pulumi would have stopped at the type error.
+    // If the program has thrown and also has type errors, the type errors are reported instead. A misspelled name, for
+    // example, makes the program throw here, but Pulumi would have stopped at the type error first.
     const output = await typeCheckOutput;
     const { errors } = output instanceof Error ? { errors: [] } : typeCheckResultSchema.parse(JSON.parse(output));
     if (errors.length === 0) throw error;

@@ -1,6 +1,6 @@
 /**
- * Detects Pulumi settings that select a backend other than the state bucket. Palisade's commands use only the state
- * bucket, because following such a setting could point a deployed stack at an empty state.
+ * Detects Pulumi settings that select a backend other than the state bucket. Palisade's commands don't follow those
+ * settings, because another backend could have an empty state for a stack that is already deployed.
  */
 import { PROJECT_FILE_NAME, readProjectFile } from "../../config/read/project-file";
 import type { StackConfig } from "../../config/schema/schema";
@@ -39,8 +39,9 @@ export function warnOfConflictingBackend(config: StackConfig): void {
 }
 
 /**
- * Throws `ExpectedError` if a Pulumi setting selects a backend other than the state bucket. With a requirements pin
- * below 0.4.0 it only prints a warning, because earlier releases ignored these settings.
+ * Throws `ExpectedError` if a Pulumi setting selects a backend other than the state bucket. If the stack's
+ * `requirements.version` is below 0.4.0, it only prints a warning, because earlier Palisade releases ignored these
+ * settings.
  */
 export function rejectConflictingBackend(config: StackConfig): void {
   const problem = describeConflictingBackend(config);

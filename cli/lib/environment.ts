@@ -37,11 +37,11 @@ export function loadEnvironment(selection: EnvironmentSelection): LoadedEnvironm
 }
 
 /**
- * Loads an environment even if its stack file is invalid, and prints the file's problems as a warning. The access,
- * diagnosis and incident commands use this, so that an invalid key that they don't need can't stop them.
+ * Loads an environment even if its stack file is invalid, and prints the file's problems as a warning. The commands for
+ * access, diagnosis and incidents use this, so that an invalid key that they don't need can't stop them.
  *
- * The returned `config` and `plan` throw `ConfigError` when an invalid key is read, so read them before changing
- * anything.
+ * The returned `config` and `plan` throw `ConfigError` when an invalid key is read. So a command must read the values
+ * that it needs before it changes anything.
  */
 export function loadEnvironmentLeniently(selection: EnvironmentSelection): LoadedEnvironment {
   const stackFile = readSelectedStackFile(selection);
@@ -64,8 +64,8 @@ export function readSelectedStackFile({ environment, file }: EnvironmentSelectio
 }
 
 /**
- * Validates a stack file and builds its plan. Throws `ConfigError` with every problem. For a standby, `folder` is where
- * the stack file of its primary is read from.
+ * Validates a stack file and builds its plan. Throws `ConfigError` with every problem. If the environment is a standby,
+ * the stack file of its primary environment is read from `folder`.
  */
 export function validateAndPlanEnvironment(written: StackFile, folder: string = PROJECT_FOLDER): LoadedEnvironment {
   const stackFile = addPrimarySecretPlaceholders(written, folder);

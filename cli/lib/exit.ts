@@ -4,7 +4,7 @@ export { ExpectedError };
 
 /**
  * Returns whether Palisade itself wrote the error's message, in a command or in a Pulumi program
- * (components/palisade-error.ts). Palisade's own messages never quote a secret.
+ * (components/palisade-error.ts). These messages are safe to publish, because they never quote a secret.
  */
 export function isPalisadeError(error: unknown): error is Error {
   return (

@@ -18,7 +18,8 @@ export function readExportedStateFile(file: string): ExportedState {
  */
 export function readStateForPolicies(file: string): PulumiStateForPolicies {
   const state = readExportedStateFile(file);
-  // Only a state file that the offline preview wrote has the field `reads`.
+  // The field `reads` lists what the program read from outside its stack. Only a state file from the offline preview
+  // has it, and a real Pulumi export doesn't.
   const reads: unknown = Reflect.get(state, "reads");
   return { ...selectResourcesForPolicies(state), ...(Array.isArray(reads) && { reads: reads.map(String) }) };
 }

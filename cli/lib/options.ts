@@ -85,8 +85,8 @@ export function resolveStackSource(
 }
 
 /**
- * Creates the throw-away keys for an offline preview. The RSA key takes longest, so another core starts to generate it
- * while the main thread loads the program.
+ * Creates the generator of the temporary private keys that an offline preview uses. It starts the RSA key at once in
+ * the background, because that key takes longest, and the main thread can load the program meanwhile.
  */
 export function prepareThrowAwayKeys(): ThrowAwayKeys {
   const { ThrowAwayKeys: Keys } = require("../offline/throw-away-keys") as typeof import("../offline/throw-away-keys");

@@ -180,8 +180,8 @@ function replaceFolder(target: string, fresh: string, former: string): void {
 }
 
 /**
- * Removes the temporary folders of preview processes that have ended. If such a process left no preview folder in
- * place, the previous preview is restored.
+ * Removes the temporary folders that killed preview processes have left behind. If a process was killed after it had
+ * moved the previous preview's folder aside, that folder is moved back.
  */
 function clearLeftovers(parent: string, environment: string, target: string): void {
   for (const name of readdirSync(parent)) {

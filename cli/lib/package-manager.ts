@@ -5,9 +5,9 @@ import { tryOrUndefined } from "../../pki/attempt";
 import { ExpectedError } from "./exit";
 
 /**
- * The packages that pnpm must hoist, because Pulumi looks for its SDK, and a program looks for the providers' SDKs, in
- * the project's own node_modules. Listing them in package.json instead would install second copies as soon as an
- * upgrade of Palisade moves to other versions.
+ * The packages that pnpm must hoist into the project's own node_modules, because Pulumi looks for its SDK there, and
+ * the program for the providers' SDKs. They aren't listed in the project's package.json instead, because an upgrade of
+ * Palisade to newer versions of them would then install second copies.
  */
 export const PNPM_HOISTED_PACKAGES = ["@pulumi/*", "@types/node", "typescript"];
 export const PNPM_SETTINGS_FILE = "pnpm-workspace.yaml";
@@ -36,8 +36,9 @@ export function findPnpmInstall(project: string): PnpmInstall | undefined {
 }
 
 /**
- * Returns the project's pnpm installation if Pulumi would not find its SDK there, and otherwise undefined. The problem
- * is easy to miss, because pnpm's wrapper script for a command hides it.
+ * Returns the project's pnpm installation if `@pulumi/pulumi` isn't hoisted to where Pulumi looks for it, and otherwise
+ * undefined. The check looks at the folders directly, because a command that is started by pnpm's wrapper script finds
+ * the package anyway.
  */
 export function findPnpmInstallWithoutPulumiSdk(project: string): PnpmInstall | undefined {
   const isVisible = listFolderAndAncestors(project).some((folder) =>

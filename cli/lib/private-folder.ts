@@ -28,8 +28,8 @@ export function writePrivateFolder(folder: string, files: Readonly<Record<string
   try {
     checkTarget(folder, target);
     fresh = mkdtempSync(join(dirname(target), `.${basename(target)}.`));
-    // `mkdtempSync` creates the folder with mode 0700. A disk that stores no permissions reports another mode, and
-    // chmod would fail or do nothing there.
+    // This detects a disk that stores no file permissions: `mkdtempSync` creates the folder with mode 0700, but such a
+    // disk reports another mode. A chmod wouldn't help, because it would fail or do nothing there.
     if (isAccessibleToOtherUsers(statSync(fresh)))
       throw createFolderError(folder, DISK_LACKS_FILE_MODES_MESSAGE, DISK_LACKS_FILE_MODES_ADVICE);
     for (const [name, text] of Object.entries(files)) {
@@ -74,8 +74,8 @@ function checkTarget(folder: string, target: string): void {
   if (isSameFile(status, statSync(resolveFromUserFolder("."), { throwIfNoEntry: false }))) {
     throw createFolderError(folder, "is your current folder, which would be replaced", NEW_FOLDER_FIX);
   }
-  // A mount point is rejected before anything is written. If it is a memory file system, the user doesn't want keys in
-  // a temporary folder on the parent's disk.
+  // A mount point is rejected before anything is written, because the files are first written to a temporary folder on
+  // the parent's disk. A user who has mounted a memory file system doesn't want keys on that disk.
   if (parentStatus !== undefined && parentStatus.dev !== status.dev)
     throw createFolderError(folder, "is a mount point", MOUNT_POINT_FIX);
 }

@@ -15,8 +15,8 @@ export function resolveProgramPath(): string {
 }
 
 /**
- * Returns Palisade's version from its package.json, which is beside the source files in a checkout, and one folder
- * above the compiled files in the package.
+ * Returns Palisade's version from its package.json. That file is beside the source files in a checkout of Palisade, and
+ * one folder above the compiled files in the installed npm package.
  */
 export function readPalisadeVersion(): string {
   const folder = existsSync(join(PALISADE_ROOT, "package.json")) ? PALISADE_ROOT : dirname(PALISADE_ROOT);

@@ -31,9 +31,9 @@ export async function runGit(
 }
 
 /**
- * Returns a label for the checked-out commit, such as "commit 1a2b3c4", or undefined outside a repository.
- * `PALISADE_COMMIT` takes precedence: a workflow sets it to the pull request's head, because GitHub checks out a merge
- * commit that the pull request doesn't show.
+ * Returns a label for the checked-out commit, such as "commit 1a2b3c4", or undefined outside a repository. The variable
+ * `PALISADE_COMMIT` overrides the commit. A GitHub workflow sets it to the pull request's head, because GitHub checks
+ * out a merge commit that the pull request doesn't show.
  */
 export async function describeCurrentCommit(folder: string): Promise<string | undefined> {
   const commitOverride = process.env["PALISADE_COMMIT"] ?? "";

@@ -12,12 +12,14 @@ const UNFINISHED_MESSAGE =
   "palisade: stopped before the command was done, because it waited for a value that never came. This is a bug in Palisade; please report it.\n";
 
 /**
- * Runs a command that sets `process.exitCode` itself, and reports its errors. Node exits early with code 0 if only
- * promises are left that never settle, so any exit before the command is done gets at least exit code 2.
+ * Runs a command that sets `process.exitCode` itself, and reports its errors. If the process exits before the command
+ * is done, the exit code is at least 2. Otherwise, a command that waits for a promise that never settles would look
+ * successful, because Node then exits with code 0.
  */
 export function runCommand(command: () => Promise<unknown>): void {
   process.exitCode = ExitCode.noResult;
-  // This call removes the early error handler of guard.cjs, which has reported errors until now.
+  // This call removes the handler that guard.cjs installed to report errors during startup, because this function
+  // reports errors from now on.
   (globalThis as { palisadeStarted?: () => void }).palisadeStarted?.();
   const ending = { done: false, failed: false };
   process.on("exit", (code) => {
@@ -114,7 +116,8 @@ function exitOnSignals(): void {
 
 function reportError(error: unknown): void {
   process.exitCode = ExitCode.noResult;
-  // An AWS SDK error gets here if its caller expected no failure, and is explained like any other failed AWS call.
+  // An AWS SDK error that the command didn't catch is explained with its cause and a fix, like any other failed AWS
+  // call.
   const action = findFailedIamAction(error);
   if (action !== undefined) {
     const { cause, next } = diagnoseAwsFailure(action, error);
@@ -128,8 +131,9 @@ function reportError(error: unknown): void {
 }
 
 /**
- * Returns the text to append to a bug's message: its stack trace if PALISADE_DEBUG is set, or else a hint to set that
- * variable. Stack traces make a preview slower, so they are only recorded on request.
+ * Returns the text to append to the message of an unexpected error: its stack trace if PALISADE_DEBUG is set.
+ * Otherwise, a TypeError, RangeError or ReferenceError gets a hint to set that variable. Stack traces are only recorded
+ * on request, because they make a preview slower.
  */
 function describeBugLocation(error: unknown): string {
   if (!(error instanceof Error) || !/^(?:Type|Range|Reference)?Error$/.test(error.name)) return "";

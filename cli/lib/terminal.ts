@@ -16,8 +16,8 @@ export const OUTPUT_COLUMNS =
     ? Math.max(MIN_OUTPUT_COLUMNS, process.stdout.columns ?? MIN_OUTPUT_COLUMNS)
     : MIN_OUTPUT_COLUMNS;
 
-// Colours are used on terminals that support them, or if FORCE_COLOR is set. picocolors' own detection would also use
-// them wherever CI is set.
+// Colours are used on terminals that support them, or if FORCE_COLOR is set, but never if NO_COLOR is set. picocolors'
+// own detection isn't used, because it would also turn colours on wherever the variable CI is set.
 const { NO_COLOR, FORCE_COLOR, TERM } = process.env;
 const coloured = !NO_COLOR && (Boolean(FORCE_COLOR) || (process.stdout.isTTY === true && TERM !== "dumb"));
 /** The functions that colour text. They return the text unchanged if colours are off. */

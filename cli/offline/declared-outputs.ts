@@ -1,10 +1,10 @@
 /**
- * Mocks the outputs of AWS resource types that have no model in model/aws, so that a program can pass an address or an
- * ARN to another resource in an offline preview. The type declarations of the provider's SDK list the outputs of each
- * type.
+ * Mocks the outputs of the AWS resource types that model/aws doesn't describe, so that a program can pass an address or
+ * an ARN to another resource in an offline preview. The names of the outputs are read from the type declarations of the
+ * provider's SDK.
  *
- * Optional inputs stay unset, because AWS chooses their defaults, and a policy must not mistake a mock value for a
- * default.
+ * Outputs that are also optional inputs generally stay unset, because AWS chooses their defaults, and a policy must not
+ * mistake a mock value for a default.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -71,8 +71,9 @@ function readDeclaredOutputs(file: string): DeclaredOutputs {
 const CREDENTIAL_OUTPUT = /secret|password|token|privateKey/i;
 
 /**
- * Returns mock outputs for a resource whose type has no model. For some AWS types they include an `id`. A Kubernetes
- * object gets only its metadata with a generated name, and the types of other providers get no outputs.
+ * Returns mock outputs for a resource whose type model/aws doesn't describe. For some AWS types they include an `id`. A
+ * Kubernetes object gets only its metadata, with a generated name if it has none. The types of other providers get no
+ * outputs.
  */
 export function mockDeclaredOutputs(type: string, resource: MockResourceOutputContext): PropertyMap {
   const [, service, kind] = /^aws:([a-z0-9]+)\/(\w+):/.exec(type) ?? [];

@@ -2,14 +2,20 @@
 
 import type { PropertyMap, StateResource } from "../../model/state";
 
-/** A resource as the offline preview records it. It has the listed fields even if they are empty. */
+/**
+ * A resource as the offline preview records it. Unlike in an exported state, its `custom` flag, inputs, outputs and
+ * dependencies are always present, even if they are empty.
+ */
 export type RecordedResource = StateResource &
   Required<Pick<StateResource, "custom" | "inputs" | "outputs" | "dependencies" | "propertyDependencies">>;
 
 /** The resources of a stack, in the format of `pulumi stack export`. */
 export interface StackExport {
   readonly version: 3;
-  /** The names of what the program reads from outside its stack. This field isn't part of Pulumi's format. */
+  /**
+   * The names of the provider functions, stack references and existing resources that the program reads, which an
+   * offline preview can only mock or leave unknown. This field isn't part of Pulumi's format.
+   */
   readonly reads?: readonly string[];
   readonly deployment: {
     readonly manifest: { readonly time: string; readonly magic: string; readonly version: string };

@@ -1,7 +1,8 @@
 /**
  * Loads the Pulumi SDK without its slowest modules. The SDK normally loads TypeScript, most of npm, gRPC and the
- * Automation API, which takes a sixth of the gate's time, although few programs need them offline. So while the SDK
- * loads, proxies replace those modules in `require.cache`, and each proxy loads the real module on first use.
+ * Automation API. That takes a sixth of the `gate` command's run time, although few programs need these modules
+ * offline. So while the SDK loads, proxies replace them in `require.cache`, and each proxy loads the real module on
+ * first use.
  */
 import Module from "node:module";
 
@@ -20,8 +21,8 @@ export function loadPulumiSdkLazily(): void {
   );
   let isLoading = true;
   for (const file of files) {
-    // While the SDK loads, it only re-exports functions of these modules, so it gets wrappers that load the module when
-    // they are called.
+    // While the SDK is loading, reading an export returns a wrapper function that loads the real module only when it is
+    // called. This works because at that time the SDK only re-exports functions of these modules.
     const read = (key: string): unknown =>
       isLoading ? (...args: readonly unknown[]) => require(file)[key](...args) : require(file)[key];
     const exports = new Proxy({}, { get: (_, key: string) => key === "__esModule" || read(key) });

@@ -1,6 +1,7 @@
 /**
  * Tracks what a program reads from outside its stack: provider functions, stack references and existing resources. An
- * offline preview can't perform these reads, so each gets its result from the project's mock file, or is unknown.
+ * offline preview can't perform these reads, so each gets its result from the project's mock file or from a built-in
+ * mock, or is unknown.
  */
 import { isDeepStrictEqual } from "node:util";
 import { formatMockedReadName, getMockFileName, type OfflineMock } from "../../config/read/mock-file";
@@ -22,8 +23,9 @@ export class ExternalReadMocker {
   /** The types of the resources whose unknown outputs kept an `apply` from running. */
   readonly skipped = new Set<string>();
   /**
-   * The tokens of the functions that the program calls and that need an AWS account. Calls by Palisade's own components
-   * aren't listed.
+   * The tokens of the provider functions that the team's program calls, and for which model/aws has a built-in mock
+   * result, such as `getAmi`. These calls are reported as reads, because the real result comes from AWS. Calls by
+   * Palisade's own components aren't listed.
    */
   readonly lookups = new Set<string>();
   readonly #mocks: readonly OfflineMock[];
@@ -44,8 +46,9 @@ export class ExternalReadMocker {
   }
 
   /**
-   * Returns the outputs of the first mock that has this name and whose arguments are all among `readArgs`. The read is
-   * added to the list, unless it has no mock and `hasBuiltInResult` is true.
+   * Returns the outputs of the project's first mock for the read `name` whose arguments all match `readArgs`, or
+   * undefined if there is none. It also records the read for `list`, unless there is no mock and `hasBuiltInResult` is
+   * true.
    */
   find(name: string, readArgs: PropertyMap = {}, hasBuiltInResult = false): PropertyMap | undefined {
     const matchesArgument = ([key, value]: [string, unknown]) =>
@@ -59,12 +62,12 @@ export class ExternalReadMocker {
   }
 
   /**
-   * Returns the result of a call of a provider function or a resource method. The outputs of a mock add to or override
-   * `builtIn`, which is Palisade's own mock result.
+   * Returns the result of a call of a provider function or a resource method. The outputs from the project's mock file
+   * add to or override `builtIn`, which is Palisade's own mock result.
    *
-   * With neither of them, each field is unknown, and the result as a whole has the SDK's marker for unknown values. The
-   * engine's own flag for unknown results isn't used, because it would give an awaited call undefined fields, which
-   * policies would mistake for unset inputs.
+   * If there is no mock of either kind, each field of the result is unknown, and the result itself has the SDK's marker
+   * for unknown values. The engine's flag for unknown results isn't used, because an awaited call would then return
+   * undefined fields, which policies would mistake for unset inputs.
    */
   call(token: string, args: PropertyMap, builtIn?: PropertyMap): PropertyMap {
     if (builtIn !== undefined) return { ...builtIn, ...this.find(token, args, !this.lookups.has(token)) };
@@ -72,7 +75,10 @@ export class ExternalReadMocker {
     return this.find(token, args) ?? { ...Object.fromEntries(fields), __pulumiUnknown: true };
   }
 
-  /** Marks each string in `inputs` as unknown that the program has built from an unknown field. */
+  /**
+   * Returns `inputs` with Pulumi's marker for unknown values in place of each string into which the program has
+   * inserted an unknown value, which shows as text such as "[object Object]".
+   */
   restoreUnknowns(inputs: PropertyMap): PropertyMap {
     if (this.#names.size === 0) return inputs;
     return JSON.parse(JSON.stringify(inputs), (_, value: unknown) =>

@@ -148,7 +148,7 @@ interface RegisterResponse {
   getUnknown(): false;
 }
 
-/** The part of a protobuf `Struct` that the SDK uses in a response. */
+/** The only method of a protobuf `Struct` that the SDK calls on the monitor's response. */
 interface ProtoStruct {
   toJavaScript(): PropertyMap;
 }
@@ -176,8 +176,8 @@ class RecordingMonitor {
   private readonly keys: ThrowAwayKeys;
   private readonly turns = new OrderedResults();
   /**
-   * The resources that the program only reads, by URN. Those from `.get()` aren't recorded, because their settings are
-   * unknown.
+   * The resources that the program only reads, by URN: stack references and resources from `.get()`. Those from
+   * `.get()` aren't added to `resources`, because their settings are unknown offline.
    */
   private readonly external = new Map<string, Pick<RecordedResource, "id" | "outputs">>();
   /** The transforms of each resource, by URN. The resource's own transforms come before those of its ancestors. */
@@ -311,8 +311,8 @@ class RecordingMonitor {
   getDeploymentInfo(_request: object, callback: Callback<resourceProto.DeploymentInfo>): void {
     const feature = resourceProto.ResourceMonitorFeature;
     const info = new resourceProto.DeploymentInfo();
-    // The feature "output values" is left out, because the SDK would then wrap the inputs, while state files have the
-    // plain wire format with marked secrets.
+    // The feature "output values" isn't announced, because the SDK would then wrap inputs in output objects. The
+    // recording needs them as state files have them: as plain values with marked secrets.
     info.setSupportedfeaturesList([
       feature.RESOURCE_MONITOR_FEATURE_SECRETS,
       feature.RESOURCE_MONITOR_FEATURE_RESOURCE_REFERENCES,
@@ -347,8 +347,9 @@ class RecordingMonitor {
     const parent = request.getParent();
     if (this.byUrn.has(urn)) this.fail(`duplicate resource URN '${urn}'; give every resource a name of its own`);
     const inputs = this.reads.restoreUnknowns(readProtobufStruct(request.getObject()));
-    // The children of a remote component are missing offline, because a plugin creates them. The Kubernetes provider's
-    // components are an exception, because the policies understand them.
+    // The outputs of a remote component are unknown or mocked, because the plugin that would create its children
+    // doesn't run offline. The Kubernetes provider's components aren't treated this way, because the policies evaluate
+    // them without their children.
     const isOpaque = request.getRemote() && !type.startsWith("kubernetes:");
     const listManaged = (urns: readonly string[]) => urns.filter((dependency) => !this.external.has(dependency)).sort();
     const custom = request.getCustom();
@@ -460,8 +461,8 @@ function toOptionalList(
 }
 
 /**
- * A recorded registration that still needs its response. `later` resolves to the outputs that a mock provider computes
- * asynchronously, such as keys, and `answer` builds the response from them.
+ * A resource registration that has been recorded, but not answered yet. `later` resolves to the outputs that a mock
+ * provider computes asynchronously, such as keys, and `answer` builds the response from those outputs.
  */
 interface Registration {
   readonly answer: (later: PropertyMap) => RegisterResponse;
@@ -516,7 +517,8 @@ class OrderedResults {
       await new Promise((resolve) => setImmediate(resolve));
       return settled;
     });
-    // A rejection reaches the caller through `turn`, and must not stop the later calls.
+    // Rejections are ignored here, so that a failure doesn't stop the later calls. The caller still gets the rejection
+    // through `turn`.
     value.catch(() => {});
     this.last = turn.catch(() => {});
     return turn;
@@ -524,9 +526,9 @@ class OrderedResults {
 }
 
 /**
- * Awaits `run`, and rejects with its error or with the first unhandled rejection. A promise that is rejected inside the
- * SDK, by a failed registration or an `apply` that throws, is an error of the recorded program. Once this function has
- * settled, that first rejection can't cause any further ones.
+ * Awaits `run`, and rejects with its error or with the first unhandled rejection. An unhandled rejection counts as an
+ * error of the recorded program, because it comes from a failed registration or an `apply` that throws. The function
+ * settles only after the rejections that follow from the first one have been caught too.
  */
 async function withRejectionsReported(run: () => Promise<void>): Promise<void> {
   let failed: (error: unknown) => void = () => {};
@@ -539,8 +541,9 @@ async function withRejectionsReported(run: () => Promise<void>): Promise<void> {
   try {
     await Promise.race([run(), rejection]);
   } finally {
-    // The listener stays for one more turn of the event loop, because Node.js reports rejections after the microtask
-    // queue is empty. Everything that depends on a failed value fails in the same turn.
+    // The listener is removed only after one more turn of the event loop, because Node.js reports unhandled rejections
+    // after the microtask queue is empty. One turn is enough, because everything that depends on a failed value fails
+    // in the same turn.
     await new Promise((resolve) => setImmediate(resolve));
     process.off("unhandledRejection", failed);
   }

@@ -22,11 +22,14 @@ import { SDK_OVERRIDES } from "./sdk-overrides";
 interface SdkPatchOptions {
   /** Whether to keep the position in the source code that creates each resource. */
   readonly callSites?: boolean;
-  /** Receives the types of the resources that an unknown value comes from, for each `apply` that doesn't run on it. */
+  /**
+   * Called for each `apply` callback that is skipped because its value is unknown. It receives the types of the
+   * resources that the value comes from.
+   */
   readonly onSkip?: (types: readonly string[]) => void;
   /**
-   * Receives the token of each function that the program calls, and that is mocked only as far as Palisade's components
-   * need it.
+   * Called with the function's token when the team's program calls a provider function that model/aws mocks, such as
+   * `getAmi`. That mock has only the fields that Palisade's own components need.
    */
   readonly onLookup?: (token: string) => void;
 }
@@ -38,8 +41,8 @@ export async function runWithPatchedSdk<T>(
   work: () => Promise<T>,
   { callSites, onSkip, onLookup }: SdkPatchOptions = {},
 ): Promise<T> {
-  // `debuggablePromise` and `stackTrace` are internal to the SDK. The module is loaded with `require`, because an
-  // `import` would be a copy that the SDK doesn't call.
+  // `debuggablePromise` and `stackTrace` are internal to the SDK. The `debuggable` module is loaded with `require`,
+  // because `import` would return a copy of its exports, and patching the copy wouldn't affect the SDK.
   const restores = [
     replaceProperty(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
     replaceProperty(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
@@ -90,9 +93,9 @@ function watchApplies(onSkip: NonNullable<SdkPatchOptions["onSkip"]>): () => voi
 }
 
 /**
- * Wraps `runtime.invoke` or `runtime.invokeOutput`, so that `onLookup` is called when the program itself calls a
- * function that model/aws mocks. The fields that such a mock lacks stay unset, because unknown values would stop
- * programs that ran with Palisade 0.3.0.
+ * Wraps `runtime.invoke` or `runtime.invokeOutput`, so that `onLookup` is called when the team's program, and not a
+ * component of Palisade, calls a provider function that model/aws mocks. The call's result isn't changed: fields that
+ * the mock lacks stay undefined, because making them unknown would break programs that worked with Palisade 0.3.0.
  */
 function watchLookups(name: "invoke" | "invokeOutput", onLookup: NonNullable<SdkPatchOptions["onLookup"]>): () => void {
   const invoke = pulumi.runtime[name];
@@ -129,7 +132,8 @@ function findProgramLine(): readonly { uri: string; line: number; column: number
   for (const site of listCallSites(50)) {
     const file = site.getFileName() ?? "";
     if (!isAbsolute(file) || file.includes("node_modules")) continue;
-    // A TypeScript file without a source map is one of Palisade's own, because cli/loader.cjs gives those no map.
+    // Frames in Palisade's own code are skipped. They are recognized as TypeScript files without a source map, because
+    // cli/loader.cjs compiles Palisade's files without one.
     const map = findSourceMap(file);
     if (map === undefined && file.endsWith(".ts")) continue;
     const at = { lineNumber: site.getLineNumber() ?? 1, columnNumber: site.getColumnNumber() ?? 1 };

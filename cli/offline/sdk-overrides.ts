@@ -52,8 +52,8 @@ const MISSING_OUTPUTS: SdkOverride = {
 
 /**
  * Puts a proxy into the prototype chain of `pulumi.unknown`, so that an element or a field of an awaited unknown value
- * is unknown too, instead of undefined. Symbols and the members of `Object` are excepted, and so are `then`, `toJSON`
- * and names that start with `__`, from which the SDK detects the kind of a value.
+ * is unknown too, instead of undefined. Symbols and the members of `Object` behave as usual. So do `then`, `toJSON` and
+ * names that start with `__`, because the SDK reads them to detect the kind of a value.
  */
 const UNKNOWN_FIELDS: SdkOverride = {
   owner: Object.getPrototypeOf(pulumi.unknown),

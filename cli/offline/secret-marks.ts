@@ -22,9 +22,9 @@ export function unwrapSecrets(value: PropertyValue): PropertyValue {
 }
 
 /**
- * The secret properties that aren't redacted. Pulumi treats user data as a secret, but anyone who may describe an
- * instance can read it, so policies must see it in the written file too. The only tokens in a recording's user data
- * were created for that run.
+ * The secret properties that aren't redacted in the recorded state. Pulumi treats user data as a secret, but anyone who
+ * may describe an instance can read it, so policies must be able to check it in the written state file too. This leaks
+ * nothing, because the tokens in a recording's user data were generated only for that offline run.
  */
 const UNREDACTED_PROPERTIES: ReadonlySet<string> = new Set(["userData", "userDataBase64"]);
 
@@ -62,8 +62,8 @@ function redactValue(value: PropertyValue): PropertyValue {
 }
 
 /**
- * Returns whether a value is or contains a secret. Callers skip the other values, which are the majority, because
- * copying them all would take as much memory as the state.
+ * Returns whether a value is or contains a secret. Callers use it to avoid copying the many values without secrets,
+ * because the copies would take as much memory as the state itself.
  */
 function containsSecret(value: PropertyMap | readonly PropertyValue[]): boolean {
   if (isSecret(value)) return true;

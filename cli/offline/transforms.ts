@@ -105,8 +105,9 @@ export async function applyResourceTransforms(
 }
 
 /**
- * Returns a request's inputs as transforms get them, with secret values, unknown values and values with dependencies as
- * outputs. Before Pulumi 3.278, a resource without transforms of its own had those as plain values.
+ * Returns a request's inputs in the form that the engine passes to transforms: secret values, unknown values and values
+ * with dependencies are wrapped as outputs. This follows Pulumi 3.278 and later. Earlier versions passed plain values
+ * for a resource without transforms of its own.
  */
 function wrapInputsAsOutputs(request: proto.RegisterResourceRequest): PropertyMap {
   const inputs = JSON.parse(JSON.stringify(readProtobufStruct(request.getObject())), (_, value) => {

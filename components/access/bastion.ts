@@ -18,8 +18,8 @@ export interface BastionArgs {
   /** ARN of the KMS key that encrypts EBS volumes. */
   readonly volumesKeyArn: pulumi.Input<string>;
   /**
-   * Resources that must exist before the bastion, because its SSM agent needs them when it starts. An agent that can't
-   * register waits longer and longer before it tries again.
+   * Resources that must exist before the bastion, because its SSM agent needs them when it starts. If the agent's first
+   * registration fails, it retries with ever longer delays.
    */
   readonly after: readonly pulumi.Resource[];
   /** Tags for every resource: `plan.tags`. */
@@ -44,9 +44,9 @@ export class Bastion extends Component {
     const { bastion } = args;
     const ami = resolveAmiId(bastion.image, undefined, { parent: this });
     const createInstance = (suffix: string, zoneKey: string, otherZoneKey = zoneKey): ec2.Instance => {
-      // In a zone that is marked unavailable, EC2 may be unable to change or create an instance, and the Kubernetes
-      // provider would wait for it. So an existing bastion there stays as it is, and a terminated one is created in the
-      // other zone.
+      // If `account.unavailableZone` names the bastion's zone, an existing instance keeps its AMI, type and subnet, and
+      // a terminated one is created in the other zone. EC2 may be unable to change or create an instance in the
+      // unavailable zone, and the Kubernetes provider, which depends on the bastion, would wait for it.
       const isUnavailable = zoneKey === bastion.unavailableZoneKey;
       const tags = tagged(args.tags, bastion.name + suffix, { "palisade:role": "bastion" });
       return new ec2.Instance(

@@ -24,13 +24,14 @@ export interface KubernetesAccessArgs {
 }
 
 /**
- * A kubeconfig with a `system:masters` client certificate that is valid for a day, for programs that need one without a
- * credential plugin. `Environment` doesn't create it, because it puts an administrator's key into the state.
+ * A kubeconfig with a `system:masters` client certificate that is valid for a day, for programs that need a kubeconfig
+ * without a credential plugin. `Environment` doesn't create this component, because the component puts an
+ * administrator's key into the state.
  *
  * The TLS provider's own early renewal does nothing under Pulumi (pulumi/pulumi-tls#39). Instead, the current 12-hour
  * period is part of the certificate's subject, so a new period causes a new request and a new certificate. The key is
  * replaced in each period too, and the certificate is a secret in the state. So a leaked key is useless a day later,
- * even to someone who reads the state that later runs write.
+ * even to someone who can read later versions of the state.
  */
 export class KubernetesAccess extends Component {
   /** The kubeconfig, as a secret output. */
@@ -42,7 +43,8 @@ export class KubernetesAccess extends Component {
     const key = new tls.PrivateKey(
       name,
       { algorithm: "ECDSA", ecdsaCurve: "P256" },
-      // Pulumi before 3.215 ignores `replacementTrigger` and would keep the key, so Pulumi.yaml requires that version.
+      // `replacementTrigger` replaces the key in each renewal period. Pulumi before 3.215 ignores this option and would
+      // keep the key, so Pulumi.yaml requires at least 3.215.
       this.child({ replacementTrigger: period }),
     );
     const request = new tls.CertRequest(

@@ -14,8 +14,8 @@ export interface RolesArgs {
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /**
-   * Whether to set Pulumi's `protect` option on the service-linked role. A KMS key policy that names a deleted role
-   * doesn't work for a new role of the same name.
+   * Whether to set Pulumi's `protect` option on the service-linked role. The role must not be deleted and recreated,
+   * because a KMS key policy that names the deleted role doesn't apply to a new role of the same name.
    */
   readonly protect: boolean;
 }

@@ -11,7 +11,10 @@ import type { BaseInfrastructure } from "../foundation";
 export interface LambdaFunctionSettings {
   /** The Lambda function's archive, which contains the bundled code as `index.js`. */
   readonly code: pulumi.asset.Archive;
-  /** IDs of the subnets in the management tier, one per zone. */
+  /**
+   * IDs of the Lambda function's subnets, one per zone: the provisioning subnets for the `reconcile` function, and the
+   * management tier's subnets for the others.
+   */
   readonly subnetIds: readonly pulumi.Input<string>[];
   readonly securityGroupId: pulumi.Input<string>;
   readonly roleArn: pulumi.Input<string>;

@@ -20,8 +20,8 @@ export interface ScheduledLambdaJobArgs extends LambdaFunctionSettings {
   /** ARN of the SNS topic for the job's alarm. If it is undefined, the job has no alarm. */
   readonly alarmTopicArn: pulumi.Input<string> | undefined;
   /**
-   * Resources that the job's schedule and alarm wait for, because a `rate()` schedule first fires when it is created,
-   * and missing data can raise the alarm.
+   * Resources that must exist before the job's schedule and alarm are created. Otherwise, the job would run too early,
+   * because a `rate()` schedule first fires when it is created, and the alarm could fire because of missing data.
    */
   readonly after?: readonly pulumi.Resource[];
 }
@@ -77,8 +77,9 @@ export class ScheduledLambdaJob extends Component {
         threshold: 0,
         period: HOUR_SECONDS,
         alarmActions: topics,
-        // Lambda's `Errors` metric is 0 or 1 for each run. So a minimum above 0, or no data, means that no run
-        // succeeded in that hour.
+        // Without `overdueHours`, the alarm fires after any failed run. With it, the alarm fires if no run has
+        // succeeded for that many hours. Lambda's `Errors` metric is 0 or 1 for each run, so a minimum above 0, or no
+        // data, means that no run succeeded in an hour.
         ...(overdueHours === undefined
           ? { statistic: "Maximum", evaluationPeriods: 1, treatMissingData: "notBreaching" }
           : {

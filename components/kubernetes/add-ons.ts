@@ -17,16 +17,16 @@ export interface AddOnsArgs {
   /** The Kubernetes provider for the cluster, which is registered once the API answers. */
   readonly provider: pulumi.ProviderResource;
   /**
-   * The component that contains the nodes. When it is deleted, the add-ons count as deleted too, without a call to the
-   * Kubernetes API. It must be a component, because the add-ons would be replaced together with a custom resource that
-   * they name in `deletedWith`.
+   * The component that contains the nodes, which is the add-ons' `deletedWith` option. When it is deleted, Pulumi drops
+   * the add-ons without a call to the Kubernetes API. It must be a component, because replacing a custom resource that
+   * is named in `deletedWith` would replace the add-ons too.
    */
   readonly nodes: pulumi.ComponentResource;
 }
 
 /**
  * The add-ons that a team's workloads must wait for: admission and network policies, and the add-ons that provide CRDs
- * or volumes. Each of these waits for its own dependencies.
+ * or volumes. Their own dependencies needn't be listed, because each add-on already waits for those.
  */
 const WORKLOAD_PREREQUISITES = [
   "admission",
@@ -123,9 +123,10 @@ class ClusterObject extends pulumi.CustomResource {
 const MIN_RELEASE_TIMEOUT_SECONDS = 900;
 
 /**
- * Returns a chart's Helm values with a digest of the chart and the values added as `global.palisadeDigest`. A Pulumi
- * refresh merges the cluster's values over the state's, so it misses a key that a restored release lacks, but it does
- * see a different digest. The digest goes into `global`, because charts with a strict schema still allow any key there.
+ * Returns a chart's Helm values with `global.palisadeDigest` added, which is a digest of the chart and its values. The
+ * digest lets Pulumi notice that a release was restored with other values. `pulumi refresh` merges the cluster's values
+ * over those in the state, so it would miss a key that the restored release lacks. The digest goes into `global`,
+ * because charts with a strict schema still allow any key there.
  */
 export function addDigestToChartValues({ chart, values }: Pick<HelmReleasePlan, "chart" | "values">): ChartValues {
   const digest = createHash("sha256").update(chart.digest).update(JSON.stringify(values)).digest("hex");
@@ -160,7 +161,10 @@ export interface ClusterWithAddOns extends Pick<NodeComponents, "controlPlane" |
   readonly addOns: AddOns;
 }
 
-/** Creates the add-ons as soon as it is known which Kubernetes version the API servers will run after this run. */
+/**
+ * Creates the add-ons. Their plan depends on the Kubernetes version that the API servers will run after this `pulumi
+ * up`, so the result is a promise if that version isn't known yet.
+ */
 export function createAddOns(
   nodes: NodeComponents | Promise<NodeComponents>,
   { provider }: KubernetesProvider,

@@ -27,8 +27,8 @@ export interface ApplicationNamespaceArgs {
   readonly allow?: Readonly<Record<string, Allowed>>;
   /**
    * The resource quota, which limits all pods of the namespace together.
-   * @default 8 CPUs, 16Gi of memory, 200Gi of storage and 50 pods. From the requirements 0.4.0 on, also 50Gi of
-   * ephemeral storage and 300 objects of each counted kind
+   * @default 8 CPUs, 16Gi of memory, 200Gi of storage and 50 pods. If `requirements.version` is 0.4.0 or later, also
+   * 50Gi of ephemeral storage and 300 objects of each counted kind
    */
   readonly quota?: Partial<Quota>;
   /**
@@ -37,8 +37,9 @@ export interface ApplicationNamespaceArgs {
    */
   readonly podSecurity?: "restricted" | "privileged";
   /**
-   * Lets the namespace's routes use the gateway, so that clients outside the cluster can reach its applications. With
-   * two gateways, list the ones to use: the namespace is on the public gateway only if the list names it.
+   * Lets the namespace's routes use the gateway, so that clients outside the cluster can reach its applications. If the
+   * cluster has both an internal and a public gateway, list the ones to use. The namespace can then use the public
+   * gateway only if the list includes `"public"`.
    * @default `false`
    */
   readonly reachable?: boolean | readonly ("internal" | "public")[];
@@ -46,8 +47,8 @@ export interface ApplicationNamespaceArgs {
    * The only host names that the namespace's routes may use. No other namespace may use them, unless it lists them too.
    * Each name must be served by one of the namespace's gateways. A name without a dot is a subdomain of those gateways'
    * domains.
-   * @default the namespace's own name is reserved. Below the requirements 0.4.0, its routes may also use any name that
-   * no other namespace has
+   * @default the subdomain with the namespace's own name is reserved for it. If `requirements.version` is below 0.4.0,
+   * its routes may also use any name that no other namespace has
    */
   readonly hostnames?: readonly string[];
 }
@@ -80,8 +81,8 @@ export class ApplicationNamespace extends Component {
     const options = { name, ...settings, allow: allow.value };
     const problems = validateNamespaceOptions(options, surroundings);
     if (problems !== undefined) throw new PalisadeError(problems);
-    // `to: "internet"` in an isolated cluster is only a warning, because before `to: "aws"` existed, it was how pods of
-    // such a cluster reached the VPC's endpoints.
+    // A rule with `to: "internet"` in an isolated cluster gets a warning instead of an error. Before `to: "aws"`
+    // existed, programs used such a rule to let pods reach the VPC's endpoints.
     const lacksInternet =
       surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet");
     const warnings = [

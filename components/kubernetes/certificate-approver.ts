@@ -17,8 +17,8 @@ const HEALTH_ADDRESS = { host: "127.0.0.1", port: 8081 } as const;
 
 /**
  * Deploys the controller that approves the serving certificates of kubelets. Its pods run on the host network, because
- * they start before there is a pod network. The upstream chart has no setting for that, so its few objects are defined
- * here.
+ * they start before there is a pod network. The upstream Helm chart has no setting for the host network, so this
+ * component defines the few Kubernetes objects itself.
  */
 export class CertificateApprover extends Component {
   readonly deployment: Deployment;
@@ -45,8 +45,8 @@ export class CertificateApprover extends Component {
   }
 
   /**
-   * Creates the ClusterRole and binding that let the approver approve kubelet serving certificates. The API server
-   * rejects its approval for any other signer.
+   * Creates the ClusterRole and binding that let the approver approve CSRs. The permission covers only the signer
+   * `kubernetes.io/kubelet-serving`, so the API server rejects an approval for any other signer.
    */
   private createApprovalRbac(): readonly pulumi.Resource[] {
     const { name } = this.plan;

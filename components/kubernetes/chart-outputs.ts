@@ -6,9 +6,9 @@ const HELM_TYPES = ["kubernetes:helm.sh/v3:Release", "kubernetes:helm.sh/v4:Char
 type ValuePath = readonly string[];
 
 /**
- * A component that records which values of a team's Helm chart are Pulumi outputs, as every secret is. The engine gives
- * CrossGuard policies only the resolved values, and they must leave outputs out of a chart's digest
- * (policy/kubernetes/helm-render.ts).
+ * A component that records which values of a team's Helm chart are Pulumi outputs, which includes all secrets. Policies
+ * need this list to leave those values out of the chart's digest (policy/kubernetes/helm-render.ts). They can't find
+ * out themselves, because the engine gives them only the resolved values.
  */
 class ChartOutputs extends Component {
   constructor(name: string, paths: readonly ValuePath[], opts: pulumi.ComponentResourceOptions) {
@@ -28,8 +28,8 @@ export function recordOutputsUsedInHelmValues({
   opts,
 }: pulumi.ResourceTransformationArgs): undefined {
   if (!HELM_TYPES.includes(type) || opts.id !== undefined || opts.urn !== undefined) return;
-  // The provider merges `valueYamlFiles` into the values. So if one of the files is an output, any value may be a
-  // secret, and the root path is recorded.
+  // If one of the `valueYamlFiles` is an output, all values count as outputs, which is recorded as the empty path. The
+  // provider merges these files into the values, so any value may then be a secret.
   const hasOutputFile = [props["valueYamlFiles"]].flat().some(isOutput);
   const paths = hasOutputFile ? [[]] : listOutputPaths(props["values"], []);
   const { parent } = opts;

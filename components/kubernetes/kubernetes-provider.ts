@@ -12,8 +12,8 @@ import { withFallbackIfUnknown } from "../when-resolved";
 export interface KubernetesProviderArgs {
   readonly environment: string;
   /**
-   * Path of the file that starts Palisade's CLI, relative to the project's folder. The default is its path in a
-   * checkout.
+   * Path of the file that starts Palisade's CLI, relative to the project's folder. The kubeconfig's credential plugin
+   * runs this file. The default is `cli/start.mjs`, its path in a checkout of Palisade.
    */
   readonly commands?: string;
   readonly cluster: string;
@@ -21,9 +21,9 @@ export interface KubernetesProviderArgs {
   /** PEM certificate of the cluster's CA. */
   readonly authority: pulumi.Output<string>;
   /**
-   * ID of the VPC. While it is unknown, as in the first preview, the provider gets a kubeconfig that reaches no
-   * cluster. An imported CA is already known by then, so the provider would otherwise run the credential command again
-   * for every object, and fail each time.
+   * ID of the VPC, which shows whether the cluster can exist yet. While the ID is unknown, as in the first preview, the
+   * provider gets a kubeconfig that reaches no cluster. Without this, an imported CA would already give a complete
+   * kubeconfig, and the provider would run its credential command for every object, and fail each time.
    */
   readonly vpcId?: pulumi.Output<string>;
   /**
@@ -38,13 +38,12 @@ export interface KubernetesProviderArgs {
 }
 
 /**
- * The Pulumi provider for all Kubernetes objects. The provider looks for the cluster only once, when it is registered,
- * and a cluster that it doesn't find stays unreachable for the whole run. So it is registered only when the API
- * answers.
+ * The Pulumi provider for all Kubernetes objects. It is registered only once the Kubernetes API answers, because it
+ * looks for the cluster only at registration, and otherwise treats the cluster as unreachable for the whole run.
  *
- * The settings for clusters that are gone (`deleteUnreachable`, `skipUpdateUnreachable`) and for objects that already
- * exist (`upsertExistingObjects`) are left out instead of set to false, because only then do the environment variables
- * that set them for one run work.
+ * The settings `deleteUnreachable`, `skipUpdateUnreachable` and `upsertExistingObjects` are left unset instead of
+ * false, so that their environment variables can turn them on for one run. They are for a cluster that is gone, and for
+ * objects that already exist.
  */
 export class KubernetesProvider extends Component {
   readonly provider: Provider;
@@ -80,8 +79,8 @@ export class KubernetesProvider extends Component {
 }
 
 /**
- * Waits until an output has a value, without recording a dependency in the state. A recorded dependency would differ
- * from those of a preview, which can't wait.
+ * Waits until an output has a value, without recording a dependency in the state. A preview can't wait for the output,
+ * so a dependency here would make an update's dependencies differ from its preview's.
  */
 function waitForOutput(output: pulumi.Output<unknown>): Promise<void> {
   return new Promise((resolve) => {

@@ -20,7 +20,7 @@ import type { ApplicationClusterContext } from "./application-home";
 export interface PodRoleArgs {
   /** The cluster that `deploy()` returned. */
   readonly cluster: ApplicationClusterContext;
-  /** The namespace of the pods. It must already exist, so name its component in `dependsOn`. */
+  /** The namespace of the pods. It must already exist, so list the component that creates it in `dependsOn`. */
   readonly namespace: string;
   /** Name of the service account that the component creates. Pods set it as `serviceAccountName`. */
   readonly serviceAccount: string;
@@ -54,8 +54,8 @@ export class PodRole extends Component {
   /** ARN of the role. It is known in a preview. */
   readonly roleArn: string;
   /**
-   * The `env`, `volumes` and `volumeMounts` with which a pod assumes the role. Before Kubernetes 1.36, add them to each
-   * pod that uses the role.
+   * The `env`, `volumes` and `volumeMounts` with which a pod assumes the role. On Kubernetes versions before 1.36, add
+   * them to each pod that uses the role.
    */
   readonly identity: PodAwsIdentity;
 
@@ -76,7 +76,8 @@ export class PodRole extends Component {
       const entries = isSecret ? [] : adviseStackFileYamlForPodRole(text, cluster.applications);
       throw createPulumiRunError([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
     };
-    // An IAM policy that contains no output is validated at once, before the role is registered.
+    // An IAM policy that contains no Pulumi output is validated at once, so that an invalid one fails before the role
+    // is registered.
     if (isFreeOfOutputs(policy)) validatePolicy(policy, false);
     const awsOptions = this.child({ provider: cluster.aws });
     const role = new iam.Role(
@@ -120,8 +121,8 @@ export class PodRole extends Component {
     // The service account's API token isn't mounted, because pods get a separate token for AWS. Only programs that call
     // the Kubernetes API need the API token.
     const account = { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false };
-    // The service account waits for the role's ConfigMap, because pending pods are admitted as soon as the service
-    // account exists, and they get their role only at admission.
+    // The service account is created after the ConfigMap that names its IAM role. Pending pods are admitted as soon as
+    // the service account exists, and a pod gets its role only at admission.
     createKubernetesObjects(name, [account], pulumi.mergeOptions(kubernetesOptions, { dependsOn: [...settings] }));
     const warnings = document.apply(async (resolvedPolicy) => {
       const messages = findPodRoleWarnings(

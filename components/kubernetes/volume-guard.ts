@@ -3,16 +3,16 @@ import type * as pulumi from "@pulumi/pulumi";
 import { Component } from "../component";
 
 export interface VolumeGuardArgs {
-  /** Name of the Lambda function that looks for remaining volumes. */
+  /** Name of the Lambda function that looks for the remaining EBS volumes of PVCs. */
   readonly functionName: pulumi.Input<string>;
-  /** The resources that must not be deleted while volumes remain. */
+  /** The resources that must not be deleted while EBS volumes of PVCs remain. */
   readonly guards: readonly pulumi.Resource[];
 }
 
 /**
- * Stops `pulumi destroy` while volumes that Kubernetes created for PVCs remain, because those volumes aren't in the
- * stack. This resource is deleted before the cluster, and its deletion invokes a Lambda function that fails if there
- * are any. So the destroy names the volumes, and stops while the cluster still runs.
+ * Stops `pulumi destroy` while EBS volumes that Kubernetes created for PVCs remain, because the stack doesn't own those
+ * volumes and would leave them behind. This resource is deleted before the cluster. Its deletion invokes a Lambda
+ * function, which fails with a list of the remaining volumes, so the destroy stops while the cluster still runs.
  */
 export class VolumeGuard extends Component {
   constructor(name: string, { functionName, guards }: VolumeGuardArgs, opts?: pulumi.ComponentResourceOptions) {

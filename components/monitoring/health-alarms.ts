@@ -17,8 +17,8 @@ export interface HealthAlarmsArgs {
   readonly web?: readonly WebLoadBalancer[];
   readonly topicArn: pulumi.Input<string>;
   /**
-   * Resources that the alarms are created after and deleted before, so that neither a first `up` nor a destroy raises
-   * an alarm.
+   * The resources that the alarms depend on. The alarms are created after them and deleted before them, so that neither
+   * a first `up` nor a destroy raises an alarm.
    */
   readonly after: readonly pulumi.Resource[];
 }
@@ -27,9 +27,8 @@ type AlarmDescription = Pick<HealthAlarm, "key" | "text" | "runbook">;
 type AlarmCondition = Omit<cloudwatch.MetricAlarmArgs, "name" | "alarmDescription" | "alarmActions" | "tags">;
 
 /**
- * The settings of the `FailedChecks` alarm, which also fires when the health check stops reporting. It has fewer
- * evaluation periods than the other health alarms, because CloudWatch looks back some more periods before it treats
- * data as missing.
+ * The settings of the `FailedChecks` alarm, which also fires when the health check stops reporting. It has only two
+ * evaluation periods, because CloudWatch looks back over a few additional periods before it treats data as missing.
  */
 const HEARTBEAT_CONDITION = { evaluationPeriods: 2, ...buildMissingDataAlarmArgs(10) } as const;
 
@@ -100,8 +99,8 @@ export class HealthAlarms extends Component {
         dimensions: { CertificateArn: alarm.certificateArn },
         comparisonOperator: "LessThanThreshold",
         threshold: alarm.days,
-        // ACM publishes `DaysToExpiry` twice a day, and stops when the certificate has expired. Missing data is
-        // ignored, so that the alarm stays raised then.
+        // The period is one day, because ACM publishes `DaysToExpiry` only twice a day. Missing data is ignored, so
+        // that the alarm stays raised when ACM stops publishing the metric for an expired certificate.
         period: 86_400,
         evaluationPeriods: 1,
         treatMissingData: "ignore",

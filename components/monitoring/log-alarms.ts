@@ -8,7 +8,8 @@ export interface LogAlarmsArgs {
   readonly alarms: readonly LogAlarmPlan[];
   readonly topicArn: pulumi.Input<string>;
   /**
-   * The resources that send the logs. The alarm on missing logs depends on them, so that it exists only while they do.
+   * The resources that send the logs. The alarm on missing logs depends on these resources, so that it is created after
+   * them and deleted before them.
    */
   readonly sources?: readonly pulumi.Resource[];
   readonly tags: Readonly<Record<string, string>>;
@@ -25,7 +26,10 @@ const NO_EVENT_CONDITION = {
   ...buildMissingDataAlarmArgs(60),
 } as const;
 
-/** CloudWatch alarms on the number of events that reach a log group. CloudWatch publishes that metric by itself. */
+/**
+ * CloudWatch alarms on the number of events that reach a log group. They need no metric filter, because CloudWatch
+ * publishes `IncomingLogEvents` by itself.
+ */
 export class LogAlarms extends Component {
   constructor(
     name: string,

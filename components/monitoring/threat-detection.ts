@@ -7,16 +7,15 @@ export interface ThreatDetectionArgs {
 }
 
 /**
- * Enables GuardDuty for the account in the home region. A GuardDuty detector has no name, and AWS rejects a second one
- * in the same account and region.
+ * Enables GuardDuty for the account in the home region. Only one environment in each account and region can use this
+ * component, because AWS rejects a second GuardDuty detector.
  */
 export class ThreatDetection extends Component {
   constructor(name: string, args: ThreatDetectionArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:ThreatDetection", name, opts);
     new guardduty.Detector(
       name,
-      // `findingPublishingFrequency` is how often GuardDuty reports an ongoing threat again. AWS's default is six
-      // hours.
+      // GuardDuty reports an ongoing threat again every 15 minutes, instead of AWS's default of every six hours.
       { enable: true, findingPublishingFrequency: "FIFTEEN_MINUTES", tags: tagged(args.tags, name) },
       this.child(),
     );

@@ -4,7 +4,10 @@ import type { AuditPlan } from "../../model/monitoring/audit";
 import { Component, tagged } from "../component";
 
 export interface TrailArgs {
-  /** The plan of the environment's own trail. An existing trail is only referenced, and doesn't use this component. */
+  /**
+   * The plan of the environment's own CloudTrail trail. An environment that relies on an existing trail doesn't create
+   * this component.
+   */
   readonly trail: Extract<AuditPlan["trail"], { readonly mode: "own" }>;
   /**
    * Name of the audit bucket, as an output that resolves once the bucket policy is in place. CloudTrail checks at
@@ -27,8 +30,8 @@ export interface TrailArgs {
 }
 
 /**
- * The environment's CloudTrail trail. It covers all regions, has log file validation, and records management events and
- * the S3 object events of the backups and of its own files.
+ * The environment's CloudTrail trail, which covers all regions and has log file validation. It records management
+ * events, and S3 object events for the backups and for the trail's own log files.
  */
 export class Trail extends Component {
   /** ARN of the trail. */

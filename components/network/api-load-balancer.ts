@@ -61,7 +61,7 @@ export class ApiLoadBalancer extends Component {
         port: plan.port,
         preserveClientIp: String(plan.preserveClientIp),
         // Open connections are closed after the deregistration delay, because Kubernetes watches never end by
-        // themselves. A node is deregistered before it leaves etcd.
+        // themselves, and would stay on a node that is deregistered in order to leave etcd.
         connectionTermination: true,
         deregistrationDelay: 30,
         // The health check uses TCP instead of HTTPS on /readyz. Anonymous requests are disabled, so the API server
@@ -77,8 +77,8 @@ export class ApiLoadBalancer extends Component {
       },
       this.child(),
     );
-    // This empty list makes the targets wait for their subnets, because an output carries the resources that it is
-    // derived from as dependencies.
+    // The list is empty, but it is derived from the subnet IDs. Pulumi treats the resources behind an output as
+    // dependencies, so the target group attachments wait for the subnets.
     const dependsOn = pulumi.output(args.targetSubnetIds).apply((): pulumi.Resource[] => []);
     for (const target of args.targets) {
       // Each node is registered by its planned IP address. The `reconcile` Lambda function registers the address again

@@ -15,8 +15,8 @@ export interface DnsArgs {
 }
 
 /**
- * The private Route 53 hosted zone, and the Kubernetes API's record in it. The plan fixes the API's name, so nothing
- * that uses the name has to wait for the load balancer.
+ * The Kubernetes API's DNS record, and its private Route 53 hosted zone unless the stack file names an existing zone.
+ * The API's DNS name is known from the plan, so resources that use the name don't have to wait for the load balancer.
  */
 export class Dns extends Component {
   /** ID of the Route 53 hosted zone that contains the API's record. */

@@ -19,7 +19,7 @@ export interface NetworkAclsArgs {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** Creates one network ACL for each subnet tier. Each ACL covers the tier's subnets in all zones. */
+/** Creates the planned network ACLs. Each ACL covers the subnets of one tier in all zones. */
 export class NetworkAcls extends Component {
   constructor(name: string, args: NetworkAclsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:NetworkAcls", name, opts);
@@ -46,8 +46,8 @@ export class NetworkAcls extends Component {
   }
 
   /**
-   * Creates one rule of a network ACL. Each rule is a separate resource, so that a change to one network changes one
-   * rule, and a preview shows which.
+   * Creates one rule of a network ACL. Each rule is a separate resource, so that a preview shows exactly which rules a
+   * changed CIDR block affects.
    */
   private createRule(plan: NetworkAclPlan, entry: NetworkAclEntry, acl: ec2.NetworkAcl): void {
     new ec2.NetworkAclRule(

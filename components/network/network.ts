@@ -49,7 +49,7 @@ export class Network extends Component {
   readonly provisioningSubnetIds: readonly pulumi.Output<string>[];
   /**
    * The internet gateway, for the `dependsOn` of internet-facing load balancers, which AWS rejects in a VPC without
-   * one. The list is empty in an isolated network.
+   * one. The list is empty if the network is isolated or sends its outgoing traffic through a transit gateway.
    */
   readonly internetGateway: readonly ec2.InternetGateway[];
   /** ID of the S3 gateway endpoint's prefix list. Security group rules refer to it, because S3's addresses change. */
@@ -177,8 +177,8 @@ export class Network extends Component {
   }
 
   /**
-   * Returns the tags that mark a subnet for the load balancers that the AWS cloud controller manager creates for
-   * Services. They go into the same subnets as the Kubernetes API's load balancers.
+   * Returns the tags by which the AWS cloud controller manager chooses subnets for the load balancers of Kubernetes
+   * Services. Only the public and endpoints tiers, which also have the Kubernetes API's load balancers, get these tags.
    */
   private buildLoadBalancerTags({ segment }: SubnetPlan): Readonly<Record<string, string>> {
     const role = BALANCER_ROLES[segment];

@@ -27,14 +27,14 @@ export interface SecurityGroupsArgs {
 }
 
 /**
- * The roles whose security groups get the cluster's tags. The AWS cloud controller manager opens these groups for the
- * load balancers that it creates.
+ * The node roles, whose security groups get `clusterTags`. The AWS cloud controller manager adds rules to these groups
+ * for the load balancers that it creates.
  */
 const NODE_ROLES: readonly SecurityGroupOwner[] = ["control-plane", "worker"];
 
 /**
- * Creates one security group for each role, and one rule resource for each flow and peer. No rule is inline, because
- * inline rules and rule resources overwrite each other.
+ * Creates one security group for each role, such as `worker`, and a separate resource for each of its rules. No rule is
+ * inline, because inline rules and rule resources overwrite each other.
  */
 export class SecurityGroups extends Component {
   private readonly groups: ReadonlyMap<SecurityGroupOwner, ec2.SecurityGroup>;
@@ -57,7 +57,9 @@ export class SecurityGroups extends Component {
     return group.id;
   }
 
-  /** Returns the security group ID of each destination inside the VPC, by the destination's name. */
+  /**
+   * Returns the security group ID of each entry of `network.destinations` that is inside the VPC, by the entry's name.
+   */
   listDestinations(): Readonly<Record<string, { readonly securityGroupId: pulumi.Output<string> }>> {
     return Object.fromEntries(
       [...this.groups]

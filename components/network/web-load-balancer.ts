@@ -45,17 +45,17 @@ export class WebLoadBalancer extends Component {
         targetType: "instance",
         protocol: "TCP",
         port: applications.gatewayPort,
-        // The client's IP address isn't preserved, but arrives in the PROXY protocol header. So nodes accept packets
-        // only from the load balancer's subnet tier, and not from any address.
+        // The client's IP address arrives in the PROXY protocol header instead of as the packets' source address. This
+        // lets nodes accept packets only from the load balancer's subnets, and not from any address.
         preserveClientIp: "false",
         proxyProtocolV2: true,
         deregistrationDelay: GATEWAY_TARGET_GROUP_SETTINGS.deregistrationDelay,
         healthCheck: { ...GATEWAY_TARGET_GROUP_SETTINGS.healthCheck, port: String(applications.gatewayPort) },
         tags,
       },
-      // The target group depends on the load balancer. A change of the gateway's exposure renames both, and the
-      // provider deletes each before it replaces it. AWS rejects the deletion of a target group until the load
-      // balancer's replacement has deleted its listener.
+      // The target group depends on the load balancer, because a change of the gateway's exposure renames both, and the
+      // provider deletes each before it replaces it. The load balancer must be replaced first, because AWS doesn't
+      // delete a target group that a listener still uses.
       this.child({ dependsOn: [balancer] }),
     );
     createTcpListener(name, { balancer, port: plan.port, targets, tags }, this.child());
@@ -70,8 +70,8 @@ export class WebLoadBalancer extends Component {
   }
 
   /**
-   * Creates the Route 53 alias records of the gateway's names. The AWS provider changes a simple record to a weighted
-   * one, and back, in one transaction.
+   * Creates the Route 53 alias records of the gateway's DNS names. Simple and weighted records use the same Pulumi
+   * resource, because the AWS provider changes one kind to the other in a single transaction.
    */
   private createRecords(
     { names, dnsRecord, recordSetId, overwritesRecords }: GatewayPlan,

@@ -1,6 +1,6 @@
 /**
- * Determines the keys and CAs that nodes get in this run, by applying each `revoke`, key rotation and renewal to the
- * cluster's original secrets bundle.
+ * Determines the keys and CAs that nodes get in this run. It starts from the cluster's original secrets bundle, and
+ * applies key rotations, the renewal of CAs, and the Talos CA that the `revoke` command installed.
  */
 import { X509Certificate } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
@@ -25,13 +25,22 @@ import { TalosSecrets } from "./talos-secrets";
 
 /** The Talos CA from the stack's configuration, and what the running cluster reports about its keys. */
 export interface TalosCaInputs {
-  /** The output of `revoke --print-authority`, which contains the Talos CA and the join tokens. */
+  /**
+   * The value of the secret setting `talosAuthority`: the Talos CA and join tokens that `revoke --print-authority`
+   * prints.
+   */
   readonly text?: pulumi.Output<string>;
   /** The fingerprint of the Talos CA that the running cluster has. */
   readonly running?: string | Promise<string | undefined>;
-  /** Digests of the running cluster's other keys, without which a new node could not join etcd or read Secrets. */
+  /**
+   * Digests of the running cluster's keys, by their path in the secrets bundle. They are compared with the stack's
+   * keys, because a new node with other keys could not join etcd or read Secrets.
+   */
   readonly runningKeys?: Promise<SecretDigestsByPath | undefined>;
-  /** Whether the cluster's CAs may have been renewed. */
+  /**
+   * Whether the running cluster's CA certificates may have been renewed, so that they can differ from the stack's
+   * certificates although the keys are the same.
+   */
   readonly wasRenewed?: Promise<boolean>;
 }
 
@@ -73,16 +82,16 @@ export function createClusterKeys(
     .all([pulumi.all(generations), text, running, runningKeys, wasRenewed])
     .apply(async ([bundles, revoked, fingerprint, digests = {}, isRenewed]) => {
       const selected = await buildActiveSecretsBundle(cluster, bundles, revoked);
-      // The bundle is validated at the current time instead of `now`, because the TLS provider may have created a CA
-      // since `now`.
+      // The bundle is validated against the current time instead of the earlier `now`, because a CA that the TLS
+      // provider created during this run was not yet valid at `now`.
       if (hasKeySettings)
         await requireValidSecretsBundle("keys", parseSecretsBundle(renderBundle(selected), new Date()));
       assertKeysMatchRunningCluster(selected, fingerprint, digests, hasKeySettings || isRenewed === true);
       return selected;
     });
   const trusted = bundle.apply((keys) => joinTrustedCaCertificates(keys, "k8s"));
-  // A preview of the rotation stage `accept` doesn't know the new CA yet but must reach the cluster, so it falls back
-  // to the CA that issues certificates.
+  // A preview of the rotation stage `accept` must connect to the cluster, but the new CA is still unknown. So the
+  // preview trusts only the CA that currently issues certificates.
   const previewableCa =
     pulumi.runtime.isDryRun() && isUnused
       ? withFallbackIfUnknown(trusted, planned(generations[issuing], "issuing keys").certs.k8s.crt)
@@ -91,8 +100,9 @@ export function createClusterKeys(
 }
 
 /**
- * Builds the secrets bundle that nodes get from all generations of keys, according to the rotation stage, the renewal
- * date and the last `revoke`. `revoked` is the value of the `talosAuthority` setting, or an empty string.
+ * Builds the secrets bundle that nodes get. The rotation stage selects which generations of keys issue certificates and
+ * which are trusted, and the renewal date and the last `revoke` command are then applied to them. `revoked` is the
+ * value of the `talosAuthority` setting, or an empty string.
  */
 export async function buildActiveSecretsBundle(
   { keys, kubeSpan }: Pick<ClusterPlan, "keys" | "kubeSpan">,
@@ -126,8 +136,8 @@ export async function buildActiveSecretsBundle(
 const REVOKED_PATHS = ["trustdinfo.token", "certs.os.key"];
 
 /**
- * Throws an error unless the running cluster issues certificates with keys of this bundle. With other keys, new nodes
- * would trust a revoked CA again, or could not join the cluster.
+ * Throws an error unless the keys that the running cluster uses are among the keys that this bundle trusts. Otherwise
+ * new nodes would trust a revoked CA again, or could not join the cluster.
  */
 export function assertKeysMatchRunningCluster(
   bundle: SecretsBundle,

@@ -26,16 +26,17 @@ export interface ControlPlaneArgs {
   /** ARN of the KMS key that encrypts EBS volumes. */
   readonly volumesKeyArn: pulumi.Input<string>;
   /**
-   * The stored machine configuration of each node, by identity. It must exist before the node's instance. A value can
-   * also be a function that stores the configuration once the previous node's update is over, and returns the resources
-   * that the instance waits for.
+   * The resource that stores each node's machine configuration, by identity. It must exist before the node's instance.
+   * A value can also be a function, which stores the configuration after the previous node's update and returns the
+   * resources that the instance must wait for.
    */
   readonly configs: Readonly<
     Record<string, pulumi.Resource | ((after: readonly NodeUpdateDependency[]) => readonly NodeUpdateDependency[])>
   >;
   /**
    * Digests of the machine configurations, by identity. A changed digest replaces the instance, because Talos is
-   * configured only when it starts.
+   * configured only when it starts. The exceptions are a node that is held back, and a single node that is changed in
+   * place.
    */
   readonly digests?: Readonly<Record<string, string>>;
   /** Tags for every resource: `plan.tags`. */
@@ -56,8 +57,8 @@ export interface RollingUpdateControls {
   /** The order in which nodes are updated, by identity. Defaults to the plan's order. */
   readonly order?: readonly string[];
   /**
-   * Whether the cluster's only control plane node is changed in place. That node is never replaced, and takes a new
-   * machine configuration, instance type and volume in place.
+   * Whether the cluster's only control plane node is changed in place. If true, the node gets a new machine
+   * configuration, instance type or volume size without a replacement, and changes that would replace it are ignored.
    */
   readonly inPlace?: boolean;
   /** The resources that the first control plane node waits for. */
@@ -67,8 +68,8 @@ export interface RollingUpdateControls {
   /** Returns the digest of the machine configuration that a control plane node runs now. */
   running?(identity: string): string | undefined;
   /**
-   * Returns the dependency for everything that changes after this node. It covers the node's instance and, in a running
-   * cluster, the node becoming a voting etcd member.
+   * Returns what the next step of the rolling update must depend on: this node's instance and, in a running cluster,
+   * the wait until this node is a healthy etcd member.
    */
   after(identity: string, instance: pulumi.Resource): NodeUpdateDependency;
 }
@@ -80,7 +81,10 @@ const DIGEST_TAG_PATH = `tags["${CONFIGURATION_DIGEST_TAG}"]`;
 
 const UNGUARDED_UPDATE: RollingUpdateControls = { held: new Set(), after: (_, instance) => instance };
 
-/** The instance inputs that can change while the instance runs. A change to any other input replaces or stops it. */
+/**
+ * The instance inputs that are still applied to a node that must be neither replaced nor stopped. Changes to all other
+ * inputs are treated as disruptive.
+ */
 const CHANGED_IN_PLACE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
 
 /**
@@ -95,7 +99,10 @@ export class ControlPlane extends Component {
   readonly instances: readonly ec2.Instance[];
   /** The dependencies for resources that must change after the control plane nodes, such as workers. */
   readonly changed: readonly NodeUpdateDependency[];
-  /** Descriptions of the planned changes that were not applied, because this run holds their nodes back. */
+  /**
+   * Descriptions of the planned changes that were not applied, because this run must neither replace nor stop their
+   * nodes.
+   */
   readonly heldChanges: pulumi.Output<string[]>[] = [];
 
   constructor(name: string, args: ControlPlaneArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -116,8 +123,8 @@ export class ControlPlane extends Component {
       const networkInterface = this.createNetworkInterface(node, args, before);
       const config = planned(args.configs[node.identity], `machine configuration of control plane ${node.identity}`);
       const configured = typeof config === "function" ? config(before) : [config];
-      // A node without an instance in an unavailable zone is skipped, because EC2 would fail to create it, and workers
-      // and add-ons would wait for that.
+      // A node in an unavailable zone is skipped if it has no instance, because EC2 would fail to create one, and that
+      // would block the workers and add-ons.
       if (node.isUnavailable && args.turns?.isAbsent?.(node.identity)) continue;
       const instance = this.createInstance(node, networkInterface, args, shared, [...before, ...configured]);
       instances[node.identity] = instance;
@@ -242,16 +249,20 @@ function selectChangeOptions(
   const running = args.turns?.running?.(node.identity);
   return {
     ...(isHeld(node, args) ? { ignoreChanges: [...disruptive, DIGEST_TAG_PATH] } : {}),
-    // The digest tag also triggers a replacement, because a run in which the `reconcile` Lambda function doesn't answer
-    // drops `replacementTrigger`, but keeps the tag.
+    // A changed digest tag also replaces the instance, as a fallback for `replacementTrigger`. A run that gets no
+    // answer from the `reconcile` Lambda function removes the trigger from the state, but keeps the tag.
     ...(running === undefined ? {} : { replaceOnChanges: [DIGEST_TAG_PATH] }),
-    // The Pulumi engine replaces nothing when a `replacementTrigger` appears or disappears, so stacks of older releases
-    // keep their instances.
+    // A changed digest of the machine configuration replaces the instance, so a node that is held back keeps the digest
+    // that it runs. The Pulumi engine replaces nothing when a `replacementTrigger` appears or disappears, so stacks of
+    // older releases, which had no trigger, keep their instances.
     ...omitUndefined({ replacementTrigger: isHeld(node, args) ? running : args.digests?.[node.identity] }),
   };
 }
 
-/** Describes the planned changes that a control plane node doesn't get, because this run holds it back. */
+/**
+ * Describes the planned changes that a control plane node doesn't get, because this run must neither replace nor stop
+ * it.
+ */
 function describeHeldNodeChanges(
   { identity, zoneKey }: ControlPlaneNodePlan,
   instance: ec2.Instance,
@@ -266,8 +277,8 @@ function describeHeldNodeChanges(
     "instance type": [instance.instanceType, instanceType],
     ...pairDeployedAndPlannedVolume(instance.rootBlockDevice, volume),
     subnet: [subnetId, getSubnetId(args.subnetIds, "control-plane", zoneKey)],
-    // The AMI and the user data are compared only if there are several nodes, because a single control plane node keeps
-    // both permanently.
+    // The AMI and the user data are compared only if there are several nodes, because a single control plane node is
+    // never replaced, and so never gets new ones.
     ...(nodes.length > 1 && {
       AMI: [instance.ami, shared.ami],
       "user data": [instance.userDataBase64, shared.userData],
@@ -276,14 +287,14 @@ function describeHeldNodeChanges(
 }
 
 /**
- * Returns whether this run must leave a node unchanged, because its zone is unavailable or the rolling update holds it
- * back.
+ * Returns whether this run must neither replace nor stop a node, because its zone is unavailable or the rolling update
+ * holds it back.
  */
 function isHeld({ identity, isUnavailable }: ControlPlaneNodePlan, { turns }: ControlPlaneArgs): boolean {
   return isUnavailable === true || turns?.held.has(identity) === true;
 }
 
-/** The instance inputs that all control plane nodes have in common. */
+/** The AMI and the user data, which are the same for all control plane nodes. */
 interface SharedInstanceInputs {
   readonly ami: pulumi.Input<string>;
   readonly userData: string;

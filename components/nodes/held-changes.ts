@@ -21,9 +21,11 @@ export function pairDeployedAndPlannedVolume(
 }
 
 /**
- * Describes the properties that differ from the plan on a resource that this run holds back. The result is one
- * sentence, or an empty list. The deployed values are the resource's outputs, which `ignoreChanges` leaves as they are.
- * Unlike the exported state, the outputs include secrets, such as the user data of workers.
+ * Describes the properties of a resource that differ from the plan because this run holds their changes back. Returns a
+ * list with one sentence, or an empty list if nothing differs.
+ *
+ * The deployed values are the resource's outputs, which `ignoreChanges` leaves as they are. The exported state can't be
+ * used instead, because its secrets, such as the user data of workers, are encrypted.
  */
 export function describeDeferredPropertyChanges(
   resourceLabel: string,

@@ -15,8 +15,8 @@ export interface ImportedSecretsBundle {
 }
 
 /**
- * Decrypts and validates the Talos secrets bundle of an existing cluster. An invalid bundle fails with a list of all
- * its problems, which name the faulty part but never quote its value.
+ * Decrypts and validates the Talos secrets bundle of an existing cluster. An invalid bundle fails the run with a list
+ * of its problems, which quote no secret.
  */
 export function readImportedSecretsBundle(
   { text, identity, now }: ImportedSecretsBundle,

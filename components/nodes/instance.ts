@@ -35,8 +35,8 @@ const EC2_ARCHITECTURE = { amd64: "x86_64", arm64: "arm64" } as const;
 
 /**
  * Returns the AMI ID of a pinned image, as a Pulumi input. An ID is used as it is. A name is looked up among the images
- * of the given owner account, and the lookup fails unless it finds exactly one. If `architecture` is undefined, it
- * isn't checked here, and EC2 rejects an image that doesn't fit the instance type.
+ * of the given owner account, and the lookup fails unless it finds exactly one. If `architecture` is undefined, the
+ * lookup doesn't filter by it, and EC2 later rejects an image that doesn't fit the instance type.
  */
 export function resolveAmiId(
   image: AmiSelector,

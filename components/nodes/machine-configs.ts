@@ -35,9 +35,9 @@ interface NodeSecrets {
 export type MachineConfigTexts = Readonly<Record<string, string>>;
 
 /**
- * Renders the Talos machine configurations: complete ones for the nodes, as secrets, and ones without secrets for
- * policies and users. The output `documents`, which policies check in a preview, depends on no resource, so it is known
- * before the first secret exists.
+ * Renders the Talos machine configurations in two forms: complete, as secret outputs for the nodes, and without
+ * secrets, for CrossGuard policies and users. The output `documents` has placeholders for secrets and depends on no
+ * resource, so that policies can check it even in the first preview.
  */
 export class MachineConfigs extends Component {
   /** The complete machine configuration of each control plane node, by identity, as YAML in a secret output. */
@@ -72,8 +72,8 @@ export class MachineConfigs extends Component {
     );
     this.workers = this.buildWorkerUserData(machines, allSecrets);
     const key = new random.RandomBytes(`${name}-digest-key`, { length: 32 }, this.child()).base64;
-    // The redacted configurations need not be secret. The digest key stays secret, and without it nobody can learn
-    // anything about a value from its digest.
+    // The redacted configurations are not marked as secret, because their digests reveal nothing about a secret to
+    // anyone who lacks the HMAC key, and that key stays secret.
     this.redacted = pulumi.unsecret(
       pulumi.all([bundle, key]).apply(([secrets, digestKey]) => {
         const digests = mapSecretsBundleValues(secrets, (path, text) => toRedactedDigest(path, text, digestKey));

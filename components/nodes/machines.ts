@@ -21,7 +21,8 @@ export interface MachinesArgs {
   /** The Talos secrets bundle of an existing cluster. If it is omitted, a new bundle is created. */
   readonly imported?: Omit<ImportedSecretsBundle, "now">;
   /**
-   * A Talos CA that replaces the CA in the secrets bundle, and the running cluster's keys to compare the result with.
+   * The Talos CA from the `revoke` command, which replaces the CA in the secrets bundle, and the digests of the running
+   * cluster's keys, which the resulting bundle must match.
    */
   readonly talosAuthority?: TalosCaInputs;
   /** The value of the secret setting `registryPasswords`, as JSON. */

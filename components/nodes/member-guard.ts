@@ -7,8 +7,8 @@ export interface EtcdMemberRemovalHookArgs {
   readonly controlPlane: ControlPlane;
   readonly reconcile: pulumi.Resource;
   /**
-   * Name of the `reconcile` Lambda function. It is a plain string, because with an output, a replacement of the
-   * function would replace the guards, which removes etcd members.
+   * Name of the `reconcile` Lambda function. It must be a plain string and not a Pulumi output. With an output,
+   * replacing the function would also replace the guards, and deleting a guard removes its etcd member.
    */
   readonly functionName: string;
 }
@@ -32,16 +32,16 @@ export class EtcdMemberRemovalHook extends Component {
           functionName: args.functionName,
           input: JSON.stringify({ request: "member", identity }),
           lifecycleScope: "CRUD",
-          // The trigger depends on the instance's ID. Before it replaces an instance, the engine treats such values as
-          // unknown, and so deletes the guard. The trigger's value is constant, so that creating a lost instance again
-          // doesn't remove its new etcd member.
+          // The trigger depends on the instance's ID, so that the Pulumi engine deletes this guard before it replaces
+          // the instance. The trigger's value is the constant identity and not the ID, so that recreating a lost
+          // instance doesn't replace the guard, which would remove the new etcd member.
           triggers: { instance: instanceId.apply(() => identity) },
         },
         this.child({
           replaceOnChanges: ["triggers"],
           deleteBeforeReplace: true,
-          // A destroy deletes the control plane component too, and then Pulumi doesn't invoke the Lambda function for
-          // the guard.
+          // `pulumi destroy` need not remove etcd members one by one. With `deletedWith`, Pulumi doesn't invoke the
+          // Lambda function for a guard if the whole control plane is deleted too.
           deletedWith: args.controlPlane,
           // Each guard depends on the previous guard, so that they are deleted one at a time.
           dependsOn: [previous],

@@ -40,8 +40,8 @@ export interface NodeComponentsArgs {
    */
   readonly watch?: ClusterWatch;
   /**
-   * The Lambda function that backs up etcd. It is called before a control plane node changes, so the run must create or
-   * update it first.
+   * The Lambda function that backs up etcd, or undefined if there is none. The first control plane node waits for it,
+   * because a backup is taken before a node changes.
    */
   readonly backupFunction: Promise<pulumi.Resource | undefined>;
 }
@@ -54,7 +54,7 @@ export interface NodeComponents {
    * `ClusterWatch` it resolves at once.
    */
   readonly ready: Promise<ClusterStatus | undefined>;
-  /** The plan of the add-ons for the Kubernetes version that the API servers run after this run. */
+  /** The plan of the add-ons, chosen to fit the Kubernetes version that the API servers have at the end of this run. */
   readonly addOns: AddOnsPlan | Promise<AddOnsPlan>;
 }
 
@@ -150,8 +150,9 @@ function buildRollingUpdateControls(
     isAbsent: (identity) => watch.before(identity)?.state === "absent",
     running: (identity) => {
       const tag = watch.before(identity)?.configuration;
-      // The replacement trigger in the state takes precedence over the instance's tag. If a lost instance was created
-      // again while its node was held back, it has the planned tag but runs the earlier configuration.
+      // The digest in the state's `replacementTrigger` takes precedence over the digest in the instance's tag, because
+      // the tag can be wrong. A lost instance that was created again while its node was held back has the planned tag,
+      // but runs the earlier machine configuration.
       return tag && (watch.deployed?.triggers?.[`control-plane-${identity}`] ?? tag);
     },
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),

@@ -21,16 +21,16 @@ export interface TalosSecretsArgs {
    */
   readonly generation?: number;
   /**
-   * If true, the CA certificates are not protected, because the TLS provider replaces a certificate that expires, even
-   * after a renewal or rotation.
+   * If true, the CA certificates don't get Pulumi's `protect` option. The TLS provider replaces an expired certificate
+   * even if a renewal or rotation has superseded it, and `protect` would block that replacement.
    */
   readonly mayExpire?: boolean;
 }
 
 /**
- * Generates the Talos secrets bundle of a new cluster. Keys, certificates and tokens have the same kinds, subjects,
- * usages and lifetimes as those of `talosctl gen secrets`. Every secret value is a secret output. The values exist only
- * in the stack's state, encrypted by the stack's own secrets provider.
+ * Generates a Talos secrets bundle, for a new cluster or for a key rotation. Keys, certificates and tokens are modeled
+ * on those of `talosctl gen secrets`, with the same kinds, usages and lifetimes. Every secret value is a secret output,
+ * which the stack's own secrets provider encrypts in the state.
  */
 export class TalosSecrets extends Component {
   /** The cluster's Talos secrets bundle, as a secret output. */
@@ -57,7 +57,8 @@ export class TalosSecrets extends Component {
           certs: {
             etcd: this.createCa("etcd", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "etcd"),
             k8s: this.createCa("kubernetes", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "kubernetes"),
-            // Talos gives the aggregator CA no subject, but the TLS provider rejects a CA without one.
+            // The aggregator CA gets the subject "aggregator", although Talos gives it none, because the TLS provider
+            // rejects a CA without a subject.
             k8sAggregator: this.createCa("aggregator", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "aggregator"),
             k8sServiceAccount: {
               key: this.createPrivateKey("service-account", { algorithm: "RSA", rsaBits: SERVICE_ACCOUNT_KEY_BITS })
@@ -95,8 +96,8 @@ export class TalosSecrets extends Component {
   }
 
   /**
-   * Creates a token of 6 and 16 lowercase letters and digits, joined by a dot. It uses RandomPassword, because the
-   * result of a RandomString isn't secret.
+   * Creates a join token such as `abcdef.0123456789abcdef`: 6 and 16 lowercase letters and digits, joined by a dot. It
+   * uses RandomPassword, because the result of a RandomString isn't secret.
    */
   private createToken(part: string): pulumi.Output<string> {
     const createRandomWord = (half: string, length: number) =>

@@ -45,8 +45,8 @@ export class TokenIssuer extends Component {
           // default tags than that.
           overrideProvider: { defaultTags: { tags: {} } },
         },
-        // The alias names the type that earlier releases used. Without it, deleting that former resource would delete
-        // the file. The SDK's own alias misspells the type.
+        // Earlier releases created each file as a `BucketObject`. Without this alias, Pulumi would delete that former
+        // resource, and the file with it. The AWS SDK's built-in alias doesn't help, because it misspells the type.
         this.child({ aliases: [{ type: "aws:s3/bucketObject:BucketObject" }] }),
       );
     const files = [

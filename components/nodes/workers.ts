@@ -35,15 +35,19 @@ export interface WorkersArgs {
    */
   readonly serviceLinkedRoleArn: pulumi.Input<string>;
   /**
-   * Resources that change before any launch template or Auto Scaling group. So a worker is never newer than the control
-   * plane, and no worker is refreshed if the control plane couldn't be changed.
+   * The resources that every launch template and Auto Scaling group depends on. They ensure that a worker is never
+   * newer than the control plane, and that no worker is replaced if the update of the control plane fails.
    */
   readonly after: readonly pulumi.Input<pulumi.Resource>[];
-  /** Whether launch templates stay as they are in this run, because a control plane node is down. */
+  /**
+   * Whether this run holds back changes to existing launch templates, apart from their own tags, for example because a
+   * control plane node is down.
+   */
   readonly held?: boolean;
   /**
-   * What the stack's state records about each Auto Scaling group, by name. A group that is held back keeps its launch
-   * template version, even if a failed run of an earlier release has stored a newer one.
+   * What the Pulumi state records about each Auto Scaling group and its launch template, by the group's name. If `held`
+   * is true, a group keeps the recorded template version, even if a failed run of an earlier release has created a
+   * newer version.
    */
   readonly deployed?: Readonly<Record<string, DeployedWorkerGroup>>;
   /** Whether a new node goes into service only after the `reconcile` Lambda function has seen it become Ready. */
@@ -64,8 +68,8 @@ export interface WorkersArgs {
  */
 const ROOT_DEVICE = "/dev/xvda";
 /**
- * The seconds from launch until a worker counts as healthy. Talos needs far less, because it only boots and joins, and
- * installs nothing.
+ * The health check grace period and warm-up time of a new worker, in seconds. Talos needs far less, because it only
+ * boots and joins the cluster, and installs nothing.
  */
 const STARTUP_SECONDS = 300;
 /**
@@ -205,8 +209,9 @@ export class Workers extends Component {
       })),
       tags,
     };
-    // If the deployed launch tags can't be read from the state, changes to them are ignored, so that the existing tags
-    // stay. A new launch template still gets its tags in spite of `ignoreChanges`.
+    // If the Pulumi state doesn't show the deployed `tagSpecifications`, changes to them are ignored, because a new
+    // template version would replace every worker. A new launch template still gets its tags in spite of
+    // `ignoreChanges`.
     const { launchTags, hasNoGroup } = args.deployed?.[plan.name] ?? {};
     const kept = launchTags !== undefined || hasNoGroup === true ? [] : ["tagSpecifications"];
     const ignoreChanges = args.held === true ? Object.keys(inputs).filter((name) => name !== "tags") : kept;
@@ -218,14 +223,15 @@ export class Workers extends Component {
   }
 
   /**
-   * Returns the tags that a launch template puts on volumes and network interfaces. Changed tags are a new version of
-   * the template, and a new version replaces every worker. So the deployed tags stay until a run changes the AMI or the
-   * instance type, and replaces the workers anyway. A change of the user data can't be detected, because the state has
-   * it encrypted.
+   * Returns the tags that a launch template puts on volumes and network interfaces. Changing these tags creates a new
+   * template version, which replaces every worker. So the deployed tags stay until a new AMI or instance type replaces
+   * the workers anyway. New user data also replaces them, but can't be detected here, because it is encrypted in the
+   * state.
    */
   private selectLaunchTags(plan: WorkerGroupPlan, image: pulumi.Input<string>): pulumi.Input<Tags> {
-    // The environment's `palisade:` and `kubernetes.io/` tags are left out, because the IAM permissions of the deploy
-    // role and of the EBS driver depend on these prefixes, and so do volume snapshots.
+    // The environment's `palisade:` and `kubernetes.io/` tags are not copied to the root volumes and network
+    // interfaces. Tags with these prefixes decide which resources the deploy role and the EBS CSI driver may change,
+    // and which volumes get snapshots.
     const teamTags = Object.entries(this.args.tags).filter(([key]) => !/^(?:palisade:|kubernetes\.io\/)/i.test(key));
     const wanted = { ...Object.fromEntries(teamTags), Name: plan.name, ...buildRoleTags(plan) };
     const { launchTags, imageId, instanceType } = this.args.deployed?.[plan.name] ?? {};
@@ -252,8 +258,9 @@ export class Workers extends Component {
               // an instance refresh.
               version: this.selectVersion(plan, template),
             },
-            // The group lists all instance types, starting with the launch template's own, because the cluster
-            // autoscaler isn't allowed to read the template, which contains the nodes' tokens.
+            // The Auto Scaling group lists all instance types, even the one that the launch template already has, so
+            // that the cluster autoscaler can read them there. The autoscaler may not read the template, because it
+            // contains the nodes' join tokens.
             overrides: [plan.instanceType, ...(plan.additionalInstanceTypes ?? [])].map((instanceType) => ({
               instanceType,
             })),
@@ -286,8 +293,8 @@ export class Workers extends Component {
             maxHealthyPercentage: 100,
             instanceWarmup: String(STARTUP_SECONDS),
             skipMatching: true,
-            // A failed instance refresh stops where it is. After a rollback, the group would run a different version
-            // from the one in the Pulumi state, and no run would notice.
+            // A failed instance refresh is not rolled back. After a rollback, the group would run a different launch
+            // template version from the one in the Pulumi state, and no later run would notice.
             autoRollback: false,
           },
         },
@@ -308,7 +315,7 @@ export class Workers extends Component {
         ),
       },
       // Changes of `desiredCapacity` are ignored, because the planned size is only the initial one, and later runs must
-      // not undo scaling by an autoscaler or a user. `min` and `max` still apply.
+      // not undo scaling by an autoscaler or a user. Changes of the pool's `min` and `max` are still applied.
       this.child({
         ignoreChanges: ["desiredCapacity"],
         dependsOn: [...args.after],
@@ -318,8 +325,8 @@ export class Workers extends Component {
   }
 
   /**
-   * Returns the launch template version that a group uses. That is the latest, unless this run holds the group back and
-   * the state records its deployed version of this template.
+   * Returns the launch template version for an Auto Scaling group. It is normally the latest version. If this run holds
+   * back changes to workers, it is the version that the group already uses, provided that the Pulumi state records it.
    */
   private selectVersion({ name }: WorkerGroupPlan, template: ec2.LaunchTemplate): pulumi.Output<string> {
     const heldGroup = this.args.held === true ? this.args.deployed?.[name] : undefined;

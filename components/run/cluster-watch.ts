@@ -56,11 +56,14 @@ type ReconcileRequest =
   | { readonly request: "pause"; readonly minutes: number; readonly reason: string };
 
 const STATUS_REQUEST: ReconcileRequest = { request: "look" };
-/** The request to reconcile the cluster. Its time limit is short, so that a lost call costs little. */
+/**
+ * The request that asks the `reconcile` Lambda function to reconcile the cluster. Its time limit is short, so that a
+ * call that gets no answer delays the run only a little.
+ */
 const RECONCILE_REQUEST: ReconcileRequest = { request: "reconcile", seconds: 20 };
 /**
  * The request to reconcile the cluster and remove extra etcd members. It is sent only when a member has to leave,
- * because the Lambda function of an earlier release rejects it.
+ * because a `reconcile` Lambda function from an earlier release of Palisade rejects `scaleDown`.
  */
 const SCALE_DOWN_REQUEST: ReconcileRequest = { ...RECONCILE_REQUEST, scaleDown: true };
 const POLL_INTERVAL_MILLISECONDS = 2_000;
@@ -75,13 +78,14 @@ const PAUSE_HEALING_REQUEST: ReconcileRequest = {
   reason: "palisade up restarts a node",
 };
 /**
- * How long the same problem may last before the run fails. Calls of a new Lambda function fail at first, because it has
- * no network interface yet.
+ * How long the same problem may last before the run fails. Problems are tolerated for a while, because calls of a new
+ * Lambda function fail until it has a network interface.
  */
 const PROBLEM_TIMEOUT_MINUTES = 4;
 /**
- * How long the run tolerates a replacement node that has failed to boot. The Lambda function reports that only after
- * the node has had time to boot, so this wait just covers a lost probe.
+ * How long the run keeps polling after the `reconcile` Lambda function reports that a replacement node failed to boot.
+ * The wait is short, because the function has already given the node time to boot, so only a lost probe has to be ruled
+ * out.
  */
 const FAILED_BOOT_TIMEOUT_MINUTES = 0.5;
 /**
@@ -112,8 +116,8 @@ interface WatchOptions {
   readonly deployed?: DeployedEnvironment | undefined;
   readonly skipCheck?: boolean;
   /**
-   * Returns further reasons to reject the run before it changes anything. These reasons apply only once there is a
-   * cluster.
+   * Returns additional reasons to reject the run before it changes anything, such as a change that can't be deployed to
+   * an existing cluster. `clusterExists` is whether the `reconcile` Lambda function has reported a cluster.
    */
   listUndeployable?(clusterExists: boolean): Promise<readonly string[]>;
   openSingle?(status: ClusterStatus): Promise<SoleControlPlaneNodeUpdater | undefined>;
@@ -122,8 +126,9 @@ interface WatchOptions {
 /** Polls the cluster during `pulumi up`, and provides the dependencies that make nodes change one at a time. */
 export class ClusterWatch {
   /**
-   * The status of the cluster that the stack's secrets must match, or undefined if there is none. If the first check
-   * got no status, this is a promise that resolves only when `recheck` passes.
+   * The status of the running cluster, whose keys the stack's secrets must match. It is undefined if no cluster exists
+   * or the run doesn't check it, as in a preview. If nodes exist but `begin` got no status, this is a promise that
+   * resolves when `recheck` passes.
    */
   readonly running: ClusterStatus | undefined | Promise<ClusterStatus | undefined>;
   private resolveRunning: ((status: ClusterStatus | undefined) => void) | undefined;
@@ -134,15 +139,18 @@ export class ClusterWatch {
   private readonly plan: Plan;
   private readonly opts: pulumi.InvokeOptions;
   /**
-   * Whether the control plane nodes come from a release that had no `reconcile` Lambda function. They may already form
-   * a cluster, or still be in maintenance mode.
+   * Whether the nodes were created by a release of Palisade that had no `reconcile` Lambda function. They may already
+   * form a cluster, or still be in maintenance mode.
    */
   private readonly hasUnmanagedNodes: boolean;
   /** The cluster's status before this run changed anything. */
   private readonly initialStatus: ClusterStatus | undefined;
   /** The cluster's status from `recheck`, if the Lambda function could not report it at the start of the run. */
   private rechecked: ClusterStatus | undefined;
-  /** The most recent cluster status that contained the digests of the stored keys. */
+  /**
+   * The most recent cluster status that contained digests of the cluster's keys. It is used to detect keys that change
+   * during the run.
+   */
   private lastKeys: ClusterStatus | undefined;
 
   private constructor(
@@ -201,9 +209,10 @@ export class ClusterWatch {
   }
 
   /**
-   * Runs the checks that `begin` could not, once this run has repaired the `reconcile` Lambda function. That function
-   * depends on no secret's value, so every resource that does can wait for the checks. Returns the dependencies of the
-   * first control plane node.
+   * Checks the running cluster if `begin` got no status from the `reconcile` Lambda function. The check runs once this
+   * run has repaired that function. Resources that use the cluster's secrets can wait for the check, because the
+   * function doesn't depend on their values. Returns the dependencies of the first control plane node, or an empty list
+   * if no check is needed.
    */
   recheck(reconcile: pulumi.Resource): readonly NodeUpdateDependency[] {
     const { plan, resolveRunning } = this;
@@ -241,8 +250,8 @@ export class ClusterWatch {
   }
 
   /**
-   * Returns the dependencies of the first control plane node to be updated. They include the `reconcile` and backup
-   * Lambda functions, which must have the new plan before they are called.
+   * Returns the dependencies of the first control plane node to be updated. If a cluster exists, they include the
+   * `reconcile` and backup Lambda functions, which must be updated with the new plan before they are called.
    */
   beginTurns(reconcile: pulumi.Resource, backup: Promise<pulumi.Resource>): readonly NodeUpdateDependency[] {
     if (!this.roll.clusterExists) return this.recheck(reconcile);
@@ -250,16 +259,17 @@ export class ClusterWatch {
   }
 
   /**
-   * Returns the dependency of the next node to be updated: this node's instance and, in a running cluster, this node
-   * being healthy.
+   * Returns what the next node of the rolling update must depend on: this node's instance and, in a running cluster,
+   * the wait until this node is healthy.
    */
   turnAfter(identity: string, instance: pulumi.Resource, reconcile: pulumi.Resource): NodeUpdateDependency {
     return this.roll.clusterExists ? this.waitForNextUpdate(identity, instance, reconcile) : instance;
   }
 
   /**
-   * Returns a dependency for the workers that resolves after the control plane nodes have changed. Throws a RunError if
-   * the workers' kubelets would be newer than an API server, which Kubernetes doesn't support.
+   * Returns a dependency for the workers. In a healthy running cluster, it waits for the control plane nodes to be
+   * updated, and then throws a RunError if the workers' kubelets would be newer than an API server, which Kubernetes
+   * doesn't support.
    */
   async turnOfWorkers(
     controlPlanes: readonly NodeUpdateDependency[],
@@ -302,13 +312,14 @@ export class ClusterWatch {
   }
 
   /**
-   * Fails the run at its end if a control plane node that was already down is still down. A node in an unavailable zone
-   * only causes a warning. A change that breaks the last updated node leaves nothing to hold back, but a retry of that
-   * run must fail too.
+   * Fails the run at its end if a control plane node that was down at the start is still down. Otherwise, if a change
+   * broke the last node of a rolling update, a retry would have nothing left to change and would succeed. A node in an
+   * unavailable zone only causes a warning.
    */
   private async failIfDown(last: ClusterStatus): Promise<void> {
     const listDown = (status: ClusterStatus) => listNodesStillDown(this.initialStatus ?? this.rechecked, status);
-    // A voting node that is still down gets some time to recover, because it may have just restarted with the fix.
+    // A node that is an etcd voter but not yet healthy gets some time to recover, because this run may have just
+    // restarted it with a fix.
     const end = Date.now() + UNREADY_GRACE_MINUTES * MINUTE_MILLISECONDS;
     const isFinal = (status: ClusterStatus): boolean =>
       hasNodeStatuses(status) && (Date.now() >= end || listDown(status).every(({ state }) => state !== "voting"));
@@ -328,8 +339,8 @@ export class ClusterWatch {
   }
 
   /**
-   * Fails the run at its end if it held any change back. The run first deploys everything else, and then fails so that
-   * no pipeline continues.
+   * Fails the run at its end if changes to nodes were held back, for example because a control plane node is down. The
+   * run first deploys everything else, and then fails so that no pipeline continues.
    */
   failIfHeld(changes: pulumi.Output<string[]>[]): void {
     if (this.roll.reason === undefined) return;
@@ -342,8 +353,9 @@ export class ClusterWatch {
   }
 
   /**
-   * Returns the add-ons that fit the oldest API server after this run. `ready` is the result of `asPlanned`, which is
-   * awaited only if no API server has reported its version yet.
+   * Returns the plan of the add-ons. If this run holds back changes to nodes, the add-ons are chosen to fit the oldest
+   * API server instead of the planned Kubernetes version. `ready` is the result of `asPlanned`, which is awaited only
+   * if no API server has reported its version yet.
    */
   selectAddOns(ready: Promise<ClusterStatus | undefined>): AddOnsPlan | Promise<AddOnsPlan> {
     const { deployed, initialStatus, plan, roll } = this;
@@ -354,8 +366,9 @@ export class ClusterWatch {
   }
 
   /**
-   * Waits until the next control plane node may be updated, and then resolves to `changed`. Without a status from the
-   * start of the run it doesn't wait, because every node is held back.
+   * Waits until the next control plane node may be updated, and then resolves to the resource `changed`. It doesn't
+   * wait if the cluster's status was unknown at the start of the run, because no node is replaced or stopped in that
+   * case.
    */
   private async waitForNextUpdate(
     identity: string | undefined,
@@ -380,8 +393,8 @@ export class ClusterWatch {
       PAUSE_HEALING_REQUEST,
       PAUSE_HEALING_REQUEST,
     );
-    // The run checks here that the next node can still be spared, because no etcd member guard runs before an instance
-    // is stopped for a new instance type.
+    // A new instance type stops the next node without deleting it, so no `EtcdMemberRemovalHook` protects the quorum.
+    // The run therefore fails here if that node was down but has rejoined etcd, and the cluster now needs its vote.
     if (
       roll.reason !== undefined &&
       hasNodeRejoinedBeforeRepair(next, now, listPlannedControlPlaneNodes(plan, this.deployed))
@@ -394,8 +407,8 @@ export class ClusterWatch {
   }
 
   /**
-   * Throws an error if something else has changed the cluster's stored keys during this run. A run itself changes them
-   * only together with the rotation stage. After any other change, the next node's update would undo a `revoke`.
+   * Throws an error if the cluster's stored keys have changed during this run although the key rotation stage has not.
+   * The cause is then something else, such as the `revoke` command, and updating the next node would undo that change.
    */
   private assertKeysUnchanged(now: ClusterStatus): void {
     const last = this.lastKeys ?? this.initialStatus ?? this.rechecked;
@@ -488,8 +501,9 @@ async function invokeReconcile(
 }
 
 /**
- * Asks for the cluster's status at the start of a run, and asks again for a while if a node is not Ready. Such a node
- * may be replaced outside the normal order, so a single probe must not decide that.
+ * Asks for the cluster's status at the start of a run, and repeats the request for a while if a node is not Ready. The
+ * run may replace an unready node ahead of the others, so one failed probe must not be enough to count a node as
+ * unready.
  */
 async function fetchInitialStatus(functionName: string, opts: pulumi.InvokeOptions): Promise<ClusterStatusResponse> {
   const end = Date.now() + UNREADY_GRACE_MINUTES * MINUTE_MILLISECONDS;
@@ -576,8 +590,9 @@ function findProblem(
   if (problem !== undefined) return { about: `${problem.node} ${problem.step}`, text: formatClusterProblem(problem) };
   const alreadyDown = listNodesStillDown(initialStatus, answer);
   const others = answer.controlPlanes.filter((node) => !alreadyDown.includes(node));
-  // A node that isn't Ready counts as a problem only once all nodes serve, apart from those that were already down.
-  // While a node still joins, the run waits for that, and a key rotation can lock out the kubelets of later nodes.
+  // A node that isn't Ready counts as a problem only when all nodes vote in etcd and serve the API, apart from those
+  // that were already down. Until then it may be temporary: a node may still be joining, or a key rotation may lock out
+  // the kubelets of nodes that are not updated yet.
   const [about] =
     initialStatus !== undefined && others.every(isVotingAndServingApi) ? others.flatMap(describeUnreadyNode) : [];
   const next = `check it with kubectl -n kube-system get pods -o wide, and fix or revert the change. If a pod is missing, check whether an admission webhook rejects mirror pods (${formatDocsPath("docs/guides/troubleshooting.md#if-an-upgrade-fails")})`;

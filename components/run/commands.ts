@@ -9,8 +9,8 @@ import * as pulumi from "@pulumi/pulumi";
 import type { PinnedChart } from "../../model/add-ons/release";
 
 /**
- * The path of the CLI's entry point, which is the same in a checkout and in the installed package. The file must stay
- * where it is, because the kubeconfig in every cluster's state names it.
+ * The path of the CLI's entry point, which is the same in a checkout of Palisade and in the installed npm package. The
+ * file must not move, because the kubeconfig in the Pulumi state of every deployed cluster runs it by this path.
  */
 const CLI_ENTRY_FILE = join(__dirname, "..", "..", "cli", "start.mjs");
 
@@ -20,8 +20,8 @@ const CLI_ENTRY_FILE = join(__dirname, "..", "..", "cli", "start.mjs");
  */
 export function getCliEntryPath(): string {
   const path = relative(process.cwd(), CLI_ENTRY_FILE).replaceAll("\\", "/");
-  // With pnpm, the link in node_modules is preferred to the store's folder, which has the version in its name and is
-  // gone after an upgrade.
+  // If pnpm installed Palisade, the path through the link in node_modules is used. The real folder in pnpm's store has
+  // the version in its name, so it is gone after an upgrade.
   const linked = path.replace(/node_modules\/\.pnpm\/[^/]+\//, "");
   if (linked === path) return path;
   const linkedInProject = linked.replace(/^(?:\.\.\/)+/, "");

@@ -17,20 +17,23 @@ import { exportState, StateExportError } from "../../operations/state";
 import { formatDocsPath } from "../../policy/spelling";
 
 /**
- * The environment variable that lists, separated by commas, the stack file keys whose changes the run accepts. It is
- * for keys where the state is wrong about the AWS account, such as after a manual repair.
+ * The environment variable that lists stack file keys, separated by commas, whose changes the run accepts although it
+ * would normally reject them. It is for cases where the Pulumi state no longer matches AWS, such as after a manual
+ * repair.
  */
 export const ACCEPT_CHANGES_VARIABLE = "PALISADE_ACCEPT_CHANGES";
 
 /**
  * Exports the stack's state and returns what it records as deployed. Secrets stay encrypted. Returns undefined, with a
- * warning, if the Pulumi CLI is not on PATH, as with the Automation API.
+ * warning, if the Pulumi CLI is not on PATH, as with the Automation API. Any other failure stops the run, unless
+ * `PALISADE_ACCEPT_CHANGES` lists `state`.
  */
 export async function readDeployedState(): Promise<DeployedEnvironment | undefined> {
   const organization = pulumi.getOrganization();
   const stack = pulumi.getStack();
   const root = pulumi.getRootDirectory();
-  // In a self-managed backend, the organization of every stack is "organization".
+  // A stack in a self-managed backend is addressed by its plain name. Pulumi reports the organization of every such
+  // stack as "organization".
   const name = organization === "organization" ? stack : `${organization}/${pulumi.getProject()}/${stack}`;
   if (process.env[ACCEPT_CHANGES_VARIABLE]) {
     await pulumi.log.warn(
@@ -55,7 +58,8 @@ export async function readDeployedState(): Promise<DeployedEnvironment | undefin
 
 /**
  * Returns the reasons why the change from the deployed configuration to the plan must be rejected. `ami` is the planned
- * AMI of the control plane nodes, once a provider exists that can look it up.
+ * AMI ID of the control plane nodes. It is omitted before the AWS provider exists, because the lookup needs the
+ * provider.
  */
 export function listUndeployableChanges(
   configuration: ConfigSnapshot,
@@ -82,8 +86,8 @@ export async function warnAboutOutages({ configuration }: DeployedEnvironment, p
 }
 
 /**
- * Returns the reason to reject a run whose cluster exists although the state has none of its resources, because the run
- * would create them a second time. The list is empty if the user has accepted a change of `account.stateBucket`.
+ * Returns the message that rejects a run whose cluster exists although the Pulumi state is empty, because the run would
+ * create every resource a second time. The list is empty if `PALISADE_ACCEPT_CHANGES` lists `account.stateBucket`.
  */
 export function listClusterWithoutStateErrors(): readonly string[] {
   if (readAcceptedKeys().includes("account.stateBucket")) return [];

@@ -26,8 +26,8 @@ export async function checkExistingVpc(config: StackConfig, plan: Plan): Promise
     require("../../operations/network/check-vpc") as typeof import("../../operations/network/check-vpc");
   const client = createClient(EC2, config.account);
   try {
-    // The caller's account is checked first, because in another account the VPC would seem to be missing. The AWS
-    // provider rejects such credentials itself.
+    // The credentials' account is checked first, because in another account the VPC would seem to be missing. A wrong
+    // account only causes a warning here, because the AWS provider rejects it later.
     await requireCallerInAccount(config.account);
     const { problems, warnings } = await checkVpcAgainstStackFile(client, config, plan);
     for (const warning of warnings) await pulumi.log.warn(formatProblem(warning));

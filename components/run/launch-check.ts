@@ -9,8 +9,8 @@ import { type ClusterWatch, throwIfDeploymentRejected } from "./cluster-watch";
 const SKIP_LAUNCH_CHECK_VARIABLE = "PALISADE_SKIP_LAUNCH_CHECK";
 
 /**
- * Rejects a run that would stop or terminate a control plane node that then can't launch as planned. If the check can't
- * run, it only warns.
+ * Checks that EC2 can launch the planned control plane instance before the run stops or replaces a node, and rejects
+ * the run if it can't. If the check itself fails, it only warns.
  */
 export async function checkControlPlaneCanLaunch(
   plan: Plan,

@@ -14,8 +14,8 @@ import { formatCliCommand } from "../../policy/spelling";
  */
 const MAX_ANCESTORS = 4;
 /**
- * The organization name of every stack in a self-managed backend. Only those stacks are checked, because Pulumi Cloud
- * can require policy packs that no command line option names.
+ * The organization name of every stack in a self-managed backend. Only those stacks get the warning, because Pulumi
+ * Cloud can enforce policy packs that don't appear on the command line.
  */
 const SELF_MANAGED_ORGANIZATION = "organization";
 

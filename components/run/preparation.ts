@@ -37,15 +37,15 @@ const STANDBY_NEEDS_DEPLOY =
  * deployment could not succeed from this machine.
  */
 export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment | undefined> {
-  // Pulumi sets this variable for a program that it runs. An offline preview and tests with mocks have no engine, and
-  // read no chart.
+  // The Pulumi engine sets this variable for a program that it runs. Offline previews and tests with mocks have no
+  // engine, so they skip the downloads and checks below.
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
   const missingCharts = hasEngine ? listDownloads(plan).filter((chart) => !isChartIntact(chart)) : [];
   if (hasEngine) rejectSampleBackupRecipients(plan);
   if (hasEngine) await warnWithoutPolicyPack(plan.environment);
   if (hasEngine && plan.network.vpcId !== undefined) {
-    // The configuration is loaded again, because the plan lacks the stack file keys that the check's messages name. The
-    // plan's own limits were checked when it was built.
+    // The configuration is loaded again, because the VPC check's messages name stack file keys that the plan doesn't
+    // have. The empty callback skips the validation of the plan, which has already run.
     await checkExistingVpc(loadConfig(pulumiConfigSource(), () => []).config, plan);
   }
   if (hasEngine) await checkUnknownInstanceTypes(plan);

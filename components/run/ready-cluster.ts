@@ -6,9 +6,9 @@ export interface ReadyClusterArgs {
 }
 
 /**
- * A component that finishes initializing only when the cluster is ready, which everything in the cluster needs. The
- * program doesn't end before that, and only then does the engine delete the resources that are no longer in the plan.
- * So members leave etcd before their instances are deleted.
+ * A component that finishes initializing only when the cluster is ready, so that resources in the cluster can depend on
+ * it. It also keeps the program running until then. The Pulumi engine deletes removed resources only after the program
+ * ends, so members leave etcd before their instances are deleted.
  */
 export class ReadyCluster extends pulumi.ComponentResource<void> {
   constructor(name: string, args: ReadyClusterArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -1,7 +1,7 @@
 /**
- * Changes a cluster's only control plane node in place: first a backup, then the machine configuration, and then the
- * EC2 instance. In this order, the instance's tag never has the digest of a configuration that the node doesn't run
- * yet.
+ * Changes a cluster's only control plane node in place: it takes a backup, applies the machine configuration, and then
+ * lets Pulumi update the EC2 instance. This order ensures that the instance's digest tag never names a machine
+ * configuration that the node doesn't run yet.
  */
 import * as ec2 from "@pulumi/aws/ec2";
 import * as lambda from "@pulumi/aws/lambda";
@@ -97,8 +97,8 @@ export class SoleControlPlaneNodeUpdater {
       hasNewDigest,
       skipBackup,
     });
-    // A failed inspection is tolerated here, because the Lambda function of Palisade 0.1.0 (commit 27369fb) rejects the
-    // request. `change` checks again after the Lambda function has been updated.
+    // A failed inspection is tolerated here, because the `reconcile` Lambda function of Palisade 0.1.0 (commit 27369fb)
+    // rejects the request. The method `change` inspects the node again after the Lambda function has been updated.
     const report = await single.invokeStep("inspect");
     single.assertChangeIsPossible(typeof report === "string" ? undefined : report, "nothing was changed");
     // A node in maintenance mode needs no update in place, because it gets the stored configuration from the `rebuild`

@@ -6,10 +6,11 @@ import { formatStandbyAwaitsFailover } from "../../model/standby";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 
 /**
- * Stops the update of a standby that waits for its failover, by throwing an error as soon as `last` is registered.
- * `last` must depend on the whole cluster. Only a program that fails can leave resources out safely, because after a
- * success the engine would delete those that exist. A preview continues, so that the policies evaluate everything that
- * a failover would create.
+ * Stops the update of a standby environment that waits for its failover, so that the program's workloads are not
+ * deployed. It throws an error as soon as the resource `last` is registered, which must depend on the whole cluster.
+ *
+ * The program has to fail, because after a successful run the Pulumi engine would delete the existing resources that
+ * were left out. A preview continues, so that the policies evaluate everything that a failover would create.
  */
 export async function stopIfStandbyAwaitsFailover(config: StackConfig, last: pulumi.Resource): Promise<void> {
   if (getStandbyStage(config) !== "waiting" || pulumi.runtime.isDryRun()) return;

@@ -4,8 +4,8 @@
  * resource that the program didn't register.
  */
 export async function failIfUnfinished<T>(work: () => Promise<T>): Promise<T> {
-  // The handler sets an exit code, because the Pulumi SDK reports the program as done when the event loop is empty for
-  // the second time, unless there is an exit code by then.
+  // The handler sets a failing exit code. Without one, the Pulumi SDK would report the program as successful when the
+  // event loop becomes empty for the second time.
   const fail = (code: number) => {
     if (code !== 0) return;
     process.stderr.write(

@@ -47,8 +47,8 @@ export class Backups extends Component {
     });
     this.registerOutputs({});
     const executionRoleArn = args.roles.arns["volume-snapshots"];
-    // If the plan has no `volume-snapshots` role, volumes get no snapshots. The KMS keys of earlier snapshot copies
-    // stay.
+    // The plan has no `volume-snapshots` role if volume snapshots are turned off. The KMS keys above are created even
+    // then, so that earlier snapshot copies stay readable.
     if (executionRoleArn === undefined) return;
     const hasCopies = crossRegionCopyRules.length > 0;
     const schedule = new dlm.LifecyclePolicy(
@@ -62,7 +62,8 @@ export class Backups extends Component {
           targetTags: volumes.targetTags,
           schedules: [
             {
-              // Snapshots are tagged with the schedule's name, so the name stays "daily" whatever the interval is.
+              // The schedule's name stays "daily" whatever the interval is, because existing snapshots are tagged with
+              // that name.
               name: "daily",
               createRule: { interval: volumes.everyHours, intervalUnit: "HOURS", times: "02:00" },
               retainRule,

@@ -14,8 +14,8 @@ export interface BucketArgs {
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /**
-   * Whether to set Pulumi's `protect` option on the bucket. If false, the environment is disposable, and a destroy may
-   * empty the bucket.
+   * Whether to set Pulumi's `protect` option on the bucket. It is false in a disposable environment, where a destroy
+   * may also delete the bucket's objects.
    */
   readonly protect: boolean;
 }

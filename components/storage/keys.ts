@@ -48,7 +48,7 @@ export class Keys extends Component {
   }
 }
 
-/** Returns the `kms.Key` inputs for a planned key. They are the same in every region. */
+/** Returns the `kms.Key` inputs for a planned key, without `region`, so that they can be used in any region. */
 export function keyArgs(plan: KmsKeyPlan, tags: Readonly<Record<string, string>>): kms.KeyArgs {
   return {
     description: plan.description,

@@ -13,7 +13,9 @@ export interface StorageArgs {
   readonly storage: StoragePlan;
   /** ARNs of the KMS keys, by purpose. */
   readonly keyArns: Readonly<Record<KmsKeyPurpose, pulumi.Input<string>>>;
-  /** ARN of the `backup-replication` IAM role. It is required if the plan has replicas. */
+  /**
+   * ARN of the `backup-replication` IAM role. It is required if backups are replicated to another region or account.
+   */
   readonly replicationRoleArn?: pulumi.Input<string>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
@@ -110,8 +112,9 @@ export class Storage extends Component {
           },
         })),
       },
-      // Replication waits for each replica's versioning. A rule names its destination by the planned ARN, but S3 checks
-      // that the bucket exists and has versioning.
+      // The replication configuration explicitly waits for each replica's versioning. Its rules name the destinations
+      // by their planned ARNs, which creates no dependency, but S3 rejects a destination that doesn't exist or has no
+      // versioning.
       this.child({ dependsOn: replicas.map(({ versioning }) => versioning) }),
     );
   }

@@ -2,8 +2,9 @@ import * as pulumi from "@pulumi/pulumi";
 import type { TeamBucket } from "../../model/iam/pod-role-problems";
 
 /**
- * Returns a list that collects the S3 buckets that the program creates from now on, if they have a literal name and use
- * either `provider` or no explicit provider. `provider` is the AWS provider for `homeRegion`.
+ * Starts to record the S3 buckets that the Pulumi program creates, and returns the list, which grows as buckets are
+ * registered. A bucket is recorded only if its name is a plain string and it uses either `provider` or no explicit
+ * provider. `provider` is the AWS provider for `homeRegion`.
  */
 export function collectProgramBuckets(provider: pulumi.ProviderResource, homeRegion: string): readonly TeamBucket[] {
   const buckets: TeamBucket[] = [];

@@ -1,6 +1,6 @@
 /**
- * Reads the `aws:` keys of a stack file. Pulumi passes these keys only to the default AWS provider, and Palisade
- * creates its own provider.
+ * Reads the `aws:` keys of a stack file. Palisade has to read them itself, because it creates its own AWS provider, and
+ * Pulumi passes these keys only to the default provider.
  */
 import { z } from "zod";
 import { parseConfigValue } from "./json-text";
@@ -13,7 +13,10 @@ const ignoreTagsSchema = z.strictObject({
 /** The value of `aws:ignoreTags`: the tag keys and key prefixes that the AWS provider ignores. */
 export type AwsIgnoreTags = z.infer<typeof ignoreTagsSchema>;
 
-/** The stack's `aws:` keys, split into the one that Palisade uses and those that it doesn't use. */
+/**
+ * The stack's `aws:` keys: the value of `aws:ignoreTags`, which Palisade uses, and the names of the keys that it
+ * ignores.
+ */
 export interface AwsSettings {
   readonly ignoreTags?: AwsIgnoreTags;
   /**

@@ -1,6 +1,6 @@
 /**
  * Validates an environment's configuration without Pulumi. The result is either the parsed configuration or one error
- * that lists every problem.
+ * with the problems that were found.
  */
 
 import { ConfigError, type Problem } from "../error";
@@ -70,14 +70,14 @@ const VALIDATION_RULES: readonly ValidationRule[] = [
 ];
 const SECTION_NAMES: readonly string[] = [...getObjectShape(stackConfigSchema).keys()];
 /**
- * The folder names in `.palisade/` that an environment can't have as its name, because a preview replaces
- * `.palisade/<environment>/`. `tools/` has the programs built from `dev/tools/`, and `rehearsals/` has the lifecycle
- * tests that were kept.
+ * The names that an environment can't have, because a preview replaces the folder `.palisade/<environment>/`, and these
+ * folders have other uses. `tools/` has the programs built from `dev/tools/`, and `rehearsals/` has the files that
+ * lifecycle tests have kept.
  */
 const RESERVED_FOLDER_NAMES: readonly string[] = ["tools", "rehearsals"];
 
 /**
- * Validates the stack's name. The name is part of every physical resource name, and some of those must be short (32
+ * Validates the stack's name. The name is part of the names of AWS resources, and some of those must be short (32
  * characters for a load balancer).
  */
 export function validateEnvironmentName(environment: string): readonly Problem[] {
@@ -129,7 +129,10 @@ function checkForeignKey(fullKey: string, text: string): readonly Problem[] {
   }));
 }
 
-/** Sorts the stack's keys into parsed sections and secrets, and collects the problems of single keys. */
+/**
+ * Splits the stack's configuration keys into parsed sections and secrets, and collects the problems that can be found
+ * in each key alone.
+ */
 function parseKeys({ values, isSecret, now }: ConfigValues): ParsedKeys {
   const sections: [string, unknown][] = [];
   const secrets = new Map<SecretConfigKey, SecretValue>();
@@ -267,8 +270,8 @@ function removeDuplicateProblems(
 }
 
 /**
- * Validates a stack's configuration and returns it parsed. Throws a `ConfigError` that lists every problem. The plan is
- * checked only if nothing but the patches has a problem.
+ * Validates a stack's configuration and returns it parsed. Throws a `ConfigError` with the problems that it finds.
+ * `planProblems` runs only if the configuration has no problems outside its Talos patches.
  */
 export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () => []): ValidatedConfig {
   const subject = `configuration of stack ${formatRedactedValue(source.environment)}`;

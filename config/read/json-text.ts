@@ -3,7 +3,7 @@ import { formatDocsPath } from "../../policy/spelling";
 
 /**
  * The maximum nesting depth of a configuration value. The limit keeps recursive functions from overflowing the call
- * stack. Valid sections have at most six levels.
+ * stack, and is far deeper than the schema's sections need.
  */
 export const MAX_NESTING_DEPTH = 32;
 
@@ -28,7 +28,8 @@ interface Container {
 }
 
 /**
- * Finds a duplicate key or too deep nesting in valid JSON. `JSON.parse` would silently keep the last of two equal keys.
+ * Finds a duplicate key, or nesting deeper than `MAX_NESTING_DEPTH`, in valid JSON. It scans the text, because
+ * `JSON.parse` would silently keep the last of two equal keys.
  */
 function findJsonFault(json: string): JsonValueFault | undefined {
   const open: Container[] = [];

@@ -33,8 +33,8 @@ export interface ProjectSetting {
   readonly key: string;
   readonly value: unknown;
   /**
-   * The problems of the value, such as parts that the Pulumi CLI may read differently. They are reported only for a
-   * stack that inherits the value.
+   * The problems of the value, such as YAML that the Pulumi CLI may parse differently than Palisade does. They are
+   * reported only for a stack that inherits the value.
    */
   readonly problems: readonly Problem[];
 }
@@ -81,7 +81,10 @@ export function readProjectFile(directory: string): PulumiProject {
   throw new ConfigError("the project", [{ path: PROJECT_FILE_NAME, message: read.fault.wrong, fix: read.fault.fix }]);
 }
 
-/** Parses the text of `Pulumi.yaml`. Throws a `ConfigError` that lists every problem. */
+/**
+ * Parses the text of `Pulumi.yaml`. Throws a `ConfigError` if the YAML, the runtime or an entry below `config` is
+ * invalid.
+ */
 export function parseProjectFile(text: string): PulumiProject {
   const { name, main, runtime, stackConfigDir, config, backend } = parseRoot(text);
   const project = typeof name === "string" ? name : CONFIG_NAMESPACE;
@@ -126,7 +129,8 @@ export function checkStackConfigDir(directory: string, { stackConfigDir }: Pulum
   if (resolve(directory, stackConfigDir) === resolve(directory)) return;
   const palisadeFile = readFileText(join(directory, name));
   const pulumiFile = readFileText(join(directory, stackConfigDir, name));
-  // Two stack files with the same text are accepted: one is a link to the other, or an up-to-date copy.
+  // The two stack files are accepted if they have the same text, as when one is a link to the other or an up-to-date
+  // copy.
   if ("text" in palisadeFile && "text" in pulumiFile && palisadeFile.text === pulumiFile.text) return;
   throw new ConfigError(PROJECT_FILE_NAME, [
     {
@@ -178,8 +182,8 @@ function checkRuntime(runtime: unknown): readonly Problem[] {
 }
 
 /**
- * Checks an entry below `config` for the forms that keep the Pulumi CLI from loading the project. Palisade would
- * otherwise have to guess what they mean.
+ * Reports an entry below `config` in `Pulumi.yaml` that the Pulumi CLI would reject, such as one with both `value` and
+ * `default`. Palisade would otherwise have to guess what the entry means.
  */
 function checkEntry(key: string, entry: unknown, project: string): readonly Problem[] {
   if (!isObject(entry)) return [];

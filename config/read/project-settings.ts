@@ -43,7 +43,8 @@ export function mergeProjectSettings(
     const root = namespace + name;
     if (values.has(root) && hasPath(values.get(root), path)) continue;
     problems.push(...ambiguities);
-    // At the first level of a path, the Pulumi CLI replaces a value that is neither a map nor a list.
+    // If the stack's value for this key is neither a map nor a list, it is discarded before the path is set, as the
+    // Pulumi CLI does.
     const before = typeof values.get(root) === "object" ? values.get(root) : undefined;
     const after = setPath(before, path, path.length === 0 ? value : coerce(value));
     if (after === undefined) reject("does not fit the value that the stack has there", "correct the path");

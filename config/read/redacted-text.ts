@@ -34,8 +34,8 @@ export function findSecretPaths(value: unknown, path: Path = []): readonly Path[
 
 const MAX_VALUE_LENGTH = 80;
 /**
- * The length at which a name in a message is truncated. It exceeds that of any valid name, so that the Pulumi CLI
- * accepts the printed paths.
+ * The length at which a name in a message is truncated. It is longer than any valid name, so that a printed path can be
+ * pasted into `pulumi config set --path`.
  */
 const MAX_NAME_LENGTH = 200;
 
@@ -44,8 +44,8 @@ function truncate(text: string, longest: number): string {
 }
 
 /**
- * A replacer for `JSON.stringify` that hides the user and the query of URLs, because either can be a key in any format.
- * It also writes infinite numbers and NaN as text.
+ * A replacer for `JSON.stringify` that hides the user name and the query of URLs, because either may contain a
+ * credential in a format that isn't recognized. It also writes infinite numbers and NaN as text.
  */
 function redactUrls(_: string, value: unknown): unknown {
   if (typeof value === "number" && !Number.isFinite(value)) return String(value);

@@ -1,6 +1,6 @@
 /**
- * Detects map keys that every JavaScript object already has, such as `__proto__` and `toString`. A map would lose an
- * entry with such a name, or could not be converted to text.
+ * Detects map keys whose names every JavaScript object already has, such as `__proto__` and `toString`. They are
+ * rejected, because a map could lose such an entry, or fail to convert to text.
  */
 import { z } from "zod";
 import type { ValidationFault } from "../schema/key-declaration";

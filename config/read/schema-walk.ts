@@ -42,8 +42,9 @@ export function listChildSchemas(schema: z.ZodType): ReadonlyMap<string, z.ZodTy
 }
 
 /**
- * Returns the option of a union that a value was probably meant to match: the option with a literal that the value has
- * too, or else the option with most of the value's keys. Returns undefined if no option has any of the value's keys.
+ * Returns the option of a zod union that a value was probably meant to match: the option whose literal key, such as a
+ * discriminator, matches the value, or else the option with most of the value's keys. Returns undefined if no option
+ * has any of the value's keys.
  */
 export function findClosestUnionOption(union: z.ZodUnion, value: unknown): z.ZodObject | undefined {
   if (!isObject(value)) return undefined;

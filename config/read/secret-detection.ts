@@ -3,7 +3,7 @@
  * Every regular expression here runs in linear time.
  */
 
-/** The patterns that always indicate a secret, anywhere in a text. */
+/** The patterns of known secret formats. A match anywhere in a text counts as a secret. */
 const KNOWN_SECRET_PATTERNS: readonly RegExp[] = [
   /-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY/i,
   /PuTTY-User-Key-File-\d/i,
@@ -40,8 +40,8 @@ const KNOWN_SECRET_PATTERNS: readonly RegExp[] = [
   /discord(?:app)?\.com\/api\/webhooks\//i,
   /hooks\.zapier\.com\/hooks\//i,
   /events\.pagerduty\.com\/integration\//i,
-  // This pattern matches Talos and kubeadm join tokens. It requires a digit, because two labels of these lengths
-  // without one are a domain name.
+  // This pattern matches Talos and kubeadm join tokens, which have 6 and 16 characters joined by a dot. The second part
+  // must contain a digit, so that a domain name of the same shape doesn't match.
   /(?<![\w.-])[a-z0-9]{6}\.(?=[a-z]{0,15}\d)[a-z0-9]{16}(?![\w-]|\.\w)/,
   // The next two patterns match a URL with a password, or with a token as its user name. A plain user name, as in a Git
   // remote, is not a secret.
@@ -120,8 +120,9 @@ export function removeSecretPlaceholders(text: string): string {
 }
 
 /**
- * Returns whether a text contains something that can only be a secret, such as a private key or a service's token. It
- * uses no heuristics, so it suits free text such as comments.
+ * Returns whether a text contains a secret in a known format, such as a private key or a service's token. Unlike
+ * `looksLikeSecret`, it doesn't guess from names such as "password" or from random-looking words, so it suits free text
+ * such as comments.
  */
 export function containsKnownSecretFormat(text: string): boolean {
   return KNOWN_SECRET_PATTERNS.some((form) => form.test(text)) || containsEncodedPrivateKey(text);
@@ -165,8 +166,8 @@ export function isNonSecretValue(value: string): boolean {
 }
 
 /**
- * Matches a value that Pulumi has encrypted: a version, a nonce and the ciphertext. The older format is a single base64
- * word that is longer than any key in base64.
+ * Matches a value that Pulumi has encrypted. The current format has a version, a nonce and the ciphertext. The older
+ * format is a single base64 word, which must be long enough not to be confused with a plain base64 key.
  */
 const CIPHERTEXT =
   /^(?:v\d+:[A-Za-z0-9+/]+={0,2}:[A-Za-z0-9+/]+={0,2}|(?:AAAB[A-Za-z0-9+/]{36,}|[A-Za-z0-9+/]{45,})={0,2})$/;

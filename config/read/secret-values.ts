@@ -15,7 +15,10 @@ export interface SecretValue {
   readonly text: string;
   /** Whether the value is stored as a Pulumi secret, and not in plain text. */
   readonly secret: boolean;
-  /** Whether expired certificates in a secrets bundle are accepted, because the stack renews or replaces its CAs. */
+  /**
+   * Whether expired certificates in a secrets bundle are accepted. This is true if the stack has a `keys` section,
+   * which renews or replaces the CAs.
+   */
   readonly mayBeExpired?: boolean;
 }
 

@@ -34,8 +34,8 @@ export interface StackFile {
   /** The keys, with their namespace, whose value is or contains a secret. */
   readonly secretKeys: readonly string[];
   /**
-   * A digest of each encrypted value, by its key. The stack file's `secretsprovider` and `encryptedkey` also have
-   * digests, under those names.
+   * A short digest of each encrypted value, by its key. The record also has digests of the stack file's
+   * `secretsprovider` and `encryptedkey`, under those names.
    */
   readonly digests?: Readonly<Record<string, string>>;
   /** The paths of the values that the stack inherits from `Pulumi.yaml`. */
@@ -43,8 +43,8 @@ export interface StackFile {
 }
 
 /**
- * The top-level keys of a stack file. The Pulumi CLI writes all of them except `config`, and only `config` affects the
- * plan.
+ * The allowed top-level keys of a stack file. Only `config` affects the plan. The Pulumi CLI writes the other keys for
+ * the encryption of secrets.
  */
 const FILE_KEYS = ["config", "encryptedkey", "encryptionsalt", "secretsprovider"] as const;
 
@@ -189,8 +189,9 @@ export function parseStackFile(
 }
 
 /**
- * Adds a problem to a `palisade:` setting of `Pulumi.yaml` that has an encrypted value. The Pulumi CLI would decrypt
- * the value with each stack's own key, and pass it to the program without marking it as a secret.
+ * Reports a `palisade:` setting in `Pulumi.yaml` that has an encrypted value, by returning the setting with an added
+ * problem. The Pulumi CLI would decrypt the value with each stack's own key, and pass it to the program without marking
+ * it as a secret.
  */
 function rejectSecure(setting: ProjectSetting): ProjectSetting {
   const { key, value, problems } = setting;
@@ -243,7 +244,8 @@ function checkTopLevelKeys(name: string, root: Readonly<Record<string, unknown>>
       ];
     if (!FILE_KEYS.some((known) => known === key))
       return [createProblem(path, "is not a key of a stack file", suggestFixForUnknownKey(key, FILE_KEYS))];
-    // A salt or an encrypted key can be any base64, so only text in a known secret format is reported.
+    // `encryptionsalt` and `encryptedkey` are base64 that may look like a secret, so only a known secret format is
+    // reported here.
     if (typeof value === "string" && !containsKnownSecretFormat(value)) return [];
     return typeof value === "string"
       ? [
@@ -282,7 +284,10 @@ function findDuplicateKeyForms(names: readonly string[], project: string): reado
   });
 }
 
-/** Finds values below `secure` that Pulumi did not encrypt, and plain-text secrets beside encrypted ones. */
+/**
+ * Finds `secure:` values that Pulumi did not encrypt, and plain-text secrets in a map or list that also has encrypted
+ * values.
+ */
 function checkSecureValues(key: string, value: unknown): readonly Problem[] {
   const isPlainSection = key.startsWith(`${CONFIG_NAMESPACE}:`) && !isQualifiedSecretKey(key);
   const action = isPlainSection ? "remove it" : `run pulumi config set --secret ${formatNestedConfigKeyPath(key, [])}`;

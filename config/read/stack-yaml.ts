@@ -37,8 +37,8 @@ export interface ParsedStackYaml {
 }
 
 /**
- * The maximum number of nodes that YAML aliases may repeat. It is more than any stack file needs, but too few to
- * exhaust the memory.
+ * The maximum number of YAML nodes that aliases may repeat in one file. The limit keeps nested aliases from exhausting
+ * the memory, and is more than any stack file needs.
  */
 const MAX_REPEATED_NODES = 10_000;
 
@@ -93,8 +93,8 @@ export function readStackYaml(name: string, rawText: string, pathOf: (path: Path
       return `${name}:${line}:${col}`;
     },
   };
-  // `YamlValueReader` finds duplicate keys, because the library's own check is slow: it compares each key with every
-  // other key.
+  // The `yaml` library's check for duplicate keys is turned off, because it compares each key with every other key and
+  // is slow. `YamlValueReader` finds duplicate keys instead.
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
   const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
   if (errors.length > 0 || problems.length > 0)
@@ -200,8 +200,8 @@ function findSecretsInComments(text: string, name: string): readonly Problem[] {
 }
 
 /**
- * Returns the end of a fix that suggests another way to write a number. It is empty for digits with a leading zero,
- * because they are an identifier and only need quotes.
+ * Returns the text that follows the advice "put it in quotes" for an ambiguous YAML number, such as ", or write 1000".
+ * It is empty for digits with a leading zero, because those are an identifier and only need quotes.
  */
 function suggestOtherNotation(value: number, source: string): string {
   if (/^[-+]?0\d/.test(source)) return "";

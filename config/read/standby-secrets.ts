@@ -43,9 +43,9 @@ export function listMissingSecrets(standby: StackFile, primary: StackFile): read
 }
 
 /**
- * Adds placeholders for the primary's secrets to a standby's stack file, so that the gate and `bootstrap` can run a
- * program that requires those secrets. It does so only until `bootstrap` has created the stack's KMS key, because the
- * stack can't store a secret before that.
+ * Adds placeholders for the primary environment's secrets to a standby's stack file, so that the `gate` and `bootstrap`
+ * commands can run a program that requires those secrets. Placeholders are added only while the standby has no secrets
+ * provider, because it can't store a secret until `bootstrap` has created its KMS key.
  */
 export function addPrimarySecretPlaceholders(stackFile: StackFile, directory: string): StackFile {
   const hasSecretsProvider = stackFile.digests?.["secretsprovider"] !== undefined;

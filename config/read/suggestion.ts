@@ -15,8 +15,9 @@ function computeEditDistance(left: string, right: string): number {
 }
 
 /**
- * Returns the known name that is most similar to `name`, or undefined if none is close enough. Two edits are allowed,
- * or a third of a long name's length, but always fewer than half the length of the longer name.
+ * Returns the known name that is most similar to `name`, or undefined if none is close enough. The edit distance may be
+ * at most two or a third of the length of `name`, whichever is more. It must also be less than half the length of the
+ * longer name.
  */
 export function findClosestName(name: string, known: readonly string[]): string | undefined {
   if (name.length > 64) return undefined;

@@ -13,9 +13,9 @@ type Path = readonly PropertyKey[];
 
 /**
  * Returns a configuration that has failed validation, in which the well-formed keys can still be read. Reading a
- * malformed key throws a `ConfigError`. So does reading a default value beside an unknown key, because the unknown key
- * may be a misspelling of it. A value that only fails a validation rule for deployments stays as written, because a
- * cluster may be running with it.
+ * malformed key throws a `ConfigError`. Reading an unset key also throws if its map has an unknown key, which may be a
+ * misspelling of it. Outside `account`, a value that passes the schema but fails a validation rule is returned as
+ * written, because a cluster may be running with it.
  * @param error The error that `checkConfig` threw.
  */
 export function readConfigDespiteProblems(source: ConfigValues, error: ConfigError): StackConfig {
@@ -49,7 +49,8 @@ export function readConfigDespiteProblems(source: ConfigValues, error: ConfigErr
     }
     return result;
   };
-  // Reading `patches` or `aws` throws, because only a deployment needs these two properties.
+  // `patches` and `aws` are not parsed here, because only a deployment needs them. Reading either property throws the
+  // validation error.
   const unread = { get: () => reject([]) };
   const environment = { value: source.environment, enumerable: true };
   return Object.defineProperties(read(stackConfigSchema, input, []) as StackConfig, {

@@ -165,8 +165,8 @@ export class ZodIssueConverter {
 }
 
 /**
- * Returns the fix for a key that isn't indented enough, which names the sections that have such a key. Returns
- * undefined if no section has it.
+ * Returns the fix for an unknown key that probably lacks indentation: the advice to move it below a section that has a
+ * key of that name. Returns undefined if no section has one.
  */
 export function suggestParentSection(schema: z.ZodType | undefined, path: Path, name: string): string | undefined {
   const parents = listObjectKeys(schema).filter(([, child]) => listObjectKeys(child).some(([known]) => known === name));

@@ -34,7 +34,10 @@ const checkPodRoleVpcs: ValidationRule = ({ access, account, network }) => [
   ),
 ];
 
-/** Checks that admin networks have a transit gateway, and that a transit gateway has a network behind it. */
+/**
+ * Checks that `access.adminCidrs` are only set with a transit gateway, and that a transit gateway is only set if some
+ * traffic uses it.
+ */
 const checkTransitGateway: ValidationRule = (sections) => {
   const { access } = sections;
   const networks = access?.adminCidrs;

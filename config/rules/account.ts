@@ -15,7 +15,8 @@ const checkZones: ValidationRule = ({ account, protection }) => {
       `use zones of ${known.join(", ")}`,
     ),
   );
-  // If all zones belong to a region with a similar name, the typo is in `account.region` and not in the zones.
+  // If the region is unknown and all zones belong to a known region with a similar name, the typo is reported for
+  // `account.region` and not for the zones.
   const near = region === undefined || isKnownRegion(region) ? undefined : suggestRegion(region);
   const misspelled = violationIf(
     near !== undefined && listedZones.every((zone) => zone?.slice(0, -1) === near),

@@ -68,5 +68,5 @@ const checkAdditionalTypes: ValidationRule = ({ workers }) =>
     }),
   );
 
-/** The validation rules for add-ons and for the instance types of autoscaled pools. */
+/** The validation rules for add-ons and for the additional instance types of worker pools. */
 export const ADD_ON_VALIDATION_RULES: readonly ValidationRule[] = [checkInstalled, checkAdditionalTypes];

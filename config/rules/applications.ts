@@ -15,8 +15,9 @@ const PATH = ["applications"];
 const OPTIONAL_KEYS = ["hostedZoneId", "additionalNames", "dnsRecord", "redirectHttp", "allowList", "secondGateway"];
 
 /**
- * Checks that exposed applications have a pool and a domain. With `exposure: none` it rejects the gateway's keys,
- * because they have no effect, and a user who sets them expects applications to be reachable.
+ * Checks that `applications.pool` and `applications.domain` are set if applications are exposed. With `exposure: none`,
+ * it rejects those and the other gateway keys, because they would have no effect although the user expects applications
+ * to be reachable.
  */
 const checkRequiredKeys: ValidationRule = ({ applications }) => {
   const exposure = applications?.exposure;
@@ -97,11 +98,13 @@ const checkGateways: ValidationRule = ({ applications = {} }) => {
 };
 
 /**
- * Checks that no DNS name of a gateway is listed twice or covered by one of that gateway's wildcards. A name can have
- * only one record, and Let's Encrypt rejects an order with a name that one of its wildcards covers.
+ * Checks that no DNS name of the gateways is listed twice, or is covered by a wildcard of its own gateway. A name can
+ * have only one DNS record, and Let's Encrypt rejects a certificate request that has both a wildcard and a name that it
+ * covers.
  */
 const checkNames: ValidationRule = ({ applications }) => {
-  // The names are truncated, because the schema already rejects a longer list, and the list may be as long as a file.
+  // Each gateway's list of names is cut to the allowed length, because comparing the names of a huge list would be
+  // slow. The schema already rejects a longer list.
   const gateways = listGateways(applications).map(({ names }) => names.slice(0, MAX_ADDITIONAL_DNS_NAMES + 1));
   return gateways.flatMap((names) =>
     names.flatMap((own) => {

@@ -115,8 +115,8 @@ const checkMirrorEndpoints: ValidationRule = ({ network, registryMirrors }) =>
   });
 
 /**
- * Checks that an endpoint whose host is an IP address lies in the `cidrs` that its port is opened to. The check is
- * skipped if one of those CIDR blocks is invalid.
+ * Checks the log collector and each registry mirror whose host is an IP address: the address must be in that section's
+ * `cidrs`, because the port is opened only to them. The check is skipped if one of those CIDR blocks is invalid.
  */
 const checkIpAddressHosts: ValidationRule = ({ logs, network, registryMirrors }) => {
   const hosts: readonly (readonly [readonly PropertyKey[], string | undefined, Blocks])[] = [

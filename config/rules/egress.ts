@@ -22,8 +22,9 @@ const DESTINATIONS_PATH = ["network", "destinations"] as const;
 const KINDS = ["subnets", "cidrs", "hosts"] as const;
 
 /**
- * Returns the names that a destination can't have, because `palisade reach` and `allow` already use them for other
- * peers. The peers of an existing VPC and of an allowlist are reserved only if the stack file uses that feature.
+ * Returns the names that an entry of `network.destinations` can't have, because `palisade reach` and `allow` already
+ * use them for other network peers. `existing-endpoint` is reserved only with an existing VPC, and `web-public-client`
+ * only with `applications.allowList`.
  */
 export function listReservedDestinationNames(sections: ValidConfigSections): readonly string[] {
   return [
@@ -116,8 +117,8 @@ const checkKinds: ValidationRule = (sections) =>
   });
 
 /**
- * The ports of etcd, the Kubernetes API, the kubelet and Talos. In every security group, the CrossGuard policies allow
- * only the cluster's own clients to reach these ports.
+ * The ports of etcd, the Kubernetes API, the kubelet and Talos. A destination inside the VPC can't use them, because
+ * the CrossGuard policies reject any security group that opens them to others than the cluster's own clients.
  */
 const RESERVED_PORTS: readonly number[] = [2379, 2380, 6443, 10250, 50000, 50001];
 
@@ -192,8 +193,8 @@ function checkRoute(
  */
 const checkNetworks: ValidationRule = (sections) => {
   const { access, applications, logs, network, registryMirrors = [] } = sections;
-  // In an existing VPC only the listed subnets count as a conflict, because the rest has other teams' resources, which
-  // a destination can name only by address.
+  // In an existing VPC, a destination may overlap the VPC outside the subnets in `network.subnets`. Other teams'
+  // resources are there, and a destination can name them only by address.
   const vpc = hasExistingVpc(sections)
     ? (network?.subnets ?? [])
         .slice(0, MAX_SUBNETS)
@@ -214,8 +215,8 @@ const checkNetworks: ValidationRule = (sections) => {
     const isPeered = "peeringConnectionId" in destination;
     return blocks.flatMap((own, index) => {
       const earlier = blocks.slice(0, index).filter(({ block }) => block.text !== own.block.text);
-      // Only the load balancer's subnets have routes to application clients, so a client block that is wider than the
-      // destination's block is no conflict.
+      // A block of `applications.cidrs` that is wider than a peered destination's block doesn't conflict with it,
+      // because only the load balancer's subnets have routes to those client networks.
       const routed = [...transit, ...clients.filter(({ block }) => block.prefix >= own.block.prefix)];
       const violations = [
         ...findOverlaps(own, vpc, "for resources in this VPC, use subnets instead of cidrs"),
@@ -259,8 +260,9 @@ const checkPairs: ValidationRule = (sections) =>
   );
 
 /**
- * Checks the numbers of security group rules and CIDR blocks that the destinations need. The plan has the exact counts,
- * but only for a valid stack file, so these limits are checked here to be reported with all other problems.
+ * Checks that the destinations don't need too many security group rules or CIDR blocks. The plan has the exact counts,
+ * but it exists only for a valid stack file. Checking here reports these limits together with the stack file's other
+ * problems.
  */
 const checkQuotas: ValidationRule = (sections) => {
   const entries = listEntries(sections);

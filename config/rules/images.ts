@@ -28,8 +28,8 @@ function listImageSettings({ talos, workers }: ValidConfigSections): readonly Im
 /** Checks that the name of an official Talos image has the stack file's Talos version, region and architecture. */
 const checkOfficialImageName: ValidationRule = (sections) => {
   const { account, talos } = sections;
-  // Outside the commercial partition the region in the name is not checked, because the image's owner is wrong there
-  // too, and only the owner is reported.
+  // The region in the image's name is not checked outside the commercial AWS partition. The official images can't be
+  // used there at all, which `checkImagePartition` reports.
   const region =
     account?.region !== undefined && getArnPartition(account.region) === "aws" ? account.region : undefined;
   return listImageSettings(sections).flatMap(({ path: imagePath, image, architecture }) => {
@@ -108,8 +108,8 @@ const checkBastionImage: ValidationRule = ({ access }) => {
 };
 
 /**
- * Checks that the contents that `palisade ami` has recorded for an AMI match what its nodes need: the Talos version,
- * the architecture, the TPM and the ECR extension.
+ * Checks that a custom AMI has what its nodes need: the Talos version, the architecture, TPM support and the ECR
+ * extension. It reads the `contents` that `palisade ami` has recorded in the stack file.
  */
 export const checkAmiContentsMatchNodeNeeds: ValidationRule = (sections) => {
   const { applications, encryption, registryMirrors = [], talos, workers = [] } = sections;

@@ -27,14 +27,14 @@ const checkOverlaps: ValidationRule = (sections) => {
     ...parseConfiguredCidrs(["access", "adminCidrs"], sections.access?.adminCidrs),
     ...parseConfiguredCidrs(["applications", "cidrs"], sections.applications?.cidrs),
   ];
-  // The lists of outside networks may be as long as a file, so they aren't compared with each other here, and messages
-  // are built only for overlaps.
+  // Each network is compared only with the VPC and the cluster's own networks. Comparing the outside networks with each
+  // other would be slow, because an invalid stack file can have very long lists of them.
   return [...own, ...outside].flatMap((right, index) =>
     own
       .slice(0, index)
       .filter((left) => parsedCidrsOverlap(left.block, right.block))
-      // A block in `applications.cidrs` may be wider than a cluster network that it overlaps, because the load balancer
-      // hides its clients' addresses from nodes, and the VPC's own route is more specific.
+      // A block of `applications.cidrs` may contain a whole network of the cluster. This is harmless, because the load
+      // balancer hides its clients' addresses from nodes, and the VPC's own route is more specific.
       .filter((left) => right.path[0] !== "applications" || right.block.prefix >= left.block.prefix)
       .map((left) => ({
         path: right.path,
@@ -106,8 +106,8 @@ const checkIsolatedEndpoints: ValidationRule = ({ network }) =>
   );
 
 /**
- * Requires all VPC endpoints with a Client VPN. VPN clients share the bastion's security group, which has internet
- * access if there are no endpoints.
+ * Requires `network.endpoints: all` if there is a Client VPN. VPN clients share the bastion's security group, which
+ * would otherwise be opened to the internet to reach AWS.
  */
 const checkVpnEndpoints: ValidationRule = ({ access, network }) =>
   violationIf(

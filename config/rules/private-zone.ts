@@ -14,13 +14,16 @@ interface Domain {
   readonly name: string;
   /** A phrase that describes what the domain is used for. Messages print it after the domain's name. */
   readonly role: string;
-  /** The requirements version from which hiding this domain is an error. With an older pin, it is only a warning. */
+  /**
+   * The lowest `requirements.version` at which it is an error if the private zone hides this domain. With a lower
+   * version, it is only a warning.
+   */
   readonly since?: RequirementsVersion;
 }
 
 /**
- * The domains that the private zone must neither contain nor be below. A zone below one of them could hide a service's
- * endpoint, or the host that a registry uses for logins or image layers.
+ * The domains that the private hosted zone must not overlap, as a parent, a subdomain or the same name. Even a
+ * subdomain could hide a service's endpoint, or the host that a registry uses for logins or image layers.
  */
 const RESERVED_DOMAINS: readonly Domain[] = [
   ...REGISTRIES_REQUIRING_MIRRORS.map((name) => ({ name, role: "which nodes pull from" })),
@@ -35,8 +38,9 @@ export interface OutboundHost extends Domain {
   readonly path: readonly PropertyKey[];
   readonly url: string;
   /**
-   * The part of the cluster that connects to the host. A host that all nodes call has "control-plane", because control
-   * plane nodes can reach less than workers. Flux's pods run on control plane nodes.
+   * What connects to the host: control plane nodes, workers, or Flux's pods, which run on control plane nodes. For a
+   * host that all nodes call, the value is "control-plane", because control plane nodes can reach fewer networks than
+   * workers.
    */
   readonly caller: "control-plane" | "worker" | "flux";
   /** Whether the host's section in the stack file has `cidrs`, which open the network path to the host. */
@@ -101,7 +105,8 @@ export function findShadowedDnsNames(
   const served = listGateways(applications).flatMap(({ names }) => names.map(({ name }) => name.replace("*.", "")));
   const needed: readonly Domain[] = [
     ...served.map((name) => ({ name, role: "the domain of applications" })),
-    // Hosts are not checked against an existing hosted zone, because that zone may have their records.
+    // If `network.hostedZoneId` names an existing hosted zone, the outbound hosts are not checked, because that zone
+    // may have their records.
     ...("hostedZoneId" in network ? [] : listOutboundHosts(sections)),
   ];
   const hidden = [

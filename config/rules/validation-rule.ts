@@ -44,10 +44,7 @@ export function parseConfiguredCidr(path: readonly PropertyKey[], text: string |
   return block === undefined ? [] : [{ path, block }];
 }
 
-/**
- * Returns the CIDR blocks of the cluster's pods, services and VPN clients. Networks outside the cluster are compared
- * with each other in their own schema.
- */
+/** Returns the valid CIDR blocks of the cluster's pods, services and VPN clients, each with the path of its key. */
 export function listClusterCidrs({ network, access }: ValidConfigSections): readonly ConfiguredCidr[] {
   return [
     ...parseConfiguredCidr(["network", "podCidr"], network?.podCidr),

@@ -207,9 +207,9 @@ const checkTiers: ValidationRule = (sections) => {
 };
 
 /**
- * Checks that each worker subnet has enough addresses for its zone's share of every pool. Earlier zones get the
- * remainder when a pool is divided among zones. Each share needs one extra address, because a rolling replacement
- * starts a node before it terminates one.
+ * Checks that each worker subnet has enough addresses for its zone's share of every pool at the pool's `max`. If a pool
+ * doesn't divide evenly, the first zones get one more node. Each share needs one extra address, because a rolling
+ * replacement starts a node before it terminates one.
  */
 const checkWorkerSubnetCapacity: ValidationRule = (sections) => {
   const { account, workers = [] } = sections;

@@ -48,8 +48,8 @@ const ADMIN_CIDR_LIMITS: CidrLimits = {
   reason: "a wider block is a whole site, not its administrators",
 };
 /**
- * The limits of a CIDR block in the Kubernetes API's allowlist. No organization's public network is wider than a /16.
- * Without this limit, 0.0.0.0/1 and 128.0.0.0/1 together would admit the whole internet.
+ * The limits of a CIDR block in the Kubernetes API's allowlist. A block may be at most a /16, which is enough for one
+ * organization's network. Without this limit, 0.0.0.0/1 and 128.0.0.0/1 together would admit the whole internet.
  */
 const API_CLIENT_CIDR_LIMITS: CidrLimits = {
   widest: 16,
@@ -58,17 +58,21 @@ const API_CLIENT_CIDR_LIMITS: CidrLimits = {
 };
 
 /**
- * The number of networks that always fit into the network ACL of the control plane nodes. `sources` counts the networks
- * that connect to these nodes, and `all` also counts the networks that the nodes connect to.
+ * How many CIDR blocks from the stack file always fit into the network ACL of the control plane nodes. `sources` is the
+ * limit for the networks that connect to these nodes. `all` is the limit for those together with the networks that the
+ * nodes connect to.
  */
 export const NETWORK_ACL_CIDR_CAPACITY = { sources: 8, all: 12 } as const;
 
-/** The documentation of the limit that all lists of networks share, because they use the same network ACL. */
+/**
+ * The sentence in the configuration reference about the combined limit of the CIDR lists that share the control plane's
+ * network ACL.
+ */
 export const NETWORK_ACL_CIDR_LIMIT_DOC_TEXT = `at most ${NETWORK_ACL_CIDR_CAPACITY.sources} in \`access.adminCidrs\` and \`access.api.cidrs\` together, and ${NETWORK_ACL_CIDR_CAPACITY.all} with \`logs.siem.cidrs\` and \`registryMirrors[].cidrs\`, because the control plane's network ACL has 20 entries`;
 
 /**
- * Returns a fault for each CIDR block that overlaps an earlier block of the list. Each block becomes a rule, and AWS
- * rejects duplicate rules.
+ * Returns a fault for each CIDR block that overlaps an earlier block of the list. Each block becomes a security group
+ * rule, and AWS rejects duplicate rules.
  */
 export function findOverlappingCidrFaults(blocks: readonly string[]): readonly ValidationFault[] {
   const parsed = blocks.map(parseCidr);

@@ -55,8 +55,8 @@ function createNonEmptyListSchema(entry: z.ZodString): z.ZodArray<z.ZodString> {
 const conditionValuesSchema = z.union([z.string(), z.array(z.string())]);
 
 /**
- * Matches the condition operators of IAM. IAM itself rejects an IAM policy with an unknown operator, but not until
- * `bootstrap` writes that policy.
+ * Matches the condition operators of IAM. They are checked here, because IAM would reject an unknown operator only
+ * later, when `bootstrap` writes the IAM policy.
  */
 const IAM_CONDITION_OPERATOR =
   /^(?:For(?:AllValues|AnyValue):)?(?:String(?:Not)?(?:Equals(?:IgnoreCase)?|Like)|(?:Numeric|Date)(?:(?:Not)?Equals|(?:Less|Greater)Than(?:Equals)?)|Bool|BinaryEquals|(?:Not)?IpAddress|Arn(?:Not)?(?:Equals|Like))(?:IfExists)?$|^Null$/;
@@ -108,7 +108,10 @@ function findFirstAvailableZone(settings: SettingsByKey): SettingValue | undefin
   return toSettingList(settings["account.zones"] ?? null).find((name) => name !== settings["account.unavailableZone"]);
 }
 
-/** The effect of a change that moves a single NAT gateway, which is always in the first available zone. */
+/**
+ * The effect of a change of zones that moves the NAT gateway. With `network.nat: single`, the gateway is in the first
+ * available zone.
+ */
 const MOVES_NAT_GATEWAY = defineCapacityLossEffect(
   "replaces the NAT gateway: open connections end, and the outgoing address changes",
   {

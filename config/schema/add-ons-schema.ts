@@ -13,8 +13,8 @@ import { OPTIONAL_ADD_ONS, OPTIONAL_PARTS, type OptionalPartName } from "./optio
 export const OLDEST_KUBERNETES_MINOR = 34;
 
 /**
- * The size limit of an add-on's Helm values. Helm stores each revision, with the chart and its values, in one Secret of
- * at most 1 MiB.
+ * The size limit of an add-on's Helm values. It is needed because Helm stores each revision, with the chart and its
+ * values, in one Secret of at most 1 MiB.
  */
 const MAX_VALUES_KIB = 128;
 
@@ -98,8 +98,8 @@ interface PartSwitches {
 }
 
 /**
- * Returns whether the stack file leaves an add-on or optional part turned on, together with all parts that it needs.
- * Other keys may still determine that the part isn't needed.
+ * Returns whether neither `disabledParts` nor `addOns.NAME.enabled` turns off an add-on or optional part, or any part
+ * that it depends on. An enabled part may still not be deployed if no other setting needs it.
  */
 export function isAddOnOrOptionalPartEnabled(config: PartSwitches, name: string): boolean {
   if (config.disabledParts?.includes(name) || getAtDottedPath(config.addOns, `${name}.enabled`) === false) return false;

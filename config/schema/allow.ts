@@ -42,7 +42,9 @@ export type Allowed =
    * every port.
    */
   | { readonly from?: Pods; readonly to: Pods; readonly ports: readonly number[] }
-  /** Allows pods, or the API server for a webhook, to call pods of this namespace. */
+  /**
+   * Allows traffic to pods of this namespace, from other pods or from the Kubernetes API server, which calls webhooks.
+   */
   | { readonly from: Pods | "kubernetes-api"; readonly to?: Pods; readonly ports: readonly number[] }
   /**
    * Allows pods to call an entry of `network.destinations`. If `ports` is omitted, all ports of the destination are
@@ -66,8 +68,8 @@ type Entry = Readonly<Record<string, unknown>>;
 
 const ENTRY_KEYS = ["from", "to", "ports"];
 /**
- * The ports of each named target of `to`. The Kubernetes API has two, because clients call its Service on 443, which
- * forwards to 6443.
+ * The ports of each keyword that `to` accepts, such as "aws" or "dns". The Kubernetes API has two, because clients call
+ * its Service on 443, which forwards to 6443.
  */
 const FIXED_PORTS: ReadonlyMap<string, readonly number[]> = new Map([
   ["aws", [443]],
@@ -88,8 +90,8 @@ const SUBDOMAIN = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:
 const LABEL_TEXT = /^[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_FIX = 'use up to 63 letters, digits, "-", "_" and ".", with a letter or digit at each end';
 /**
- * Matches keys that are meant to select a namespace. Kubernetes would treat them as pod labels, although no pod has
- * them.
+ * Matches the keys that a user might write in a pod selector to select a namespace. They are rejected, because
+ * Kubernetes would treat them as pod labels, which no pod has.
  */
 const NAMESPACE_KEY = /^(?:kubernetes\.io\/metadata\.name|(?:k8s:)?io\.kubernetes\.pod\.namespace|namespaceSelector)$/;
 const ADDRESS_KEY = /^(?:cidrs?|ips?|ipBlock|hosts?|fqdns?)$/;
@@ -129,8 +131,8 @@ function checkName(
   if (!SUBDOMAIN.test(`allow-${name}-out`) || !SUBDOMAIN.test(`allow-${name}`)) {
     return [{ wrong: "has a name that no network policy can have", fix: "use lower-case letters, digits and dashes" }];
   }
-  // Traffic within the namespace needs two network policies, and the name of the second ends in "-out". An entry with
-  // that suffix could therefore collide with another entry's network policy.
+  // An entry for traffic within the namespace creates a second network policy, whose name ends in "-out". So an entry
+  // named "api-out" would collide with the second policy of such an entry named "api".
   const other = name.endsWith("-out") ? allow[name.slice(0, -"-out".length)] : undefined;
   const collides = isObject(other) && isLocal(other["from"], namespace) && isLocal(other["to"], namespace);
   return collides ? [{ wrong: 'has the name of a policy of the entry without "-out"', fix: "use another name" }] : [];
@@ -258,8 +260,9 @@ function checkPorts(
     const isImplied = typeof to === "string" || name !== undefined;
     return isImplied ? [] : [{ wrong: "is missing", fix: "list the container ports, for example [8080]" }];
   }
-  // An empty port list is accepted only for named targets and within the namespace. A NetworkPolicy reads an empty list
-  // as every port, but Cilium's own network policies read it as no port.
+  // An empty port list is accepted only if `to` is a keyword such as "aws", or if the traffic stays within the
+  // namespace. Elsewhere it would be ambiguous: a NetworkPolicy reads an empty list as every port, but Cilium's own
+  // network policies read it as no port.
   const mayBeEmpty = typeof to === "string" || (isLocal(from, namespace) && isLocal(to, namespace));
   if (!Array.isArray(ports) || (ports.length === 0 && !mayBeEmpty)) {
     return [{ wrong: "must be a list of at least one port", fix: "write for example [8080]" }];

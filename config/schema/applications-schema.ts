@@ -85,7 +85,10 @@ export const METRICS_SCRAPE_COMPONENTS = [
 ] as const;
 export type MetricsScrapeComponent = (typeof METRICS_SCRAPE_COMPONENTS)[number];
 
-/** Creates the `namespace` and `serviceAccount` keys that identify the pods of `owner`, such as "the scraper". */
+/**
+ * Defines the stack file keys `namespace` and `serviceAccount`, which together identify pods. `owner` names those pods
+ * in the documentation, such as "the scraper".
+ */
 function defineServiceAccountKeys(
   owner: string,
   namespace: string,
@@ -150,7 +153,7 @@ function removesImageSource({ before, after }: SettingChange): boolean {
 }
 
 /**
- * The most entries in a gateway's `additionalNamesSchema`. With this many names of maximum length, the DNS records of two
+ * The most entries in a gateway's `additionalNames`. With this many names of maximum length, the DNS records of two
  * gateways still fit into the deploy role's IAM policies.
  */
 export const MAX_ADDITIONAL_DNS_NAMES = 10;

@@ -20,7 +20,9 @@ import { createIntegerRangeSchema } from "./value-schema";
  */
 const MAX_RECIPIENTS = 10;
 
-/** The most memory that a Lambda function may have in some new AWS accounts. Service Quotas doesn't show this limit. */
+/**
+ * The most memory that a Lambda function may have in some new AWS accounts. AWS Service Quotas doesn't show this limit.
+ */
 export const NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB = 512;
 /** The memory at which a Lambda function gets one vCPU. Lambda assigns CPU time in proportion to memory. */
 const ONE_VCPU_MEMORY_MIB = 1769;

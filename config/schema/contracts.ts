@@ -1,7 +1,7 @@
 /**
- * A Talos minor version for which Palisade renders machine configurations (a version "contract"), with the Kubernetes
- * minor versions that it runs. The ranges follow the support matrix that Talos publishes with every release: six
- * Kubernetes minor versions, moving up by one with each Talos minor version.
+ * A Talos minor version for which Palisade renders machine configurations, with the Kubernetes minor versions that it
+ * supports. Talos calls such a version a "contract". The ranges follow the support matrix that Talos publishes with
+ * every release: six Kubernetes minor versions, moving up by one with each Talos minor version.
  */
 export interface SupportedTalosContract {
   /** The Talos minor version, such as "1.14". */

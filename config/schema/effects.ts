@@ -18,7 +18,8 @@ export const EFFECT_KIND_LABELS = {
 export type EffectKind = keyof typeof EFFECT_KIND_LABELS;
 
 /**
- * A part of the environment whose changes are detected by comparing plans, because several keys determine it together.
+ * A part of the environment that depends on several stack file keys, such as the workers. Its changes are detected by
+ * comparing the old and the new plan, and not by looking at one key.
  */
 export type AffectedEnvironmentPart =
   | "control-plane"
@@ -33,7 +34,10 @@ export interface KeyChangeEffect {
   readonly kind: EffectKind;
   /** The short description of the effect in the configuration reference. */
   readonly summary: string;
-  /** The part of the plan that the key influences. If that part changes, the key is named as a cause. */
+  /**
+   * The part of the plan that the key influences. If both that part and the key have changed, reports name the key as a
+   * cause.
+   */
   readonly subject?: AffectedEnvironmentPart;
   /** Describes the effect of one specific change, or returns undefined if that change doesn't have the effect. */
   readonly describe?: (change: SettingChange, after: SettingsByKey) => { text: string; fix?: string } | undefined;
@@ -65,8 +69,8 @@ export const defineCapacityLossEffect = (text: string, condition = ON_ANY_CHANGE
 const IMMUTABLE_KEY_ADVICE = "restore the value, or create a new environment";
 
 /**
- * Creates the effects of a key that cannot be changed after the environment is deployed.
- * @param subjects The parts of the plan that the change affects in an environment for which it is accepted anyway.
+ * Creates the effects of a stack file key that cannot be changed after the environment is deployed.
+ * @param subjects The parts of the plan that the change affects if the user overrides the rejection.
  */
 export function defineImmutableKeyEffects(
   text: string,
@@ -114,8 +118,8 @@ export const REJECTED_ON_SINGLE_NODE: KeyChangeEffect = {
   summary: "cannot be deployed to a single node",
 };
 /**
- * The effect of a change that may delete protected data. This effect and the load balancer effect below only document a
- * key, because the comparison detects such deletions by the name of the resource.
+ * The effect of a change that may delete protected data. Like `MAY_DELETE_LOAD_BALANCER`, it only documents a key.
+ * Actual deletions are detected by comparing the resource names of the old and the new plan.
  */
 export const MAY_DELETE_PROTECTED_DATA: KeyChangeEffect = { kind: "data", summary: "may delete protected data" };
 export const MAY_DELETE_LOAD_BALANCER: KeyChangeEffect = {

@@ -30,7 +30,10 @@ export interface ConfiguredGateway {
   readonly kind: GatewayKind;
   /** The name of the Kubernetes Gateway object, and of its TLS Secret. */
   readonly name: string;
-  /** Whether the keys of `applications` itself declare the gateway, and not those of `secondGateway`. */
+  /**
+   * Whether this is the first gateway, which is configured directly in `applications`, and not the one in
+   * `applications.secondGateway`.
+   */
   readonly isFirst: boolean;
   /** The path of the stack file section that declares the gateway. */
   readonly path: readonly PropertyKey[];

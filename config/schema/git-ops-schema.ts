@@ -74,7 +74,7 @@ function checkVariables(variables: Readonly<Record<string, string>>): readonly V
   });
 }
 
-/** Creates a key whose value is the name of a Kubernetes object in the repository's namespace. */
+/** Defines a stack file key whose value is the name of a Kubernetes object in the GitOps repository's namespace. */
 function defineObjectNameKey(meaning: string, example: string) {
   const fix = "use up to 63 lower-case letters, digits and dashes; the object must be in the repository's namespace";
   return defineKey(createPatternSchema(DNS_LABEL_PATTERN, "must be the name of an object", fix), {
@@ -133,8 +133,8 @@ const IF_QUOTA_LOWERED: ChangeCondition = {
 };
 
 /**
- * Matches a change of `reachable` that removes a gateway. A change to `false` doesn't match, because it has its own
- * effect.
+ * Matches a change of a namespace's `reachable` setting that removes a gateway. A change to `false` doesn't match,
+ * because a separate effect reports it.
  */
 const IF_GATEWAY_REMOVED: ChangeCondition = {
   label: IF_ENTRY_REMOVED.label,

@@ -16,7 +16,10 @@ import {
 import { type ValidationFault, withConstraint } from "./key-declaration";
 import { DNS_LABEL_PATTERN, DNS_NAME_PATTERN } from "./value-schema";
 
-/** The gateways through which a namespace can be reached. `true` stands for the first gateway. */
+/**
+ * The gateways through which a namespace can be reached: a list of gateway kinds, `true` for the first gateway, or
+ * `false` for none.
+ */
 export type NamespaceGatewaySelection = boolean | readonly GatewayKind[];
 
 export const reachableGatewaysSchema = withConstraint(z.custom<NamespaceGatewaySelection>(), (value) =>
@@ -52,7 +55,10 @@ export function validateRouteHostnames({ hostnames, reachable }: NamespaceRoutin
   return [...faults, ...malformed];
 }
 
-/** Returns the gateways that `reachable` lists, or the first gateway if `reachable` is not a list. */
+/**
+ * Returns the gateways that `reachable` lists. If `reachable` is not a list, even if it is false, returns the first
+ * gateway.
+ */
 export function selectNamespaceGateways(
   { reachable }: NamespaceRouting,
   gateways: readonly ConfiguredGateway[],
@@ -82,8 +88,8 @@ export function findUnservedHostnameFaults(
 }
 
 /**
- * Checks that a namespace's `reachable` and `hostnames` fit the environment's gateways. One existing gateway and one
- * served name are enough, because the rest of each list may be meant for another environment.
+ * Checks that a namespace's `reachable` and `hostnames` fit the environment's gateways. It is enough if one listed
+ * gateway exists and one listed host name is served, because the other entries may be meant for another environment.
  */
 export function validateRoutingAgainstGateways(
   routing: NamespaceRouting,
@@ -105,7 +111,7 @@ export function validateRoutingAgainstGateways(
 
 /**
  * Returns a warning for each host name that a gateway serves, but that the gateway's planned certificate doesn't cover.
- * Routes for such a name work, and a team's own certificate may list the name.
+ * This is only a warning, because routes for the name work, and a team's own certificate may list it.
  */
 export function findHostnamesWithoutCertificate(
   routing: NamespaceRouting,

@@ -1,6 +1,6 @@
 /**
- * The EC2 instance families with the Nitro system that Talos can run on. `npm run refresh -- families` adds the
- * families that the AWS SDK lists.
+ * The EC2 instance families that Palisade knows: those with the Nitro system that Talos can run on. To add new families
+ * from the AWS SDK, run `npm run refresh -- families` in a checkout of Palisade.
  */
 export const KNOWN_INSTANCE_FAMILIES: readonly string[] = `
 a1 c5 c5a c5ad c5d c5n c6a c6g c6gd c6gn c6i c6id c6in c7a c7g c7gd c7gn c7i c7i-flex c8a c8g c8gb c8gd c8gn c8i

@@ -27,8 +27,8 @@ export function suggestInstanceType(instanceType: string): string | undefined {
 }
 
 /**
- * Matches the instance families without the Nitro system. GetConsoleOutput returns their console output late or never,
- * but Palisade needs that output to verify the first connection to a node.
+ * Matches the instance families without the Nitro system, which Palisade rejects. It needs a node's console output to
+ * verify the first connection to the node, and for these families GetConsoleOutput returns that output late or never.
  */
 const PRE_NITRO_FAMILY =
   /^(?:t[12][a-z]*|[cmr][1-4][a-z]*|cc1|cc2|cg1|cr1|x1|x1e|i2|i3|hi1|d2|h1|hs1|g2|g3|g3s|p2|p3|f1)$/;
@@ -93,8 +93,9 @@ export function hasGpuOrAccelerator(instanceType: string): boolean {
 }
 
 /**
- * Returns whether an instance type may have local disks. In the general families, a "d" after the generation number
- * means local disks. Other families often have local disks without a letter for them, so they always count.
+ * Returns whether an instance type may have local disks. In the A, C, M, R, T and HPC families, a "d" after the
+ * generation number means local disks. For all other families the result is true, because many have local disks that
+ * their names don't show.
  */
 export function mayHaveInstanceStore(instanceType: string): boolean {
   const [, attributes] = /^(?:[acmrt]|hpc)\d+([a-z]*)/.exec(getInstanceFamily(instanceType)) ?? [];
@@ -116,8 +117,8 @@ const T_SIZES: Readonly<Record<string, readonly [vCpus: number, gib: number]>> =
   medium: [2, 4],
 };
 /**
- * The memory for each vCPU, for the families in which it is the same in all sizes up to 8xlarge. c5n is left out,
- * because it has a little more.
+ * The GiB of memory for each vCPU, for the instance families in which this ratio is the same in all sizes up to
+ * 8xlarge. c5n is left out, because it has a little more memory than other C families.
  */
 const GIB_PER_VCPU: readonly (readonly [family: RegExp, gib: number])[] = [
   [/^(?:a1|c(?!5n)\d)/, 2],
@@ -126,8 +127,9 @@ const GIB_PER_VCPU: readonly (readonly [family: RegExp, gib: number])[] = [
 ];
 
 /**
- * Estimates the vCPUs and memory of an instance type from its name. A family that is not in `GIB_PER_VCPU` has at least
- * 2 GiB for each vCPU, and a larger size than those listed has at least 16 vCPUs.
+ * Estimates the vCPUs and memory of an instance type from its name. Where the name isn't enough, it assumes lower
+ * bounds: 2 GiB for each vCPU in a family that is not in `GIB_PER_VCPU`, and 16 vCPUs for other large sizes, such as
+ * 12xlarge or metal.
  */
 export function estimateCpuAndMemory(instanceType: string): InstanceCpuAndMemory {
   const size = getInstanceSizeName(instanceType);

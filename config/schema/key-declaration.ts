@@ -7,22 +7,22 @@ import type { KeyChangeEffect } from "./effects";
 
 /** The documentation of a stack file key, as the configuration reference prints it. */
 export interface KeyDocumentation {
-  /** The explanation of the key, with its units, in one or two sentences. */
+  /** The explanation of the key, with its units. */
   readonly meaning: string;
   /** The allowed values of the key, in the words that the documentation prints. */
   readonly limits?: string;
-  /** An example value, as it would be written in the stack file. Sections have no example. */
+  /** An example value, as it would be written in the stack file. Sections usually have no example. */
   readonly example?: unknown;
-  /** The description of what happens when the key is not set, for a key whose default isn't a fixed value. */
+  /** The description of what applies when the key is not set, for a key whose schema has no default. */
   readonly absent?: string;
 }
 
 /** The documentation of a stack file key, together with the effects of changing it. */
 export interface KeyDeclaration extends KeyDocumentation {
   /**
-   * The effects of changing the key, or `UPDATES_IN_PLACE` if there are none. If the key's child keys declare their own
-   * effects, these are the effects of adding or removing the map or an entry. Omit `onChange` for a map that always
-   * exists, and for the children of a key that is compared as a whole.
+   * The effects of changing the key, or `UPDATES_IN_PLACE` if there are none. For a map or list whose child keys
+   * declare their own effects, list only the effects of adding or removing it or one of its entries. Omit `onChange`
+   * for a map that always exists, and for the children of a key that is compared as a whole.
    */
   readonly onChange?: readonly KeyChangeEffect[] | undefined;
 }
@@ -46,7 +46,7 @@ export function getKeyChangeEffects(schema: z.ZodType): KeyDeclaration["onChange
 }
 
 /**
- * Makes a map optional whose keys are all optional. If the stack file omits the map, each of its keys gets its own
+ * Lets the stack file omit a map in which every key is optional. If the map is omitted, each of its keys gets its own
  * default.
  */
 export function defaultMapToItsKeyDefaults<S extends z.ZodObject>(schema: S): z.ZodDefault<S> {

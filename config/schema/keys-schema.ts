@@ -36,10 +36,14 @@ export interface KeyRotationState {
   /** The generation of keys that signs and encrypts. */
   readonly issuing: number;
   /**
-   * The second generation of keys, which nodes trust but don't sign or encrypt with. It is absent in the `drop` stage.
+   * The other generation of keys that nodes trust during a rotation, but don't sign or encrypt with. It is absent in
+   * the `drop` stage.
    */
   readonly accepted?: number;
-  /** The number of rotation stages since the cluster was created. */
+  /**
+   * How far the cluster's key rotations have advanced, counted in stages: 0 before the first rotation, 1 for
+   * "1-accept", 4 for "2-accept".
+   */
   readonly position: number;
   /** Whether the new keys have not encrypted anything yet, so that they may be deleted. */
   readonly isUnused: boolean;
@@ -79,7 +83,7 @@ export function formatKeyRotation(position: number): string | undefined {
 
 /**
  * Returns the value of `keys.rotation` that reverts the current stage, or undefined if the stage can't be reverted. A
- * revert never deletes keys that have been used, and never returns to dropped keys.
+ * stage can't be reverted if that would delete keys that have been used, or return to keys that have been dropped.
  */
 export function findRevertingRotationValue(from: unknown): { readonly rotation: string | undefined } | undefined {
   const { generation, stage, position, isUnused } = parseKeyRotation(from);

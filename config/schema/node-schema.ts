@@ -141,8 +141,8 @@ const NODE_TYPE_LIMITS =
   "an EC2 instance type with the architecture of the image; a Nitro family, with a warning if it is unknown; not nano or micro";
 
 /**
- * The size of etcd's quota if `etcdQuotaGiB` is not set. The key has no schema default, because only a quota that is
- * set appears in the machine configuration, and a new line there would replace the nodes.
+ * The size of etcd's quota if `etcdQuotaGiB` is not set. It is not the schema's default, because the quota would then
+ * appear in the machine configuration, and that change would replace the control plane nodes.
  */
 export const DEFAULT_ETCD_QUOTA_GIB = 2;
 

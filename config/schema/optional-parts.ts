@@ -1,6 +1,7 @@
 /**
- * Lists the optional parts of an environment, which nodes don't need to become Ready. The parts' switches, the advice
- * of `up` after a failure, and the configuration reference are derived from these tables.
+ * Lists the optional parts of an environment, such as alarms and add-ons, without which nodes still become Ready. These
+ * tables determine the settings that turn parts off, the advice that `up` prints after a failure, and the configuration
+ * reference.
  */
 
 /** A part of the environment that can be turned off, and the patterns that identify its resources. */
@@ -9,11 +10,14 @@ export interface OptionalPart {
   readonly what: string;
   /** Matches the URNs of the part's resources. A resource belongs to the first part that matches. */
   readonly urns?: RegExp;
-  /** Matches the keys of the part's IAM roles and log groups. */
+  /** Matches the plan's keys for the part's IAM roles and log groups, such as "volume-snapshots". */
   readonly keys?: RegExp;
   /** The names of the parts that this part depends on. It is turned off if any of them is. */
   readonly needs?: readonly string[];
-  /** Set if no policy fails when the part's resources are missing. A policy then reports the switch itself. */
+  /**
+   * Set if no CrossGuard policy would notice that the part's resources are missing. For such a part, a policy reports
+   * the setting that turns it off instead.
+   */
   readonly hasNoPolicy?: true;
 }
 
@@ -78,8 +82,8 @@ export const OPTIONAL_ADD_ONS = {
 } as const satisfies Readonly<Record<string, OptionalPart>>;
 
 /**
- * The optional parts that have no switch of their own, because another key creates them. `off` is the advice for
- * turning each off.
+ * The optional parts that neither `disabledParts` nor `addOns.NAME.enabled` can turn off, because other stack file keys
+ * decide whether they exist. `off` is the advice for turning each off.
  */
 const PARTS_WITHOUT_SWITCH = {
   "audit-bucket": {
@@ -143,8 +147,8 @@ export function listDependentParts(name: OptionalPartName): readonly OptionalPar
  */
 export function findOptionalPartByUrn(urn: string): OptionalPartName | undefined {
   if (!urn.includes("palisade:index:Environment$")) return undefined;
-  // The key of a role or log group is the end of its resource name. An inline IAM policy's name has its role's key,
-  // followed by the policy's own name.
+  // Extracts the plan's key of an IAM role or log group from the URN, where it is the end of the resource name. In the
+  // name of an inline IAM policy, the role's key is followed by the policy's own name.
   const match = /(?::Role::roles|:LogGroup::log-groups)-(.*)|:RolePolicy::roles-(.*)-/.exec(urn);
   const key = match?.[1] ?? match?.[2] ?? "";
   return OPTIONAL_PART_NAMES.find(

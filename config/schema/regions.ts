@@ -2,10 +2,11 @@ import { findClosestName } from "../read/suggestion";
 import type { ValidationFault } from "./key-declaration";
 
 /**
- * The AWS regions and the letters of their availability zones, as AWS publishes them. An account may see fewer zones
- * (us-west-1, ap-northeast-1), which only the first deployment shows. China's regions are left out, because several
- * services there have other endpoint names and there is no Client VPN. Local Zones and Wavelength Zones are left out,
- * because they have no NAT gateways or load balancers.
+ * The AWS regions and the letters of their availability zones, as AWS publishes them. In us-west-1 and ap-northeast-1
+ * an account may be able to use only some zones, which shows only at the first deployment.
+ *
+ * China's regions are left out, because several services there have other endpoint names and there is no Client VPN.
+ * Local Zones and Wavelength Zones are left out, because they have no NAT gateways or load balancers.
  */
 const ZONE_LETTERS = {
   "af-south-1": "abc",
@@ -51,8 +52,8 @@ export const KNOWN_AWS_REGIONS: readonly string[] = Object.keys(ZONE_LETTERS);
 const ZONE_LETTERS_BY_REGION: ReadonlyMap<string, string> = new Map(Object.entries(ZONE_LETTERS));
 
 /**
- * Matches a plausible name of an AWS region. The length limits are those of today's longest region names, for which
- * bucket names and IAM policies have room.
+ * Matches a plausible name of an AWS region. It allows no name longer than today's longest, because longer names might
+ * not fit into Palisade's bucket names and IAM policies.
  */
 const REGION_NAME_PATTERN = /^(?:[a-z]{2}-[a-z]{4,9}|us-gov-[a-z]{4,5})-[1-9]$/;
 

@@ -86,9 +86,9 @@ export const registryLoginsSchema = withConstraint(z.array(loginSchema), (logins
 );
 
 /**
- * Returns the host under which a registry's login is stored in the machine configuration. Docker Hub is stored as
- * "registry-1.docker.io": Talos passes a login for "docker.io" to containerd under that name, but does not find it for
- * its own requests.
+ * Returns the host under which a registry's login is stored in the machine configuration. For "docker.io" it is
+ * "registry-1.docker.io". Under the short name, Talos would pass the login to containerd, but would not find it for its
+ * own requests.
  */
 export function getRegistryLoginHost(registry: string): string {
   return registry === "docker.io" ? "registry-1.docker.io" : registry;

@@ -11,7 +11,10 @@ export const PRODUCT_DISPLAY_NAMES: Readonly<Record<TalosOrKubernetes, string>> 
 export interface SupportedMinorVersion {
   /** The number of the minor version: 36 stands for 1.36. */
   readonly minor: number;
-  /** The patch release that an upgrade uses unless it finds a newer one, as the stack file writes it. */
+  /**
+   * The patch release that an upgrade to this minor version uses unless it finds a newer one, in the stack file's
+   * format, such as "v1.14.1" or "1.36.8".
+   */
   readonly release: string;
   /** The last day with security updates, or for Talos the month in which security updates are expected to end. */
   readonly supportedUntil: string;

@@ -12,14 +12,15 @@ export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as con
 export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 
 /**
- * The pin of a stack file that doesn't set `requirements.version`. This version also covers the requirements of 0.1.0.
+ * The `requirements.version` of a stack file that doesn't set it. This version also includes the requirements of
+ * Palisade 0.1.0.
  */
 export const DEFAULT_REQUIREMENTS_PIN: RequirementsVersion = "0.2.0";
 export const NEWEST_REQUIREMENTS_PIN: RequirementsVersion = "0.5.0";
 
 /**
- * The schema of a pin. It is not an enum, because an enum's error would suggest the most similar value, which may be a
- * lower pin.
+ * The schema of `requirements.version`. It is not an enum, because an enum's error would suggest the most similar
+ * value, which may be an older version with weaker requirements.
  */
 const pinSchema = withConstraint(z.string(), (value) =>
   REQUIREMENTS_VERSIONS.some((known) => known === value)
@@ -30,7 +31,7 @@ const pinSchema = withConstraint(z.string(), (value) =>
       },
 ) as z.ZodType<RequirementsVersion>;
 
-/** Returns a condition that matches if the pin is raised from below `since` to `since` or higher. */
+/** Returns a condition that matches if `requirements.version` is raised from below `since` to `since` or higher. */
 const ifPinReaches = (since: RequirementsVersion): ChangeCondition => ({
   label: "if higher",
   isMet: ({ before, after }) => comparePins(before, since) < 0 && comparePins(after, since) >= 0,
@@ -61,14 +62,17 @@ export const requirementsSchema = z.strictObject({
   }),
 });
 
-/** Returns whether a requirement that was added in `since` is enforced under the pin. */
+/**
+ * Returns whether a requirement that was added in the version `since` is enforced. It is if `pin`, the environment's
+ * `requirements.version`, is at least that version.
+ */
 export function isRequirementEnforced(since: RequirementsVersion, pin: RequirementsVersion): boolean {
   return comparePins(since, pin) <= 0;
 }
 
 /**
- * Compares two pins by their version numbers. Their position in the list of known versions can't be used, because the
- * other side of a change can have the pin of a later release.
+ * Compares two values of `requirements.version` by their version numbers. Their position in `REQUIREMENTS_VERSIONS`
+ * can't be used, because one value may come from a later release of Palisade and be missing from that list.
  */
 function comparePins(left: SettingValue, right: SettingValue): number {
   return String(left).localeCompare(String(right), "en", { numeric: true });

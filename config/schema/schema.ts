@@ -1,6 +1,6 @@
 /**
- * Defines the schema of the stack file, `Pulumi.<environment>.yaml`. Every object is strict, so an unknown key is an
- * error.
+ * Defines the schema of the stack file, `Pulumi.<environment>.yaml`. An unknown key is an error, except in maps whose
+ * keys the user chooses, such as tags.
  */
 
 import { z } from "zod";
@@ -284,7 +284,10 @@ export type ConfigSections = z.infer<typeof stackConfigSchema>;
 /** The validated configuration of one environment. `environment` is the name of the Pulumi stack. */
 export type StackConfig = ConfigSections & {
   readonly environment: string;
-  /** The contents of the Talos patches that `patches` and `workerPatches` list, or undefined if there are none. */
+  /**
+   * The contents of the Talos patches that the stack file lists for all nodes, the control plane and workers, or
+   * undefined if there are none.
+   */
   readonly patches?: NodePatches;
   /** The settings of the AWS provider, or undefined if the stack has no `aws:` keys besides the region. */
   readonly aws?: AwsSettings;

@@ -6,7 +6,7 @@ import { createPatternSchema } from "./value-schema";
 
 const MAX_GROUPS = 20;
 
-/** Creates a key that lists the identity provider's groups for one Kubernetes role. */
+/** Defines a stack file key that lists the identity provider's groups for one Kubernetes role. */
 function defineGroupsKey(meaning: string) {
   const name = createPatternSchema(
     /^[^\s\p{Cc}](?:[^\p{Cc}]{0,253}[^\s\p{Cc}])?$/u,

@@ -1,6 +1,6 @@
 /**
- * Validates the custom tags that the stack file adds to AWS resources. AWS allows 50 tags on a resource, and Palisade
- * and AWS services need some of them.
+ * Validates the custom tags that the stack file adds to AWS resources. At most 40 are allowed, because AWS allows 50
+ * tags on a resource, and Palisade and AWS services need some of them.
  */
 import { z } from "zod";
 import { formatRedactedName } from "../read/redacted-text";
@@ -24,7 +24,10 @@ function checkTag(name: string, value: string): ValidationFault | undefined {
   return TAG_TEXT_PATTERN.test(value) ? undefined : { wrong: "has characters that AWS rejects", fix: TEXT_FIX };
 }
 
-/** Returns the fault of a tag whose name differs from an earlier tag's name only in case, if there is such a tag. */
+/**
+ * Returns the fault for a tag whose name differs from `earlierName` only in letter case, or undefined if `earlierName`
+ * is undefined.
+ */
 function toCaseConflictFault(earlierName: string | undefined): ValidationFault | undefined {
   if (earlierName === undefined) return undefined;
   return {

@@ -12,7 +12,7 @@ const MAX_PRINCIPALS = 6;
 
 const TALOS_ROLE_CHANGE_EFFECTS = [defineAccessChangeEffect("changes who gets a talosconfig")];
 
-/** Creates a key that lists the IAM roles and users for one Talos role. */
+/** Defines a stack file key that lists the IAM roles and users for one Talos role. */
 function definePrincipalsKey(meaning: string, example: string) {
   const list = z.array(createArnSchema("iam:", "\\d{12}:(?:role|user)/[\\w+=,.@/*-]{1,160}", "an IAM role or user"));
   return defineKey(

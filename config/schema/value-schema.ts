@@ -62,8 +62,8 @@ function checkCidrAddresses(
   block: ParsedCidr,
   { addresses, widest, alternative = "adminCidrs" }: CidrLimits,
 ): ValidationFault | undefined {
-  // A block that is too wide may have both private and public addresses. It passes here if it has any private ones,
-  // because a smaller part of it may be right.
+  // A block that is too wide counts as private if it has any private address, because the user may only need to narrow
+  // it. Its size is reported separately.
   const fits = block.prefix < widest ? hasPrivateAddresses(block) : hasOnlyPrivateAddresses(block);
   if (addresses === "private" && !fits) {
     return {
@@ -111,7 +111,8 @@ function validateCidr(value: string, limits: CidrLimits): readonly ValidationFau
     wrong: "has bits set beyond its prefix",
     fix: `write it as "${formatIpv4Address(block.first)}/${block.prefix}"`,
   };
-  // Host bits are reported only for a block of an allowed size, because the prefix determines which bits are host bits.
+  // Set host bits are reported only if the block's size is allowed, because correcting the prefix length changes which
+  // bits are host bits.
   const prefixFault = size ?? (block.canonical ? undefined : hostBitsFault);
   return [prefixFault, checkCidrAddresses(block, limits)].filter((fault) => fault !== undefined);
 }
@@ -294,8 +295,8 @@ export const amiSelectorSchema = z.union([
 ]);
 
 /**
- * The bastion's AMI, selected in the same two ways as a node's AMI. It has its own examples, because error messages
- * suggest them.
+ * The schema of the bastion's AMI, which is selected by its ID or by an owner account and a name. It is separate from
+ * the nodes' schema, so that error messages suggest Amazon Linux instead of Talos.
  */
 export const bastionAmiSelectorSchema = z.union([
   z.strictObject({ id: imageIdKey }),

@@ -15,9 +15,10 @@ export const EXISTING_VPC_TIER_NAMES = [
 export type ExistingVpcTier = (typeof EXISTING_VPC_TIER_NAMES)[number];
 
 /**
- * The purpose of each subnet tier in an existing VPC, and the prefix length of its smallest allowed subnet. AWS'
- * smallest subnet is a /28. Elastic Load Balancing needs eight free addresses in a subnet to scale, which a /28 with
- * its 11 usable addresses no longer has beside a second load balancer or a few endpoints.
+ * The purpose of each subnet tier in an existing VPC, and the prefix length of its smallest allowed subnet. Most tiers
+ * allow a /28, AWS' smallest subnet. Tiers with load balancers need a /27, because Elastic Load Balancing needs eight
+ * free addresses to scale, and a second load balancer or a few endpoints would leave too few of a /28's 11 usable
+ * addresses.
  */
 export const EXISTING_VPC_TIER_SPECS: Readonly<
   Record<ExistingVpcTier, { readonly smallest: number; readonly purpose: string }>
@@ -41,8 +42,9 @@ export const REQUIRED_SUBNET_TIERS: readonly ExistingVpcTier[] = [
 ];
 
 /**
- * The tiers that may share one subnet. Other tiers can't, because a host firewall distinguishes tiers only by address.
- * These two can, because load balancers open no connection that the bastion may not open.
+ * The tiers that may share one subnet in an existing VPC. Other tiers can't, because the nodes' host firewalls
+ * distinguish tiers only by address. Sharing is safe for these two, because the load balancers in `endpoints` may
+ * connect to nothing that the bastion in `management` may not.
  */
 export const TIERS_THAT_MAY_SHARE_A_SUBNET: readonly ExistingVpcTier[] = ["management", "endpoints"];
 

@@ -1,4 +1,7 @@
-/** Finds the patched fields that Talos knows, but rejects beside the documents that Palisade writes, or on a worker. */
+/**
+ * Finds fields in a user's Talos patch that are valid in Talos' schema, but that Talos would reject on the node: they
+ * conflict with a newer document that Palisade writes, or they are not allowed on a worker.
+ */
 import type { Problem } from "../error";
 import { getOwnProperty } from "../read/schema-walk";
 import type { TalosPatchStep } from "./patch-reader";
@@ -59,8 +62,8 @@ const MOVED_IN_1_14: Readonly<Record<string, string>> = {
 };
 
 /**
- * Matches the Talos documents and fields that Palisade manages itself. Advising a patch for one of them would only lead
- * to the next error (model/machine/managed-settings.ts).
+ * Matches the Talos documents and fields that Palisade manages itself. Error messages don't advise patching these,
+ * because model/machine/managed-settings.ts would reject that patch too.
  */
 const MANAGED_DOCUMENT =
   /^(?:Discovery|Hostname|TimeSync|Volume|Kube(?:Cluster|EtcdEncryption|Network|Prism|Proxy|ServiceAccount|Span))|CAConfig|nameservers|nodeIP|FQDN/;

@@ -69,7 +69,8 @@ export function parseTalosPatch(
   const readers = documents
     .filter((node) => node.is !== "scalar" || !isYamlNull(node))
     .map((node) => new DocumentReader(minor, locate).read(node));
-  // Talos applies the deletions in the v1alpha1 document first, wherever they are in the patch.
+  // Deletions in the v1alpha1 document are sorted first, because Talos applies them first, wherever they are in the
+  // patch.
   const isFirst = (step: TalosPatchStep): number => Number(step.kind === MAIN_DOCUMENT_KIND && "delete" in step);
   const steps = readers
     .flatMap((reader) => (reader.problems.length === 0 ? reader.steps : []))
@@ -173,8 +174,8 @@ class DocumentReader {
   }
 
   /**
-   * Records the `$patch: delete` parts of a node as steps, and returns the node without them. A map or list that had
-   * nothing else is removed too.
+   * Records each `$patch: delete` below a YAML node as a deletion step, and returns the node without those directives.
+   * A map or list that had nothing else is removed too.
    */
   #takeDeletions(node: PatchYamlNode, path: Path): PatchYamlNode | undefined {
     if (node.is === "scalar") return node;
@@ -245,8 +246,8 @@ class DocumentReader {
   }
 
   /**
-   * Narrows a Talos type that accepts several shapes (any value, or a command-line argument) to the shape that the node
-   * has.
+   * Narrows a Talos type that accepts several shapes to the shape of the YAML node. Such types are untyped values, and
+   * command-line arguments, which can be a string or a list.
    */
   #refine(type: TalosType, node: PatchYamlNode): TalosType {
     if (type.is === "any" && node.is !== "scalar") return { is: node.is, of: ANY_TALOS_TYPE };
@@ -305,7 +306,8 @@ class DocumentReader {
   }
 
   /**
-   * Returns a fix that names a supported Talos version that has this kind or field, or undefined if no version has it.
+   * Returns advice that names another supported Talos version which has this document kind or field, or undefined if no
+   * version has it.
    */
   #findOtherVersion(kind: string, path: readonly string[]): string | undefined {
     const other = SUPPORTED_TALOS_CONTRACTS.find(({ talos }) => {

@@ -23,8 +23,8 @@ export type PatchYamlNode = { readonly line: number } & (
 export type PatchLocationFormatter = (line?: number) => string;
 
 /**
- * The maximum number of YAML nodes in a patch, which limits how much aliases can repeat. It is more than fit into a
- * machine configuration.
+ * The maximum number of YAML nodes in a patch, counting each repetition by an alias. The limit stops aliases from
+ * expanding without bound, and is higher than what fits into a machine configuration.
  */
 const MAX_YAML_NODES = 50_000;
 

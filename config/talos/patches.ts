@@ -29,7 +29,7 @@ export interface NodePatches {
 
 type Entries = readonly unknown[] | undefined;
 
-/** The keys of a stack file that reading the patches depends on. An invalid key is undefined. */
+/** The stack file keys that `readTalosPatches` needs. A key whose value is invalid is undefined here. */
 interface PatchKeys {
   readonly talos?:
     | { readonly version?: string | undefined; readonly patches?: Entries; readonly workerPatches?: Entries }
@@ -45,8 +45,8 @@ interface ParsedPatch {
 }
 
 /**
- * The maximum length of a patch's text. It is four times what Secrets Manager stores for a control plane node, to leave
- * room for comments.
+ * The maximum length of a patch's text. It is four times the 64 KiB that Secrets Manager can store as a control plane
+ * node's machine configuration, to leave room for comments in the patch.
  */
 const MAX_PATCH_LENGTH = 256 * 1024;
 
@@ -127,8 +127,8 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
 }
 
 /**
- * A cache of parsed long patches. A command reads the stack file and then its program reads it again, and parsing
- * thousands of documents takes a second.
+ * A cache of parsed long patches. It exists because a CLI command and the Pulumi program that it runs both read the
+ * stack file, and parsing thousands of YAML documents takes a second.
  */
 const longPatchCache = new Map<string, ParsedPatch>();
 
@@ -162,7 +162,8 @@ function parseText(text: string, minor: string, locate: PatchLocationFormatter):
 function warnOfIneffectiveSteps(steps: readonly TalosPatchStep[], locate: PatchLocationFormatter): readonly Problem[] {
   if (steps.every((step) => "merge" in step && Object.keys(step.merge).length === 0))
     return [{ path: locate(), message: "has no settings", fix: "restore its contents, or remove it from the list" }];
-  // `$$patch` needs a warning here, because `parseTalosPatch` accepts it in a map that allows any key.
+  // Warn about a key named `$$patch` (with two dollar signs), which deletes nothing. `parseTalosPatch` doesn't reject
+  // it in a map that allows any key.
   return steps
     .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${DOUBLE_DOLLAR_PATCH_MISTAKE.key}":`))
     .map(({ where }) => ({
@@ -173,8 +174,8 @@ function warnOfIneffectiveSteps(steps: readonly TalosPatchStep[], locate: PatchL
 }
 
 /**
- * Finds the parts of an inline patch that the Pulumi CLI passes to the program differently than they are written: null
- * values, and keys whose order matters. Returns the message for the first such part.
+ * Returns an error message if an inline patch has something that the Pulumi CLI may alter before the program sees it: a
+ * null value, or a `$patch` list entry whose key order matters. Otherwise returns undefined.
  */
 function findUnsafeValue(value: unknown, isElement = false): string | undefined {
   if (value === null) return "has a key without a value, which the Pulumi CLI may turn into an empty string";

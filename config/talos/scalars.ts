@@ -9,7 +9,7 @@ import type { TalosType } from "./types";
 /** A YAML scalar as it is written, before it is converted to the type of its field. */
 export interface RawYamlScalar {
   readonly text: string;
-  /** Whether the scalar is written without quotes. */
+  /** Whether the scalar is in YAML's plain style: without quotes, block indicator or tag. */
   readonly isPlain: boolean;
 }
 

@@ -10,7 +10,7 @@ import { applyImagePin } from "../registries";
 import { type AddOn, CONTROLLER_DEPLOYMENT_DEFAULTS, type ContainerRequests } from "./add-on";
 import { countControllerReplicas } from "./placement";
 
-/** The name of the approver and its RBAC role. The policies find the role by this name. */
+/** The name of the approver and of its RBAC role. The policy pack finds the role by this name. */
 const NAME = "kubelet-csr-approver";
 export const APPROVER_RESOURCE_REQUESTS: ContainerRequests = { cpu: "20m", memory: "64Mi" };
 
@@ -38,9 +38,9 @@ export interface CertificateApproverPlan {
   /** A regular expression for the DNS names that a certificate may contain. */
   readonly names: string;
   /**
-   * The CIDR blocks to which the addresses in a certificate must belong. They cover only the workers, because the
-   * approver grants any node any of these addresses if its CSR has no DNS name (regex_ip_checks.go). The reconcile
-   * Lambda function approves the CSRs of control plane nodes instead.
+   * The CIDR blocks to which the addresses in a certificate must belong. They cover only the workers' subnets, because
+   * the approver lets any node request any of these addresses if its CSR has no DNS name (regex_ip_checks.go in
+   * kubelet-csr-approver). The CSRs of control plane nodes are approved by the `reconcile` Lambda function instead.
    */
   readonly networks: readonly string[];
 }

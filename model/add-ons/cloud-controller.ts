@@ -42,8 +42,9 @@ export const CLOUD_CONTROLLER_ADD_ON = {
 } as const satisfies AddOn;
 
 /**
- * The RBAC rules that the node controllers need. They replace the chart's own list, which allows everything on nodes,
- * and creating tokens for all service accounts, with which the controller's pods could act as anyone.
+ * The RBAC rules that the cloud controller needs to manage Nodes. They replace the chart's default rules, which allow
+ * every verb on Nodes, and allow creating tokens for any service account. With those tokens, the controller's pods
+ * could act as anyone.
  */
 const CLUSTER_ROLE_RULES = [
   buildRbacRule("", ["nodes"], ["get", "list", "watch", "update", "patch", "delete"]),

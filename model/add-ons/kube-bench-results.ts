@@ -1,12 +1,12 @@
 /**
- * Lists the failures and warnings that kube-bench reports for a correct Talos node, with the reason for each (checklist
- * CMP-02). kube-bench has no profile for Talos, so it looks for files that kubeadm writes, and for arguments that Talos
- * sets in files.
+ * Lists the failures and warnings that kube-bench reports for a correct Talos node, with the reason for each (item
+ * CMP-02 of docs/reference/checklist.md). kube-bench has no profile for Talos, so it looks for files that kubeadm
+ * writes, and for arguments that Talos sets in files.
  *
  * As in Talos' documentation, kube-bench runs as a pod that sees the host's processes but not its files.
- * test/e2e/lab/agents.lab.ts confirms the results for benchmark 1.12 with contract 1.14. The failures for benchmark
- * 1.10 are from Talos' documentation, and the other results are derived from the text of the checks and from Talos'
- * arguments.
+ * test/e2e/lab/agents.lab.ts confirms the results for benchmark 1.12 with machine configurations for Talos 1.14. The
+ * failures for benchmark 1.10 are from Talos' documentation, and the other results are derived from the text of the
+ * checks and from Talos' arguments.
  */
 
 import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
@@ -30,8 +30,8 @@ export interface ExpectedKubeBenchResult {
   /** The benchmark versions that have this result. By default, all versions have it. */
   readonly benchmarks?: readonly KubeBenchBenchmarkVersion[];
   /**
-   * The contract of the machine configuration under which this result occurs. By default, it occurs under all
-   * contracts.
+   * The Talos minor version whose machine configuration causes this result. If absent, the result occurs with every
+   * version.
    */
   readonly contract?: "1.13" | "1.14";
   /** The component that `applications.scraper.components` must list for this result to occur. */
@@ -209,8 +209,8 @@ export const EXPECTED_KUBE_BENCH_RESULTS: readonly ExpectedKubeBenchResult[] = [
 ];
 
 /**
- * Returns the expected kube-bench results for a benchmark version, a machine configuration contract and the scraped
- * components, in the order of the benchmark.
+ * Returns the expected kube-bench results, in the order of the benchmark. They depend on the benchmark version, the
+ * Talos minor version (`contract`), and the components whose metrics are scraped.
  */
 export function listExpectedKubeBenchResults(
   benchmark: KubeBenchBenchmarkVersion,

@@ -124,8 +124,8 @@ function buildPodSpec(config: StackConfig, { account, role, placement }: Forward
     automountServiceAccountToken: false,
     priorityClassName: "system-node-critical",
     tolerations: [{ operator: "Exists" }],
-    // Fluent Bit runs as root, because Talos' log files belong to root. The audit log belongs to the API server's user
-    // alone.
+    // Fluent Bit runs as root, because Talos' log files belong to root. It also gets DAC_OVERRIDE below, because only
+    // the API server's user may read the audit log.
     securityContext: { runAsUser: 0, seccompProfile: { type: "RuntimeDefault" } },
     containers: [
       {

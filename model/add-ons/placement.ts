@@ -11,8 +11,8 @@ export const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
 export const CILIUM_NOT_READY_TAINT = "node.cilium.io/agent-not-ready";
 
 /**
- * The node selector for control plane nodes. Pods with permissions on nodes and certificates run only there, so that an
- * attacker who takes over a worker finds no token with such permissions.
+ * The node selector for control plane nodes. Add-ons that may change Nodes or approve certificates run there, so that
+ * an attacker who takes over a worker doesn't find their tokens.
  */
 export const CONTROL_PLANE_NODE_SELECTOR = { [CONTROL_PLANE_LABEL]: "" } as const;
 
@@ -32,8 +32,8 @@ export const CONTROL_PLANE_TOLERATIONS = [
 ] as const;
 
 /**
- * The tolerations for all taints of a control plane node that has just joined. The cloud controller removes the second
- * taint, and Cilium the last two. A pod with these tolerations doesn't have to wait for either of them.
+ * The tolerations for the taints of a control plane node that has just joined. A pod with them can start before the
+ * cloud controller removes the `uninitialized` taint, and before Cilium clears the two `not-ready` taints.
  */
 export const STARTUP_TAINT_TOLERATIONS = [
   { key: CONTROL_PLANE_LABEL, operator: "Exists", effect: "NoSchedule" },
@@ -49,7 +49,10 @@ export const RESTRICTED_POD_SECURITY_CONTEXT = {
   runAsGroup: 65532,
   seccompProfile: { type: "RuntimeDefault" },
 } as const;
-/** A container security context that meets the restricted Pod Security Standard, with a read-only root file system. */
+/**
+ * A container security context with a read-only root file system. Together with `RESTRICTED_POD_SECURITY_CONTEXT`, it
+ * meets the restricted Pod Security Standard.
+ */
 export const RESTRICTED_CONTAINER_SECURITY_CONTEXT = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
@@ -65,10 +68,7 @@ export const KUBE_PRISM_ENV_VARIABLES = [
   { name: "KUBERNETES_SERVICE_PORT", value: String(KUBE_PRISM_PORT) },
 ] as const;
 
-/**
- * Returns the replica count of an add-on's controller: two, each for its own control plane node, or one if there is
- * only one such node.
- */
+/** Returns the replica count of an add-on's controller: two, or one if the cluster has only one control plane node. */
 export function countControllerReplicas({ controlPlane }: StackConfig): number {
   return Math.min(2, controlPlane.count);
 }

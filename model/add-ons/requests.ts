@@ -1,16 +1,16 @@
-/** The CPU and memory that the planned pods of add-ons request, with the stack file's Helm values. */
+/** Computes the CPU and memory that the add-ons' pods request, with the stack file's Helm values applied. */
 import { getOwnProperty } from "../../config/read/schema-walk";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { ADD_ON_WORKLOADS, type AddOnWorkload } from "./catalog";
 import { type AddOnsPlan, isHelmRelease } from "./plan";
 
-/** CPU in millicores, memory in MiB. */
+/** An amount of CPU in millicores, and an amount of memory in MiB. */
 export type CpuAndMemory = Readonly<Record<"cpu" | "memory", number>>;
 
 export interface PlannedWorkloadRequests extends Pick<AddOnWorkload, "addOn" | "kind" | "name" | "nodes"> {
-  /** 1 for a DaemonSet. */
+  /** The number of replicas. For a DaemonSet it is 1, which means one pod on each node. */
   readonly replicas: number;
-  /** Of one pod. */
+  /** The CPU and memory that one pod requests, summed over its containers. */
   readonly requests: CpuAndMemory;
 }
 
@@ -41,7 +41,10 @@ export function sumCpuAndMemory(amounts: readonly CpuAndMemory[]): CpuAndMemory 
   });
 }
 
-/** What is no quantity counts as 0: release-values.ts reports it. */
+/**
+ * Converts a container's resource requests to millicores and MiB. A missing or invalid quantity counts as 0, because
+ * release-values.ts already reports invalid ones.
+ */
 export function parseResourceRequests(requests: unknown): CpuAndMemory {
   return {
     cpu: Math.round((parseQuantity(getOwnProperty(requests, "cpu")) ?? 0) * 1000),

@@ -80,7 +80,8 @@ export const validateGoBoolean = createPatternValidator(
 );
 
 /**
- * Accepts any value, and only marks a container's `resources` as tuning values. release-values.ts validates the
- * `resources` of every container, whether or not they are tuning values.
+ * A validator that accepts any value. It exists so that an add-on can list a container's `resources` in its `tuning`
+ * values. No check is needed here, because release-values.ts validates the `resources` of the add-ons' containers
+ * separately.
  */
 export const acceptAnyContainerResources: HelmValueValidator = () => undefined;

@@ -57,9 +57,10 @@ const READ_ACTIONS = [
 /**
  * The EC2 actions that create resources, grouped by statement ID.
  *
- * AWS also authorizes such an action against the parent in which the new resource is created, and that parent needs the
- * environment's tag (`OWNED_RESOURCE_ACTIONS`). Each group leaves out the parent types of its own actions, so that a
- * tag in the request can never make up for a missing tag on the parent.
+ * AWS authorizes such an action twice: against the new resource, and against its parent, such as the VPC of a new
+ * subnet. These statements cover the new resource, and `OWNED_RESOURCE_ACTIONS` covers parents that have the
+ * environment's tag. A group never contains the parent type of one of its own actions, because a tag in the request
+ * would then also authorize an untagged parent.
  */
 const CREATE_ACTIONS_BY_SID: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   // Each group maps an action to the resource type that the action creates.
@@ -210,8 +211,9 @@ export function buildEc2Grants(config: StackConfig): readonly DeployRoleGrant[] 
       ...limitSubnets(config, NODE_TIERS),
     }),
     ...(vpcId === undefined ? [] : buildExistingVpcGrants(config, vpcId)),
-    // Auto Scaling first tries a launch from the group's template, whose tags don't include the environment's tag. So
-    // the launch template itself must belong to the environment.
+    // Auto Scaling first tries a launch from the group's launch template, and that request doesn't carry the
+    // environment's tag. So this statement allows an untagged instance if it comes from a launch template. The
+    // statement `Own` requires that the template belongs to the environment.
     grantNew("LaunchFromTemplate", ["RunInstances"], arnOfType("instance"), {
       Null: { "ec2:LaunchTemplate": "false" },
       ...orUntagged,
@@ -227,8 +229,9 @@ export function buildEc2Grants(config: StackConfig): readonly DeployRoleGrant[] 
       requireEnvironmentRequestTag(config, { "ec2:CreateAction": [...new Set(createActions)] }),
     ),
     grantNew("TagOwn", ["CreateTags"], anyType, limitRetaggingToEnvironment(config)),
-    // In an existing VPC only volumes may be tagged later, because the tag would let the role take over that VPC's
-    // route tables, network ACLs and security groups.
+    // This statement lets the role add the environment's tag to untagged resources. In an existing VPC it covers only
+    // volumes, because the role could otherwise take over that VPC's route tables, network ACLs and security groups by
+    // tagging them.
     grantNew("TagLater", ["CreateTags"], (vpcId === undefined ? TYPES_TAGGED_LATER : ["volume"]).map(arnOfType), {
       ...requireEnvironmentRequestTag(config),
       ...UNTAGGED,
@@ -238,17 +241,18 @@ export function buildEc2Grants(config: StackConfig): readonly DeployRoleGrant[] 
     ...(vpcId === undefined
       ? [grantNew("EmptyDefaultAcl", ["DeleteNetworkAclEntry"], arnOfType("network-acl"), UNTAGGED)]
       : []),
-    // The network interfaces that Lambda leaves behind have no tags. EC2 doesn't delete an interface that is in use.
-    // The deletions of a subnet and of a security group both delete the same interface, so for the second call the
-    // interface is gone and has no resource type.
+    // The role may delete untagged network interfaces, because those that Lambda leaves behind have no tags. This is
+    // safe because EC2 doesn't delete an interface that is in use. The ARN matches any resource type, because deleting
+    // a subnet and deleting a security group both try to delete the same interface, and for the second call it is gone
+    // and has no type.
     grantNew("DeleteLeft", ["DeleteNetworkInterface"], anyType, {
       ...UNTAGGED,
       ...limitSubnets(config, ["management", "provisioning"]),
     }),
-    // An association or attachment disappears with the NAT gateway, instance or subnet that the provider has already
-    // deleted. EC2 then finds no resource and no tag, and would deny the call instead of answering "not found". Every
-    // existing address, interface, instance, subnet, route table and internet gateway has one of the condition keys
-    // below.
+    // This statement allows detaching or disassociating something that no longer exists, because the provider has
+    // already deleted its NAT gateway, instance or subnet. EC2 then finds no tag, and would deny the call instead of
+    // answering "not found". The statement matches no existing resource, because every address, interface, instance,
+    // subnet, route table and internet gateway has one of the condition keys below.
     grantNew("DisassociateGone", ["DetachNetworkInterface", "DisassociateAddress", "DisassociateRouteTable"], anyType, {
       Null: {
         ...UNTAGGED.Null,
@@ -271,8 +275,8 @@ function buildTransitGatewayGrants(config: StackConfig, transitGatewayId: string
       ["CreateTransitGatewayVpcAttachment"],
       buildSharedArn(config, `transit-gateway/${transitGatewayId}`),
     ),
-    // The role may change the transit gateway's route tables, but the statement `Own` limits these calls to the
-    // environment's attachments.
+    // This statement covers all transit gateway route tables of the account. AWS also authorizes these calls against
+    // the attachment, which the statement `Own` limits to the environment's attachments.
     grantNew(
       "AttachToRoutes",
       ["AssociateTransitGatewayRouteTable", "EnableTransitGatewayRouteTablePropagation"],
@@ -338,10 +342,11 @@ export function buildVpcReadGrants(config: StackConfig): readonly DeployRoleGran
 }
 
 /**
- * Builds the statements that allow launching instances from images and snapshots, whose ARNs have no account. They
- * allow public images, and images that the configuration names by ID or by another owner. Snapshots may belong to any
- * other account, because AWS doesn't report which are public. Other images and snapshots of this account need the
- * environment's tag.
+ * Builds the statements that allow launching instances from AMIs and their snapshots, whose ARNs have no account ID.
+ * They allow:
+ * - public AMIs, AMIs that the stack file names by ID, and AMIs of other accounts that it names as owners
+ * - any snapshot of another account, because AWS doesn't report which snapshots are public
+ * - AMIs and snapshots with the environment's tag
  */
 function buildLaunchSourceGrants(config: StackConfig): readonly DeployRoleGrant[] {
   const { id: account, region } = config.account;

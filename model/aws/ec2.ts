@@ -81,8 +81,9 @@ function describeAssignedId(prefix: string, kind?: string): Pick<AwsResourceType
 }
 
 /**
- * Builds a lookup for a resource type that EC2 finds with filters. `filters` maps each filter's name to its values, and
- * the inputs that those values refer to identify the resource.
+ * Builds the AWS CLI lookup with which `recover` finds an EC2 resource through `--filters`. `filters` maps each
+ * filter's name to its values. A value such as "{vpcId}" is a placeholder for an input of the resource, and those
+ * inputs identify the resource.
  */
 function buildLookupByFilters(
   operation: string,
@@ -186,7 +187,8 @@ const NETWORK_TYPES: AwsResourceTypes = {
       delete: ["DetachInternetGateway", "DeleteInternetGateway"],
     },
     ...describeAssignedId("igw", "internet-gateway"),
-    // An internet gateway is attached after its creation, so after an interruption it may have no VPC to filter by.
+    // The lookup filters only by name, because an internet gateway is attached after its creation, so after an
+    // interrupted run it may have no VPC to filter by.
     lookup: {
       ...buildLookupByFilters("describe-internet-gateways", "InternetGateways", "InternetGatewayId", NAME_FILTER),
       note: "if it exists but is not attached, the next run attaches it",
@@ -334,8 +336,8 @@ const NETWORK_TYPES: AwsResourceTypes = {
         ),
     },
   },
-  // AWS gives each new security group a rule that allows all outgoing traffic. The provider revokes that rule on
-  // creation.
+  // Creating a security group needs RevokeSecurityGroupEgress, because the provider revokes the rule for all outgoing
+  // traffic that AWS gives each new group.
   "aws:ec2/securityGroup:SecurityGroup": {
     calls: {
       create: ["CreateSecurityGroup", "CreateTags", "RevokeSecurityGroupEgress"],

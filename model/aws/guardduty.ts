@@ -1,6 +1,7 @@
 /**
- * Describes the GuardDuty detector's resource type, and the deploy role's permissions for it. A region has one
- * detector. Its ID isn't known in advance, and AWS doesn't check tags on an existing detector.
+ * Describes the GuardDuty detector's resource type, and the deploy role's permissions for it. The permissions cover the
+ * region's one detector whoever owns it, because its ID isn't known in advance, and AWS doesn't check tags on an
+ * existing detector.
  */
 
 import {

@@ -58,8 +58,8 @@ export function buildNameTagFilter({ input }: ResourceInputReader): string {
 }
 
 /**
- * Builds a lookup for a resource that the input at `path` identifies. The lookup prints the field `printed` of the
- * element of `list` whose `field` equals that input.
+ * Builds the AWS CLI lookup for a resource that a single input identifies, by default its `name`. In the response's
+ * `list`, the lookup finds the element whose `field` equals the input at `path`, and prints its `printedField`.
  */
 export function buildLookupByName(
   command: string,

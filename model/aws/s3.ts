@@ -57,8 +57,9 @@ const EMPTY_BUCKET_ACTIONS = [
   "PutObjectLegalHold",
 ];
 /**
- * The actions for tagging a bucket. Version 6 of the provider sends the tags with the bucket, and falls back to the
- * older calls if S3 rejects that.
+ * The actions for tagging a bucket. PutBucketTagging is included because version 6 of the underlying Terraform provider
+ * first sends the tags with the request that creates the bucket, and falls back to the older tagging calls if S3
+ * rejects that.
  */
 const BUCKET_TAG_ACTIONS = ["TagResource", "UntagResource", "PutBucketTagging"];
 

@@ -21,7 +21,8 @@ const SECRET_RESOURCE_PATTERN = "secret:[\\w/+=.@-]+";
 const SECRET_SUFFIX_LENGTH = 7;
 
 const TYPES: AwsResourceTypes = {
-  // The provider completes a secret's name with a timestamp. The suffix of the mock name has the same length.
+  // The provider appends a timestamp to a secret's `namePrefix`. The mock ID below appends a suffix of the same length
+  // instead.
   "aws:secretsmanager/secret:Secret": {
     calls: {
       create: ["CreateSecret", "TagResource"],

@@ -11,8 +11,8 @@ export interface AwsService {
   readonly prefix: string;
   readonly types: AwsResourceTypes;
   /**
-   * Builds the deploy role's statements for the service. An environment's role gets only the actions that the
-   * environment's resource types call.
+   * Builds the deploy role's statements for the service. `buildDeployRolePolicies` later removes the allowed actions
+   * that none of the environment's resource types calls.
    */
   readonly grants: (config: StackConfig) => readonly DeployRoleGrant[];
 }
@@ -44,10 +44,7 @@ export interface AwsResourceType {
    * search for the resource by hand.
    */
   readonly lookup?: OrphanedResourceLookup;
-  /**
-   * Returns the resource's hourly or monthly fees. `templates` holds the inputs of the stack's launch templates, keyed
-   * by ID.
-   */
+  /** Returns the resource's monthly fees. `templates` holds the inputs of the stack's launch templates, keyed by ID. */
   readonly price?: (
     inputs: ResourceInputs,
     prices: RegionalPrices,
@@ -57,9 +54,11 @@ export interface AwsResourceType {
 
 /**
  * The IAM actions that each operation on a resource needs: those that the AWS provider calls, and those that AWS also
- * requires of the caller. Only actions of another service have a prefix, such as "iam:PassRole". `npm run
- * test:providers` evaluates the provider's real requests. The actions in test/golden/unrecorded-actions.txt come only
- * from the provider's source and AWS' documentation.
+ * requires of the caller. Only actions of another service have a prefix, such as "iam:PassRole".
+ *
+ * `npm run test:providers` checks the actions against the provider's real requests. Those listed in
+ * test/golden/unrecorded-actions.txt aren't checked that way, and come from the provider's source and AWS'
+ * documentation.
  */
 export type IamActionsByOperation = Readonly<
   Partial<Record<"create" | "read" | "update" | "delete", readonly string[]>>
@@ -110,8 +109,8 @@ export interface OrphanedResourceLookup {
   /** The AWS CLI command, without the leading "aws". `{path}` is a placeholder for the input at that path. */
   readonly command: string | ((resource: ResourceInputReader) => readonly string[]);
   /**
-   * The JMESPath query that prints one ID on each line, or nothing if the resource doesn't exist. As a function, it
-   * receives the type's `id`, if the type has one.
+   * The JMESPath query that prints one ID on each line, or nothing if the resource doesn't exist. If it is a function,
+   * its second argument is the import ID that `AwsResourceType.id` returns, if the type defines `id`.
    */
   readonly query: string | ((resource: ResourceInputReader, id: string) => string);
   /** Extracts the ID from a printed line, for types whose ID the AWS CLI can't print by itself. */

@@ -1,6 +1,6 @@
 /**
- * Plans the alarms for backup failures during which none of Palisade's code runs, so that only AWS' own metrics show
- * them.
+ * Plans the alarms for backup failures that Palisade's own code can't report, because they happen inside an AWS
+ * service. These alarms watch AWS' metrics instead.
  */
 
 import { formatDocsPath } from "../../policy/spelling";
@@ -92,7 +92,8 @@ export function planOverdueSnapshotAlarms<Value>(
     hours,
     alarmDescription: `${what} for ${hours} hours. Runbook: ${FAILED_SNAPSHOT_RUNBOOK}`,
   });
-  // The alarms are ordered by the number of backup regions that each needs: none, one and two.
+  // The alarms are ordered by the number of backup regions that each needs (none, one and two), so that the slice below
+  // can drop those that don't apply.
   const alarms: readonly OverdueSnapshotAlarmPlan<Value | string>[] = [
     {
       key: SNAPSHOTS_OVERDUE_ALARM_KEY,
@@ -107,8 +108,8 @@ export function planOverdueSnapshotAlarms<Value>(
       metrics: { volumes, copied: count("SnapshotsCopiedRegionCompleted") },
     },
     {
-      // The metrics don't name the destination, so this alarm detects a missing region as too few copies for each
-      // snapshot.
+      // AWS' copy metrics don't name the destination region, so this alarm detects a region without copies by comparing
+      // the number of copies with the number of snapshots.
       key: "alert-volume-copies-partial",
       ...describe(`Volume snapshots of ${environment} have not been copied to every backup region`, copyOverdueHours),
       expression: `volumes + ${copies.length - 1} * created - started`,

@@ -21,7 +21,7 @@ export const ETCD_RELEASE: PinnedChart = {
 };
 
 export interface BackupsPlan {
-  /** The age recipients to which the etcd snapshots and the secrets bundle are encrypted. */
+  /** The age recipients of the etcd snapshots, followed by those of the secrets bundle. */
   readonly recipients: readonly string[];
   readonly backup: ScheduledLambdaPlan;
   readonly restoreTest: ScheduledLambdaPlan;
@@ -51,7 +51,8 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
     BUCKET: getBucketName(config, "backups"),
     TEST_KEY: getKmsKeyAlias(config, "backups"),
   };
-  // The alarm tolerates one failed run, which happens when the control plane node that it uses is being replaced.
+  // With a short backup interval, the alarm tolerates one failed backup, because a backup fails if its control plane
+  // node is being replaced. With a long interval, it fires six hours after a backup was due.
   const overdueHours = Math.min(2 * everyHours + 1, everyHours + 6);
   const etcd = applyChartPinOverride(config, ETCD_RELEASE);
   return {

@@ -44,8 +44,8 @@ export function compareConfigurations(before: ConfigSnapshot, after: ConfigSnaps
 }
 
 /**
- * Returns a message for each effect that can't be deployed, for the `up` command. Rejections of the `accepted` keys are
- * left out.
+ * Returns an error message for each change that `up` must reject. `accepted` lists the stack file keys whose changes
+ * the user has explicitly accepted, and those get no message.
  */
 export function listRejectedChanges(
   deployed: ConfigSnapshot,
@@ -139,8 +139,8 @@ const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
 function compareStores({ before, after, findChange }: ConfigComparison): readonly ChangeEffect[] {
   if (before.stores === undefined || after.stores === undefined) return [];
   const lost = before.stores.filter(({ name }) => !after.stores?.some((other) => other.name === name));
-  // The other stores that a change can delete are the log groups of the backup Lambda functions, and the KMS keys of
-  // copied volume snapshots.
+  // A store that `STORE_KEYS` doesn't match and that belongs to no optional part is a log group of a backup Lambda
+  // function, or the KMS key of copied volume snapshots. Its deletion is attributed to this key.
   const otherKey = after.settings["backups"] === null ? "backups" : "account.backupRegions";
   const parts: readonly OptionalPart[] = Object.values(OPTIONAL_AWS_PARTS);
   const isOptional = (name: string): boolean => parts.some(({ keys }) => keys?.test(name.replace(/.*\//, "")));

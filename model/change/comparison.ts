@@ -12,8 +12,8 @@ export interface ConfigComparison {
   readonly after: ConfigSnapshot;
   readonly changes: readonly SettingChange[];
   /**
-   * Returns the changed keys that declare an effect on a part of the environment, such as the control plane. If `pools`
-   * is given, the keys of other worker pools are left out.
+   * Returns the changes of the stack file keys whose schema declares an effect on `subject`, such as the control plane.
+   * If `pools` is given, the keys of other worker pools are left out.
    */
   findCauses(subject: AffectedEnvironmentPart, pools?: readonly string[]): readonly SettingChange[];
   /** Returns a list with the change of one key, or an empty list if the key doesn't change. */

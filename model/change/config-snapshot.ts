@@ -1,7 +1,7 @@
 /**
- * Builds the snapshot of a configuration that is one side of a comparison: the stack file's values, and the parts of
- * the plan that several keys decide together. The gate's report stores the snapshot, so each side is described by its
- * own version of Palisade. A property that a snapshot lacks is treated as unknown.
+ * Builds a `ConfigSnapshot`, which describes an environment before or after a change. It holds the stack file's values,
+ * and the parts of the plan that depend on several keys. The `gate` command stores the snapshot in its report, so that
+ * the two sides can come from different versions of Palisade. A property that a snapshot lacks is treated as unknown.
  */
 import { z } from "zod";
 import type { SettingValue } from "../../config/schema/change-conditions";
@@ -23,7 +23,7 @@ const instanceSchema = z.object({
   configuration: z.string().optional(),
   /** The digest of the instance's user data. */
   userData: z.string().optional(),
-  /** Whether the instance is in `account.unavailableZone`, where a deployment leaves it unchanged. */
+  /** Whether the instance is in `account.unavailableZone`, where `up` neither replaces nor restarts it. */
   isHeld: z.boolean().optional(),
   /** Whether the instance has termination protection that the AWS provider is not allowed to turn off. */
   isLocked: z.boolean().optional(),
@@ -36,7 +36,7 @@ const groupSchema = z.object({
   pool: z.string(),
   zone: z.string(),
   image: z.string(),
-  /** The digest of the group's launch template. */
+  /** A digest of the launch template's image, instance type, volume and machine configuration. */
   template: z.string(),
   /** The digest of the group's instance types and its share of Spot Instances. */
   mix: z.string(),
@@ -95,7 +95,7 @@ export function findKeyOfLabeledStore(name: string): string | undefined {
 
 /** What a snapshot needs besides the configuration and the plan. */
 export interface ConfigSnapshotInputs {
-  /** A digest of the ciphertext of each secret key, by the key's name. */
+  /** A digest of the ciphertext of each secret value in the stack file, by the name of its key. */
   readonly secrets: Readonly<Record<string, string>>;
   /** The types of the program's resources, which decide the deploy role's IAM permissions. */
   readonly types: readonly string[];
@@ -197,8 +197,9 @@ function listBastions({ access: { bastion } }: Plan): InstanceConfigSnapshot[] {
 }
 
 function listGroups({ machines, workers }: Plan): WorkerGroupConfigSnapshot[] {
-  // Each registry's name replaces its password in the digest. A worker's user data contains the password itself, so a
-  // login's revision doesn't change the user data.
+  // Registry passwords are replaced by a constant (the registry's name) before the digest is computed. This way, a new
+  // revision of a login alone doesn't count as a change, because a worker's user data contains only the password and
+  // not its revision.
   const logins = machines.cluster.logins?.map((login) => ({ ...login, password: login.registry }));
   const cluster = { ...machines.cluster, ...(logins && { logins }) };
   const userData = new Map(machines.workers.map((node) => [node.pool, computeMachineConfigDigest(cluster, node)]));

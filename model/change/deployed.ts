@@ -49,19 +49,20 @@ export interface DeployedWorkerGroup {
 export interface DeployedEnvironment {
   readonly configuration: ConfigSnapshot;
   /**
-   * The nodes' AMIs and the Talos version of the last run. They are kept apart from `configuration`, because a revert
-   * may go back from that version.
+   * The nodes' AMIs and the Talos version of the last run. The version isn't part of `configuration`, where a lower
+   * planned version would be rejected as a downgrade, because a user may revert an unfinished upgrade.
    */
   readonly images: NodeImages;
   /** Whether the state has no resource of the environment. */
   readonly isEmpty: boolean;
   /**
-   * Whether the Kubernetes API has answered at least once, or may have. Until then, the cluster has no data to lose.
+   * Whether a cluster may exist: the state has a Kubernetes resource, or a control plane instance from a release of
+   * Palisade that left it to users to start etcd. Otherwise there is no cluster data to lose.
    */
   readonly hasCluster: boolean;
   /**
-   * The image tag of the AWS cloud controller manager. It moves to a new Kubernetes minor version only after every API
-   * server has.
+   * The deployed image tag of the AWS cloud controller manager. It hints at the cluster's Kubernetes version, because
+   * it moves to a new minor version only after every API server has.
    */
   readonly cloudController?: string | undefined;
   /** The worker groups by the name of their Auto Scaling group, which is also the name of their launch template. */
@@ -85,16 +86,18 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
       ? readOwnVpc(select("Network$aws:ec2/vpc:Vpc")[0], select("aws:ec2/subnet:Subnet"))
       : readExistingVpc(existing);
   const recordName = readString(select("Dns$aws:route53/record:Record")[0]?.inputs, "name");
-  // Nodes count as locked by termination protection only if the state has `EtcdMemberRemovalHook` resources, because only a run
-  // with those guards replaces nodes. An older state first gets the option that lifts the protection.
+  // Termination protection is treated as an obstacle only if the state has `EtcdMemberRemovalHook` resources. With an
+  // older state that lacks them, the next run replaces no node, and first sets the option that lets the provider lift
+  // the protection.
   const hasMemberGuards = select("palisade:aws:MemberGuard").length > 0;
   const instances = select("ControlPlane$aws:ec2/instance:Instance");
   const templates = select("Workers$aws:ec2/launchTemplate:LaunchTemplate");
   const nodes = instances.map((node) =>
     describeNode(node, select("ControlPlane$aws:ec2/networkInterface:NetworkInterface"), hasMemberGuards),
   );
-  // Only the cluster's first keys can be imported from a secrets bundle, so the keys of a rotation, whose names have
-  // its number, are left out.
+  // These are the resources of the cluster's original CAs and tokens, which exist only if the stack has no
+  // `secretsBundle`. The resources of a key rotation ("talos-secrets-<number>") are left out, because they are
+  // generated even with a bundle.
   const generatedKeys = own.filter(
     ({ urn }) => urn.includes("palisade:talos:Secrets$") && !/::talos-secrets-\d/.test(urn),
   );
@@ -230,8 +233,8 @@ function describeGroups(
 }
 
 /**
- * Returns whether an instance has no Kubernetes cluster tag, which means that release 27aa7bf created it. That release
- * left it to users to start etcd, so its state doesn't show whether a cluster exists.
+ * Returns whether an instance has no Kubernetes cluster tag, which means that the early Palisade release at commit
+ * 27aa7bf created it. That release left it to users to start etcd, so its state doesn't show whether a cluster exists.
  */
 function lacksClusterTag({ inputs }: DeployedResource): boolean {
   return !Object.keys(getOwnProperty(inputs, "tags") ?? {}).some((tag) => tag.startsWith("kubernetes.io/cluster/"));

@@ -21,7 +21,10 @@ export interface ChangeEffect {
   /** The effect in plain text, as the rest of a sentence whose subject is the change: "replaces the bastion". */
   readonly text: string;
   readonly steps?: readonly ResourceAction[];
-  /** The stack file key by which a user can accept this effect, if the effect is a rejection. */
+  /**
+   * The stack file key whose change is rejected, if the effect is a rejection. A user who wants the change anyway names
+   * this key in PALISADE_ACCEPT_CHANGES.
+   */
   readonly key?: string;
   /** The advice on how to make the change in a way that works, if the effect is a rejection. */
   readonly fix?: string;

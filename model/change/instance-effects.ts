@@ -139,9 +139,9 @@ function rejectSmallerVolume(
 }
 
 /**
- * Rejects the changes that would replace the only control plane node, because that would delete etcd, and the change
- * that would shrink its volume.
- * @param fix The advice for a change that a control plane with several nodes could take.
+ * Returns the rejections for a control plane with a single node: one for each change that would replace the node, which
+ * would delete etcd's data, and one for a smaller volume.
+ * @param fix The advice for a change that would be possible with several control plane nodes.
  */
 function rejectNewDisk(comparison: ConfigComparison, pair: InstancePair, fix: string): readonly ChangeEffect[] {
   const rejections = comparison.findCauses("single-node").map(

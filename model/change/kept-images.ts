@@ -1,6 +1,6 @@
 /**
- * Finds the nodes whose AMI stays the same although `talos.version` changes. This is worth a notice, because only an
- * official AMI's name shows which Talos version it has.
+ * Finds the nodes whose AMI stays the same although `talos.version` changes. Users get a notice about them, because
+ * Palisade can tell an AMI's Talos version only from the name of an official AMI.
  */
 import { getMinorVersion } from "../control-plane/cluster-target";
 import type { ConfigSnapshot } from "./config-snapshot";

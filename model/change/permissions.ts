@@ -16,11 +16,15 @@ import { buildArn, getStateBucketName, PROJECT_NAME } from "../names";
 import { computeJsonDigest } from "./settings";
 
 export const iamStatementSummarySchema = z.object({
-  /** A digest of the IAM policy's holder (the role or a boundary), and of the statement's effect and condition. */
+  /**
+   * A digest of the statement's effect, its condition, and where it applies (the deploy role or a permissions
+   * boundary).
+   */
   scope: z.string(),
   /**
-   * The same digest as `scope`, but without the values that the condition lists. A statement covers another statement
-   * that has the same shape and fewer values. Gate reports of 0.4.0 and earlier lack this property.
+   * A digest like `scope`, but without the condition's values, except those of negated operators. It finds statements
+   * whose conditions differ only in their values, so that one with more values can cover one with fewer. Reports of the
+   * `gate` command from Palisade 0.4.0 and earlier lack this property.
    */
   shape: z.string().optional(),
   /**
@@ -74,8 +78,8 @@ function describeCondition(owner: unknown, condition: object = {}): Pick<IamStat
     Object.entries(keys).map(([key, value]: [string, unknown]) => ({
       name: `${operator} ${key}`,
       values: [value].flat().map(computeJsonDigest),
-      // The values of a negated operator stay part of the shape, because with such an operator more values match fewer
-      // requests.
+      // The values of a negated operator, such as StringNotEquals, go into the `shape` digest and so must match
+      // exactly. They can't be compared as a subset, because more values make such a condition narrower, not wider.
       isList: !operator.includes("Not"),
     })),
   );

@@ -22,7 +22,10 @@ const ENTRY_NAME_KEYS: Readonly<Record<string, string>> = {
   "gitOps.repositories": "namespace",
 };
 
-/** Matches the keys of the lists whose order matters. Every other list is sorted before it is compared. */
+/**
+ * Matches the stack file keys whose lists have a meaningful order. The list of any other key is sorted before it is
+ * compared.
+ */
 const ORDERED_LIST_KEYS = /(?:\.placement|\.imageVerification|\.additionalInstanceTypes|[pP]atches)$/;
 
 /** Returns the first 16 hexadecimal digits of the SHA-256 digest of a value's JSON. */
@@ -63,7 +66,7 @@ export function formatImageName(image: StackConfig["talos"]["image"]): string {
 
 /**
  * Returns the normalized value of every stack file key that a comparison checks.
- * @param secrets A digest of the ciphertext of each secret key.
+ * @param secrets A digest of the ciphertext of each secret value in the stack file, by the name of its key.
  */
 export function buildComparableSettings(
   config: StackConfig,
@@ -82,7 +85,8 @@ export function buildComparableSettings(
         settings[`${name}.${below}`] = normalize(key, getAtDottedPath(entry, below));
       }
     }
-    // This marker shows that the list is known, so that a missing entry counts as absent and not as unknown.
+    // This marker records that the list was read. `listSettingChanges` then treats an entry that the list lacks as
+    // absent, and not as unknown.
     settings[`${path}[]`] = true;
   }
   for (const key of Object.keys(CHANGE_EFFECTS_BY_KEY).filter((candidate) => !candidate.includes("[]"))) {

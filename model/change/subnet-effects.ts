@@ -10,9 +10,9 @@ function toStrings(value: SettingValue | undefined): readonly string[] {
 }
 
 /**
- * Rejects a change of `network.subnets` in a zone that the cluster uses. Nodes admit each other by subnet, and are
- * replaced one at a time, so old and new nodes must both know the subnets of every zone that either of them is in.
- * Public and database subnets may change, because they have no nodes.
+ * Rejects a change of `network.subnets` in a zone that the cluster uses before or after the change. Nodes accept each
+ * other's traffic by subnet, and are replaced one at a time, so such a change would cut old and new nodes off from each
+ * other. Public and database subnets may change, because they have no nodes.
  */
 export function compareSubnets({ before, after, findChange }: ConfigComparison): readonly ChangeEffect[] {
   const key = "network.subnets";

@@ -83,7 +83,8 @@ export function getRunningVersions({
 
 /**
  * Returns the reasons why the control plane is not ready for another upgrade step: it runs other versions than the
- * stack file has, or it isn't healthy. The running versions are reliable only while every node reports them.
+ * stack file has, or it isn't healthy. Health is required because the running versions are reliable only while every
+ * node reports them.
  */
 export function listUpgradeBlockers(
   status: ClusterStatus,
@@ -113,10 +114,12 @@ export function listUpgradeBlockers(
 }
 
 /**
- * Returns a message for each moment after which an upgrade can no longer be reverted. etcd raises its cluster version
- * as soon as every member has a newer one (decideClusterVersion in its etcdserver/version/monitor.go), and then admits
- * no older member (isCompatibleWithVers in etcdserver/cluster_util.go). For Kubernetes, `up` compares the stack file
- * with the oldest API server that is ready.
+ * Returns a message for each point in an upgrade after which it can no longer be reverted.
+ *
+ * For Talos, that is when the last old member leaves etcd. etcd then raises its cluster version (decideClusterVersion
+ * in its etcdserver/version/monitor.go), and admits no older member (isCompatibleWithVers in
+ * etcdserver/cluster_util.go). For Kubernetes, it is when the last old API server is gone, because `up` compares the
+ * stack file with the oldest API server that is ready.
  */
 export function listPointsOfNoReturn(
   before: TalosAndKubernetesVersions,

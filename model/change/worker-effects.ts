@@ -54,8 +54,9 @@ function toSteps(groups: readonly GroupPair[], action: ResourceAction["action"])
 }
 
 /**
- * Returns the capacity that a pool loses because its groups are removed or get a lower `max`. A change of `size` has no
- * such effect, because a group keeps its current size until a bound cuts it.
+ * Returns the effect of the capacity that a pool loses because its groups are removed or get a lower `max`. Lowering
+ * `size` removes no capacity, because an existing group keeps its current size as long as that is within `min` and
+ * `max`.
  */
 function compareBounds(
   { findCauses }: ConfigComparison,

@@ -92,7 +92,8 @@ export interface ClusterTarget {
  *
  * - `none`: etcd was never started.
  * - `forming`: etcd was started, but no planned control plane node votes yet.
- * - `whole`: the cluster is healthy. Every planned control plane node votes, and there are no other members.
+ * - `whole`: the cluster is healthy. Every planned control plane node votes, there are no other members, and etcd has
+ *   no alarm.
  * - `degraded`: any other situation.
  */
 export const CLUSTER_STATES = ["none", "forming", "whole", "degraded"] as const;
@@ -147,9 +148,9 @@ export interface ClusterStatus {
   readonly version: 1;
   readonly cluster: ClusterState;
   /**
-   * Whether every etcd member votes (planned or not), no other member is about to join, and etcd has no alarm. The
-   * value is also true if etcd was never started. A planned node may still be missing, so model/control-plane/rolling-update.ts
-   * has the full condition for changing nodes.
+   * Whether etcd's membership is stable: every member votes (planned or not), no node is about to join, and etcd has no
+   * alarm. It is also true if etcd was never started. This alone doesn't allow changing nodes, because a planned node
+   * may still be missing (model/control-plane/rolling-update.ts).
    */
   readonly settled: boolean;
   /** Whether the Kubernetes API server of at least one control plane node reports that it is ready. */
@@ -160,7 +161,10 @@ export interface ClusterStatus {
   readonly talos?: string;
   /** The SHA-256 digest of the Talos CA's certificate in the stored machine configurations. */
   readonly authority?: string;
-  /** The digests of the stored machine configurations' other secrets that must not change (pki/key-digests.ts). */
+  /**
+   * The digests of the secrets in the stored machine configurations that must not change, apart from the Talos CA in
+   * `authority` (pki/key-digests.ts).
+   */
   readonly keys?: Readonly<Record<string, string>>;
   /**
    * The progress of a key rotation or certificate renewal, in the stage names of key-rotation.ts. The field is absent
@@ -183,8 +187,8 @@ export interface ClusterStatus {
    */
   readonly unregistered?: readonly string[];
   /**
-   * True if the Lambda function comes from a release of Palisade whose stacks guard the removal of etcd members
-   * (components/nodes/member-guard.ts).
+   * True if the deployed release of Palisade has `EtcdMemberRemovalHook` resources, which remove a node from etcd
+   * before its instance is deleted (components/nodes/member-guard.ts).
    */
   readonly guardsMembers?: true;
   readonly problem?: ClusterProblem;
@@ -254,7 +258,8 @@ const clusterStatusSchema = z.strictObject({
       nodes: z.record(z.string(), z.array(nonEmptyStringSchema)).exactOptional(),
     })
     .exactOptional(),
-  // The nodes' schema allows unknown keys, because `pulumi up` first calls the Lambda function of the previous release.
+  // A node's status may have unknown keys, because at the start of `pulumi up` the response still comes from the Lambda
+  // function that another release of Palisade deployed.
   controlPlanes: z.array(
     z.object({
       identity: nonEmptyStringSchema,

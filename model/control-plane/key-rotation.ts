@@ -59,7 +59,7 @@ export function describeNodesByRotationStage(
 interface KeyChange {
   readonly keys: KeyRotationSettings | undefined;
   readonly controlPlaneCount: number;
-  /** True if this run only repairs nodes, and leaves the other nodes as they are. */
+  /** True if this run only repairs nodes, and replaces no healthy node. */
   readonly isHeld?: boolean;
 }
 
@@ -89,8 +89,8 @@ export function listRotationRejections(
       "that skips a stage, or reverts one unsafely",
       "update your checkout, and let the command rotate write this key",
     );
-  // A run that only repairs nodes must not advance the stage, because the secrets bundle and the published keys would
-  // get ahead of the nodes.
+  // A run that only repairs nodes must not advance the rotation stage. It would update the secrets bundle and the
+  // published keys, while the healthy nodes would keep the old keys.
   if (isHeld && countSteps(stored) > 0) return reject("this run cannot replace every node", repair);
   if (rotation === undefined || countSteps(stored) === 0) return [];
   if (rotation.nodes === undefined)

@@ -13,9 +13,10 @@ import { omitUndefined } from "../optional-properties";
 import type { ClusterTarget, ClusterVersions, DesiredControlPlaneNode } from "./cluster-target";
 
 /**
- * The heartbeat timeout of the lifecycle hook that delays a worker's termination while the worker is drained. AWS keeps
- * an instance waiting for at most 100 timeouts, and at most 48 hours. A destroy can delete the Lambda function's
- * trigger before the Auto Scaling groups, and then waits for one timeout.
+ * The heartbeat timeout of the lifecycle hook that delays a worker's termination while the worker is drained. It also
+ * limits a drain, because AWS keeps an instance waiting for at most 100 timeouts, and at most 48 hours. It is shorter
+ * in disposable environments, because a destroy waits for one timeout if it deletes the drain's EventBridge rule before
+ * the Auto Scaling groups.
  */
 export const DRAIN_HOOK_TIMEOUT_SECONDS = { protected: 1800, disposable: 420 } as const;
 /** How long a new worker may take to become Ready. In a new cluster, this includes waiting for the add-ons. */

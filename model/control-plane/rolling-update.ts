@@ -1,11 +1,13 @@
 /**
- * Decides when nodes may change during `up`. Instances, stored machine configurations, launch templates and the add-ons
- * that depend on the Kubernetes version change only while every planned control plane node votes in etcd and is Ready,
- * including its control plane pods. Control plane nodes change one at a time, each in its own turn. The exception is
- * the repair of a node that is down. A node or resource that must not change in this run is called "held".
+ * Decides when nodes may change during `up`.
  *
- * `planRollingUpdate` applies these conditions to the status at the start of a run, and `canStartNextNodeUpdate`
- * applies them between two turns.
+ * A run replaces or restarts control plane nodes one at a time, and only while every planned one votes in etcd and is
+ * Ready, including its control plane pods. Otherwise the run only repairs nodes that are down. It then holds back the
+ * other nodes, their outdated stored machine configurations, the launch templates, and the add-ons that depend on the
+ * Kubernetes version. The code calls these "held".
+ *
+ * `planRollingUpdate` applies these conditions to the status at the start of a run, and `canStartNextNodeUpdate` checks
+ * the cluster between two nodes.
  */
 
 import { formatCliCommand } from "../../policy/spelling";
@@ -27,7 +29,10 @@ export interface PlannedControlPlaneNode {
   readonly hasInstance?: boolean | undefined;
 }
 
-/** The order in which a run of `up` updates the control plane nodes, and the nodes that it must leave unchanged. */
+/**
+ * The order in which a run of `up` updates the control plane nodes, and the nodes that it must neither replace nor
+ * stop.
+ */
 export interface RollingUpdatePlan {
   /**
    * Whether a cluster exists, or has existed. If not, no node is held back, and none waits for another to join etcd.
@@ -37,17 +42,21 @@ export interface RollingUpdatePlan {
   readonly order: readonly string[];
   /** The identities of the control plane nodes that are neither replaced nor stopped in this run. */
   readonly held: ReadonlySet<string>;
-  /** The nodes that keep their stored machine configuration, because the planned one may not fit their AMI. */
+  /**
+   * The nodes whose machine configuration in Secrets Manager isn't updated in this run. They keep their old AMI, which
+   * the planned configuration may not fit.
+   */
   readonly heldConfigurations: ReadonlySet<string>;
   /**
-   * Why this run only repairs nodes, with advice for the user. If this is set, launch templates and the add-ons that
-   * depend on the Kubernetes version stay unchanged too.
+   * Why this run only repairs nodes, with advice for the user. If this is set, the run also holds back changes of
+   * launch templates (except their tags) and of the add-ons that depend on the Kubernetes version.
    */
   readonly reason?: string;
 }
 
 /**
- * The entry in a node's `unready` list if its pods or its Node can't be read. That is no reason to replace the node.
+ * The entry in a node's `unready` list if its pods or its Node object can't be read. A node with this entry isn't
+ * replaced as a repair, because it may be healthy.
  */
 export const NODE_STATUS_UNREADABLE = "status unreadable";
 
@@ -71,8 +80,8 @@ export function planRollingUpdate(
 ): RollingUpdatePlan {
   if (status.controlPlanes.length === 0)
     return planUpdateWithoutNodeChanges(planned, `${describeOutage(status)}. ${RETRY_ADVICE}`);
-  // A node that has a machine configuration doesn't count as empty, because it may have the data of a cluster that
-  // users started themselves.
+  // Only a node without a machine configuration counts as empty. A configured node may have the data of a cluster that
+  // users bootstrapped themselves.
   const isEmpty = ({ state }: ControlPlaneNodeStatus): boolean => ["absent", "booting", "waiting"].includes(state);
   if (status.cluster === "none" && status.controlPlanes.every(isEmpty)) return planClusterCreation(planned);
 
@@ -81,19 +90,19 @@ export function planRollingUpdate(
   const reason = findReasonToHoldNodes(status, existing, added.length);
   if (reason !== undefined) {
     const held = existing.filter((node) => node.isUnavailable || !isRepairable(node.identity, status, existing));
-    // Nodes that an unfinished scale-down removed from the Lambda function's cluster target may still vote in etcd, so
-    // they stay unchanged too.
+    // A planned node may have an instance but no status, if an unfinished scale-down removed it from the Lambda
+    // function's cluster target. Such a node may still vote in etcd, so it isn't replaced either.
     const unobserved = added.filter(({ hasInstance }) => hasInstance);
     return holdNodes(planned, [...held, ...unobserved], reason, status);
   }
-  // New nodes come first, so that the existing nodes change while every planned node votes, and so that a bad AMI costs
-  // no etcd member.
+  // New nodes come first, so that the existing nodes are updated while every planned node votes, and so that a bad AMI
+  // fails on a new node before an etcd member is replaced.
   return { ...planClusterCreation([...added, ...existing]), clusterExists: true };
 }
 
 /**
- * Returns a rolling update that leaves every control plane node unchanged. It is used when a run can't tell whether the
- * cluster is healthy, or can't remove an etcd member safely.
+ * Returns a rolling update that neither replaces nor stops any control plane node. It is used when a run can't tell
+ * whether the cluster is healthy, or can't remove an etcd member safely.
  */
 export function planUpdateWithoutNodeChanges(
   planned: readonly PlannedControlPlaneNode[],
@@ -109,8 +118,9 @@ function holdNodes(
   reason: string,
   status: ClusterStatus | undefined,
 ): RollingUpdatePlan {
-  // A node whose digest is unchanged may get a new stored configuration, because the digest leaves out secrets and
-  // other nodes' addresses. So may the only control plane node, because it keeps its AMI permanently.
+  // A held node keeps its stored machine configuration only if the planned digest differs from its own. With the same
+  // digest, an update is safe and may be needed, because the digest leaves out secrets and other nodes' addresses. A
+  // single control plane node always gets the update, because its AMI never changes.
   const outdated = held.filter(
     ({ identity, digest }) => planned.length > 1 && findNodeStatus(status, identity)?.configuration !== digest,
   );
@@ -134,15 +144,18 @@ function findReasonToHoldNodes(
     return `${unavailable.identity} is in account.unavailableZone. Remove that key when the zone has returned`;
   if (!status.settled || !existing.every(({ identity }) => isHealthy(findNodeStatus(status, identity))))
     return `${describeOutage(status)}. ${RETRY_ADVICE}`;
-  // The Lambda function reaches etcd only through planned nodes, so a single control plane node can't be replaced. It
-  // is changed in place instead.
+  // Growing from or shrinking to one control plane node takes a run of its own, because a single node can't be
+  // replaced: the Lambda function reaches etcd only through planned nodes. A single node is changed in place instead.
   const resizesSingleNode = existing.length === 1 && added + countLeavingMembers(status, existing) > 0;
   return resizesSingleNode
     ? `controlPlane.count changes to or from 1, which takes a run of its own. Run ${formatCliCommand("up")} again for other changes`
     : undefined;
 }
 
-/** Returns whether a control plane node may be replaced as a repair: it is down, and etcd can do without its disk. */
+/**
+ * Returns whether a control plane node may be replaced as a repair: it is down or not Ready, and etcd can do without
+ * its disk.
+ */
 function isRepairable(identity: string, status: ClusterStatus, existing: readonly PlannedControlPlaneNode[]): boolean {
   const node = findNodeStatus(status, identity);
   const voters = existing.filter(
@@ -150,8 +163,8 @@ function isRepairable(identity: string, status: ClusterStatus, existing: readonl
   ).length;
   if (node?.state === "absent") return true;
   if (node?.unready?.includes(NODE_STATUS_UNREADABLE)) return false;
-  // A serving node is not repaired while another node isn't serving, because its removal from etcd would be rejected,
-  // and the run would never reach the node without an API server.
+  // A node that serves the Kubernetes API isn't repaired while another node doesn't serve it. Removing the serving node
+  // from etcd would be rejected, so the run would fail before it got to repair the node that is down.
   if (
     isVotingAndServingApi(node) &&
     existing.some(({ identity }) => !isVotingAndServingApi(findNodeStatus(status, identity)))
@@ -159,16 +172,20 @@ function isRepairable(identity: string, status: ClusterStatus, existing: readonl
     return false;
   if (node?.state === "voting") return !isHealthy(node) && status.settled && voters === existing.length && voters > 2;
   if (node?.dispensable === true) return true;
-  // The Lambda function of release 0.2.0 doesn't report `dispensable`, so the remaining checks infer it.
+  // The remaining checks infer whether etcd can do without the node, because the Lambda function of Palisade 0.2.0
+  // doesn't report `dispensable`.
   if (voters === 0) return false;
-  // If every etcd member votes, this node is either not a member, or is moving and still votes at its previous address.
+  // If every etcd member votes, replacing this node is safe. It is either not a member, or is moving to a new address
+  // and still votes at its previous one.
   if (status.settled) return true;
-  // Members that leave the plan count toward the quorum, because they stay until this node votes. Extra members (those
-  // outside the deployed plan) don't count as voters, because it isn't known whether they vote.
+  // Members that the new plan removes still count toward the size of the quorum, because they stay in etcd until this
+  // node votes. Those that aren't in the deployed plan either (`extraMembers`) aren't counted as voters, because it
+  // isn't known whether they vote.
   const leaving = countLeavingMembers(status, existing);
   const leavingVoters = leaving - status.extraMembers.length;
-  // The node is replaced only if a majority votes without it. Otherwise it may have data that the others lack, even if
-  // it seems to be in maintenance mode, because a member with a certificate from another CA looks the same.
+  // The node is replaced only if a majority votes without it, because otherwise it may have data that the others lack.
+  // This applies even if the node seems to be in maintenance mode, because a member with a certificate from another CA
+  // looks the same.
   return voters + leavingVoters > (existing.length + leaving) / 2;
 }
 
@@ -185,8 +202,8 @@ export function canStartNextNodeUpdate(before: ClusterStatus, now: ClusterStatus
   return (
     now.controlPlanes.length > 0 &&
     (now.settled || !before.settled) &&
-    // One lost vote is allowed for each extra member, because a node that moves to another address is an extra member
-    // until it is updated.
+    // One node may have stopped voting for each etcd member outside the plan, because a node that is moving to another
+    // address votes as such a member until it is updated.
     lost.length <= now.extraMembers.length &&
     now.controlPlanes.every(
       (candidate) => candidate.apiDown !== true || wasDown(before, candidate, isVotingAndServingApi),
@@ -198,8 +215,8 @@ export function canStartNextNodeUpdate(before: ClusterStatus, now: ClusterStatus
 }
 
 /**
- * Returns whether a node that the run is about to repair has become a voting member, and a new run would leave it
- * unchanged.
+ * Returns whether a node that the run is about to repair has recovered meanwhile: it votes in etcd again, and a new run
+ * would not replace it.
  */
 export function hasNodeRejoinedBeforeRepair(
   identity: string,
@@ -210,14 +227,15 @@ export function hasNodeRejoinedBeforeRepair(
 }
 
 /**
- * Returns whether the run may go on to the add-ons and applications: every planned node is healthy, except for those
- * that were already down and won't come back by waiting. No etcd member may still have to leave, because the run then
- * deletes its instance.
+ * Returns whether the run may go on to the add-ons and applications. Every planned control plane node must vote in etcd
+ * and serve the API, except for those that were down before the run and won't come back by waiting. etcd must also have
+ * no member outside the plan, because the run would go on to delete that member's instance.
  */
 export function isRollingUpdateComplete(before: ClusterStatus | undefined, now: ClusterStatus): boolean {
   const { controlPlanes, problem } = now;
-  // A node that has only just started isn't stuck, because no problem is reported yet. The Lambda function configures a
-  // node in maintenance mode, so that node is stuck only if the reported problem names it.
+  // A node that doesn't vote is stuck if it has no instance, or if the Lambda function reports a problem. Without a
+  // problem, the node may just be starting. A node in maintenance mode is stuck only if the problem names it, because
+  // the Lambda function otherwise goes on to configure it.
   const isStuck = ({ identity, state }: ControlPlaneNodeStatus): boolean => {
     if (state === "absent") return true;
     return state === "waiting" ? problem?.node === identity : problem !== undefined;
@@ -238,8 +256,8 @@ export function isRollingUpdateComplete(before: ClusterStatus | undefined, now: 
 }
 
 /**
- * Returns whether the `reconcile` Lambda function has given up on a replacement instance that this run launched, and
- * that is still booting.
+ * Returns whether the `reconcile` Lambda function reports a problem with a node whose instance this run has replaced,
+ * and whose Talos API still doesn't respond.
  */
 export function hasReplacementFailedToBoot(before: ClusterStatus | undefined, now: ClusterStatus): boolean {
   const identity = now.problem?.node ?? "";

@@ -32,8 +32,9 @@ import { listUpgradeRejections } from "./upgrade";
 export type ClusterStatusResponse = ClusterStatus | "no-function" | { readonly failure: string };
 
 /**
- * The kind of nodes that already exist in the environment. `unmanaged` nodes come from release 27aa7bf, which had no
- * `reconcile` Lambda function and no `revoke` command. Later releases tag nodes with their cluster.
+ * The kind of nodes that already exist in the environment. `unmanaged` nodes come from the early Palisade release at
+ * commit 27aa7bf, which had no `reconcile` Lambda function and no `revoke` command. `managed` nodes come from later
+ * releases, which tag nodes with their cluster.
  */
 export type ExistingNodeManagement = "none" | "unmanaged" | "managed";
 
@@ -58,8 +59,8 @@ export function listPlannedControlPlaneNodes(
 }
 
 /**
- * Plans the rolling update at the start of a run. If nodes may exist and the cluster's status is unknown, every control
- * plane node stays unchanged.
+ * Plans the rolling update at the start of a run. If nodes may exist and the cluster's status is unknown, no control
+ * plane node is replaced or stopped.
  */
 export function planRollingUpdateAtStart(
   plan: Plan,
@@ -128,9 +129,11 @@ function getDeployedMinorVersion(deployed: DeployedEnvironment | undefined, vers
 }
 
 /**
- * Returns the oldest Kubernetes version that an API server may run. During an upgrade, a node that the run leaves
- * unchanged and that doesn't report its version can come back with the previous minor version. The cloud controller has
- * that version until the upgrade ends, unless its image is pinned.
+ * Returns the oldest Kubernetes version that an API server may run, which is usually the version in `status`.
+ *
+ * During an upgrade, a held node that is down reports no version, and may come back with the previous minor version.
+ * That version is then read from the deployed cloud controller's image tag, which is upgraded last, unless the stack
+ * file pins its image.
  */
 export function findOldestApiServerVersion(
   { addOns, versions }: Plan,
@@ -153,8 +156,9 @@ export function findOldestApiServerVersion(
 }
 
 /**
- * Returns the changes of worker pools that a run that only repairs nodes must reject, because it can't postpone them:
- * Pulumi can only keep the inputs that a launch template already has.
+ * Returns an error for each worker pool change that a repair-only run can neither make nor postpone: a new group whose
+ * kubelets would be newer than the API servers, or a new CPU architecture. Postponing isn't possible, because Pulumi
+ * can only keep the inputs that a launch template already has.
  */
 function listUnpostponablePoolChanges(
   { workers, versions }: Plan,
@@ -186,8 +190,9 @@ export function selectAddOnsForApiServerVersion(plan: Plan, oldest: string | und
 }
 
 /**
- * Returns whether the run stops a control plane instance to change its instance type, in which case it must pause
- * automatic healing. A replacement doesn't need that, because the removal of an etcd member pauses healing by itself.
+ * Returns whether a deployed control plane instance has another instance type than planned. The run stops such an
+ * instance to change its type, and must pause automatic healing for that. A replacement needs no such pause, because
+ * removing an etcd member pauses healing by itself.
  */
 export function changesControlPlaneInstanceType(
   { controlPlane }: Plan,

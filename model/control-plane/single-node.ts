@@ -2,7 +2,10 @@
 import { type Document, parseAllDocuments } from "yaml";
 import { z } from "zod";
 
-/** The settings that a single control plane node's disk or the objects in etcd depend on, by their stack file keys. */
+/**
+ * The settings that can't change on a single control plane node, because its disk or the objects in etcd depend on
+ * them. They are named by their stack file keys.
+ */
 const immutableSettingsSchema = z.object({
   "encryption.diskKey": z.string().optional(),
   "network.podCidr": z.string().optional(),

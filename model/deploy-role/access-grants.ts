@@ -1,6 +1,7 @@
 /**
- * Builds the deploy role's statements that operations/access needs to reach the cluster. The Kubernetes provider's
- * credential plugin runs as the deploy role, and so do an administrator's kubectl and the `reconcile` command.
+ * Builds the deploy role's statements for reaching the cluster, which the code in operations/access needs. That code
+ * runs as the deploy role in the Kubernetes provider's credential plugin, in an administrator's kubectl, and in the
+ * `reconcile` command.
  */
 
 import type { StackConfig } from "../../config/schema/schema";
@@ -85,9 +86,10 @@ function buildDiagnosisGrants(config: StackConfig): readonly DeployRoleGrant[] {
 }
 
 /**
- * Builds the statements for reading and creating the marker that records that etcd was started. The `reconcile` Lambda
- * function has the same permissions (model/iam/reconcile-policies.ts). The permissions to read instances, secrets and
- * the Lambda function are defined elsewhere, because `pulumi up` needs them too.
+ * Builds the statements for reading and creating the S3 marker object that records that etcd was started. The
+ * `reconcile` command needs them, like the Lambda function of the same name (model/iam/reconcile-policies.ts). Its
+ * permissions to read instances, secrets and the Lambda function are defined elsewhere, because `pulumi up` needs them
+ * too.
  */
 function buildClusterMarkerGrants(config: StackConfig): readonly DeployRoleGrant[] {
   const records = `${buildBucketArn(config, getBucketName(config, "backups"))}/${ETCD_STARTED_MARKERS_S3_PREFIX}*`;
@@ -123,8 +125,9 @@ export function buildBastionTunnelGrants(config: StackConfig): readonly DeployRo
       // shell.
       BoolIfExists: { "ssm:SessionDocumentAccessCheck": "true" },
     }),
-    // The Session Manager plugin has signed this call since release 1.2.764. It also sends the session's own token,
-    // which only StartSession returns.
+    // The role needs OpenDataChannel, because the Session Manager plugin has signed that call since release 1.2.764.
+    // Allowing it on all sessions is safe, because the call also carries the session's own token, which only
+    // StartSession returns.
     grantAccess("TunnelData", "ssmmessages", ["OpenDataChannel"], sessions),
     grantAccess("OwnSessions", "ssm", ["ResumeSession", "TerminateSession"], sessions, {
       // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of IAM.

@@ -21,9 +21,9 @@ import { MANAGED_POLICY_LIMITS } from "./policies";
  * Builds the permissions boundary: one document with everything that the plan's roles are allowed, compacted if it
  * exceeds IAM's size limit.
  *
- * A single policy bounds all roles, so that the deploy role can be required to set it. Deny statements stay with their
- * roles, because one role needs what another is denied. The name is "palisade-<environment>-boundary", even if the
- * configuration names another boundary: it must differ from the names of the deploy role's own policies.
+ * The plan's roles share one boundary, so that the deploy role can be required to set it. It has none of the roles'
+ * Deny statements, because one role needs what another is denied. Its name is "palisade-<environment>-boundary", even
+ * if the stack file names another boundary, and must differ from the names of the deploy role's own policies.
  */
 export function buildPermissionsBoundary(config: StackConfig): NamedIamPolicy {
   const exact = buildUncompactedBoundary(config);
@@ -92,8 +92,9 @@ function supersedes(wide: StatementWithoutSid, narrow: StatementWithoutSid): boo
 }
 
 /**
- * Replaces the resources of a statement with a shorter, wider pattern. The boundary has no room to name each KMS key
- * and log group, so it allows all of the environment's. Key policies still apply.
+ * Replaces the resources of a statement for KMS, backup reads, ECR or log writes with a shorter, wider pattern, because
+ * the boundary has no room to name each resource. For example, it allows all of the environment's KMS keys, whose key
+ * policies still apply.
  */
 function shortenResources(config: StackConfig, statement: StatementWithoutSid): StatementWithoutSid {
   const { Effect, Action } = statement;
@@ -136,7 +137,10 @@ function widenResources(config: StackConfig, statement: StatementWithoutSid): St
   return statement;
 }
 
-/** Merges the `part` (actions or resources) of statements that have the same condition and the same `shared` part. */
+/**
+ * Merges statements that have the same condition and the same `shared` element, such as `Action`, by combining their
+ * `part` element, such as `Resource`.
+ */
 function mergeStatements(
   statements: readonly StatementWithoutSid[],
   part: StatementElement,

@@ -21,7 +21,10 @@ export type DeployPolicySuffix = (typeof DEPLOY_POLICY_SUFFIXES)[number];
 
 /** One IAM statement of the deploy role. A configuration may need only some of its actions. */
 export interface DeployRoleGrant {
-  /** The managed policy that the statement goes into. */
+  /**
+   * The managed policy that the statement goes into, unless the statement is merged with another or moved for lack of
+   * room.
+   */
   readonly subject: DeployPolicySuffix;
   readonly sid: string;
   readonly effect?: "Deny";
@@ -31,8 +34,8 @@ export interface DeployRoleGrant {
 }
 
 /**
- * The key of the tag that names a resource's environment. Every taggable resource has this tag (model/names.ts), which
- * separates two environments in one account.
+ * The key of the tag that names a resource's environment (model/names.ts). IAM conditions use it to separate two
+ * environments in one account.
  */
 export const ENVIRONMENT_TAG = "palisade:environment";
 
@@ -62,8 +65,8 @@ export function createGrantBuilder(subject: DeployPolicySuffix) {
 }
 
 /**
- * Returns a function that builds grants for one service in one managed policy. A role can have only ten managed
- * policies, so each service uses a policy that has room.
+ * Returns a function that builds grants for one service in one of the deploy role's managed policies. Services share
+ * policies, chosen by where there is room, because a role can have only ten by default.
  */
 export function createServiceGrantBuilder(subject: DeployPolicySuffix, service: string) {
   return (
@@ -97,9 +100,9 @@ export function requireEnvironmentRequestTag(
 }
 
 /**
- * Returns the IAM condition for tagging a new resource whose creation AWS authorizes against "*", in which case the
- * tagging may be authorized against "*" too. Such a request has either the new resource's account and tag, or neither.
- * AWS doesn't document which.
+ * Returns the IAM condition for tagging a resource while it is created, for services that authorize the creation
+ * against "*". AWS doesn't document whether the tagging request then carries the new resource's account and tag, so the
+ * condition checks them only if they are present.
  */
 export function limitTaggingToNewResources(config: StackConfig, regions: readonly string[]): IamConditionBlock {
   return {

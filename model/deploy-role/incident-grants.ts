@@ -93,8 +93,8 @@ export function buildIncidentGrants(config: StackConfig): readonly DeployRoleGra
         "ec2:CreateAction": ["CopySnapshot", "CreateReplaceRootVolumeTask", "CreateSnapshots"],
       }),
     ),
-    // Only the source snapshots of evidence may be deleted. The deploy role can't delete their copies under the
-    // forensics key.
+    // The role may delete only the temporary snapshots from which evidence is copied. It can't delete the evidence
+    // itself, which is the copy encrypted with the forensics key.
     grant(
       "FirstSnapshots",
       "ec2",

@@ -1,6 +1,7 @@
 /**
- * Builds the permissions boundary of applications' IAM roles, and checks policies against it. Add-ons keep the
- * environment's boundary, so that no team's entry can widen or break their roles.
+ * Builds the permissions boundary of applications' IAM roles, and checks policies against it. The add-ons' roles use
+ * the environment's main boundary instead, so that a team's entry in `account.podPermissions` can neither widen nor
+ * break them.
  */
 import type { StackConfig } from "../../config/schema/schema";
 import { buildPolicyDocument } from "../iam/iam-document";
@@ -23,8 +24,9 @@ export function buildPodPermissionsBoundary(config: StackConfig): NamedIamPolicy
 export interface PodBoundary {
   readonly permissionsBoundary?: string;
   /**
-   * The boundary's name and document, and whether the environment's other roles share it. This is absent if the
-   * boundary's name isn't the one that Palisade gives it, because the document is then the team's own.
+   * The boundary's name and document, and whether the environment's other roles share it. It is absent if the
+   * configured ARN doesn't end with the name of Palisade's boundary, because the policy is then the user's own, and its
+   * document isn't known.
    */
   readonly knownBoundary?: NamedIamPolicy & { readonly isShared: boolean };
 }

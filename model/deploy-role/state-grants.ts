@@ -74,8 +74,8 @@ export function buildStateBackendGrants(config: StackConfig, backend: StateBacke
     grantState("ConfigKey", "kms", ["Decrypt", "Encrypt"], backend.configKeyArn, {
       StringEquals: { "kms:EncryptionContext:stack": config.environment },
     }),
-    // Changes to the state's keys are denied whatever tags they get, because losing a key means losing the state, or
-    // every secret in it.
+    // The role is explicitly denied changes to the state's KMS keys, even if they get the environment's tag, because
+    // losing a key means losing the state, or every secret in it.
     {
       ...grantState("NeverTheirKeys", "kms", KEY_ADMINISTRATION_ACTIONS, [backend.stateKeyArn, backend.configKeyArn]),
       effect: "Deny",

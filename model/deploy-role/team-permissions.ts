@@ -67,9 +67,10 @@ const IAM_PREFIXES_BY_MODULE: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Lists the types of a team's own resources for whose service the deploy role has no permission. Palisade's statements
- * name only its own resources, except those for EC2 and KMS keys, which match by the environment's tag. This doesn't
- * check whether an entry of the stack file has all the actions and ARNs that the provider needs.
+ * Lists the types of a team's own resources whose AWS service has no entry in `account.deployPermissions`, so that the
+ * deploy role can't create them. EC2 resources that Palisade knows and KMS keys need no entry, because Palisade's
+ * statements allow them by the environment's tag. This doesn't check whether an entry has all the actions and ARNs that
+ * the provider needs.
  */
 export function findTypesWithoutDeployPermission(
   config: StackConfig,

@@ -10,7 +10,8 @@ import { limitKmsKeyUseToBuckets } from "./role-policies";
 
 /**
  * Builds the IAM policy for writing backups, which allows neither reading nor deleting them. It includes kms:Decrypt
- * because S3 requires that for a multipart upload. Without s3:GetObject, the role can't read a backup with it.
+ * because S3 requires that for a multipart upload. That doesn't let the role read a backup, because it lacks
+ * s3:GetObject.
  */
 export function buildBackupWriterPolicy(config: StackConfig): PolicyDocument {
   return buildPolicyDocument(
@@ -68,7 +69,10 @@ function allowBackupObjects(
   ];
 }
 
-/** Builds the statement for wrapping or unwrapping the restore test's file keys with the backups key. */
+/**
+ * Builds the statement that allows encrypting or decrypting a backup's age file key with the backups KMS key. This is
+ * how the restore test can decrypt a backup without an age identity.
+ */
 function allowFileKeyAction(config: StackConfig, action: string): IamPolicyStatement {
   return allowActions("FileKeys", [action], buildArn(config, "kms", "key/*"), {
     StringEquals: RESTORE_TEST_KMS_CONDITION,

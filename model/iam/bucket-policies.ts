@@ -1,4 +1,7 @@
-/** Builds the S3 bucket policies, which require TLS, deny other accounts, and limit who may write. */
+/**
+ * Builds the S3 bucket policies, which require TLS, limit who may write, and keep out other accounts. The exception is
+ * the token issuer's two files, which are public.
+ */
 
 import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
@@ -78,9 +81,9 @@ export function buildAuditBucketPolicy(config: StackConfig, bucket: string): Pol
  * Builds the policy of a backups bucket, which limits the writers and makes them use the bucket's default encryption
  * with the environment's key.
  *
- * S3 checks the encryption conditions against the request's own headers, before the default applies. So a request
- * without a header passes, and a request that names an algorithm or key doesn't. The policy doesn't name the key,
- * because a key's ID exists only after its creation, and the document wouldn't be known in a preview.
+ * It does so by denying uploads that have an encryption header, except from the replication role. An upload without the
+ * header passes, because S3 checks the policy before it applies the default. The policy doesn't require the key by
+ * name, because a key's ID exists only after its creation, and the document wouldn't be known in a preview.
  */
 export function buildBackupsBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const objects = `${buildBucketArn(config, bucket)}/*`;
@@ -111,8 +114,8 @@ function restrictBackupWriters(config: StackConfig, bucket: string): readonly Ia
     return [allowOnly("NamedWritersOnly", "*", [getRoleArn(config, "backup-replication")])];
   const functions = (["etcd-backup", "restore-test", "provisioning"] as const).map((key) => getRoleArn(config, key));
   return [
-    // Roles other than the backup function's may write too, because the home bucket also holds cluster markers and
-    // records.
+    // The home region's bucket has more writers than the backup function, because it also holds the markers that etcd
+    // was started, and the records of restore tests and incidents.
     allowOnly("NamedWritersOnly", "*", [...functions, ...listDeployRoleArns(config)]),
     allowOnly("BackupFunctionOnly", `${BACKUPS_S3_PREFIX}*/*`, [getRoleArn(config, "etcd-backup")]),
   ];

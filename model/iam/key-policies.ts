@@ -1,6 +1,7 @@
 /**
- * Builds the policies of the environment's KMS keys. Use of a key is granted to a service, through a service
- * (kms:ViaService) or to a named role. The account root gets no general use of a key, only its administration.
+ * Builds the policies of the environment's KMS keys. The account gets no general use of a key, only its administration.
+ * Encrypting and decrypting are limited to an AWS service, to calls through a service (kms:ViaService), to a named
+ * role, or to SSM sessions.
  */
 import type { StackConfig } from "../../config/schema/schema";
 import {
@@ -27,9 +28,9 @@ import {
 } from "./iam-document";
 
 /**
- * The actions that the account's IAM administrators get on every key. They can manage the key's whole lifecycle, but
- * not use the key. Without these actions, only AWS Support could repair a key with a wrong policy. With kms:*, any
- * administrator could decrypt.
+ * The actions that the account's IAM administrators get on every key. They cover the key's whole lifecycle, because
+ * otherwise only AWS Support could repair a key with a wrong policy. They are listed instead of kms:*, which would let
+ * any administrator decrypt.
  */
 export const KMS_KEY_ADMINISTRATION_ACTIONS = [
   "kms:CancelKeyDeletion",
@@ -172,8 +173,9 @@ export function buildVolumesKeyPolicy(config: StackConfig): PolicyDocument {
 const KEY_VALIDATION_CONTEXT = "RequestToValidateKeyAccess";
 
 /**
- * Builds the policy of a key for the secrets whose names start with `secret`. Only the named roles may use the key, and
- * only through Secrets Manager. Writing a secret needs both kms:Decrypt and kms:GenerateDataKey.
+ * Builds the policy of a key for the secrets whose names start with `secret`. Only the roles in `roleArns` may use the
+ * key, and only through Secrets Manager. They get both kms:Decrypt and kms:GenerateDataKey, because writing a secret
+ * needs both.
  */
 export function buildSecretsKeyPolicy(
   config: StackConfig,
@@ -290,8 +292,8 @@ function buildSessionStatements(config: StackConfig): readonly IamPolicyStatemen
  * and restore, including the replication role.
  */
 export function buildBackupsKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
-  // File keys are the only direct use of this key. They let the restore test decrypt snapshots without a user's age
-  // identity.
+  // The only use of this key outside S3 is to encrypt and decrypt the age file key of each etcd snapshot. This lets the
+  // restore test decrypt snapshots without a user's age identity.
   const fileKeys = (sid: string, action: string, role: ScheduledLambdaKey) =>
     allowAccount(config, sid, [action], {
       StringEquals: RESTORE_TEST_KMS_CONDITION,

@@ -1,4 +1,7 @@
-/** Builds the IAM policies of the add-ons. Each add-on has its own role, which only its service account can assume. */
+/**
+ * Builds the IAM policies of the add-ons that call AWS through IRSA. Each of them has its own role, which only its
+ * service account can assume.
+ */
 
 import { listRoute53GatewayNames } from "../../config/schema/gateways";
 import { getArnPartition } from "../../config/schema/regions";
@@ -56,8 +59,9 @@ export function buildEbsDriverPolicy(config: StackConfig): PolicyDocument {
       [volumes, snapshots, buildArn(config, "ec2", "instance/*")],
       owned,
     ),
-    // IAM limits which volumes the driver may delete, because a StorageClass with `Retain` would protect neither
-    // existing volumes nor those of other classes.
+    // Unless the environment is disposable, the driver may delete only volumes that are tagged as disposable. IAM
+    // enforces this, because a StorageClass with `Retain` would protect neither existing volumes nor those of other
+    // classes.
     allowActions("DeleteVolumes", ["ec2:DeleteVolume"], volumes, {
       StringEquals: {
         ...owned.StringEquals,
@@ -67,8 +71,9 @@ export function buildEbsDriverPolicy(config: StackConfig): PolicyDocument {
     allowActions("TagNew", ["ec2:CreateTags"], [volumes, snapshots], {
       StringEquals: { "ec2:CreateAction": ["CopyVolumes", "CreateSnapshot", "CreateVolume"] },
     }),
-    // A VolumeAttributesClass needs to change a volume's tags. The tags that this policy, backups and restores rely on
-    // can't be changed. The driver's other tags hold the parameters iopsPerGB and allowAutoIOPSIncreaseOnModify.
+    // The driver may change a volume's tags, because a VolumeAttributesClass needs that, and the driver stores the
+    // parameters iopsPerGB and allowAutoIOPSIncreaseOnModify in tags. The tags that this policy, backups and restores
+    // rely on are excluded.
     allowActions("Retag", ["ec2:CreateTags", "ec2:DeleteTags"], volumes, {
       ...owned,
       // The request must name tag keys, because a call without keys would remove all tags.

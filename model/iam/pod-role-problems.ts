@@ -108,8 +108,8 @@ export function adviseStackFileYamlForPodRole(text: string, limits: PodRoleRestr
   const policy = parsePolicy(text);
   const { knownBoundary: boundary, permissionsBoundary } = limits;
   const uncovered = boundary === undefined ? [] : findPermissionsOutsideBoundary(policy, boundary);
-  // A role that outgrows the shared boundary needs a new pod boundary, which starts empty and so lacks all of its
-  // permissions.
+  // If the role needs more than the environment's shared boundary allows, the advice is to add a pod boundary. That
+  // boundary starts empty, so all of the role's permissions are then missing from it.
   const needsNewBoundary = boundary?.isShared === true && uncovered.length > 0;
   const permissions = listPermissions(policy);
   const missing = permissions.filter(
@@ -206,8 +206,8 @@ interface Permission {
   readonly action: string;
   readonly resource: string;
   /**
-   * True if the statement has a kms:ViaService condition. A service that uses a key for the caller does not go through
-   * the caller's VPC.
+   * True if the statement has a kms:ViaService condition. No VPC endpoint policy can block such a permission, because
+   * the AWS service calls KMS from outside the caller's VPC.
    */
   readonly isIndirect?: boolean;
 }

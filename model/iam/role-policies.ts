@@ -47,9 +47,9 @@ export type TrustPolicyDocument = PolicyDocument<Omit<IamPolicyStatement, "Resou
  * Builds the trust policy that lets a role's AWS service assume the role, with source conditions if `sourceArn` is
  * given.
  *
- * It is assumed that EC2, S3 replication and CloudTrail's delivery to CloudWatch Logs pass no aws:SourceArn or
- * aws:SourceAccount when they assume a role, so that such a condition would deny the service itself (general knowledge,
- * not run).
+ * The roles of EC2, S3 replication and CloudTrail's delivery to CloudWatch Logs get no `sourceArn`. These services are
+ * assumed to pass no aws:SourceArn or aws:SourceAccount, so that the conditions would lock them out. This assumption
+ * hasn't been tested on AWS.
  */
 export function buildServiceTrustPolicy(
   config: StackConfig,
@@ -226,8 +226,8 @@ export function limitKmsKeyUseToBuckets(
 ): IamConditionBlock {
   return {
     StringEquals: { "kms:ViaService": buckets.map(({ region }) => getKmsViaService(config, "s3", region)) },
-    // The encryption context is the ARN of the bucket or of an object in it. A bucket's name ends with its region, so
-    // no other bucket's name starts with it.
+    // The encryption context is the ARN of the bucket or of an object in it, so the pattern ends with "*". It matches
+    // no other bucket of the environment, because a bucket's name ends with its region.
     ArnLike: { "kms:EncryptionContext:aws:s3:arn": buckets.map(({ bucket }) => `${bucket}*`) },
     "ForAnyValue:StringEquals": { "kms:ResourceAliases": getKmsKeyAlias(config, "backups") },
   };

@@ -237,8 +237,8 @@ function planAddOnRoles(config: StackConfig): readonly RolePlan[] {
       "Pods of the log forwarder: they add to logs, and can neither read nor delete them",
       { write: buildLogForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
     ),
-    // This role is named after its DaemonSet to avoid a clash, because a PodRole of an existing program may have any
-    // ordinary name.
+    // This role has the long name of its DaemonSet, because a shorter, ordinary name might clash with a `PodRole` that
+    // a user's program already has.
     podRole(
       "pod-log-forwarder-worker",
       WORKER_LOG_FORWARDER_ACCOUNT,

@@ -12,12 +12,18 @@ import { type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
 /** The facts about the cluster from which a namespace and its network policies are planned. */
 export interface NamespaceContext {
   readonly gateways?: readonly ConfiguredGateway[];
-  /** The CIDR blocks of the VPC's interface endpoints, if AWS services resolve to such addresses. */
+  /**
+   * The CIDR blocks of the VPC's interface endpoints and of an internal gateway's load balancer, if there are any. Pods
+   * that may reach the internet may reach these private addresses too.
+   */
   readonly awsEndpoints?: string | readonly string[];
   readonly destinations?: readonly DestinationPlan[];
   /** Whether the VPC has no route to the internet. */
   readonly isolated?: boolean;
-  /** The environment's pin of the requirements. If it is missing, a namespace gets only what every version requires. */
+  /**
+   * The stack file's `requirements.version`. If it is missing, a namespace gets only what every version of the
+   * requirements demands.
+   */
   readonly requirements?: RequirementsVersion;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Keeps the `allow` entries of programs for Palisade 0.1.0 (commit 27369fb) working. In that release, every key in
- * `from` and `to` of an `ApplicationNamespace` was a pod label. Some keys, such as `namespace`, now have their own
- * meaning.
+ * Keeps the `allow` entries of programs that were written for Palisade 0.1.0 (commit 27369fb) working. In that release,
+ * every key in an entry's `from` and `to` was a pod label of the `ApplicationNamespace`. Now some keys have their own
+ * meaning: `namespace`, for example, selects another namespace.
  */
 
 import { isObject } from "../../config/read/schema-walk";
@@ -9,16 +9,20 @@ import { hasPodLabels, type TrafficAllowValidationContext, validateTrafficAllowE
 
 type Entry = Readonly<Record<string, unknown>>;
 
-/** An `allow` map or entry after its ambiguous keys are resolved, with the warnings about them. */
+/**
+ * The `allow` setting of a namespace, or one of its entries, after Palisade has decided which of its keys are pod
+ * labels. The warnings tell the user about keys that could be read in two ways.
+ */
 export interface ValueWithWarnings<Value> {
   readonly value: Value;
   readonly warnings: readonly string[];
 }
 
 /**
- * Resolves the `allow` entries whose keys could be meant as pod labels. An entry that is valid both ways has the
- * current meaning, and an entry that is valid only as pod labels is rewritten to use `podLabels`. Both get a warning.
- * All other entries are left to `validateTrafficAllowEntries`.
+ * Decides whether the keys in `from` and `to` of each `allow` entry are pod labels, as they were in Palisade 0.1.0. An
+ * entry that is valid only if they are is rewritten to use `podLabels`, with a warning. An entry that is valid both
+ * ways has the current meaning, and gets a warning if it has a `namespace` key. All other entries are left to
+ * `validateTrafficAllowEntries`.
  */
 export function resolveAmbiguousAllowEntries<Allow>(
   allow: Allow,
@@ -56,8 +60,9 @@ function resolveEntry(entry: unknown, context: TrafficAllowValidationContext): V
 }
 
 /**
- * Returns whether an entry uses a feature that Palisade 0.1.0 didn't have, so that it can't have been written for that
- * release. If the stack file has destinations, a misspelled destination is therefore an error, and not a pod label.
+ * Returns whether an `allow` entry uses a feature that Palisade 0.1.0 didn't have, in which case its keys aren't
+ * reinterpreted as that release's pod labels. The key `destination` counts as such a feature if the stack file has
+ * destinations, so that a misspelled destination is an error instead of a pod label.
  */
 function usesLaterFeature({ from, to }: Entry, { destinations = [] }: TrafficAllowValidationContext): boolean {
   const isDestination = destinations.length > 0 && [from, to].some((side) => isObject(side) && "destination" in side);

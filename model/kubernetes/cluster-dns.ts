@@ -16,9 +16,10 @@ import {
 } from "./object";
 
 /**
- * The name of the object group that patches CoreDNS. Objects of Cilium's CRDs wait for this group, because a ready DNS
- * pod proves that Cilium's operator, which creates the CRDs, has run. Cilium's Helm release doesn't prove that: Helm
- * subtracts `maxUnavailable`, so in a cluster of two nodes it waits for no pod.
+ * The name of the group of Kubernetes objects that patches CoreDNS. Cilium's custom resources wait for this group,
+ * because a ready DNS pod proves that Cilium's operator, which creates the CRDs, has run. Waiting for Cilium's Helm
+ * release isn't enough: Helm subtracts `maxUnavailable` from the pods that must be ready, so in a cluster of two nodes
+ * it waits for no pod.
  */
 export const CLUSTER_DNS_GROUP_NAME = "cluster-dns";
 
@@ -48,7 +49,8 @@ function planClusterDns(): KubernetesObjectGroup {
   const onePodPerNode = {
     topologyKey: "kubernetes.io/hostname",
     maxSkew: 1,
-    // While there is only one node, the second pod stays Pending, because nothing would move it to another node later.
+    // This keeps the second pod Pending while there is only one node. If it started on the same node, nothing would
+    // move it to another node later.
     minDomains: 2,
     whenUnsatisfiable: "DoNotSchedule",
     labelSelector: selector,
@@ -57,8 +59,8 @@ function planClusterDns(): KubernetesObjectGroup {
   };
   return {
     name: CLUSTER_DNS_GROUP_NAME,
-    // Talos creates the CoreDNS Deployment together with the objects that let nodes join, so it exists by the time any
-    // pod runs.
+    // The patch waits for the add-ons that make nodes Ready. By the time any pod runs, the CoreDNS Deployment exists,
+    // because Talos creates it together with the objects that let nodes join.
     after: ADD_ONS_NEEDED_FOR_READY_NODES,
     objects: [
       {
@@ -83,9 +85,9 @@ function planClusterDns(): KubernetesObjectGroup {
  * Plans the patches that set CoreDNS' replica count and memory limit, which take those fields over from Talos'
  * manifest.
  *
- * Each value has its own patch, which is retained on deletion. Otherwise server-side apply would remove the field when
- * its last manager gives it up, and leave one replica, or no limit. The patches name no field manager, because that
- * annotation would conflict with the one in the patch of `planClusterDns`.
+ * Each value has its own patch, which stays in the cluster when it is no longer planned. If the patch were deleted,
+ * server-side apply would remove its field, and leave one replica or no memory limit. The patches name no field
+ * manager, because the annotation for that would conflict with the same annotation in the patch of `planClusterDns`.
  */
 export function planCoreDnsSizePatches(config: StackConfig): readonly KubernetesObjectGroup[] {
   const { dnsReplicas: replicas = computeReplicas(config), dnsMemoryMiB } = config.kubernetes;
@@ -110,8 +112,9 @@ function limitMemory(mebibytes: number): object {
 }
 
 /**
- * Returns the number of CoreDNS replicas for the cluster's size. The result is undefined if Talos' two replicas are
- * enough, and under a pin before 0.4.0, whose program may have its own patch.
+ * Returns the number of CoreDNS replicas for the cluster's size, or undefined to keep Talos' two replicas. The result
+ * is also undefined if `requirements.version` is older than 0.4.0, because the user's program may then patch the
+ * replicas itself.
  */
 function computeReplicas(config: StackConfig): number | undefined {
   // One node stays free of CoreDNS, so that there is room for the pod that a drain evicts.
@@ -124,8 +127,8 @@ function computeReplicas(config: StackConfig): number | undefined {
 }
 
 /**
- * Counts the nodes that always exist and whose taints CoreDNS tolerates. While any other node has no CoreDNS pod, the
- * spread constraint allows only one pod on each of these nodes.
+ * Counts the nodes that always exist and whose taints CoreDNS tolerates. This count limits the replicas, because the
+ * spread constraint allows only one pod on each of these nodes while any other node has no CoreDNS pod.
  */
 function countPermanentNodes({ controlPlane, workers }: StackConfig): number {
   return workers

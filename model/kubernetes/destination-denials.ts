@@ -1,6 +1,7 @@
 /**
- * Builds the Cilium policies that deny each destination with known addresses to the namespaces that have no `allow`
- * entry for it. In Cilium, a deny rule overrides every policy that allows, and teams can't write Cilium policies.
+ * Builds the Cilium policies that keep a namespace from reaching the entries of `network.destinations` that its `allow`
+ * doesn't open. They cover the destinations whose IP addresses are known. Teams can't override them, because in Cilium
+ * a deny rule wins over every policy that allows, and teams can't write Cilium policies.
  */
 import type { Allowed } from "../../config/schema/allow";
 import { cidrContains, isPrivateCidr, mergeCidrs } from "../network/cidr";
@@ -10,8 +11,9 @@ import { type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
 
 const HTTPS = 443;
 /**
- * The label that exempts a namespace that Palisade didn't create from the denials, so that only its own network
- * policies apply. Teams can't label namespaces.
+ * The label that exempts a namespace from the Cilium policy that denies `network.destinations`, so that only its own
+ * network policies apply. It affects only namespaces that Palisade didn't create. Teams can't exempt themselves,
+ * because they can't label namespaces.
  */
 const UNRESTRICTED_LABEL = { "palisade/destinations": "unrestricted" };
 
@@ -30,8 +32,9 @@ export function buildDestinationDenyPolicy(
 }
 
 /**
- * Builds the cluster-wide Cilium policy that denies the destinations to namespaces that Palisade didn't create, and
- * that therefore have no `allow`. It doesn't block their HTTPS traffic to the internet and to AWS.
+ * Builds the cluster-wide Cilium policy that keeps the namespaces that Palisade didn't create from reaching
+ * `network.destinations`. These namespaces have no `allow` setting that could open a destination. Their HTTPS traffic
+ * to the internet and to AWS isn't blocked.
  */
 export function denyDestinationsInUnmanagedNamespaces(context: NamespaceContext): readonly KubernetesObject[] {
   const matchExpressions = [
@@ -60,8 +63,9 @@ function buildDenial(
 }
 
 /**
- * Returns the `egressDeny` rules for all destinations, without the addresses and ports that `allow` opens. The rules
- * subtract addresses instead of names, because destinations may overlap each other and the VPC's endpoints.
+ * Returns the `egressDeny` rules for the addresses and ports of `network.destinations`, except those that `allow`
+ * opens. The exceptions are computed by address instead of by the destination's name, because destinations may overlap
+ * each other and the VPC's endpoints.
  */
 function listDenyRules(allow: readonly Allowed[], context: NamespaceContext): object[] {
   const { destinations = [] } = context;

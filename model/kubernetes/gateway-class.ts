@@ -18,8 +18,8 @@ const ACCESS_LOG_FIELDS = {
   client: "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%",
   method: "%REQ(:METHOD):32%",
   authority: "%REQ(:AUTHORITY):256%",
-  // The log has the path after any rewrite. The original path is in a header, which a client with a private address can
-  // forge.
+  // The log has the path after any rewrite. The original path isn't logged, because it is in a header that a client
+  // with a private address can forge.
   path: "%PATH(NQ:PATH):1024%",
   protocol: "%PROTOCOL%",
   user_agent: "%REQ(USER-AGENT):256%",

@@ -15,10 +15,11 @@ export const CLUSTER_ISSUER_NAME = "lets-encrypt";
 const GATEWAY_API_VERSION = "gateway.networking.k8s.io/v1";
 
 /**
- * Returns the port of a gateway's HTTP listener. Gateway API needs a port for each protocol, but nothing connects to
- * this one, because Cilium gives a Gateway one Envoy listener that tells HTTP from TLS on all its ports
- * (desiredEnvoyListenerCombined). The load balancer sends port 80 to the HTTPS port instead. So a redirect needs
- * neither a target group nor a change of the host firewall, which would replace nodes.
+ * Returns the port of a gateway's HTTP listener, which exists only because Gateway API needs a port for each protocol.
+ *
+ * Nothing connects to this port. The load balancer sends port 80 to the HTTPS port, which works because Cilium's single
+ * Envoy listener for a Gateway tells HTTP from TLS on all its ports (desiredEnvoyListenerCombined). The redirect to
+ * HTTPS therefore needs no further target group, and no change of the host firewall, which would replace nodes.
  */
 function findHttpPort({ isFirst }: GatewayPlan): number {
   return isFirst ? 8480 : 8481;
@@ -36,8 +37,8 @@ export function listGatewayPorts(config: StackConfig): readonly number[] {
 export function planGatewayObjects(config: StackConfig): readonly KubernetesObjectGroup[] {
   const gateways = planGateways(config);
   if (gateways.length === 0) return [];
-  // The quota allows node ports, because Cilium creates a Service with a node port for each of a gateway's ports. No
-  // security group opens them.
+  // The namespace's quota allows node ports, because Cilium creates a Service with a node port for each of a gateway's
+  // ports. These node ports stay unreachable, because no security group opens them.
   const nodePorts = listGatewayPorts(config).length;
   const namespace = buildNamespaceObjects({ name: GATEWAY_NAMESPACE, quota: { pods: "0" }, nodePorts }, {});
   const certificates = gateways.filter(({ hostedZoneId }) => hostedZoneId !== undefined).map(planCertificate);
@@ -62,8 +63,8 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
     allowedRoutes: { namespaces: { from: "Selector", selector: buildGatewayNamespaceSelector(plan) } },
   }));
   const allowedRoutes = { namespaces: { from: "Same" } };
-  // The health listener has no host name, because the health check sends no SNI. It shares Envoy's route table with the
-  // teams' listeners.
+  // The listener for the load balancer's health check has no host name, because the health check sends no SNI. It uses
+  // the same Envoy route table as the teams' listeners.
   const health = { name: "health", ...tls, allowedRoutes };
   // The HTTP listener is closed to the teams' routes, because it would serve every route without a sectionName in plain
   // text.
@@ -87,8 +88,8 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
         listeners: [...teamListeners, health, ...(redirectHttp ? [http] : [])],
       },
     },
-    // The health check gets a redirect, which is the only response that needs no pod. The redirect has no scheme,
-    // because Cilium would skip the requests that already use that scheme.
+    // The load balancer's health check is answered with a redirect, because that is the only response that needs no
+    // pod. The redirect sets no scheme, because Cilium wouldn't redirect the requests that already use the scheme.
     redirect("health", health.name, { type: "Exact", value: GATEWAY_HEALTH_CHECK_PATH }, { statusCode: 302 }),
     ...(redirectHttp
       ? [redirect("redirect", http.name, { type: "PathPrefix", value: "/" }, { scheme: "https", statusCode: 301 })]

@@ -34,8 +34,8 @@ export function planFluxNamespace({ gitOps }: StackConfig, context: NamespaceCon
     after: [CLUSTER_DNS_GROUP_NAME],
     objects: [
       ...buildNamespaceObjects({ name: FLUX_NAMESPACE, quota: { pods: "10" }, allow }, context),
-      // The admission policies for Helm are in this group, so that they are created before the controller and the
-      // teams' Roles, and deleted after them.
+      // The admission policies for Helm are installed with Flux's namespace, so that they are created before the Helm
+      // controller and the teams' Roles, and deleted after them.
       ...(gitOps.helmController ? planHelmAdmissionPolicies() : []),
     ],
   };
@@ -87,8 +87,8 @@ function planFluxPermissions({ namespace }: GitOpsRepository, hasHelm: boolean):
     binding("edit", "ClusterRole"),
     ...grant("routes", "gateway.networking.k8s.io", ["grpcroutes", "httproutes"]),
     ...grant("snapshots", "snapshot.storage.k8s.io", ["volumesnapshots"]),
-    // The Roles for Helm don't cover the objects' status, because the controllers take the URL of an artifact and the
-    // namespace of a release from it.
+    // The Roles for Helm don't grant the `status` subresources, because Flux's controllers read the URL of an artifact
+    // and the namespace of a release from an object's status.
     ...(hasHelm
       ? Object.entries(FLUX_HELM_RESOURCES_BY_ROLE).flatMap(([name, { group, resources }]) =>
           grant(name, group, resources),
@@ -145,8 +145,8 @@ function planFluxObjects(repository: GitOpsRepository, isSuspended: boolean): re
         // Flux deletes the objects that are no longer in the repository.
         prune: true,
         wait,
-        // The timeout is shorter than its default, the interval, for which an unhealthy rollout would hold up the
-        // commit that fixes it.
+        // By default, the timeout equals the interval of 10 minutes. It is shorter here, because an unhealthy rollout
+        // holds up the commit that fixes it until the timeout ends.
         timeout: "5m",
         serviceAccountName: FLUX_SERVICE_ACCOUNT,
         sourceRef: { kind, name: metadata.name },

@@ -1,8 +1,11 @@
 /**
  * Plans the admission policies that keep a team's HelmReleases and Flux sources within its namespace and its service
- * account. Flux's multi-tenancy flags leave gaps. They allow any service account of the namespace, a kubeconfig, the
- * controller's cloud identity, and `dependsOn` across namespaces, whose `readyExpr` can read the other release's
- * values.
+ * account. Flux's multi-tenancy flags aren't enough, because they still allow:
+ *
+ * - any service account of the namespace
+ * - a kubeconfig
+ * - the controller's cloud identity
+ * - `dependsOn` across namespaces, whose `readyExpr` can read the other release's values
  */
 import { FLUX_NAMESPACE, FLUX_SERVICE_ACCOUNT } from "../add-ons/flux";
 import { buildResourceRule, buildValidatingAdmissionPolicy, IS_ADMINISTRATOR_CEL } from "./admission";
@@ -93,8 +96,9 @@ export function planHelmAdmissionPolicies(): readonly KubernetesObject[] {
         ],
       },
     ),
-    // The stack's source is protected by its name, so that a team can't prepare a source that a later change of the
-    // stack file's url would adopt.
+    // Teams may not create, change or delete a Flux source with the name that the stack uses for its own. The policy
+    // goes by name, so that a team can't prepare a source that the stack would adopt after the repository's `url`
+    // changes in the stack file.
     ...buildValidatingAdmissionPolicy(
       "only-the-stack-sets-a-repository",
       [buildResourceRule(sources.group, ["gitrepositories", "ocirepositories"], ["CREATE", "UPDATE", "DELETE"])],

@@ -1,6 +1,6 @@
 /**
- * Describes in words what access a namespace's options open, so that the comment on a pull request can show what
- * changes.
+ * Describes in words which traffic and privileges a namespace's options allow, so that Palisade's comment on a pull
+ * request can show changes of access.
  */
 import { type Allowed, type Pods, parsePodSelector } from "../../config/schema/allow";
 import { selectNamespaceGateways } from "../../config/schema/hostnames";

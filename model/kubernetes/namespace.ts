@@ -24,7 +24,7 @@ export interface NamespaceOptions {
   readonly name: string;
   /** The traffic to allow, as named entries. Each name becomes part of the names of the entry's network policies. */
   readonly allow?: Readonly<Record<string, Allowed>> | undefined;
-  /** The limits for all pods of the namespace together, in Kubernetes' units. */
+  /** The limits of the namespace's ResourceQuota, in Kubernetes' units. */
   readonly quota?: { readonly [Name in keyof Quota]?: string | undefined } | undefined;
   /** Lets routes of this namespace use gateways, so that clients outside the cluster reach its applications. */
   readonly reachable?: NamespaceGatewaySelection;
@@ -107,8 +107,8 @@ export function buildGatewayNamespaceSelector({ kind, isFirst }: ConfiguredGatew
 }
 
 /**
- * Returns the host names for a namespace's annotation. If the namespace uses the second gateway, its names are written
- * out in full, because the admission policy completes a name without a dot with the first gateway's domain.
+ * Returns the host names for a namespace's `palisade/hostnames` annotation. If the namespace uses the second gateway,
+ * names without a dot are expanded here, because the admission policy would append the first gateway's domain to them.
  */
 function listHostnames(options: NamespaceOptions, { gateways = [] }: NamespaceContext): readonly string[] | undefined {
   const own = selectNamespaceGateways(options, gateways);

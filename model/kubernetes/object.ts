@@ -19,11 +19,13 @@ export interface KubernetesObject {
 /** A named set of Kubernetes objects that are installed together. */
 export interface KubernetesObjectGroup {
   /**
-   * The group's name, which is unique among groups and releases. It is part of URNs, so a new name creates new objects.
+   * The group's name, which is unique among object groups and Helm releases. It is part of the objects' URNs, so a new
+   * name creates new objects.
    */
   readonly name: string;
   /**
-   * The names of the releases and groups that must be installed first, such as those that provide a CRD or a namespace.
+   * The names of the Helm releases and object groups that must be installed first, such as those that provide a CRD or
+   * a namespace.
    */
   readonly after: readonly string[];
   readonly objects: readonly KubernetesObject[];

@@ -74,8 +74,8 @@ function planScraperAccess(
 }
 
 /**
- * Builds a cluster-wide Cilium policy that denies traffic to the pods that match all conditions in `pods`, except those
- * of the scraper `exempt`.
+ * Builds a cluster-wide Cilium policy that applies the `egressDeny` rules to the pods that match all conditions in
+ * `pods`. If `exempt` is set, that metrics scraper's pods are left out.
  */
 function buildDenyPolicy(
   name: string,

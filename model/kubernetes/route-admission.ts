@@ -7,9 +7,9 @@ import { buildValidatingAdmissionPolicy, ROUTE_RESOURCE_RULE } from "./admission
 import type { KubernetesObject } from "./object";
 
 /**
- * A CEL condition that is true if a request creates an object or changes its spec. Admission policies skip unchanged
- * objects, because Flux applies every object again, so one that is older than the policy would stop the entire
- * repository.
+ * A CEL condition that is true if a request creates an object or changes its spec. Admission policies use it to skip
+ * unchanged objects. Flux applies all objects of a repository again and again, so one invalid object that predates a
+ * policy would otherwise block the entire repository.
  */
 export const IS_SPEC_CHANGED_CEL = "oldObject == null || object.spec != oldObject.spec";
 
@@ -20,19 +20,21 @@ export const IS_SPEC_CHANGED_CEL = "oldObject == null || object.spec != oldObjec
 const MAX_WEIGHT = 10_000;
 /**
  * The limit for a regular expression's length times its largest repetition count. Envoy's RE2 expands counted
- * repetitions, and compiles fewer expressions than Go, with which Cilium checks the syntax.
+ * repetitions, so it can reject a large expression that passes Cilium's syntax check, which uses Go's regular
+ * expressions.
  */
 const MAX_EXPANDED_LENGTH = 10_000;
 
 /**
- * Returns a CEL expression that requires a condition of every part of one kind in a route, such as every filter.
- * `condition` gets the CEL expression for one part.
+ * A function that builds a CEL expression for "every filter of the route meets a condition", or the same for other
+ * parts of a route, such as its backends. `condition` receives the CEL expression for one part, and returns the test
+ * for it.
  */
 type CelQuantifier = (condition: (part: string) => string) => string;
 
 /**
- * Returns a quantifier over the items of the given lists in each part of `outer`. The CEL loops are nested, because
- * Kubernetes has `flatten` only from 1.35 on.
+ * Returns a `CelQuantifier` that loops over list fields inside the route parts that `outer` loops over, such as the
+ * backends of every rule. The CEL loops are nested, because Kubernetes has `flatten` only from 1.35 on.
  */
 function eachOf(outer: CelQuantifier, variable: string, ...lists: readonly string[]): CelQuantifier {
   return (condition) =>
@@ -42,8 +44,8 @@ function eachOf(outer: CelQuantifier, variable: string, ...lists: readonly strin
 }
 
 /**
- * Returns a quantifier over the given fields in each part of `outer`, where each field holds a single part. A field
- * that is absent counts as `empty`.
+ * Returns a `CelQuantifier` that loops over single-valued fields inside the route parts that `outer` loops over, such
+ * as the header modifiers of every filter. An absent field is replaced by the CEL value `empty`.
  */
 function eachField(outer: CelQuantifier, variable: string, empty: string, ...fields: readonly string[]): CelQuantifier {
   return (condition) =>
@@ -53,7 +55,7 @@ function eachField(outer: CelQuantifier, variable: string, empty: string, ...fie
     });
 }
 
-/** Combines quantifiers into one that covers the parts of all of them. */
+/** Combines several `CelQuantifier`s into one, whose CEL expression is true if all of theirs are. */
 function eachOfAll(...kinds: readonly CelQuantifier[]): CelQuantifier {
   return (condition) => kinds.map((each) => each(condition)).join(" && ");
 }
@@ -80,8 +82,8 @@ const PATTERNS = eachField(EXPRESSIONS, "p", "''", ".?value", ".?service", ".?me
 const BREAKS_LINE = String.raw`matches(r'[\x00\r\n]')`;
 
 /**
- * The requirements for a route. Each has the parts that it applies to, a CEL condition in which `x` is one part, and
- * the message for a violation.
+ * The requirements that the admission policy checks for a route. Each entry has the route parts that it applies to
+ * (such as all backends), a CEL condition in which `x` is one of these parts, and the message for a violation.
  */
 const REQUIREMENTS: readonly (readonly [CelQuantifier, string, string])[] = [
   [
@@ -100,15 +102,16 @@ const REQUIREMENTS: readonly (readonly [CelQuantifier, string, string])[] = [
   [PATHS, `!x.exists(key, x[key].${BREAKS_LINE})`, "a filter's path must be one line"],
   [
     BACKENDS,
-    // A weight of 0 is denied, because Envoy rejects weights whose sum is 0. Another backend's weight doesn't prevent
-    // that, because Cilium omits a backend whose Service is missing.
+    // A weight of 0 is denied, because Envoy rejects a route whose weights add up to 0. That can happen even if another
+    // backend has a positive weight, because Cilium omits a backend whose Service is missing.
     `x.weight >= 1 && x.weight <= ${MAX_WEIGHT}`,
     `a backend's weight must be from 1 to ${MAX_WEIGHT}; remove a backend that should get no requests`,
   ],
   [
     PATTERNS,
-    // Patterns are limited to ASCII, because Envoy's RE2 reads bytes, and supports fewer Unicode classes than Go. An
-    // unclosed \Q would swallow what Cilium appends to the pattern.
+    // Regular expressions are limited to ASCII, because Envoy's RE2 reads bytes, and supports fewer Unicode classes
+    // than Go. \Q is denied too, because without its closing \E it would also quote what Cilium appends to the
+    // expression.
     String.raw`!x.matches(r'[^ -~]|\\([pPQ4-7]|x\{)')`,
     String.raw`a regular expression must be printable ASCII without \p, \P, \Q, \x{ and \4 to \7; write bytes as \xFF`,
   ],

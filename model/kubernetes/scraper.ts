@@ -10,13 +10,17 @@ export type MetricsScraperConfig = NonNullable<StackConfig["applications"]["scra
 
 export const KUBELET_PORT = 10250;
 export const NODE_EXPORTER_PORT = 9100;
-/** The key of Cilium's label for a pod's service account. Cilium drops a pod's own label with this key. */
+/**
+ * The key of the label in which Cilium records a pod's service account. A pod can't forge it, because Cilium drops a
+ * pod's own label with this key.
+ */
 export const CILIUM_SERVICE_ACCOUNT_LABEL = "k8s:io.cilium.k8s.policy.serviceaccount";
 const METRICS_PORTS = toCiliumPorts(["metrics", "http-metrics"]);
 
 /**
- * Builds the Cilium policy that lets the scraper reach the metrics of nodes, pods and the API server, and binds it to
- * the monitoring role. `componentPorts` are the ports on the nodes of the scraper's `components`.
+ * Builds the Cilium policy that lets the scraper reach the metrics of nodes, pods and the API server, and the binding
+ * of its service account to the monitoring role. `componentPorts` are the ports that `applications.scraper.components`
+ * opens on the nodes.
  */
 export function buildScraperAccessObjects(
   { namespace, serviceAccount }: MetricsScraperConfig,

@@ -1,6 +1,6 @@
 /**
  * Plans the admission and network policies that keep teams off the control plane nodes, and away from each other's
- * resources. All of them were added with the requirements of 0.4.0.
+ * resources. Most of them are enforced only if `requirements.version` is 0.4.0 or later.
  */
 
 import { isHostServedByGateway, sortNamesByDnsPrecedence } from "../../config/schema/gateways";
@@ -147,8 +147,9 @@ function keepNamesInternal({ gateways = [] }: NamespaceContext): readonly Kubern
 }
 
 /**
- * Plans the admission policy that limits a route to the host name `<namespace>.<domain>`, unless its namespace has
- * `hostnames`, which another policy covers. Otherwise any team could add paths to a name that nobody has reserved.
+ * Plans the admission policy that limits a route to the host name `<namespace>.<domain>`. Without it, any team could
+ * add paths to a host name that nobody has reserved. Namespaces that list their own `hostnames` are exempt, because
+ * another admission policy checks their routes.
  */
 function requireReservedHostnames(domain: string, actions: readonly string[]): readonly KubernetesObject[] {
   const own = `request.namespace + '.${domain}'`;
@@ -174,9 +175,9 @@ function requireReservedHostnames(domain: string, actions: readonly string[]): r
 }
 
 /**
- * Plans the admission policy that protects the destinations that have DNS names. Cilium can't deny by DNS name, so a
- * team's NetworkPolicy may not open the ports of such a destination to addresses outside the cluster. A named port
- * counts as every port, because the team's own pods can define its number.
+ * Plans the admission policy for the entries of `network.destinations` that are declared by host name. Cilium can't
+ * deny traffic by host name, so this policy rejects a team's NetworkPolicy that opens one of their ports to addresses
+ * outside the cluster. A named port counts as every port, because the team's own pods can define its number.
  */
 function reserveHosts(
   { destinations = [] }: NamespaceContext,

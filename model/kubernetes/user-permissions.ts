@@ -22,14 +22,15 @@ export type UserGroup = "administrators" | "sre" | "developers" | "backup" | "mo
 export const SSO_NAME_PREFIX = "sso:";
 
 /**
- * The prefix of the administrators' group in the certificates that the credential command issues. The `revoke` command
- * changes the rest of the group's name, which invalidates all of those certificates.
+ * The prefix of the Kubernetes group in the client certificates that Palisade issues to administrators. The `revoke`
+ * command changes the rest of the group's name, so that all certificates that were issued before lose their
+ * permissions.
  */
 export const OPERATORS_GROUP_PREFIX = "palisade:operators:";
 
 /**
- * The Kubernetes group in the certificates of each role of `access.talos`. Each entry has the prefix of the group's
- * name, and the ClusterRoles that the group is bound to, by the name of the binding.
+ * The Kubernetes group that a user's kubectl certificate names, for each role in `access.talos`. `prefix` is the start
+ * of the group's name. `bindings` maps the name of each of the group's ClusterRoleBindings to its ClusterRole.
  */
 export const CERTIFICATE_GROUPS_BY_ROLE = {
   admin: { prefix: OPERATORS_GROUP_PREFIX, bindings: { "palisade:operators": "cluster-admin" } },
@@ -93,8 +94,8 @@ export const USER_GROUP_PERMISSIONS: Readonly<Record<UserGroup, GroupPermissions
       READ_NODES,
       READ_USAGE_METRICS,
       ...READ_ADD_ON_RESOURCES,
-      // Deleting a pod restarts it, because its controller creates a new one. So a restart needs no permission to
-      // change the workload, which would allow reading its Secrets.
+      // This group restarts a pod by deleting it, after which the pod's controller creates a new one. The group may not
+      // edit the workload instead, because that would allow reading the workload's Secrets.
       { apiGroups: [""], resources: ["pods"], verbs: ["delete"] },
       { apiGroups: [""], resources: ["pods/eviction"], verbs: ["create"] },
       { apiGroups: [""], resources: ["nodes"], verbs: ["patch"] },

@@ -33,8 +33,9 @@ export function planVolumeClasses(config: StackConfig): KubernetesObjectGroup {
           annotations: { "storageclass.kubernetes.io/is-default-class": "true" },
         },
         provisioner: EBS_CSI_DRIVER_NAME,
-        // The key is named by its alias, with which the driver rejects clones, because it compares this text with the
-        // key ARN of the source volume. The alias stays, because changing a parameter would replace the class.
+        // The KMS key is given as an alias ARN. As a side effect, the EBS driver rejects volume clones, because it
+        // compares this text with the key ARN of the source volume. The alias is kept anyway, because changing a
+        // parameter would replace the StorageClass.
         parameters: {
           type: "gp3",
           encrypted: "true",
@@ -54,8 +55,8 @@ export function planVolumeClasses(config: StackConfig): KubernetesObjectGroup {
           annotations: { "snapshot.storage.kubernetes.io/is-default-class": "true" },
         },
         driver: EBS_CSI_DRIVER_NAME,
-        // Snapshots are protected by this setting, and not through IAM as volumes are, because a snapshot that can't be
-        // deleted would keep its namespace in Terminating.
+        // "Retain" keeps the EBS snapshot when its VolumeSnapshot is deleted. IAM protects volumes from deletion, but
+        // isn't used for snapshots, because a snapshot that can't be deleted would keep its namespace in Terminating.
         deletionPolicy: config.protection.disposable ? "Delete" : "Retain",
       },
     ].filter(({ kind }) => hasSnapshots || kind === "StorageClass"),

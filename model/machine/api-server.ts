@@ -61,9 +61,9 @@ function buildOidcArguments({ singleSignOn }: ClusterPlan): ComponentExtraArgume
 }
 
 /**
- * Returns the issuers of service account tokens that the API server accepts. The first issues new tokens. The second is
- * the API's endpoint, which was the issuer in clusters that are older than the issuer's bucket, and whose tokens are
- * still accepted. Both sign with the same key.
+ * Returns the issuers of service account tokens that the API server accepts. New tokens name the first, which is the
+ * URL of the token issuer's S3 bucket. The second is the API's endpoint, which older clusters used as their issuer, so
+ * that their tokens stay valid. Both use the same signing key.
  */
 export function listServiceAccountIssuers({
   issuer,

@@ -1,8 +1,8 @@
 /**
- * Lists the arguments of the Kubernetes components and of etcd that Talos reserves for itself. Talos merges the
- * arguments of a machine configuration on the node, and a denied argument stops the merge there. As a result, `talosctl
- * validate` passes, but the component never starts. The lists are based on Talos' sources (control_plane_static_pod.go
- * and kubelet_spec.go of v1.13.0, control_plane_final.go and kubelet_spec.go of v1.14.1, services/etcd.go).
+ * Lists the arguments of the Kubernetes components that Talos reserves for itself. Talos merges the arguments of a
+ * machine configuration only on the node. With a denied argument, `talosctl validate` therefore passes, but the
+ * component never starts. The lists are based on Talos' sources (control_plane_static_pod.go and kubelet_spec.go of
+ * v1.13.0, control_plane_final.go and kubelet_spec.go of v1.14.1).
  */
 import type { TalosVersionContract } from "./contract";
 

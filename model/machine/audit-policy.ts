@@ -20,8 +20,8 @@ const IGNORE_LEASE_RENEWALS = {
 
 /**
  * The audit policy of the Kubernetes API server. The first matching rule decides, so specific rules come before general
- * ones. A request without a valid identity belongs to no group, not even `system:unauthenticated`, and the last rule
- * logs it.
+ * ones. The last rule has no conditions, so it also logs requests without a valid identity, which belong to no group,
+ * not even `system:unauthenticated`.
  */
 export const AUDIT_POLICY = {
   apiVersion: "audit.k8s.io/v1",

@@ -50,8 +50,8 @@ export function findConnectionBlocker(
   const address = parseCidr(`${host}/32`);
   if (address === undefined) return open.length === 0 ? "security group" : undefined;
   const isIn = (cidrs: readonly string[]): boolean => cidrs.some((cidr) => cidrContains(cidr, host));
-  // Packets to special addresses, pods, services and KubeSpan peers are never blocked, because they stay on the node or
-  // its link, or travel inside a tunnel between nodes.
+  // Connections to special-use addresses (such as link-local ones), pods, services and KubeSpan peers count as open,
+  // because their packets stay on the node or its link, or travel inside a tunnel between nodes.
   const { podCidr, serviceCidr } = config.network;
   const tunneled = config.encryption.kubeSpan ? (["control-plane", "worker"] as const) : [];
   const inside = [podCidr, serviceCidr, ...tunneled.flatMap((peer) => listPeerCidrs(config, network, peer))];

@@ -6,8 +6,9 @@ import type { ClusterPlan, MachineNodePlan, MachinePlan } from "./plan";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "./redaction";
 
 /**
- * Returns the digest of each control plane node's machine configuration, by identity. The addresses of the other nodes
- * are left out, because a node needs them only to join. Growing a cluster therefore replaces no node.
+ * Returns the digest of each control plane node's machine configuration, by the node's identity. The static host
+ * entries with the control plane's addresses are left out, because a node needs them only to join. Adding control plane
+ * nodes therefore replaces no existing node.
  */
 export function computeControlPlaneConfigDigests({
   cluster,

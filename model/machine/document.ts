@@ -1,6 +1,6 @@
 /**
- * Creates a typed document of a Talos machine configuration, which is any but the main v1alpha1 document. Talos tells
- * these documents apart by their `kind`.
+ * Creates a document of a Talos machine configuration that has a `kind`, such as HostnameConfig. Every document has a
+ * `kind`, except the main v1alpha1 document.
  */
 export function createTalosDocument<Kind extends string, Fields extends object>(
   kind: Kind,

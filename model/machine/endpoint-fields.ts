@@ -8,7 +8,8 @@ import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
 import { formatDocsPath } from "../../policy/spelling";
 
 /**
- * A group of machine configuration fields that name endpoints for the same purpose, with the texts of their warning.
+ * A group of machine configuration fields that name endpoints for the same purpose, with the warning texts for an
+ * endpoint that the node can't reach.
  */
 export interface EndpointFieldsWithWarning {
   /**
@@ -88,7 +89,10 @@ const ENDPOINT_FIELD_PATHS = ENDPOINT_FIELD_GROUPS.flatMap((use) =>
   use.fields.map((field) => ({ use, path: field.split(".") })),
 );
 
-/** Returns the endpoints and proxies that a document names. It also accepts the part that a patch merges into one. */
+/**
+ * Returns the endpoints and proxies that a machine configuration document names. `document` may also be a partial
+ * document from a patch.
+ */
 export function listConfiguredEndpoints(document: object): readonly ConfiguredEndpoint[] {
   const { kind = MAIN_DOCUMENT_KIND, name } = document as { readonly kind?: string; readonly name?: string };
   const target = { kind, ...(name === undefined ? {} : { name }) };

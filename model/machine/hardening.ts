@@ -1,6 +1,7 @@
 /**
  * Maps each measure of the hardening guide to the machine configuration field that implements it, for each Talos minor
- * version. The table has no values, because those are read from the generated documents.
+ * version. The table lists only where each field is. The fields' values are read from the generated machine
+ * configurations.
  */
 
 import { getOwnProperty } from "../../config/read/schema-walk";
@@ -19,7 +20,10 @@ export interface MachineConfigFieldLocation {
   readonly path: readonly (string | number)[];
 }
 
-/** A hardening measure that Talos applies by itself, and for which a field would break the node or have no effect. */
+/**
+ * A hardening measure that needs no field in the machine configuration, mostly because Talos applies it by itself.
+ * `own` is a short text that explains this.
+ */
 export interface TalosBuiltInHardening {
   readonly own: string;
 }

@@ -31,9 +31,9 @@ export function buildHostDnsSettings(cluster: ClusterPlan): object {
 }
 
 /**
- * Returns the documents that encrypt the system volumes with LUKS2, inside the EBS volume that KMS encrypts. STATE
- * contains the machine configuration, and doesn't support `lockToState`. EPHEMERAL, which has etcd's data on control
- * plane nodes, can be unlocked only together with its own STATE.
+ * Returns the documents that encrypt Talos' STATE and EPHEMERAL volumes with LUKS2, in addition to the KMS encryption
+ * of the EBS volume. EPHEMERAL has etcd's data on control plane nodes, and uses `lockToState`, so it can be unlocked
+ * only together with the node's own STATE. STATE contains the machine configuration, and doesn't support that option.
  */
 export function buildVolumeEncryptionDocuments({ contract, diskKey }: ClusterPlan): readonly object[] {
   return [
@@ -59,9 +59,9 @@ function buildEncryptionKey(diskKey: ClusterPlan["diskKey"]): object {
 }
 
 /**
- * The kernel parameters from the hardening guide. None is weaker than Talos' own value (pkg/kernel/kspp and its
- * kernel_param_defaults), which a machine configuration would override with only a line in the log. Reverse-path
- * filtering is left alone, because its strict mode drops overlay packets.
+ * The kernel parameters from the hardening guide. None may be weaker than Talos' own value (pkg/kernel/kspp and its
+ * kernel_param_defaults), because Talos would apply the weaker value and only log a line about it. Reverse-path
+ * filtering isn't set, because its strict mode drops overlay packets.
  */
 export const HARDENED_SYSCTLS = {
   "kernel.dmesg_restrict": "1",

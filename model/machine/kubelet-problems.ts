@@ -40,7 +40,7 @@ const toAmount = (text: unknown): number => parseKubeletQuantity(String(text))?.
 const checkNonNegativeDuration = duration((seconds) => seconds >= 0, 'a duration that is not negative, such as "90s"');
 const checkShutdownGracePeriod = duration((seconds) => seconds === 0 || seconds >= 1, "0s, or at least 1s");
 
-/** The check for each KubeletConfiguration field that has a single value, by the field's path. */
+/** The checks for KubeletConfiguration fields that have a single value (not a map or list), by the field's path. */
 const VALUE_CHECKS: Readonly<Record<string, ValueCheck>> = {
   containerLogMaxFiles: atLeast(2),
   containerLogMaxSize: requireValue(
@@ -131,7 +131,7 @@ const checkAmount = requireValue(
   'a quantity that is not negative, such as "500m" or "1Gi"',
 );
 
-/** The checks for the keys and the values of each KubeletConfiguration field that is a map. */
+/** The checks for the keys and the values of KubeletConfiguration fields that are maps, by the field's name. */
 const MAP_CHECKS: Readonly<Record<string, readonly [key: ValueCheck, value: ValueCheck]>> = {
   evictionHard: [checkSignal, checkThreshold],
   evictionMinimumReclaim: [checkSignal, checkReclaim],
@@ -205,8 +205,9 @@ function checkMaps(settings: KubeletSettings): readonly Problem[] {
 }
 
 /**
- * Reports a conflict between two settings at the one that was patched last. `complaints` has the phrase for reporting
- * at the first setting, and the phrase for reporting at the second.
+ * Reports a conflict between two kubelet settings, located at the setting that was patched last. `complaints` has two
+ * phrases, such as "must be less than" and "must be greater than": one for a report about `first`, and one for a report
+ * about `second`.
  */
 function reportPair(
   first: EffectiveKubeletSetting,
@@ -348,6 +349,7 @@ function checkStaticMemory(settings: KubeletSettings): readonly Problem[] {
   if (policy.value !== "Static" || settings.readFlag("reserved-memory") !== undefined) return [];
   const threshold = settings.readHardThresholds()["memory.available"] ?? "0";
   // The required amount is NaN if the eviction threshold is a percentage, because the amount then depends on the node.
+  // In that case, any reservation other than 0 is accepted.
   const requiredBytes =
     sumReservedResource(settings, "memory") + (isEvictionThresholdDisabled(threshold) ? 0 : toAmount(threshold));
   const reservedBytes = [settings.read("reservedMemory").value ?? []]

@@ -26,7 +26,10 @@ export interface EffectiveKubeletSetting {
   readonly value: unknown;
   /** The origin of the value, for messages: a text such as "Talos' default", or the location in a patch. */
   readonly source: string;
-  /** The index of the last patch step that sets the value, or -1 if no patch sets it. */
+  /**
+   * The index of the last patch step that sets the value, among the steps that patch the kubelet's settings. It is -1
+   * if no patch sets the value.
+   */
   readonly step: number;
 }
 
@@ -129,7 +132,8 @@ export class KubeletSettings {
   readonly #type: TalosType;
   readonly #section: unknown;
   /**
-   * What each patch step merges into the kubelet's section of the machine configuration, and where the step is written.
+   * The patch steps that merge fields into the kubelet's section of the machine configuration. `section` has those
+   * fields, and `where` is the step's location, for messages.
    */
   readonly #steps: readonly { readonly where: string; readonly section: unknown }[];
 
@@ -165,7 +169,8 @@ export class KubeletSettings {
     }
     const path = [this.#place.file, field];
     const configured = getNestedValue(this.#section, path);
-    // A zero counts as set for the shutdown grace periods, because Talos keeps it, which turns graceful shutdown off.
+    // For the shutdown grace periods, a zero counts as a set value, because Talos doesn't replace it with its default.
+    // A zero turns graceful shutdown off.
     const keepsZero = field.startsWith("shutdownGracePeriod") && type?.is === "scalar" && configured !== undefined;
     if (keepsZero || !isUnset(configured, type))
       return this.#locate([...path, ...rest], getNestedValue(configured ?? "0s", rest));

@@ -7,8 +7,9 @@ import { getOwnProperty } from "../../config/read/schema-walk";
 import type { TalosPatchStep } from "../../config/talos/patch-reader";
 
 /**
- * The kernel parameter values that the kubelet requires, from setupKernelTunables in Kubernetes' pkg/kubelet/cm. Talos
- * also accepts names with slashes, but then overwrites the first two parameters with its own defaults.
+ * The kernel parameter values that the kubelet requires, from setupKernelTunables in Kubernetes' pkg/kubelet/cm. Most
+ * names are also listed with slashes, because Talos accepts that form too. The first two aren't, because Talos
+ * overwrites their slash form with its own defaults.
  */
 const REQUIRED_SYSCTLS: Readonly<Record<string, number>> = {
   "vm.overcommit_memory": 1,

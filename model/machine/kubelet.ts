@@ -1,6 +1,6 @@
 /**
- * Builds the kubelet settings that are the same for Talos 1.13 and 1.14. Talos itself enforces the rest: no anonymous
- * access, webhook authorization, and a rotated client certificate.
+ * Builds the kubelet settings that are the same for Talos 1.13 and 1.14. Some hardening needs no setting here, because
+ * Talos enforces it: no anonymous access, webhook authorization, and a rotated client certificate.
  */
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 

@@ -24,7 +24,10 @@ import { planMetricsBindAddress } from "./metrics-listeners";
 import { KUBE_PRISM_PORT } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
-/** Returns the Kubernetes documents that every node has but that differ between nodes, including the one for the CA. */
+/**
+ * Returns the Kubernetes documents that depend on the node or its role: those for the Node object, the kubelet, the
+ * cluster's CA, and any ECR credential provider.
+ */
 export function buildPerNodeDocuments(
   cluster: ClusterPlan,
   node: MachineNodePlan,
@@ -189,11 +192,11 @@ function buildEtcdEncryptionDocument({ secretboxEncryptionSecret, accepted, reti
         {
           resources: ["secrets"],
           providers: [
-            // All encryption keys have the same name. The API server tries providers with the same key name in turn, so
-            // the secrets bundle needs no names for its keys.
+            // All encryption keys get the same name, so that the secrets bundle doesn't have to store names for them.
+            // This works because the API server tries providers with the same key name in turn.
             ...keys.map((secret) => ({ secretbox: { keys: [{ name: "key2", secret }] } })),
-            // The identity provider is only for reading Secrets that an older cluster stored unencrypted, until they
-            // are written again.
+            // The `identity` provider (no encryption) comes last, so it is used only to read the Secrets that an older
+            // cluster stored unencrypted, until they are written again.
             { identity: {} },
           ],
         },

@@ -215,8 +215,8 @@ function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
 }
 
 /**
- * Reports the changes of managed settings that a patch step would cause. `before` and `after` are the patched document
- * before and after the step. A step that repeats a managed value is no change.
+ * Returns a problem for each setting that Palisade manages and that a patch step would change. `before` and `after` are
+ * the patched document before and after the step. A step may set a managed field to the value that it already has.
  */
 export function findManagedSettingChanges(
   step: TalosPatchStep,
@@ -230,8 +230,8 @@ export function findManagedSettingChanges(
   const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
     (field) => !isDeepStrictEqual(old.get(field), next.get(field)),
   );
-  // Zero values that Talos ignores in a merge, such as `ingress: accept`, count as changes too, so that the patch's
-  // author doesn't believe that they apply.
+  // Talos ignores a patch's zero values in a merge, such as `ingress: accept`. They count as changes anyway, so that
+  // the patch is rejected and its author doesn't believe that they apply.
   const ignored = [...flatten("merge" in step ? step.merge : undefined)]
     .filter(([field, value]) => !Array.isArray(value) && next.has(field) && next.get(field) !== value)
     .map(([field]) => field);

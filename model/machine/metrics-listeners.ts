@@ -7,8 +7,8 @@ import type { ClusterPlan, ControlPlaneMachinePlan } from "./plan";
 
 /**
  * Returns the argument that gives etcd a metrics listener, if etcd is scraped. The listener serves only metrics and
- * health checks, without authentication. With HTTPS it would require a client certificate from etcd's CA, and such a
- * certificate can also read and write all data.
+ * health checks, over HTTP and without authentication. HTTPS isn't used, because the scraper would then need a client
+ * certificate from etcd's CA, which can also read and write all data.
  */
 export function planEtcdMetricsListener(
   { scrapedComponents }: ClusterPlan,

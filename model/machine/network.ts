@@ -10,9 +10,9 @@ export const KUBE_PRISM_PORT = 7445;
 export const DISCOVERY_SERVICE_URL = "https://discovery.talos.dev";
 
 /**
- * Returns the static host entries that resolve the Kubernetes API's name to the control plane nodes, for use on those
- * nodes. A joining etcd member finds the other members by this name, and has no other way without the discovery
- * service. DNS would return the load balancer, which control plane nodes can't reach.
+ * Returns the static host entries with which control plane nodes resolve the Kubernetes API's name to the control plane
+ * nodes' own addresses. Without the discovery service, a joining etcd member can find the other members only by this
+ * name. DNS doesn't work for that, because it returns the load balancer, which control plane nodes can't reach.
  */
 export function buildApiStaticHostDocuments({ apiName, controlPlanes }: ClusterPlan): readonly object[] {
   return controlPlanes.map((address) =>

@@ -1,10 +1,10 @@
-/** Summarizes what the stack file declares about the nodes' AMIs, for use by the policies. */
+/** Summarizes what the stack file declares about the nodes' AMIs, for use by the CrossGuard policies. */
 import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../config/schema/contracts";
 import { getCustomAmiContents } from "../../config/schema/image-contents";
 import { hasGpuOrAccelerator } from "../../config/schema/instance-type";
 import type { AmiSelector, StackConfig } from "../../config/schema/schema";
 
-/** The facts about the nodes' AMIs that the policies need. */
+/** What the CrossGuard policies need to know about the nodes' AMIs. */
 export interface NodeAmiSummary {
   /** The stack file keys that select an official Talos AMI by its owner. */
   readonly official: readonly string[];
@@ -37,8 +37,8 @@ export function summarizeNodeAmis({ talos, workers, encryption }: StackConfig): 
     .filter(({ image }) => {
       const contents = getCustomAmiContents(image ?? talos.image);
       if (contents !== undefined) return contents.extensions?.some((name) => POSSIBLE_GPU_DRIVER.test(name)) === false;
-      // If the AMI's contents aren't recorded, only `talos.schematic` reveals the extensions of an AMI that is selected
-      // by its ID.
+      // The AMI's extensions aren't recorded. It is then known to have no GPU driver only if it is an official Talos
+      // AMI, or if the pool uses `talos.image` and `talos.schematic` is the official schematic.
       return isOfficial(image ?? talos.image) || (image === undefined && !hasCustomSchematic);
     })
     .map(({ name }) => name);

@@ -81,8 +81,8 @@ function listPatchedEndpoints({
     }
   }
   return documents.flatMap(listConfiguredEndpoints).flatMap((endpoint) => {
-    // The lookup falls back to the field alone, because Talos merges a URL part by part, so the merged URL may appear
-    // in no patch step.
+    // If no patch step has exactly this URL, the last step that sets the field is used. That can happen because Talos
+    // merges a URL's scheme, host and path separately.
     const where = locations.get(`${endpoint.field} ${endpoint.text}`) ?? locations.get(endpoint.field);
     return where === undefined ? [] : { ...endpoint, where };
   });

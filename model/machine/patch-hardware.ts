@@ -60,7 +60,8 @@ export function checkPatchedVolumesHaveDisks(patched: PatchedNode): PatchFinding
     const step = lastSteps.get(getDocumentId(document));
     if (step === undefined) continue;
     const isNeeded = step.kind === "VolumeConfig" && step.name === "EPHEMERAL";
-    // A missing disk is an error only on workers, because a program can attach a volume to a control plane node, but
+    // A missing disk for EPHEMERAL is an error only on workers, and only if none of their instance types has a second
+    // disk. On a control plane node it is a warning, because the user's program can attach a volume to that node, but
     // not to the nodes of an Auto Scaling group.
     const isFatal = isNeeded && node.role === "worker" && types.length === instanceTypes.length;
     (isFatal ? problems : warnings).push(

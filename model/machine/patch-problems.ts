@@ -20,7 +20,8 @@ const MAX_SECRET_BYTES = 65_536;
 const RESERVED_KEY_BYTES = 32_768;
 
 /**
- * The last result of `findPatchProblems`, cached because a command checks the same plan again when it runs the program.
+ * The last result of `findPatchProblems`. It is cached because a CLI command checks the same plan a second time when it
+ * runs the Pulumi program.
  */
 let lastResult: { readonly key: string; readonly problems: readonly Problem[] } | undefined;
 
@@ -67,7 +68,8 @@ function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Proble
   problems.push(...findIncompleteDocuments(documents, node.patches, cluster.contract));
   problems.push(...findKubeletSysctlProblems(documents, node.patches));
   problems.push(...findKubeletProblems(new KubeletSettings(cluster, node, documents)));
-  // A worker's size isn't checked here, because its limit is that of its user data, which `planProblems` checks.
+  // The size of a worker's configuration isn't checked here, because it is stored as EC2 user data, whose limit
+  // `planProblems` checks.
   const bytes = node.role === "worker" ? 0 : Buffer.byteLength(renderYamlDocuments(documents));
   if (bytes > MAX_SECRET_BYTES - RESERVED_KEY_BYTES)
     problems.push({

@@ -46,7 +46,10 @@ export interface ClusterPlan extends RegistrySettings {
   readonly hostDns: boolean;
   readonly kubeSpan: boolean;
   readonly diskKey: "node-id" | "tpm";
-  /** The stack file's `keys` setting. It is undefined until the keys are rotated or renewed. */
+  /**
+   * The stack file's `keys` setting, which controls the rotation and renewal of the cluster's keys. It is undefined if
+   * that setting is missing or empty.
+   */
   readonly keys?: KeyRotationSettings;
   /** The OIDC settings for single sign-on. If they are undefined, users authenticate only with client certificates. */
   readonly singleSignOn?: StackConfig["access"]["singleSignOn"];
@@ -172,8 +175,8 @@ export function getDiscoveryMode({ network, talos }: Pick<StackConfig, "network"
 }
 
 /**
- * Returns a key that is equal for nodes with identical machine configurations. The worker pools of a cluster differ
- * only in their labels, taints and patches.
+ * Returns a cache key for a node's machine configuration: nodes with the same key have the same configuration. For a
+ * worker pool, the key consists of its labels, taints and patches, because pools differ in nothing else.
  */
 export function getMachineConfigCacheKey(node: MachineNodePlan): string {
   return node.role === "worker" ? JSON.stringify([node.labels, node.taints, node.patches]) : node.name;

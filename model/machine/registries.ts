@@ -99,9 +99,10 @@ export function buildImageVerificationDocuments({ imageVerification: rules }: Re
 }
 
 /**
- * Returns the public key of a PEM certificate or key, or undefined if the text can't be parsed. Talos names its field
- * `certificate`, but parses only a public key (internal/pkg/containers/image/verify). A text that is already a key is
- * returned unchanged, because different bytes would replace nodes.
+ * Returns the public key of a PEM certificate or key, or undefined if the text can't be parsed. The key is extracted
+ * because Talos' field for it, although named `certificate`, accepts only a public key
+ * (internal/pkg/containers/image/verify). A text that is already a key is returned unchanged, because different bytes
+ * in the machine configuration would replace nodes.
  */
 export function parseImageSigningKey(pem: string): string | undefined {
   try {

@@ -1,8 +1,10 @@
 /**
  * Implements Talos' strategic merge (configpatcher/strategic.go, merge/merge.go and decoder/selector.go) on plain data.
  * It reproduces Talos' surprising cases too, so that a patch means the same here as in talosctl.
- * test/e2e/talos/patches.talos.ts compares the two. There is one difference: a patch can delete a document that it
- * adds, as in Talos 1.14. Talos 1.13 cannot read its own result in that case.
+ * test/e2e/talos/patches.talos.ts compares the two.
+ *
+ * The one difference concerns a patch that adds a document and then deletes it. That works here and in Talos 1.14,
+ * while Talos 1.13 can't read its own result.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";
@@ -62,8 +64,8 @@ export function applyPatchSteps(
 }
 
 /**
- * Applies patch steps to a machine configuration, one at a time. The cost of a step doesn't grow with the size of the
- * documents, because a patch can have thousands of steps.
+ * Applies patch steps to a machine configuration, one at a time. It avoids copying entire documents for each step,
+ * because a patch can have thousands of steps.
  */
 export class MachineConfigPatcher {
   /** The current documents. A deleted document leaves an undefined entry, so that the others keep their positions. */
@@ -137,7 +139,10 @@ export function getDocumentId(documentOrStep: object): string {
   return `${getOwnProperty(documentOrStep, "kind") ?? MAIN_DOCUMENT_KIND} ${getOwnProperty(documentOrStep, "name") ?? ""}`;
 }
 
-/** Returns a value without the parts that a patch step with the fields of `touched` can neither read nor change. */
+/**
+ * Returns a copy of a document's value that is reduced to the fields that a patch step can read or change, so that
+ * previewing the step is cheap. `touched` has the fields that the step names.
+ */
 function narrowToTouchedFields(value: unknown, touched: unknown, declaredType: TalosType): unknown {
   const type = unwrapPointerType(declaredType);
   if (!isObject(value) || (touched !== undefined && !isObject(touched))) return value;
@@ -257,8 +262,9 @@ class StepMerger {
     const result = [...left];
     for (const entry of right) {
       const getKey = (item: unknown, name: string): unknown => getOwnProperty(item, name) || undefined;
-      // A list entry without its key matches another entry without one, except among network devices, which have two
-      // possible keys.
+      // This chooses the field by which the patch's list entry is matched with an existing entry. If the list has only
+      // one such field, two entries that both lack it match. Network devices have two, and an entry with neither
+      // matches nothing.
       const key = keys.find((name) => keys.length === 1 || getKey(entry, name) !== undefined);
       const isSame = (other: unknown): boolean =>
         key !== undefined && isDeepStrictEqual(getKey(other, key), getKey(entry, key));

@@ -58,8 +58,8 @@ function buildEtcdSection(cluster: ClusterPlan, node: MachineNodePlan, secrets: 
   const quota = bytes === undefined ? {} : { [ETCD_QUOTA_ARGUMENT]: String(bytes) };
   const extraArgs = { ...quota, ...planEtcdMetricsListener(cluster, node) };
   const args = Object.keys(extraArgs).length === 0 ? {} : { extraArgs };
-  // During a rotation both etcd CA certificates go into one field, because Talos has no field for a second etcd CA.
-  // Talos signs with the first certificate, and has etcd trust all of them.
+  // During a key rotation, the old and the new etcd CA certificate both go into one field, because Talos has no field
+  // for a second etcd CA. Talos signs with the first certificate, and configures etcd to trust both.
   const { crt, key } = secrets.certs.etcd;
   const ca = encodeCertificateAndKey({ crt: crt + (secrets.accepted?.certs.etcd.crt ?? ""), key });
   return { etcd: { ca, advertisedSubnets: [`${node.address}/32`], ...args } };
@@ -174,8 +174,9 @@ function buildControlPlaneSectionForTalos113(
 }
 
 /**
- * Encodes a PEM text in base64, as the v1alpha1 document stores it. A text that isn't PEM is a placeholder (a name or a
- * digest), and stays readable. Talos does the same with its own marker for redacted values.
+ * Encodes a PEM text in base64, as the v1alpha1 document stores it. Any other text is a placeholder for a secret (a
+ * name or a digest), and is returned unchanged so that it stays readable. Talos leaves its own marker for redacted
+ * values unencoded too.
  */
 function encodePem(pem: string): string {
   return pem.startsWith("-----BEGIN ") ? Buffer.from(pem, "utf8").toString("base64") : pem;

@@ -78,8 +78,8 @@ const SECURITY_GROUP_CHANGES = [
   "AuthorizeSecurityGroupIngress",
   "CreateSecurityGroup",
   "DeleteSecurityGroup",
-  // The next two calls can change the security groups of an instance or a network interface, which opens as much as a
-  // new rule. Changes to their other attributes are reported too.
+  // The next two API calls can change which security groups an instance or a network interface has, which can open as
+  // much as a new rule. As a side effect, calls that change any other attribute raise the alarm too.
   "ModifyInstanceAttribute",
   "ModifyNetworkInterfaceAttribute",
   "ModifySecurityGroupRules",
@@ -109,9 +109,9 @@ const THREATS = {
 };
 
 /**
- * Returns an event pattern for reads of the secrets that contain the cluster's CAs, by anyone whom the secrets'
- * resource policies don't allow. Such a reader has changed a resource policy, or is trying to. A call for several
- * secrets creates one event for each.
+ * Returns an event pattern for attempts to read the secrets that contain the cluster's CAs, by any caller other than
+ * the roles that may read them. These attempts raise an alarm because the caller has either changed a secret's resource
+ * policy, or is trying to get around it. A call for several secrets creates one event for each.
  */
 function matchUnauthorizedSecretReads(config: StackConfig): EventRulePlan["pattern"] {
   const matchReadByOthers = (name: string, readers: readonly string[]) => ({
@@ -156,8 +156,8 @@ function planBundleReads(config: StackConfig): EventRulePlan {
 }
 
 /**
- * Returns a pattern for any caller that has no session of one of `roles`. That is another role, or an IAM user, whose
- * events have no session.
+ * Returns an event pattern for any caller other than a session of one of `roles`. It matches sessions of other roles,
+ * and IAM users, whose events have no session.
  */
 function matchCallersOtherThan(roles: readonly string[]) {
   return { sessionContext: { sessionIssuer: { arn: [{ "anything-but": roles }, { exists: false }] } } };
@@ -187,8 +187,8 @@ function buildRule(
 }
 
 /**
- * The rule state that also matches read-only API calls. These are management events too, and a stolen root key would
- * first be used for them. The rules' patterns keep the number of events small.
+ * The EventBridge rule state that also matches read-only API calls. Some rules need it, for example because a stolen
+ * root key would first be used for read-only calls. Their event patterns keep the number of matches small.
  */
 const STATE_WITH_READ_CALLS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
 
@@ -232,8 +232,8 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
       matchUnauthorizedSecretReads(config),
       STATE_WITH_READ_CALLS,
     ),
-    // Reads of the secrets bundle are reported only from the pin 0.4.0 on. Until a team has moved to its own roles,
-    // each of its kubectl calls would send a message.
+    // The deploy role's reads of the secrets bundle are reported only if `requirements.version` is 0.4.0 or later.
+    // Before that, a team may still run kubectl as the deploy role, and each of those calls would send a message.
     ...(isRequirementEnforced("0.4.0", config.requirements.version) ? [planBundleReads(config)] : []),
     buildRule(config, "threat-finding", "GuardDuty found a threat", THREATS),
     {
@@ -272,8 +272,8 @@ export function planEventForwardingRules(config: StackConfig): readonly EventFor
     ...(forwardsGlobalEvents(config) && isAddOnOrOptionalPartEnabled(config, "sign-in-forwarding")
       ? [{ region: GLOBAL_EVENTS_REGION, rule: planSignInForwarding(config), targetBusArn }]
       : []),
-    // Key changes are forwarded from each backup region, because a replica's key is as good a target for an attacker as
-    // the key in the home region.
+    // Changes of KMS keys are forwarded from each backup region, because the key of the backup replica there is as good
+    // a target for an attacker as the key in the home region.
     ...config.account.backupRegions.map((region) => ({ region, rule: planKeyForwarding(config), targetBusArn })),
   ];
 }

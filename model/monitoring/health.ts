@@ -9,8 +9,8 @@ import type { AccessPlan } from "../access";
 /** The CloudWatch namespace of the health metrics. */
 export const HEALTH_METRICS_NAMESPACE = "Palisade";
 /**
- * The name of the metric that is 1 while the cluster has a PVC's volume, and otherwise 0. The alarms on overdue
- * snapshots read it.
+ * The name of the metric that is 1 while the cluster has at least one volume for a PVC, and otherwise 0. The alarms on
+ * overdue volume snapshots read it.
  */
 export const HAS_PERSISTENT_VOLUMES_METRIC = "HasVolumes";
 /** The share of its quota at which etcd's database raises an alarm. */
@@ -52,7 +52,10 @@ export interface HealthAlarm {
   readonly threshold: number;
   /** How many minutes the metric must breach before the alarm fires. The default is three. */
   readonly minutes?: number;
-  /** Whether the metric is published as 0 in the cluster's first hour, while the first `up` installs the add-ons. */
+  /**
+   * If true, the metric is published as 0 in the cluster's first hour, so that the alarm doesn't fire while the first
+   * `up` installs the add-ons.
+   */
   readonly sparesNewCluster?: true;
   /** The label of the row in which the `status` command shows the metric's reading. */
   readonly row?: string;

@@ -8,7 +8,10 @@ import { ALERT_LOG_GROUP_KEYS, type AlertLogGroupKey, getLogGroupName } from "..
 import { getPhysicalName } from "../names";
 
 interface LogAlarmRule {
-  /** A regular expression for the forwarder's tag of the log file. Neither it nor `line` may contain a space. */
+  /**
+   * A regular expression for the tag that the log forwarder gives the log file, such as "node.falco". Neither this
+   * expression nor `line` may contain a space.
+   */
   readonly source: RegExp;
   readonly line: RegExp;
   readonly text: string;

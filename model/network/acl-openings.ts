@@ -23,7 +23,8 @@ export interface AclAllowedTraffic {
   readonly fromPort: number;
   readonly toPort: number;
   /**
-   * True if the ports between this range and another were left out on purpose, so that the ranges must not be joined.
+   * True if this range is one of several with deliberate gaps between them, so that it must not be joined with other
+   * port ranges.
    */
   readonly exact: boolean;
 }
@@ -35,9 +36,11 @@ export interface AclAllowedTraffic {
 const REPLY_PORTS: readonly PortRange[] = [[1024, 65535]];
 
 /**
- * The ports for replies from outside the VPC to nodes, which leave out those of etcd, the Kubernetes API, kubelets and
- * Talos. Linux picks ports from 32768 to 60999, and Talos reserves 50000 and 50001 on the host. Pods have their own
- * range, so a pod that happens to pick 50000 or 50001 (2 of 28,232 ports) gets no reply from outside the VPC, and has
+ * The ports on which nodes accept TCP replies from outside the VPC. The gaps keep the ports of etcd, the Kubernetes
+ * API, the kubelet and Talos closed.
+ *
+ * The last gap (50000 and 50001) lies in Linux's ephemeral range, 32768 to 60999. Talos reserves those two ports on the
+ * host, but not in pods. A pod that picks one of them (2 of 28,232 ports) gets no reply from outside the VPC, and has
  * to connect again.
  */
 const NODE_REPLY_PORTS: readonly PortRange[] = [
@@ -74,8 +77,8 @@ export function computeAclAllowedTrafficByTier(
     if (isSecurityGroupRole(flow.to) && !isSecurityGroupRole(flow.from))
       openGatewayTiers(context, flow, flow.to, flow.from, "enter");
   }
-  // Preserved client addresses need openings only in the target's tier, because only the target sees them. Nothing
-  // changes between a load balancer and its clients.
+  // The API's load balancers preserve client addresses, so the target's tier must also allow the clients' addresses. No
+  // other tier needs more openings, because the traffic between a client and its load balancer is the same either way.
   for (const flow of listPreservedClientIpFlows(flows)) openTargetTier(context, flow);
   return context.openings;
 }
@@ -88,7 +91,10 @@ interface OpeningContext {
   readonly openings: Map<SubnetTier, AclAllowedTraffic[]>;
 }
 
-/** Opens the tier in which a flow starts, if its source is a role in the VPC. */
+/**
+ * Adds the ACL openings for a flow to the subnet tier in which it starts. Does nothing if the flow's source is an
+ * external peer.
+ */
 function openSourceTier(context: OpeningContext, flow: NetworkFlow): void {
   if (!isSecurityGroupRole(flow.from)) return;
   const tier = SUBNET_TIER_BY_ROLE[flow.from];
@@ -98,7 +104,7 @@ function openSourceTier(context: OpeningContext, flow: NetworkFlow): void {
   }
 }
 
-/** Returns the ports on which the tier in which a flow starts accepts the flow's replies. */
+/** Returns the ports on which the network ACL of a flow's source tier must accept the flow's replies. */
 function selectReplyPorts(
   { hasEtcdMetrics }: OpeningContext,
   flow: NetworkFlow,
@@ -113,7 +119,10 @@ function selectReplyPorts(
   return NODE_REPLY_PORTS.map(([from, to]): PortRange => [from === metricsPort ? from + 1 : from, to]);
 }
 
-/** Opens the tier in which a flow ends, if its target is in the VPC. */
+/**
+ * Adds the ACL openings for a flow to the subnet tier in which it ends. Does nothing if the flow's target has no tier
+ * in the VPC.
+ */
 function openTargetTier(context: OpeningContext, flow: NetworkFlow): void {
   const tier = isSecurityGroupRole(flow.to) ? SUBNET_TIER_BY_ROLE[flow.to] : flow.destination?.segment;
   if (tier === undefined) return;
@@ -126,8 +135,9 @@ function openTargetTier(context: OpeningContext, flow: NetworkFlow): void {
 }
 
 /**
- * Opens a destination's tier to itself, because resources with the destination's security group may be in different
- * zones, such as an RDS proxy and its database.
+ * Adds the ACL openings for traffic within the subnet tier of an entry of `network.destinations`. Resources with that
+ * entry's security group, such as an RDS proxy and its database, may be in different zones, and therefore in different
+ * subnets.
  */
 function openBetweenMembers(context: OpeningContext, flow: NetworkFlow): void {
   const tier = flow.destination?.segment;
@@ -139,8 +149,9 @@ function openBetweenMembers(context: OpeningContext, flow: NetworkFlow): void {
 }
 
 /**
- * Opens the tiers of the gateways that a flow passes through. Gateways have network interfaces in subnets too, whose
- * ACLs filter the packets: NAT gateways in the public tier, and the transit gateway's attachment in its own tier.
+ * Adds the ACL openings for a flow that passes through a NAT gateway or the transit gateway. Both have network
+ * interfaces in subnets, whose ACLs filter the packets: NAT gateways in the public tier, and the transit gateway's
+ * attachment in its own tier.
  */
 function openGatewayTiers(
   context: OpeningContext,
@@ -168,7 +179,10 @@ function openGatewayTiers(
   }
 }
 
-/** Opens a tier in `direction` for a flow's requests, and in the opposite direction for their replies. */
+/**
+ * Adds a flow's openings to a tier's network ACL: in `direction` for the requests, and in the opposite direction for
+ * any replies.
+ */
 function addOpenings(
   { openings }: OpeningContext,
   flow: NetworkFlow,

@@ -24,8 +24,8 @@ export interface ApiLoadBalancerPlan {
   readonly port: 6443;
   /**
    * Client IP preservation is on, so that the API server's audit log has the caller's address instead of the load
-   * balancer's. A target that calls itself through the load balancer would break, but the port matrix lets no control
-   * plane node call one. Nodes use KubePrism instead.
+   * balancer's. With this setting, a target can't call itself through the load balancer. That is safe here, because
+   * control plane nodes use KubePrism, and the port matrix doesn't let them call the load balancer.
    */
   readonly preserveClientIp: true;
   readonly crossZone: true;

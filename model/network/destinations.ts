@@ -28,12 +28,15 @@ export interface DestinationPlan {
   readonly peeringConnectionId?: string;
 }
 
-/** The name of a destination as a peer in the port matrix, which is also the role of its security group. */
+/**
+ * The name of an entry of `network.destinations` as a peer in the port matrix. For a destination in the VPC, the name
+ * also identifies its security group.
+ */
 export type DestinationPeer = `destination:${string}`;
 
 /**
- * Returns the port matrix peer of a destination. Host names can resolve to any address, so every layer below the
- * network policies treats them as the internet.
+ * Returns the port matrix peer of an entry of `network.destinations`. An entry with host names counts as the internet,
+ * because the names can resolve to any address, and security groups and network ACLs filter only by address.
  */
 export function toPortMatrixPeer({ name, hosts }: DestinationPlan): DestinationPeer | "internet" {
   return hosts.length > 0 ? "internet" : `destination:${name}`;

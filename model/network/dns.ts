@@ -31,8 +31,9 @@ export function planDns(config: StackConfig): DnsPlan {
 export const DNS_PORT = 53;
 
 /**
- * Returns the names of the destinations that CoreDNS may forward queries to, also from control plane nodes. The list is
- * empty if the requirements are pinned before 0.4.0, because the additional rules could exceed a network ACL's quota.
+ * Returns the names of the entries of `network.destinations` that are DNS servers (port 53, declared by address).
+ * Control plane nodes may reach them too, because CoreDNS also runs there. The list is empty if `pin` is older than
+ * 0.4.0, because the additional rules could exceed a network ACL's quota.
  */
 export function listDnsDestinationNames(config: StackConfig, pin = config.requirements.version): readonly string[] {
   const destinations = isRequirementEnforced("0.4.0", pin) ? (config.network.destinations ?? []) : [];

@@ -38,9 +38,12 @@ interface InterfaceService {
 }
 
 /**
- * The AWS services that nodes, the bastion and Lambda functions call. With `network.endpoints: all`, the management
- * tier has no other path to AWS, in both network modes. ssmmessages is enough for current Session Manager agents, but
- * older agents also need ec2messages (this is general knowledge, and was not tested).
+ * The AWS services that get an interface endpoint because nodes, the bastion or Lambda functions call them. With
+ * `network.endpoints: all`, the bastion and the Lambda functions have no default route, so they can reach only these
+ * services and S3.
+ *
+ * ec2messages is left out, because only older Session Manager agents need it in addition to ssmmessages (this is
+ * general knowledge, and was not tested).
  */
 // biome-ignore format: one service per line, as a table
 const INTERFACE_SERVICES: readonly InterfaceService[] = [
@@ -72,8 +75,8 @@ const ECR_SERVICES: readonly InterfaceService[] = [
 ];
 
 /**
- * Returns whether AWS services are reached through interface endpoints. If not, those calls go through the NAT
- * gateways.
+ * Returns whether AWS services are reached through interface endpoints. If not, those calls take the default route, for
+ * example through a NAT gateway.
  */
 export function hasInterfaceEndpoints(config: StackConfig): boolean {
   return config.network.endpoints === "all";
@@ -131,9 +134,10 @@ function buildAccountCondition(id: string | readonly string[], ownResources: boo
 }
 
 /**
- * Returns the STS endpoint's statement that lets outside callers assume roles in this account: callers from another
- * account (such as an identity account), or with an identity that AWS doesn't know before the call. These calls reach
- * this endpoint too, through the VPN or the VPC resolver. The role's own trust policy decides whether they succeed.
+ * Returns the statement of the STS endpoint's policy that lets outside callers assume roles in this account. They come
+ * from another account (such as an identity account), or use SAML or a web identity, which AWS doesn't know before the
+ * call. The statement is needed because their calls also reach this endpoint, through the VPN or the VPC resolver. The
+ * role's trust policy still decides whether a call succeeds.
  */
 function buildAssumeRoleStatement(config: StackConfig): IamPolicyStatement {
   const actions = ["sts:AssumeRole", "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"];
@@ -143,11 +147,12 @@ function buildAssumeRoleStatement(config: StackConfig): IamPolicyStatement {
 }
 
 /**
- * Returns the statements of the S3 gateway endpoint's policy. All S3 traffic from nodes and Lambda functions to buckets
- * of this region goes through this endpoint. That includes downloads that another service redirects to S3, so those
- * buckets must be listed. Their names are general knowledge about AWS and the registries, and were not tested. The SSM
- * agent's buckets are left out, because the bastion's security group can't reach S3, and the agent is part of the
- * bastion's image.
+ * Returns the statements of the S3 gateway endpoint's policy. All traffic from nodes and Lambda functions to S3 buckets
+ * in this region goes through this endpoint. The policy must therefore also list the buckets to which registries
+ * redirect downloads. Those bucket names are general knowledge about AWS and the registries, and were not tested.
+ *
+ * The SSM agent's buckets are left out, because the bastion's security group can't reach S3, and the agent is part of
+ * the bastion's image.
  */
 function buildS3Statements(config: StackConfig): readonly IamPolicyStatement[] {
   const { region } = config.account;
@@ -180,8 +185,8 @@ function buildS3Statements(config: StackConfig): readonly IamPolicyStatement[] {
       buildAccountCondition(config.account.id, true),
     ),
     ...buildWorkloadBucketStatements(config),
-    // ECR responds to a pull with a signed URL for a bucket of AWS. That bucket is allowed in both network modes,
-    // because ECR may be reached through another network's endpoints.
+    // ECR redirects layer downloads to a bucket that AWS owns. That bucket is allowed in isolated environments too,
+    // because they may reach ECR through another network's endpoints.
     publicRead("EcrLayers", [`prod-${region}-starport-layer-bucket`]),
     // Reads of the public registries' layer buckets have no condition on the caller's account. It wouldn't match,
     // because the registry signs the URL.
@@ -211,9 +216,9 @@ export function listRegistryLayerBuckets(region: string): Readonly<Record<string
 }
 
 /**
- * Returns the S3 endpoint's statements for the buckets in `network.workloadBuckets`. IAM decides what callers of this
- * account may do with them. Reads are also allowed with URLs that other accounts signed, such as those of a company
- * registry that redirects to its bucket.
+ * Returns the S3 endpoint's statements for the buckets in `network.workloadBuckets`. Callers of this account and of
+ * `network.workloadAccounts` may do whatever IAM allows them. Reads are also allowed with URLs that other accounts
+ * signed, such as those of a company registry that redirects to its bucket.
  */
 function buildWorkloadBucketStatements(config: StackConfig): readonly IamPolicyStatement[] {
   const buckets = config.network.workloadBuckets.map((name) => buildBucketArn(config, name));

@@ -30,10 +30,12 @@ export type HostFirewallDocument = NetworkDefaultActionConfig | NetworkRuleConfi
 export type HostFirewallPlan = Readonly<Record<"control-plane" | "worker", readonly HostFirewallDocument[]>>;
 
 /**
- * Returns the host firewall of control plane nodes and of workers, with one rule for each service. Sources are address
- * blocks, so a rule is only as precise as a tier. Even in block mode, Talos allows loopback traffic, replies, a little
- * ICMP, and what pods send to addresses in the pod and service networks. Cilium handles packets to node ports and host
- * ports before these rules apply, so security groups and network ACLs close those ports instead.
+ * Returns the host firewall of control plane nodes and of workers, with one rule for each service. Sources are CIDR
+ * blocks, so a rule can't tell apart the callers within one subnet tier.
+ *
+ * The firewall doesn't filter everything. Even in block mode, Talos allows loopback traffic, replies, a little ICMP,
+ * and what pods send to addresses in the pod and service networks. Cilium handles packets to node ports and host ports
+ * before these rules apply, so security groups and network ACLs close those ports instead.
  */
 export function planHostFirewall(
   config: StackConfig,
@@ -45,8 +47,8 @@ export function planHostFirewall(
 
 /**
  * Returns the firewall that a control plane node boots with, before it has a machine configuration. It opens only the
- * Talos API, and only to the `reconcile` Lambda function. The firewall is user data, and changing user data replaces
- * the instance, so it contains no network that users may want to add in routine work.
+ * Talos API, and only to the subnets of the `reconcile` Lambda function. It leaves out networks that users may change
+ * routinely, because the firewall is the node's user data, and changing user data replaces the instance.
  */
 export function planBootFirewall(
   config: StackConfig,

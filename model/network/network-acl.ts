@@ -1,16 +1,17 @@
 /**
  * Plans the network ACL of each tier from the port matrix. The ACLs are a coarser, stateless second layer behind the
- * security groups.
+ * security groups. Every entry allows traffic, and what no entry allows is denied, so the order of entries doesn't
+ * matter.
  *
- * Every entry allows traffic, and what no entry allows is denied, so the order of entries never matters. To stay within
- * the quota, entries are coarser than security group rules. Peers are entire tiers. Each peer has one port range, from
- * its lowest to its highest port from 1024 up. S3 counts as any address, because its addresses are public and change,
- * and an ACL can't refer to a prefix list. Traffic inside one subnet isn't filtered, but the zones of a tier are
- * different subnets, so a tier's own block is a peer like any other.
+ * To stay within the quota, entries are coarser than security group rules:
  *
- * The public tier contains NAT gateways, which use any source port from 1024 up. Closing port 6443 there to everyone
- * outside the allowlist would break one connection in 64,000. The allowlist is therefore enforced by the load
- * balancer's security group, and again by the ACL of the control plane tier.
+ * - Peers in the VPC are entire tiers. A tier is also its own peer, because its zones are different subnets.
+ * - A peer's ports from 1024 up are joined into one range, except where reply ports have deliberate gaps.
+ * - S3 counts as any address, because its addresses are public and change, and an ACL can't refer to a prefix list.
+ *
+ * The public tier's ACL doesn't enforce the Kubernetes API's allowlist. Its NAT gateways use any source port from 1024
+ * up, so closing port 6443 there would break one connection in 64,000. The load balancer's security group enforces the
+ * allowlist instead, and so does the ACL of the control plane tier.
  */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
@@ -56,8 +57,8 @@ export function planNetworkAcls(
   const openings = computeAclAllowedTrafficByTier(config, network, flows);
   const acls = network.segments.map(({ name }) => {
     const entries = toNetworkAclEntries(openings.get(name) ?? []);
-    // The transit tier always counts as leaving the VPC, because its entries name only the end of a connection that is
-    // inside the VPC.
+    // The transit tier's traffic always leaves the VPC. That can't be seen from its ACL entries, because they name only
+    // the end of a connection that is inside the VPC.
     const leavesVpc = name === "transit" || entries.some(({ cidr }) => !cidrContains(config.network.vpcCidr, cidr));
     return { segment: name, entries, pathMtu: leavesVpc ? findDirectionsWithRoom(entries) : [] };
   });
@@ -72,8 +73,8 @@ export function planNetworkAcls(
 }
 
 /**
- * Reports a configuration that exceeds the quota of a network ACL. Each network that the stack file lists takes an
- * entry in the ACL of the control plane tier.
+ * Reports a problem if a network ACL would need more entries than AWS allows. That can happen because the networks that
+ * the stack file lists, such as `access.adminCidrs` and `network.destinations`, each take entries.
  */
 export function findNetworkAclProblems(
   config: StackConfig,
@@ -107,8 +108,8 @@ export function findNetworkAclProblems(
 }
 
 /**
- * Returns the directions in which an ACL has room for the Path MTU Discovery rule. One more entry stays free, for the
- * deny rule of the `isolate` command, or for a new rule that is created before the old one is deleted.
+ * Returns the directions in which an ACL has room for the Path MTU Discovery rule and for one spare entry. The spare
+ * entry is for the deny rule of the `isolate` command, or for a new rule that is created before the old one is deleted.
  */
 function findDirectionsWithRoom(entries: readonly NetworkAclEntry[]): NetworkAclPlan["pathMtu"] {
   return (["ingress", "egress"] as const).filter(

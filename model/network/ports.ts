@@ -1,6 +1,6 @@
 /**
- * Defines the port matrix, which is the only place where a port is opened. The security groups, the network ACLs,
- * Talos' host firewall and the docs are all derived from it.
+ * Defines the port matrix: the table of who may connect to whom, and on which ports. The security groups, the network
+ * ACLs, Talos' host firewall and the docs are all derived from it, together with the entries of `network.destinations`.
  *
  * Some traffic has no row, because neither security groups nor network ACLs filter it: the VPC resolver (base + 2 and
  * 169.254.169.253), the time service 169.254.169.123, DHCP, and instance metadata 169.254.169.254. No row has ICMP,
@@ -210,8 +210,8 @@ const kubeSpan: Service = { service: "kubespan", protocol: "udp", ports: [51820,
 const http: Service = { service: "http", protocol: "tcp", ports: [80, 80] };
 const https: Service = { service: "https", protocol: "tcp", ports: [443, 443] };
 /**
- * The port on which the nodes of one pool listen for requests to applications. It is above 1023, because binding a
- * lower port needs a privilege.
+ * The port on which the workers of the gateway's pool receive requests for applications. It is above 1023, because
+ * binding a lower port needs a privilege.
  */
 const gateway: Service = { service: "gateway", protocol: "tcp", ports: [8443, 8443] };
 const secondGateway: Service = { service: "second-gateway", protocol: "tcp", ports: [8444, 8444] };
@@ -230,8 +230,8 @@ function betweenNodes(service: Service, reason: string, when?: PortConditionName
 }
 
 /**
- * The port matrix: every row of every configuration, in the order of the documentation. Anything without a row is
- * closed.
+ * The port matrix: the rows for all configurations, in the order of the documentation. Traffic without a row is
+ * blocked, unless `network.destinations` opens it.
  */
 // biome-ignore format: one row per line, as a table
 export const PORT_MATRIX: readonly PortMatrixRow[] = [
@@ -280,7 +280,8 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "web-public-client", to: "web-public-load-balancer", ...http, reason: "Listed networks on the internet are redirected to HTTPS", when: ["gateway-listed", "redirect-public"] },
   { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "applications-internet" },
   { from: "web-public-load-balancer", to: "worker", ...secondGateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "second-public" },
-  // A gateway that is open to everybody is also open to every role in the VPC that can reach the internet.
+  // The next rows record that a public gateway without an allowlist is also reachable from every node, bastion and
+  // Lambda function that can reach the internet.
   { from: "control-plane", to: "web-public-load-balancer", ...https, reason: "Pods on control plane nodes call applications by their public names", when: "gateway-open" },
   { from: "worker", to: "web-public-load-balancer", ...https, reason: "Pods call applications by their public names", when: "gateway-open" },
   { from: "admin", to: "web-public-load-balancer", ...https, reason: "Bastion calls applications by their public names", when: ["gateway-open", "bastion-egress"] },
@@ -323,9 +324,9 @@ export interface PodToOwnNodeFirewallRule extends Pick<PortMatrixRow, "service" 
 }
 
 /**
- * The services that pods may call on their own node. Such a packet keeps the pod's address and never leaves the node,
- * so only the host firewall filters it. A packet to another node has the address of the pod's own node, so the rows of
- * the port matrix apply.
+ * The services that the host firewall opens to pods on the same node. A pod's packet to its own node keeps the pod's
+ * address and never leaves the node, so security groups and network ACLs don't see it. A packet to another node has the
+ * address of the pod's node, so the rows of the port matrix apply instead.
  */
 // biome-ignore format: one row per line, as a table
 export const POD_TO_OWN_NODE_FIREWALL_RULES: readonly PodToOwnNodeFirewallRule[] = [

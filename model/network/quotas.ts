@@ -14,7 +14,10 @@ const SECURITY_GROUP_RULE_QUOTA = 60;
 /** The quota of static routes in a route table. This is the lowest default that AWS has had. */
 const ROUTE_QUOTA = 50;
 
-/** Reports every quota of network ACLs, security groups and route tables that the plan exceeds. */
+/**
+ * Reports the quotas that the plan exceeds: entries of network ACLs, egress rules of security groups, and routes of
+ * route tables.
+ */
 export function findNetworkQuotaProblems(
   config: StackConfig,
   network: NetworkPlan,

@@ -43,8 +43,9 @@ export function planAclsRequestedFromVpcOwner(
 }
 
 /**
- * Returns the flows, with those to the VPC owner's interface endpoints directed at the endpoints tier if the endpoints
- * are in it. The port matrix has these endpoints only as addresses, but that tier's ACL must allow their traffic too.
+ * Returns the flows, adjusted for an existing VPC whose owner has interface endpoints in the `endpoints` tier. The port
+ * matrix knows these endpoints only as outside addresses. Their flows are given that tier as their target, so that its
+ * network ACL allows the traffic too.
  */
 function addEndpointsTierFlows(config: StackConfig, flows: readonly NetworkFlow[]): readonly NetworkFlow[] {
   const tier = listTierCidrs(config, "endpoints");
@@ -70,9 +71,14 @@ function isCompact({ cidr, cidrs }: SubnetTierPlan): boolean {
 }
 
 /**
- * Converts openings into ACL entries, and widens the peers only as far as the quota requires. It first tries compact
- * tiers and single subnets, then the block around each tier, then the block around all tiers, and finally entire
- * private ranges. Security groups and host firewalls stay exact.
+ * Converts openings into ACL entries, and widens the peers' CIDR blocks step by step until the entries fit AWS' quota:
+ *
+ * - the block around a tier whose subnets fill most of that block, and otherwise each subnet
+ * - the block around each tier
+ * - the block around all tiers
+ * - entire private ranges, and 0.0.0.0/0 for public addresses
+ *
+ * Security groups and host firewalls aren't widened.
  */
 function fitQuota(
   openings: readonly AclAllowedTraffic[],

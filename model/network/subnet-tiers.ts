@@ -21,7 +21,10 @@ export function toSubnetKey({ segment, zoneKey }: Pick<SubnetPlan, "segment" | "
 /** A tier of the VPC, with its address blocks and its subnet in each zone. */
 export interface SubnetTierPlan {
   readonly name: SubnetTier;
-  /** The one CIDR block that contains the tier's subnets in every zone, present and future. */
+  /**
+   * The CIDR block that contains all of the tier's subnets. In a VPC that Palisade creates, it also has room for zones
+   * that are added later.
+   */
   readonly cidr: string;
   /**
    * The blocks that address-based filters allow for this tier. That is `cidr`, or in an existing VPC each subnet's own
@@ -32,9 +35,10 @@ export interface SubnetTierPlan {
 }
 
 /**
- * The subnets that are reserved for the `reconcile` Lambda function, so that a host firewall can tell it from the
- * bastion and the VPN. They are part of the management tier, and share its route tables and network ACL. Running nodes
- * allow that entire tier, so the Lambda function also reaches nodes of earlier releases from these subnets.
+ * The subnets that are reserved for the `reconcile` Lambda function, so that a host firewall can tell the function from
+ * the bastion and the VPN by its address. They are part of the management tier, and share its route tables and network
+ * ACL. The firewall of a configured node allows that entire tier, so the function also reaches nodes that earlier
+ * releases of Palisade configured.
  */
 export interface ReconcileLambdaSubnetsPlan {
   /** The CIDR blocks that contain the provisioning subnets of every zone, present and future. */

@@ -68,8 +68,8 @@ export function listZonesWithRequiredTiers(subnets: readonly ProposedSubnet[]): 
 }
 
 /**
- * The candidate CIDR blocks for pods and services, in order of preference. The first ones are outside the blocks that
- * companies use most. A /16 is enough for 256 nodes, and a /20 for 4,094 Services.
+ * The candidate CIDR blocks for pods and services, in order of preference. The first candidates avoid the private
+ * ranges that companies use most. A /16 is enough for 256 nodes, and a /20 for 4,094 Services.
  */
 const POD_AND_SERVICE_CIDR_CANDIDATES = {
   podCidr: ["100.96.0.0/16", "10.244.0.0/16", "172.28.0.0/16", "192.168.0.0/17"],

@@ -53,9 +53,9 @@ export async function connectToDeployedEnvironment(
 }
 
 /**
- * Returns a `reach` function that finds the endpoint for a node's port, and a `close` function that ends its tunnels.
- * If no route works, `reach` returns the node's own address instead of rejecting, so that the node counts as not
- * answering, because it may be the node that is down. Each distinct reason is logged at most once.
+ * Returns a `reach` function that finds the endpoint for a node's port, and a `close` function that ends the tunnels
+ * that `reach` opened. If no route works, the node itself may be down. So `reach` doesn't reject, but returns the
+ * node's own address, where the caller finds that the node doesn't answer. Each distinct reason is logged at most once.
  */
 export function connectToNodes(
   loaded: Pick<RunningEnvironment, "config" | "plan">,
@@ -63,8 +63,8 @@ export function connectToNodes(
 ): { readonly reach: EndpointResolver; close(): Promise<void> } {
   const connector = createNodeConnector(loaded);
   const loggedMessages = new Set<string>();
-  // A failure is not logged for an address that was reached before, because `revoke` and `rebuild` restart the nodes'
-  // APIs.
+  // The addresses that were reached before. A later failure to reach one of them isn't logged, because it is expected
+  // while `revoke` and `rebuild` restart the nodes' APIs.
   const reached = new Set<string>();
   const reach = async (host: string, port: number) => {
     const address = `${host}:${port}`;

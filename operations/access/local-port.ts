@@ -11,7 +11,10 @@ import { findApiRoute, type KubernetesApiRoute } from "./routes";
 
 const OPEN_TIMEOUT_MILLISECONDS = 18_000;
 
-/** Starts the background relay process that listens on the local port, and writes to its log. */
+/**
+ * Starts the background relay process that forwards the local port to the Kubernetes API, and writes messages to the
+ * relay's log.
+ */
 export interface RelayLauncher {
   /** The ID of the process that uses the API. The relay stays open for as long as this process runs. */
   readonly caller: number;

@@ -13,8 +13,8 @@ import { ClusterAccessLookups } from "./aws-lookups";
 import { openLocalApiPort, type RelayLauncher } from "./local-port";
 
 /**
- * The lifetime of the client certificate. It is longer than any run, because client-go closes every connection when it
- * gets a new certificate.
+ * The lifetime of the administrator's client certificate. It is long enough that no command has to renew it, because
+ * client-go closes every connection when it gets a new certificate.
  */
 const CERTIFICATE_HOURS = 12;
 const OWNERSHIP_POLICY_PATH =
@@ -49,11 +49,12 @@ export async function openKubernetesApiAsAdmin(
 }
 
 /**
- * Signs an administrator's client certificate for the operators' group, whose RBAC binding `revoke` can remove.
+ * Signs an administrator's client certificate for the Kubernetes API. It normally names the operators' group, so that
+ * the `revoke` command can invalidate it by removing that group's RBAC binding.
  *
- * If the API's answer shows that RBAC or the admission policy doesn't know that group yet, the certificate is signed
- * for system:masters instead, which can't be revoked. The `pulumi up` that creates, upgrades or repairs those objects
- * needs that fallback.
+ * If a test request shows that RBAC or Palisade's admission policy doesn't know that group yet, the certificate names
+ * system:masters instead, which can't be revoked. `pulumi up` needs this fallback to create, upgrade or repair the
+ * binding and the policy.
  */
 export async function signOperatorCertificate(
   bundle: SecretsBundle,

@@ -32,7 +32,8 @@ export async function requireApiAccessMethod(
       `this machine will not reach the Kubernetes API, which it needs to install the add-ons; ${fix}`,
     );
   }
-  // The other access methods are only printed, because they can't be tested before the network exists.
+  // Access from the Client VPN or from an allowed network isn't checked, because it can't be tested before the VPC
+  // exists. The user only gets a notice about it.
   if (otherMethods.length > 0) {
     const methods = [...otherMethods, ...(hasBastion ? [install] : [])].join(", or ");
     notify(`This machine must reach the Kubernetes API to install the add-ons: ${methods}.`);

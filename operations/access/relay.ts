@@ -38,8 +38,8 @@ const CALLER_COMMAND = "caller ";
 const END_COMMAND = "end";
 
 /**
- * Registers a process that calls the API through the relay, so that the relay runs until that process has ended. This
- * is necessary because client-go asks for a credential once and then reconnects for hours.
+ * Registers a process that calls the API through the relay, so that the relay runs until that process has ended. The
+ * relay is started when client-go asks for a credential, but client-go asks only once, and then reconnects for hours.
  */
 export function keepRelayOpenForProcess(port: number, pid: number): Promise<void> {
   return sendRelayCommand(port, `${CALLER_COMMAND}${pid}`);

@@ -44,7 +44,9 @@ const OPENING_MILLISECONDS = 15_000;
 const HEAD_START_MILLISECONDS = 3_000;
 const ENDING_MILLISECONDS = 3_000;
 
-/** A Session Manager port forwarding session through a bastion, which runs as a child process of the AWS CLI. */
+/**
+ * A Session Manager port forwarding session through a bastion. An `aws ssm start-session` child process keeps it open.
+ */
 export class BastionTunnel {
   /** The local end of the tunnel, on this machine. */
   readonly localEndpoint: TcpEndpoint;

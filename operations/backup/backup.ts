@@ -72,8 +72,8 @@ export async function saveBackup(context: BackupContext, now: Date): Promise<Sav
   await store.write(backup, "signature", JSON.stringify({ signer, signature }));
   await store.write(backup, "manifest", text);
   log({ step: "manifest", what: "done", ...backup, bytes, signer });
-  // The backup is already stored at this point. Failing raises the backup alarm, so that a wrong key in
-  // `backups.signers` is found before a restore depends on it.
+  // The backup is already stored, but the run fails if `backups.signers` lacks the key that signed it. The failure
+  // raises the backup alarm, so that the mistake is found before a restore rejects the backup.
   if (context.signers.length > 0 && !context.signers.includes(signer)) {
     throw new StepError(
       "manifest",
@@ -108,7 +108,8 @@ async function saveSnapshot(
       await context.store.write(backup, "snapshot", encrypted);
       return { bytes: check.bytes, sha256: check.sha256, raftIndex };
     } catch (error) {
-      // A `StepError` reports a failure of AWS, which would recur with another control plane node.
+      // A `StepError` means that an AWS call failed. The next control plane node isn't tried, because the same call
+      // would fail again.
       if (error instanceof StepError) throw error;
       context.log({ step: "snapshot", node, what: "failed", reason: describeTalosError(error) });
       reasons.push(`${node}: ${describeTalosError(error)}`);

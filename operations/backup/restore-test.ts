@@ -72,8 +72,8 @@ async function restoreNewest(context: RestoreTestContext): Promise<RestoreTestRe
   const { store, testKey, programs, scratch } = context;
   const start = Date.now();
   const all = await store.list();
-  // Backups with a future date are skipped. Such a backup is locked like any other, and would fail every test until it
-  // expires.
+  // Backups with a future date are skipped. Object Lock keeps such a backup from being deleted, so it would count as
+  // the newest, and fail every test until it expires.
   const backup = all.find(({ isWhole, taken }) => isWhole && taken.getTime() <= start);
   if (backup === undefined)
     throw new StepError("restore", undefined, `${store.bucket} has no complete backup`, NEW_BACKUP_ADVICE);

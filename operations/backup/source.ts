@@ -24,7 +24,7 @@ export interface BackupBucketOptions {
   readonly secondAccount?: true;
   /** The AWS profile with which the bucket is read. */
   readonly profile?: string;
-  /** A signer that is trusted in place of those in `backups.signers`. */
+  /** The public key whose backup signatures are trusted, in place of the keys in `backups.signers`. */
   readonly signer?: string;
 }
 
@@ -47,7 +47,7 @@ export interface BackupCatalog {
   readonly warnings: readonly string[];
 }
 
-/** An authenticated backup, with its store and the identity that is used to decrypt it. */
+/** A backup whose manifest was accepted as authentic, with its store and the age identity that decrypts it. */
 export interface AuthenticatedBackup {
   readonly store: BackupStore;
   readonly backup: Backup;

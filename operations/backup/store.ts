@@ -52,7 +52,10 @@ interface StoredFile {
 export interface Backup extends BackupName {
   /** The time at which the backup was taken, according to its ID. */
   readonly taken: Date;
-  /** The time at which S3 stored the last of the snapshot, secrets bundle and manifest. Replication keeps this time. */
+  /**
+   * The time at which S3 stored the newest of the backup's snapshot, secrets bundle and manifest. A replica in another
+   * bucket has the same time.
+   */
   readonly stored: Date;
   readonly files: { readonly [Name in BackupFile]?: StoredFile | undefined };
   /** The size of the encrypted snapshot. */
@@ -94,8 +97,8 @@ export type RestoreTestRecord = z.infer<typeof testRecordSchema>;
 const SMALL_FILE_BYTES = 2 ** 20;
 
 /**
- * The part size of multipart uploads. With four parts in flight, an upload uses about 50 MiB of memory, and S3's
- * maximum of 10,000 parts is ten times etcd's size limit.
+ * The part size of multipart uploads. With four parts in flight, an upload uses about 50 MiB of memory. At this size,
+ * S3's maximum of 10,000 parts allows a file ten times as large as etcd's size limit.
  */
 const PART_BYTES = 8 * 1024 * 1024;
 /** The number of bytes to read for a file's age header, which takes less than 2 KiB for each recipient. */
@@ -118,8 +121,9 @@ export class BackupStore {
   }
 
   /**
-   * Lists the backups, newest first. Each file is written only once, so the first version of each S3 object is used,
-   * and overwrites and delete markers are ignored.
+   * Lists the backups, newest first. Palisade writes each file only once, so the first version of each S3 object is
+   * used, and overwrites and delete markers are ignored. If the caller may not list versions, the current objects are
+   * used.
    */
   async list(generation?: BackupGeneration): Promise<readonly Backup[]> {
     const files = new Map<string, StoredFile>();
@@ -190,8 +194,8 @@ export class BackupStore {
   }
 
   /**
-   * Streams one file of a backup, and resumes after a broken connection. A rebuild reads the snapshot only as fast as
-   * it uploads it to a node, which can take half an hour.
+   * Streams one file of a backup, and resumes after a broken connection. Resuming is needed because a rebuild reads the
+   * snapshot only as fast as it uploads it to a node, which can take half an hour.
    */
   async *read(backup: BackupName & Partial<Backup>, file: BackupFile): ByteStream {
     const object = {

@@ -9,26 +9,35 @@ import { type Backup, type BackupManifest, type BackupStore, backupManifestSchem
 export interface BackupTrustCriteria {
   readonly environment: string;
   readonly signers: readonly string[];
-  /** Whether the user named the signers. If not, the signer is taken from the bucket's oldest signature. */
+  /**
+   * Whether the user named the trusted signers, in the stack file or with `--signer`. If not, the signer of the oldest
+   * signature in the bucket is trusted.
+   */
   readonly isPinned: boolean;
-  /** Unsigned backups are accepted only if S3 stored them before this time, in milliseconds since the epoch. */
+  /**
+   * The time before which S3 must have stored an unsigned backup for it to be accepted, in milliseconds since the
+   * epoch. It doesn't apply to a backup that the user asks for by its ID.
+   */
   readonly unsignedBefore: number;
 }
 
 /** Reports that a backup fails the authenticity checks. */
 export class UntrustedBackupError extends DamagedError {}
 /**
- * Reports that a backup has a valid signature from another key than the bucket's first signer. No signer is configured,
- * so it is unknown which key is the cluster's.
+ * Reports that a backup has a valid signature, but from a different key than the oldest signature in the bucket. The
+ * user has configured no signer, so Palisade can't tell which of the two keys is the cluster's.
  */
 export class BackupSignerMismatchError extends UntrustedBackupError {}
 
-/** The tolerated clock difference. S3 rejects requests from a client whose clock is further off. */
+/**
+ * How far a backup's own time may be ahead of the time at which S3 stored it. S3 rejects requests from a client whose
+ * clock is off by more than this.
+ */
 const CLOCK_SKEW_MS = 15 * 60_000;
 
 /**
- * Determines which signers are trusted. If the user has named none, the signer of the bucket's oldest signature is
- * trusted, because a writer cannot choose the time that S3 records.
+ * Determines whose backup signatures are trusted. If the user has named no signers, the signer of the oldest signature
+ * in the bucket is trusted, because S3 sets an object's time, so a later writer can't backdate a signature.
  */
 export async function determineTrustedSigners(
   store: BackupStore,
@@ -74,8 +83,8 @@ export async function authenticateBackup(
     );
   }
   if (manifest.id !== id) throw new UntrustedBackupError(`it is a copy of ${manifest.id} under another ID`);
-  // The signature does not identify the environment, because two environments have the same key after the loss of a
-  // region.
+  // The manifest's environment is checked too, because a valid signature doesn't prove it: after the loss of a region,
+  // two environments have the same signing key.
   if (manifest.environment !== trust.environment && !isNamed) {
     throw new UntrustedBackupError(`it is from the environment ${manifest.environment}`);
   }
@@ -121,8 +130,8 @@ export function isBackupAccepted({ signature }: SignatureCheckedBackup): boolean
 }
 
 /**
- * Authenticates backups in batches of `count`, newest first, until one is accepted. Returns all backups, including the
- * older ones that were not checked. Checking a backup takes two S3 requests.
+ * Authenticates backups in batches of `count`, newest first, until one is accepted. It stops there, because each check
+ * takes up to two S3 requests. Returns all backups, including those that were not checked.
  */
 export async function checkBackupSignatures(
   store: BackupStore,

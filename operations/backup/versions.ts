@@ -13,8 +13,9 @@ import { TALOS_PORT, TalosClient } from "../talos/client";
 const schedulerSpecSchema = z.object({ image: z.string() });
 
 /**
- * Returns the oldest running version of Talos and of Kubernetes, to which an upgrade can be reverted. If no node
- * answers, it returns `planned`, because the backup matters more than the versions in its manifest.
+ * Returns the oldest Talos version and the oldest Kubernetes version that the nodes run, because an unfinished upgrade
+ * can be reverted to those. If no node answers, it returns `planned`, because taking the backup matters more than exact
+ * versions in its manifest.
  */
 export async function readRunningVersions(
   addresses: readonly string[],
@@ -47,8 +48,8 @@ export async function readRunningVersions(
 }
 
 /**
- * Returns the Talos and Kubernetes versions of one node. The Kubernetes version comes from the scheduler's image, which
- * has the API server's version, and which os:reader can read even while etcd has no quorum.
+ * Returns the Talos and Kubernetes versions of one node. The Kubernetes version is read from the scheduler's image tag,
+ * because it equals the API server's version, and the role os:reader can read it even while etcd has no quorum.
  */
 async function readVersions(client: TalosClient): Promise<ClusterVersions> {
   const [talos, spec] = await Promise.all([

@@ -19,7 +19,8 @@ export interface DailyCheckOptions extends Omit<ClusterInspectionOptions, "clien
 
 /**
  * Runs the daily certificate check, and rejects if it finds any problem, which raises the Lambda function's alarm. The
- * check signs its own client certificate, so it also shows every day that the issuer works.
+ * check gets its client certificate from the same signer as users do, so it also tests daily that certificates can be
+ * issued.
  */
 export async function runDailyCertificateCheck({
   fingerprints,

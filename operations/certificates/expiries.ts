@@ -9,8 +9,9 @@ import { findKubernetesObject, type KubernetesApiConnection } from "../kubernete
 
 const DAY_MILLISECONDS = 86_400_000;
 /**
- * The number of days before a CA expires at which the health check reports it. The daily check already warns a year
- * ahead, and a health alarm that fired for so long would hide an expiring gateway certificate.
+ * The number of days before a CA expires at which the health check reports it. The period is short, because an alarm
+ * that fired for a year would hide an expiring gateway certificate, and the daily certificate check already warns a
+ * year ahead.
  */
 const CA_ALARM_DAYS = 30;
 const GATEWAY_SECRETS_PATH = "/api/v1/namespaces/gateway/secrets";

@@ -50,14 +50,15 @@ interface InspectedNode {
 const NEW_INSTANCE_MILLISECONDS = 10 * 60_000;
 const NODES_AT_ONCE = 5;
 /**
- * The minimum number of days before a CA expires at which the check warns. The period is long because a new CA replaces
- * every node, which a team needs time to plan.
+ * The check warns at least this many days before a CA expires. The period is long, because changing a CA replaces every
+ * node, which a team needs time to plan.
  */
 const CA_WARNING_DAYS = 365;
 
 /**
- * Checks the expiry of the CAs and the states of the instances, and then the certificates, clock and etcd member of
- * each running node that isn't isolated. Returns passed checks as well as failed ones.
+ * Checks the expiry of the CAs and the states of the instances. On each running node that isn't isolated, it then
+ * checks the certificates and the clock, and on control plane nodes also etcd. Returns passed checks as well as failed
+ * ones.
  */
 export async function inspectClusterCertificates(
   options: ClusterInspectionOptions,

@@ -36,8 +36,8 @@ const requestSchema = z.strictObject({
   /** The caller's P-256 public key, whose 91 bytes are 124 characters in base64. */
   publicKey: z.base64().length(124),
   /**
-   * An identity proof signed with the user's own credentials. It is needed because the caller can choose any name for a
-   * role session.
+   * An identity proof signed with the user's own AWS credentials. The proof in `session` can't identify the user,
+   * because the caller can choose any name for a role session.
    */
   person: identityProofSchema,
   /** An identity proof signed with a session of the IAM role that grants the Talos role in `role`. */
@@ -56,7 +56,10 @@ export interface IssuedCertificate {
 
 /** The settings and dependencies with which client certificates are issued. */
 export interface CertificateIssuerContext {
-  /** The common prefix of the assumed-role ARNs of the IAM roles for Talos. The Talos role's name follows it. */
+  /**
+   * The prefix that the assumed-role ARNs of the IAM roles for Talos access have in common. In each ARN, it is followed
+   * by the name of a Talos role, such as "admin".
+   */
   readonly rolePrefix: string;
   readonly signer: CertificateSigner;
   readonly authorities: ClusterCaPublicData;
@@ -134,9 +137,9 @@ async function signForTalos(
 /**
  * Signs a Kubernetes client certificate with the cluster's Kubernetes CA.
  *
- * The secrets bundle is read for each request, so that the CA and the group are current right after `revoke` and in
- * every stage of a key rotation. Reading the bundle gives the Lambda function no new power, because it can sign an
- * os:admin certificate, which can read the same keys.
+ * The secrets bundle is read for each request, so that the CA and the certificate's RBAC group are current right after
+ * `revoke` and in every stage of a key rotation. This access gives the Lambda function no new power: it can already
+ * sign an os:admin certificate for Talos, which can read the same keys.
  */
 async function signForKubernetes(
   userArn: string,

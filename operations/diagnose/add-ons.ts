@@ -74,8 +74,9 @@ async function listAbsentAddOns({ plan }: DiagnosisContext, api: KubernetesApiCo
 }
 
 /**
- * Explains why a workload isn't ready, with the events and the log of its worst pod. `isIncomplete` means that some
- * add-on isn't installed yet, so a late pod may only be waiting for that add-on.
+ * Explains why a workload isn't ready, with the events and the log of one unready pod, preferably a failing one.
+ * `isIncomplete` means that some add-on isn't installed yet. A slow pod then doesn't count as failed, because it may
+ * only be waiting for that add-on.
  */
 async function explainWorkload(
   context: DiagnosisContext,
@@ -97,8 +98,8 @@ async function explainWorkload(
   const worst = explained.find(({ isBroken }) => isBroken) ?? explained[0];
   if (worst === undefined) {
     const next = `Run kubectl -n ${namespace} describe ${kind.toLowerCase()} ${name}.`;
-    // No pod explains the problem, so the FailedCreate events are read. A controller that may not create its pods
-    // reports that on its own object, or on its ReplicaSet.
+    // No existing pod explains the problem, so the FailedCreate events are read. They show whether the workload's
+    // controller was not allowed to create its pods.
     const events = await readEvents(api, base, "reason=FailedCreate");
     const isRejected = pods.length < workload.desired && events.lines.length > 0;
     return {

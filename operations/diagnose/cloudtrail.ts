@@ -27,8 +27,8 @@ interface TrailEvent {
 
 const WRITE_EVENTS: LookupAttribute = { AttributeKey: "ReadOnly", AttributeValue: "false" };
 /**
- * Selects KMS events. They need their own lookup, because AWS services use keys with the caller's permissions, in
- * events that count as read-only.
+ * The CloudTrail lookup attribute that selects KMS events. AWS services use KMS keys with the caller's permissions, but
+ * those events count as read-only, so the lookup of write events misses them.
  */
 const KMS_EVENTS: LookupAttribute = { AttributeKey: "EventSource", AttributeValue: "kms.amazonaws.com" };
 
@@ -38,8 +38,8 @@ const KMS_EVENTS: LookupAttribute = { AttributeKey: "EventSource", AttributeValu
  */
 export async function diagnoseCloudTrailErrors(context: DiagnosisContext): Promise<DiagnosisFindings> {
   const { config, plan } = context;
-  // A denial by a service control policy is ignored, because Control Tower's Region deny can forbid the region that has
-  // the global events.
+  // A lookup that a service control policy denies is skipped, because Control Tower's Region deny can forbid the region
+  // in which CloudTrail records the events of global services.
   const ignoreScp = (error: unknown) =>
     isAwsErrorOfKind(error, "denied") && error.isDeniedByScp ? [] : Promise.reject(error);
   const events = await Promise.all([

@@ -25,7 +25,10 @@ const STARTING_MINUTES = 5;
  */
 const STATUS_TIMEOUT_SECONDS = 40;
 
-/** The error output of the reconcile Lambda function, if the function failed or Lambda couldn't start it. */
+/**
+ * The result of a status request if the reconcile Lambda function failed or Lambda couldn't start it. `failure` is the
+ * error output.
+ */
 export interface ClusterStatusFailure {
   readonly failure: string;
 }

@@ -59,8 +59,9 @@ export async function diagnoseEnvironment(
 }
 
 /**
- * Moves warnings about account limits to the front and marks them as pending, if some resource is still pending. While
- * the AWS provider retries a call, only CloudTrail shows the limit that keeps the resource from being created.
+ * Moves the warnings about account limits to the front and marks them as pending, if some resource is still pending. A
+ * limit is then the likely cause: while the AWS provider retries a call, only CloudTrail's warning shows the limit that
+ * blocks it.
  */
 function promoteLimits(results: readonly DiagnosisCheckResult[]): readonly DiagnosisCheckResult[] {
   if (!results.some(({ check, status }) => check !== "state" && status === "pending")) return results;
@@ -70,8 +71,8 @@ function promoteLimits(results: readonly DiagnosisCheckResult[]): readonly Diagn
 }
 
 /**
- * Appends the recovery advice to the first problem's next step if the state check didn't pass. Most fixes end with
- * `up`, which is safe only with a complete state.
+ * Adds the advice to run `recover` to the first problem, if the check of Pulumi's state didn't pass. Most fixes end
+ * with `up`, which is safe only if the state lists every existing resource.
  */
 function addRecoveryAdvice(
   environment: string,

@@ -17,7 +17,8 @@ import {
 import { explainKnownAwsError } from "./known-errors";
 
 /**
- * Checks that the VPC exists, and that its NAT gateways, VPC endpoints and transit gateway attachment are available.
+ * Checks that the VPC exists, and that its NAT gateways, VPC endpoints and transit gateway attachment are available. An
+ * existing VPC that Palisade didn't create is not checked, and gets the status "unknown".
  */
 export async function diagnoseNetwork({
   ec2,

@@ -1,5 +1,5 @@
 /**
- * Checks the parts that can fail silently after a successful deployment: the OIDC issuer, notifications, metrics and
+ * Checks what can fail silently after a successful deployment: the OIDC issuer, notifications, health alarms and node
  * logs.
  */
 import { CloudWatch } from "@aws-sdk/client-cloudwatch";
@@ -47,8 +47,8 @@ export async function diagnoseOidcIssuer({ config, plan }: DiagnosisContext): Pr
 }
 
 /**
- * Checks that the alarm topic has confirmed subscriptions, and warns if security group changes raised alarms or failed
- * to reach the topic within the last day.
+ * Checks that the alarm topic has confirmed subscriptions. It also warns if the EventBridge rule for security group
+ * changes was triggered within the last day, or failed to deliver an event to the topic.
  */
 export async function diagnoseNotifications({ config, plan, now }: DiagnosisContext): Promise<DiagnosisFindings> {
   if (plan.disabledParts.includes("alarm-topic")) return [];

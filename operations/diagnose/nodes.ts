@@ -26,8 +26,8 @@ import {
 } from "./finding";
 
 /**
- * The maximum number of unready nodes whose console output is read. The nodes of one cluster usually fail for the same
- * reason.
+ * The maximum number of unready nodes whose console output is read. A few are enough, because the nodes of one cluster
+ * usually fail for the same reason.
  */
 const MAX_CONSOLES = 3;
 
@@ -64,9 +64,9 @@ export async function diagnoseControlPlane(context: DiagnosisContext): Promise<D
       }
       if (node.state === "voting" && node.apiDown !== true) return [];
       if (node.isolated) return { status: "warn", summary: `${name} is isolated` };
-      // A node that the Lambda function reports as stuck doesn't count as starting. The function runs a little after
-      // this check starts, and so may already count a node as stuck. The node is still explained here, because the
-      // function's message lacks the console output.
+      // A new node doesn't count as starting if the reconcile Lambda function already reports it as stuck, which can
+      // happen because the function reads the clock a little later than this check. The node is still explained here,
+      // because the function's own message lacks the console output.
       const isStarting = context.isStarting(instance.LaunchTime) && status.problem?.node !== node.identity;
       const find = (reading: ConsoleAnalysis): JoinObstacle => findObstacle(context, node, instance, reading);
       return await explainNode(context, name, instance, find, isStarting);

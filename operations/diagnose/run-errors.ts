@@ -28,8 +28,8 @@ export interface FailedPulumiRun {
 /** The findings for a failed run's errors, split into likely root causes and likely symptoms. */
 export interface ExplainedRunErrors {
   /**
-   * The findings for calls that AWS rejected, and for a state that could not be saved. Any resource that is missing
-   * afterwards may be a consequence.
+   * The findings for AWS calls that were rejected, and for a failure to save Pulumi's state. They count as causes,
+   * because they may be why other resources are missing.
    */
   readonly causes: DiagnosisFindings;
   /** The findings for the remaining errors, such as a Helm timeout, which the other checks may explain. */

@@ -23,8 +23,8 @@ export async function diagnosePulumiState(environment: string, source: PulumiSta
   const [isLocked, state] = await Promise.all([source.isLocked(), source.readState()]);
   const recover = adviseStateRecovery(environment);
   if (isLocked) {
-    // A lock is only reported as pending, because a running update has pending operations too, and nothing in the
-    // bucket distinguishes it from a killed one.
+    // A locked stack is reported as pending and not as failed, because nothing in the state bucket distinguishes a
+    // running update from a killed one. Both have pending operations.
     const next = `If Pulumi still runs, here or in a pipeline, wait for it. Otherwise run pulumi cancel, and ${recover}`;
     const summary = "the stack is locked by a run that is active or was killed";
     return [{ status: "pending", summary, next, needsStateRecovery: true }];

@@ -37,8 +37,8 @@ export class SharedKubernetesConnection {
   }
 
   async close(): Promise<void> {
-    // The connection attempt is awaited first, because a session may still open after its check has timed out. The wait
-    // is bounded, because every step of the attempt has its own timeout.
+    // The connection attempt is awaited before closing, because it may still open a tunnel after the check that started
+    // it has timed out. The wait is bounded, because every step of the attempt has its own timeout.
     await Promise.allSettled([this.#connection]);
     await this.#upstream?.close();
   }
@@ -80,8 +80,8 @@ export class SharedKubernetesConnection {
         ? explainAccessDenials(context.config, [{ message }])
         : [await this.#explainSession(message)];
     }
-    // The reconcile Lambda function is asked whether the API is ready, because without an API server a working route
-    // can't be distinguished from a broken one.
+    // The reconcile Lambda function is asked whether an API server is ready. If none is, the failed connection doesn't
+    // show that this machine's route to the API is broken.
     const status = await context.readClusterStatus().catch(() => undefined);
     const isApiReady = status !== undefined && "apiReady" in status && status.apiReady;
     return [

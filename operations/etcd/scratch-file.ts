@@ -1,7 +1,7 @@
 /**
- * Provides a temporary file for random access to data that is too large for memory and too secret for a disk. The file
- * has no name and is encrypted with a key that only this process has, so even a kill leaves nothing behind. It lasts
- * until the process exits.
+ * Provides a temporary file for random access to data that is too large for memory and must not be on a disk
+ * unencrypted. The file is unlinked at once, and is encrypted with a key that only this process has, so even a killed
+ * process leaves nothing behind. The file lasts until the process exits.
  */
 import { createCipheriv, randomBytes, randomUUID } from "node:crypto";
 import { createWriteStream, fstatSync, openSync, read, unlinkSync } from "node:fs";

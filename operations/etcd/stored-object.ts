@@ -27,8 +27,8 @@ message Fields { string manager = 1; }
 
 const PROTOBUF_MAGIC = "k8s\0";
 /**
- * Matches the prefix of an encrypted etcd value, and captures the encryption provider. Clusters that were created with
- * Talos 1.2 or older use AES-CBC instead of secretbox.
+ * Matches the prefix of an encrypted etcd value, and captures the encryption provider. AES-CBC is matched as well as
+ * secretbox, because clusters that were created with Talos 1.2 or older use it.
  */
 const ENCRYPTED_PREFIX = /^k8s:enc:(secretbox|aescbc):v1:[^:]+:/;
 const NONCE_BYTES = 24;

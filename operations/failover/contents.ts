@@ -32,12 +32,13 @@ export interface FailoverObjects {
   /** The Secrets to restore. They are created before any workload, because Flux and Helm charts look for them. */
   readonly secrets: readonly KubernetesObjectIdentity[];
   /**
-   * The objects that neither Pulumi, Flux nor Argo CD will deploy again, such as those from kubectl and the Helm CLI.
+   * The objects, other than Secrets and PVCs, that the failover restores because neither Pulumi, Flux nor Argo CD will
+   * deploy them again. Examples are objects from kubectl and the Helm CLI.
    */
   readonly objects: readonly KubernetesObjectIdentity[];
   /**
-   * The names of each namespace's default-deny network policy and pod role objects. No pod should start before they
-   * exist.
+   * The objects that must exist before a restored pod starts in their namespace: the default-deny network policy, and
+   * the objects that give pods their IAM roles. Only their kinds and metadata are kept.
    */
   readonly guards: readonly KubernetesObjectIdentity[];
   /**
@@ -49,8 +50,8 @@ export interface FailoverObjects {
 const POD_KEYS = "/registry/pods/";
 const NAMESPACE_KEYS = "/registry/namespaces/";
 /**
- * Matches the etcd keys that are not read: the control plane's own records, and kinds that are never restored but can
- * fill most of etcd.
+ * Matches the etcd keys that a failover skips: Events, Leases, CRDs, the control plane's own records, and the objects
+ * in Kubernetes' system namespaces. They are never restored, and some of them can fill most of etcd.
  */
 const IGNORED_KEYS =
   /^\/registry\/(?:(?:events|leases|masterleases|ranges|apiextensions\.k8s\.io)\/|.*\/kube-(?:system|public|node-lease)\/[^/]+$)/;
@@ -61,8 +62,8 @@ const HELM_RELEASE_NAME = "meta.helm.sh/release-name";
 const ENDPOINT_GROUP = "discovery.k8s.io/";
 
 /**
- * Reads the objects that a failover restores from an etcd database. `keys` are the encryption keys for Secrets. If it
- * is undefined, the result has only the PVCs and the names of their namespaces.
+ * Reads the objects that a failover restores from an etcd database. `keys` are the encryption keys for Secrets. If
+ * `keys` is undefined, the result has only the PVCs and the names of their namespaces.
  */
 export async function readFailoverObjects(
   database: Pick<EtcdDatabase, "readValues">,
@@ -100,7 +101,10 @@ export async function readFailoverObjects(
   };
 }
 
-/** Groups the objects that no tool deploys again into Secrets, other objects, and those that can't be restored. */
+/**
+ * Selects the objects that a failover must restore itself, and groups them into Secrets, other objects, and those that
+ * can't be restored. Objects that Pulumi, Flux or Argo CD deploy again are left out, except the Secrets of Helm charts.
+ */
 function groupObjectsToRestore(
   current: readonly StoredObject[],
 ): Pick<FailoverObjects, "secrets" | "objects" | "unsupported"> {
@@ -153,8 +157,9 @@ function buildNamespaceManifest(name: string, stored: StoredObject | undefined):
 }
 
 /**
- * Checks whether an object is Palisade's default-deny network policy or belongs to a pod role. Palisade's other objects
- * can differ in the standby, which may lack a destination and its network policy, for example.
+ * Checks whether an object must exist before pods start in its namespace: Palisade's default-deny network policy, or an
+ * object that gives pods an IAM role. Palisade's other objects are not awaited, because the standby environment may not
+ * have them, such as the network policy for a destination that it lacks.
  */
 function isNamespaceGuard(object: StoredObject): boolean {
   const { name, labels = {} } = object.metadata;

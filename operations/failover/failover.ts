@@ -29,9 +29,9 @@ export interface FailoverOperations extends Pick<RunningEnvironment, "config" | 
   /** The standby's Kubernetes API. The client connects at its first request, which comes after the first deployment. */
   readonly cluster: KubernetesObjectClient;
   /**
-   * Writes the stage into the stack file, and runs `up`. Rejects with a `PulumiUpFailedError` if `up` fails. With `adopts`,
-   * Pulumi takes over declared objects that already exist. Pulumi records that setting, so the next `up` has one more
-   * change.
+   * Writes the standby stage into the stack file, and runs `up`. Rejects with a `PulumiUpFailedError` if `up` fails.
+   * With `adopts`, Pulumi takes over declared objects that already exist in the cluster. Pulumi records that setting in
+   * its state, so the next `up` without it shows one extra change.
    */
   deploy(stage: StandbyStage, options?: { readonly adopts: boolean }): Promise<void>;
   /** Copies volumes and snapshots into the standby, and returns a map from each source's ID to the ID of its copy. */
@@ -67,8 +67,8 @@ const REPORT_INTERVAL_MILLISECONDS = 30_000;
 const RUNBOOK = formatDocsPath("docs/runbooks/lost-region.md");
 
 /**
- * Checks whether an earlier failover started the workloads, but ended with something missing or not ready. Such a run
- * leaves its admission policy for PVCs in the cluster.
+ * Checks whether an earlier failover started the workloads, but ended with something missing or not ready. This is
+ * detected by the admission policy that rejects empty PVCs, which a failover deletes only when it is complete.
  */
 export async function isFailoverUnfinished(cluster: KubernetesObjectClient): Promise<boolean> {
   return (await findInterruptedRestoreRecord(cluster, PVC_GUARD_NAME)) !== undefined;
@@ -139,8 +139,8 @@ function describeRestoration(
 }
 
 /**
- * Plans the steps that copy the volumes and create the namespaces, PVCs and Secrets. Every run repeats these steps,
- * because Helm deletes a chart's PVCs and Secrets when it uninstalls a failed release.
+ * Plans the steps that copy the volumes and create the namespaces, PVCs and Secrets. A resumed failover repeats these
+ * steps, because Helm deletes a chart's PVCs and Secrets when it uninstalls a failed release.
  */
 function planVolumes(
   operations: FailoverOperations,
@@ -249,8 +249,8 @@ function planWorkloads(
       ? "List the workloads that are not ready"
       : "Wait until the workloads and the gateways are ready",
     run: async (reportFailure) => {
-      // With --no-dns, unused PVCs are no problem: in a move to a new cluster, the user creates some workloads between
-      // this run and the run that writes the DNS records.
+      // With --no-dns, the failover doesn't wait for pods to use the restored PVCs. In a move to a new cluster, the
+      // user creates some workloads only after this run, before a second run writes the DNS records.
       const mounted = dns === false ? [] : contents.mounted;
       const unready = await awaitReadiness(operations, mounted, ignoreUnready ? 0 : READY_TIMEOUT_MINUTES);
       for (const problem of unready) reportFailure(problem);
@@ -258,7 +258,8 @@ function planWorkloads(
       for (const object of [...claims, ...contents.secrets, ...contents.objects]) await cluster.linkOwners(object);
       if (isComplete && unready.length === 0) return await deleteEmptyPvcDenyPolicy(cluster, PVC_GUARD_NAME);
       if (!ignoreUnready) throw new ExpectedError(describeStop("the cluster does not serve yet"));
-      // The PVC guard is left in place, because it may be what keeps a workload from starting on an empty volume.
+      // The admission policy that rejects new PVCs is left in place, because it may be all that keeps an unready
+      // workload from starting on an empty volume.
       notes.unshift(
         "NEW PVCS ARE STILL REJECTED. Fix what FAILED, and run the same command again. To do without the rest, run:",
         `  ${formatCliCommand("shell", config.environment)} -- kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy ${PVC_GUARD_NAME}`,
@@ -300,7 +301,8 @@ function planDns({ deploy, config }: FailoverOperations): ProcedureStep {
   const names = [...owned, ...shared];
   return {
     text: names.length === 0 ? "Mark the environment as active" : `Write the DNS records of ${abbreviateList(names)}`,
-    // The DNS records depend on no workload, so Pulumi writes them even if a workload then fails the run.
+    // After a failure, the DNS records may exist anyway: they depend on no workload, so Pulumi writes them even if a
+    // workload fails the run.
     run: () =>
       deploy("active").catch((error: unknown) => {
         throw new ExpectedError(`${formatErrorMessage(error)}; its output shows whether the records were written`);

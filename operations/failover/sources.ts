@@ -75,8 +75,8 @@ export async function chooseFailoverPvcSources(
 }
 
 /**
- * Lists the primary's volumes and snapshots, and those without its tags that the user or the PVCs of a foreign cluster
- * name by ID.
+ * Lists the volumes and snapshots that PVCs can be restored from: those of the primary environment, and those that the
+ * user names by ID. If no primary environment is given, the PVCs' volumes are looked up by their IDs instead.
  */
 async function listSources(
   config: StackConfig,

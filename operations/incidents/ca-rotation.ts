@@ -23,9 +23,9 @@ interface MachineCaSettings {
 }
 
 /**
- * Returns the machine configuration at the given stage of the rotation. A configuration that has reached or passed the
- * stage is returned unchanged. `role` must not come from the node, because a worker could claim to be a control plane
- * node and get the CA's key.
+ * Returns the machine configuration at the given stage of the CA rotation. A configuration that has reached or passed
+ * the stage is returned unchanged. The caller must not ask the node for `role`, because a worker could claim to be a
+ * control plane node and get the CA's key.
  */
 export function applyCaRotationStage(
   text: string,

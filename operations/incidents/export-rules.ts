@@ -41,8 +41,8 @@ export const UNSUPPORTED_KIND_REASON = "This kind is not exported";
  */
 const CUSTOM_GROUP = /^(?:(?:gateway\.networking|autoscaling)\.k8s\.io|[^/]+\.[^/]+(?<!\.k8s\.io))\//;
 /**
- * Matches kinds that may be cluster-scoped. kubectl ignores their namespace, and would create them for the entire
- * cluster.
+ * Matches the kinds that may be cluster-scoped. They are not exported, because kubectl would ignore their namespace and
+ * create them for the entire cluster.
  */
 const CLUSTER_SCOPED_KINDS = /^(?:Cluster\w+|CiliumClusterwide\w+|GatewayClass|PersistentVolume)$/;
 /**
@@ -52,8 +52,8 @@ const CLUSTER_SCOPED_KINDS = /^(?:Cluster\w+|CiliumClusterwide\w+|GatewayClass|P
 const PERMISSION_GRANTING_KINDS =
   /^(?:rbac\.authorization\.k8s\.io\/|\S+\.fluxcd\.io\/|argoproj\.io\/\S+ App|\S+ ReferenceGrant$)/;
 /**
- * Matches the field managers of tools that deploy from their own source: Pulumi, Flux and Argo CD. Helm uses the name
- * of its binary as the manager, such as that of Pulumi's provider.
+ * Matches the field managers of tools that deploy from their own source: Pulumi, Flux and Argo CD. The binary name of
+ * Pulumi's Kubernetes provider is included, because Helm uses the name of the running binary as its field manager.
  */
 const DEPLOY_TOOL_MANAGERS =
   /^(?:pulumi-(?:resource-)?kubernetes|kustomize-controller$|helm-controller$|argocd-controller$)/;
@@ -113,8 +113,8 @@ export function findOmissionReason(
  */
 function explainDanger(object: KubernetesManifest): string | undefined {
   const { kind } = object;
-  // Some operators have namespaced kinds with such names. They are omitted too, because a snapshot cannot prove a
-  // kind's scope.
+  // A kind with a name such as Cluster... is omitted even if it is an operator's namespaced kind, because a snapshot
+  // cannot prove a kind's scope.
   if (CLUSTER_SCOPED_KINDS.test(kind)) return "Its kind may be cluster-scoped";
   if (kind.endsWith("List") || Object.keys(object).some((key) => key.toLowerCase() === "items"))
     return "kubectl would apply its items as objects of their own";
@@ -192,8 +192,8 @@ function prepareNestedFields(spec: JsonObject, notes: string[]): void {
 }
 
 /**
- * Checks whether an object grants permissions. That includes a ConfigMap with the label `AWS_ROLE_CONFIG_MAP_LABEL`, because an
- * admission policy gives pods the IAM role that it names.
+ * Checks whether an object grants permissions. This includes a ConfigMap with the label `AWS_ROLE_CONFIG_MAP_LABEL`,
+ * because an admission policy gives pods the IAM role that the ConfigMap names.
  */
 function grantsPermissions({ apiVersion, kind, metadata: { labels = {} } }: KubernetesManifest): boolean {
   return (

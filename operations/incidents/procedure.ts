@@ -11,16 +11,19 @@ export interface IncidentProcedure {
   readonly steps: readonly ProcedureStep[];
   /** The paragraphs and commands that are shown after the steps. A command begins with a space, and isn't wrapped. */
   readonly afterwards: readonly string[];
-  /** Whether the procedure must not run at the same time as `up`, because both write to the same resources. */
+  /**
+   * Whether the procedure is rejected while Pulumi has locked the stack, because it writes to the same resources as
+   * `up`. Other procedures only show a warning.
+   */
   readonly isExclusive?: true;
 }
 
-/** One step of a procedure. A step checks what is already done, so it can safely be repeated. */
+/** One step of a procedure. Steps are written so that they can safely be repeated after an interruption. */
 export interface ProcedureStep {
   readonly text: string;
   /**
-   * Runs the step. The callback reports a part of it that failed: the remaining work continues, and the command exits
-   * with 1.
+   * Runs the step. The step calls `reportFailure` for a failure that shouldn't stop it: the remaining work continues,
+   * and the command exits with 1.
    */
   readonly run: (reportFailure: (problem: string) => void) => Promise<unknown>;
   /** Whether the later steps still run if this step fails. */

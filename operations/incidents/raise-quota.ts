@@ -1,7 +1,7 @@
 /**
- * Plans the `raise-quota` command, which raises the quota of a full etcd on its running nodes. Replacing the nodes
- * would not work, because a new node needs a write to register. Deleting objects would not work either, because
- * Kubernetes needs a write to compact their history.
+ * Plans the `raise-quota` command, which raises the storage quota of a full etcd on its running nodes. A full etcd
+ * rejects writes, so the alternatives don't work: a replacement node needs a write to register, and Kubernetes needs a
+ * write to compact the history of deleted objects.
  */
 import type { DesiredControlPlaneNode } from "../../model/control-plane/cluster-target";
 import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
@@ -19,8 +19,8 @@ import { type IncidentProcedure, waitFor } from "./procedure";
 
 const GIB = 2 ** 30;
 /**
- * How much is added to the stack file's etcd quota. The restore test can still handle this much above the largest
- * planned quota.
+ * How much the `raise-quota` command adds to the stack file's etcd quota. Even on top of the largest quota that a stack
+ * file can set, the restore test can still handle a database of that size.
  */
 const HEADROOM_GIB = 0.5;
 

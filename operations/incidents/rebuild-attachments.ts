@@ -22,8 +22,8 @@ import {
 /** The finalizer that causes the external-attacher to detach the volume when its VolumeAttachment is deleted. */
 const ATTACHER_FINALIZER = "external-attacher/ebs-csi-aws-com";
 /**
- * The annotation of a VolumeAttachment that exists only to be deleted. It lets the next run finish an interrupted
- * detachment.
+ * The annotation that marks a VolumeAttachment that Palisade created only to delete it, which makes the EBS driver
+ * detach the volume. It lets the next run finish an interrupted detachment.
  */
 const DETACH_ANNOTATION = "palisade/detach";
 
@@ -149,8 +149,8 @@ export function explainVolumeInUse(
     return name !== undefined && (storage.handles.get(name) ?? volume.id) === volume.id;
   };
   if (mounts.some(isMount)) return "it is still mounted";
-  // A pod that Kubernetes doesn't know may still use the volume. The kubelet unmounts such a pod's volumes without
-  // waiting for its containers, which keep their own mounts.
+  // Any running pod that Kubernetes doesn't know counts as a user of the volume, even if no mount shows it. The kubelet
+  // unmounts the volumes of an unknown pod without waiting for its containers, which keep their own mounts.
   const known = new Set(
     storage.pods.map(({ metadata }) => metadata.annotations?.["kubernetes.io/config.mirror"] ?? metadata.uid),
   );
@@ -174,8 +174,9 @@ export async function deleteVolumeAttachment(
 
 /**
  * Causes the EBS driver to detach a volume that has no VolumeAttachment, and perhaps no PersistentVolume, by creating a
- * VolumeAttachment and deleting it. It gets the name that Kubernetes would choose (`getAttachmentName`), so nothing
- * happens if a pod has just requested the volume on that node.
+ * VolumeAttachment and deleting it. The VolumeAttachment gets the name that Kubernetes would choose
+ * (`getAttachmentName`). If a pod has just requested the volume on that node, the name is taken, and nothing is
+ * detached.
  */
 export async function detachVolume(
   api: KubernetesApiConnection,

@@ -1,6 +1,7 @@
 /**
- * Keeps cluster DNS available while a running control plane is rebuilt. While the Kubernetes API is down, nothing
- * removes a dead CoreDNS pod from its Service, and in a new cluster both CoreDNS pods can be on control plane nodes.
+ * Moves CoreDNS to the workers before a running control plane is rebuilt, so that cluster DNS stays available. In a new
+ * cluster both CoreDNS pods can be on control plane nodes, and while the Kubernetes API is down, nothing removes a dead
+ * pod from its Service.
  */
 import { getNodeInternalIp, type KubernetesApiConnection, listKubernetesNodes } from "../kubernetes/api";
 import { beginCancelableDrain, cancelDrain, drainNodeAtAddress } from "../kubernetes/drain";

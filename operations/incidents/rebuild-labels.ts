@@ -1,9 +1,9 @@
 /**
- * Restores the labels of workers that register again after a restore, because they are newer than the backup.
+ * Restores the labels of workers that joined after the backup was taken, and so must register again after a restore.
  *
- * Talos applies a node's labels when its watch of the Node reports a change. That watch continues from a revision that
- * the restored etcd has not reached, so it reports nothing. Without its labels, a worker serves no gateway, and gets no
- * pod that selects its pool.
+ * Talos doesn't do this itself. It applies a node's labels when its watch of the Node reports a change, but that watch
+ * continues from a revision that the restored etcd has not reached, so it reports nothing. Without its labels, a worker
+ * serves no gateway, and gets no pod that selects its pool.
  */
 import { ExpectedError } from "../expected-error";
 import {

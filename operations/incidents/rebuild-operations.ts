@@ -38,20 +38,20 @@ import { restartKubernetesApiClients } from "./rebuild-watchers";
 
 const UPLOAD_ATTEMPTS = 3;
 /**
- * The longest pause between checks for the static pods. It is short because each call is cheap on the open connection,
- * and the Kubernetes API is down until a check succeeds.
+ * The longest pause between checks whether Talos has rendered the static pods. It is short, because each check is cheap
+ * on the open connection, and the Kubernetes API is down until one succeeds.
  */
 const STATIC_POD_POLL_MILLISECONDS = 100;
 const PROGRESS_INTERVAL_MILLISECONDS = 30_000;
 /**
- * How long a session is reused. Its certificates are valid for 15 minutes, most of which must remain for the step that
- * gets the session.
+ * How long the steps of a rebuild reuse a `ClusterSession`. The time is short, because the session's client
+ * certificates are valid for 15 minutes, and the last step to get the session needs most of that time.
  */
 const SESSION_REUSE_MILLISECONDS = 30_000;
 
 /**
- * Adapts a deployed environment for a rebuild, so that the steps share sessions and don't depend on the bucket with the
- * marker that shows that the cluster exists.
+ * Adapts a deployed environment for a rebuild. Its steps then reuse recent sessions, and assume that etcd was
+ * bootstrapped before instead of reading that marker from S3, so that they work without the bucket.
  */
 export function adaptEnvironmentForRebuild(deployed: RunningEnvironment): RunningEnvironment {
   const dependencies = { ...deployed.dependencies, cloud: new AwsCloudForExistingCluster(deployed.target) };
@@ -136,24 +136,25 @@ async function moveDns({ session, target }: RunningEnvironment): Promise<void> {
 }
 
 /**
- * Returns a session for only one node. Nodes in maintenance mode drop this machine's packets, so each observation of
- * all nodes would wait for them.
+ * Returns a session that observes only the node at `address`. Observing all nodes would be slow, because nodes in
+ * maintenance mode drop this machine's packets, so the connections to them time out.
  */
 async function openSingleNodeSession(deployed: RunningEnvironment, address: string): Promise<ClusterSession> {
   return (await deployed.session()).narrowTo(address);
 }
 
 /**
- * Runs a rebuild step in the reconcile Lambda function, and rejects if the function can't do its part. Every
- * observation calls the function, so such a failure shows before any disk is replaced.
+ * Runs a rebuild step in the reconcile Lambda function, and returns the cluster's status. Rejects if the function can't
+ * observe the cluster, except in the step "join". A rebuild begins with the step "look", so a broken function is
+ * noticed before any disk is replaced.
  */
 async function invokeRebuildStep(
   { invoke, plan, target, dependencies }: RunningEnvironment,
   step: RebuildStep,
 ): Promise<ClusterStatus> {
   const answer = (await invoke(plan.reconcile.name, { request: "rebuild", step })) as ClusterStatus;
-  // The Lambda function of an earlier release doesn't know this request. The step then runs here, because the nodes of
-  // that release accept connections from this machine.
+  // The Lambda function of an earlier Palisade release doesn't know this request. The step then runs on this machine,
+  // which works because in that release, nodes in maintenance mode accept connections from it.
   const status = answer.problem?.step === "request" ? await runRebuildStep(step, target, dependencies) : answer;
   if (status.problem === undefined) return status;
   const { message, next } = status.problem;
@@ -186,9 +187,9 @@ export function mergeLocalAndLambdaNodeStatus(
 }
 
 /**
- * Writes the marker that shows that the cluster exists. Without it, the reconcile Lambda function would start an empty
- * etcd on the wiped nodes. A failed write is ignored if the function would not start etcd anyway, as when the bucket
- * fails for it too.
+ * Writes the S3 marker that records that etcd was bootstrapped. Without it, the reconcile Lambda function would start
+ * an empty etcd on the wiped nodes. A failed write is ignored if the function's status shows that it would not start
+ * etcd anyway, for example because it can't read the bucket either.
  */
 export async function ensureClusterExistsMarker({ session, invoke, plan }: RunningEnvironment): Promise<void> {
   await (await session()).records.recordFirstMember([]).catch(async (error: unknown) => {
@@ -199,8 +200,8 @@ export async function ensureClusterExistsMarker({ session, invoke, plan }: Runni
 
 /**
  * Configures an empty control plane node, uploads the snapshot to it, and returns its address. The upload runs on this
- * machine, because AWS must not get the identity that decrypts backups. A failed upload starts over, because Talos
- * can't resume it.
+ * machine, because the private age key that decrypts backups must not reach AWS. A failed upload starts over, because
+ * Talos can't resume it.
  */
 async function upload(
   deployed: RunningEnvironment,
@@ -278,8 +279,8 @@ async function startApiServer(session: ClusterSession, address: string): Promise
     if ((await talos.services()).some(({ id, state }) => id === "kubelet" && state === "Running"))
       await talos.restartService("kubelet");
   });
-  // The API comes up before the other members join, so that clients are served first. Each joining member copies the
-  // entire database from this node, and its old Node must be deleted.
+  // The API is awaited before the other etcd members join, so that clients are served first. A joining member copies
+  // the entire database from this node, and the API is needed to delete the member's old Node.
   await waitFor("the Kubernetes API", 0.5, () => session.readyKubernetes());
 }
 
@@ -294,8 +295,8 @@ async function joinOthers(deployed: RunningEnvironment): Promise<void> {
 
 /**
  * Deletes the Nodes whose instances are gone, restarts kubelets and the workloads that watch the API, and returns lines
- * for the user. A kubelet registers only at its start, and the backup lacks the nodes that were created later. Pods
- * keep running while their kubelet restarts.
+ * for the user. Kubelets are restarted because they register their Node only at their start, and the backup lacks the
+ * Nodes that were created after it. Pods keep running while their kubelet restarts.
  */
 async function restartClients(
   deployed: RunningEnvironment,

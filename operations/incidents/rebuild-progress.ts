@@ -13,15 +13,16 @@ const PROGRESS_TAG = "palisade:rebuild";
  */
 const VALID_MILLISECONDS = 24 * 3_600_000;
 /**
- * How long a record of the stage `wiping` means that a wipe is in progress. This is longer than a rebuild waits for new
- * disks.
+ * How long after a rebuild records the stage `wiping` the wipe counts as still in progress. This is longer than a
+ * rebuild waits for the new disks.
  */
 const WIPE_MILLISECONDS = 20 * 60_000;
 
 /**
  * The stages of a rebuild, in order:
  *
- * - `chosen`: the backup is selected, so that a later run doesn't restore the newer backup of the unwanted data
+ * - `chosen`: the backup to restore is recorded, so that a later run doesn't pick the newer backup that the rebuild
+ *   takes of the unwanted data
  * - `wiping`: the old data is saved or discarded, and may be gone from some nodes
  * - `wiped`: no node has data
  * - `started`: etcd may have been started from the backup, and may have accepted writes

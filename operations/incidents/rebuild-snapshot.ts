@@ -86,8 +86,8 @@ export async function openSnapshotFile(
     (value) => /kube-apiserver:v(\d+\.\d+\.\d+)/.exec(String(value))?.[1] ?? [],
   );
   const [newest = config.kubernetes.version] = versions.toSorted((a, b) => getMinorVersion(b) - getMinorVersion(a));
-  // The encryption keys of Secrets also identify the cluster, because a file from before a rotation or renewal has
-  // another CA certificate.
+  // A file also counts as this cluster's if its Secrets are encrypted with one of the cluster's keys, because a file
+  // from before a CA rotation or renewal has another CA certificate.
   const isFromThisCluster =
     compact(values.get(ROOT_CA_KEY)).includes(compact(kubernetesCa)) ||
     [...values.values()].some((value) => isEncryptedWithAnyKey(value, secretboxKeys));

@@ -23,7 +23,7 @@ export interface RebuildOptions {
   readonly discardUnsaved?: true;
 }
 
-/** A verified etcd snapshot that a rebuild can restore. */
+/** An etcd snapshot that a rebuild can restore. It comes from a backup, a file or a node. */
 export interface RestorableSnapshot {
   readonly id: string;
   /** The snapshot's name in messages, such as "file etcd.db". */
@@ -44,8 +44,8 @@ export interface SurvivingEtcdMember {
 }
 
 /**
- * A function that returns the newest undamaged backup, or throws a `NoBackupError`. With `id`, it considers only that
- * backup or file, and any backups that were taken after `since`.
+ * A function that returns the newest undamaged backup, or throws a `NoBackupError`. With `id`, it returns that backup
+ * or file instead. If `since` is given as well, backups that were taken after that time are also candidates.
  */
 export type BackupLoader = (id?: string, since?: Date) => Promise<RestorableSnapshot>;
 
@@ -85,8 +85,8 @@ export async function chooseRebuildSnapshot(
   { backup, from, region, secondAccount, before }: RebuildOptions,
   progress: RebuildProgress | undefined,
 ): Promise<RestorableSnapshot | undefined> {
-  // After an interrupted wipe, the recorded backup is restored. Data that is left on the nodes is unwanted, or older
-  // than that of the member that was saved.
+  // After an interrupted wipe, the backup that the interrupted run recorded is restored. Any data that is left on the
+  // nodes is either unwanted, or older than the data that the run saved.
   if (progress?.stage === "wiping" || progress?.stage === "wiped") return await load(progress.backup);
   if (backup !== undefined && backup !== SURVIVING_MEMBER_BACKUP_ID) return await load(backup);
   const restoredAt = progress?.stage === "started" ? progress.at : undefined;
@@ -112,8 +112,8 @@ export async function chooseRebuildSnapshot(
   // The newest backup is downloaded only if it is ahead of the survivor, because it would not be restored otherwise.
   const newest = described && described.raftIndex > survivor.raftIndex ? await load().catch(explain) : undefined;
   if (newest === undefined || survivor.raftIndex >= newest.raftIndex) return undefined;
-  // The survivor wins over a backup from before the last restore. A restore resets the Raft index, so a lower index
-  // doesn't prove older data.
+  // The surviving member's data is restored if the newest backup was taken before the last restore. A restore resets
+  // the Raft index, so the member's lower index doesn't mean that its data is older.
   if (restoredAt !== undefined && newest.taken !== undefined && newest.taken < restoredAt) return undefined;
   throw new ExpectedError(
     `${name}: has Raft index ${survivor.raftIndex}, and the newest backup has ${newest.raftIndex}. The node's data is newer if the cluster was restored after that backup, and older otherwise; choose with --backup ${SURVIVING_MEMBER_BACKUP_ID} or --backup ${newest.id}`,

@@ -46,8 +46,8 @@ interface RepairRound {
 
 /**
  * Moves each volume to the node of its pod, and returns a report for the user. It reports a failure if a volume stays
- * in the wrong place. A missing volume is no failure, because every volume is missing after a restore of another
- * environment's backup, which `from` names.
+ * in the wrong place. Missing volumes are only listed, because all of them are missing after a restore of another
+ * environment's backup. `from` is the name of that environment.
  */
 export async function repairVolumeAttachments(
   deployed: RunningEnvironment,
@@ -108,8 +108,9 @@ function listRestoreCommands(
 }
 
 /**
- * Repairs attachments in rounds, until no obstacle can be resolved by waiting or the time is over. A volume is done
- * once it has been seen in the right place, because in a busy cluster some volume is always moving.
+ * Repairs attachments in rounds, until only permanent obstacles remain or the time is over. A volume that was once seen
+ * in the right place is not checked again, because in a busy cluster some volume is always moving, so the loop would
+ * not end.
  */
 async function repairInRounds(
   deployed: RunningEnvironment,

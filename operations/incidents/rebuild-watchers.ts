@@ -24,14 +24,14 @@ const CILIUM_OPERATOR = `${KUBE_SYSTEM_APPS_PATH}/deployments/cilium-operator`;
  */
 const ENVOY = `${KUBE_SYSTEM_APPS_PATH}/daemonsets/cilium-envoy`;
 /**
- * The time limit for the rollout of Cilium's agents. It takes longer in a large cluster, but the other workloads can't
- * keep their stale caches until then.
+ * How long the other workloads' restarts wait for the rollout of Cilium's agents. The rollout takes longer in a large
+ * cluster, but those workloads must not keep their stale caches for that long.
  */
 const AGENT_TIMEOUT_MINUTES = 5;
 
 /**
- * Starts a rolling restart of the add-ons, and after a restore of every workload whose pods mount a service account
- * token. Returns the pods that no rollout restarts.
+ * Starts a rolling restart of the add-ons. If `isRestored` is set, it also restarts every workload whose pods mount a
+ * service account token. Returns the pods that need a restart but that no rollout replaces.
  */
 export async function restartKubernetesApiClients(
   api: KubernetesApiConnection,

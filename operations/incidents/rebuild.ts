@@ -87,16 +87,16 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
   ].toSorted((a, b) => b.raftIndex - a.raftIndex);
   const [survivor] = survivors;
   const canSave = hasQuorum || survivor !== undefined;
-  // Data that an earlier run saved doesn't excuse a node that does not answer, because etcd may have had a quorum again
-  // since.
+  // An unresponsive node stops the rebuild even if an earlier run has saved data, because etcd may have regained its
+  // quorum and accepted writes since then.
   if (!isWiped && !canSave && !options.discardUnsaved) rejectUnresponsiveNodes(observation);
   const chosen = await chooseRebuildSnapshot(operations, survivor, options, progress);
 
   const notes: string[] = [];
   let source = chosen;
   /**
-   * Returns the snapshot to restore. A survivor's data is saved first and read back from there, as a later run would do
-   * when the disk is gone.
+   * Returns the snapshot to restore. If that is a surviving member's data, it is first saved and then loaded from the
+   * saved copy, just as a resumed run would load it after the member's disk is gone.
    */
   const getSource = async (): Promise<RestorableSnapshot> => {
     source ??= await operations.load(
@@ -224,8 +224,9 @@ async function rejectChangedDatabases(
 }
 
 /**
- * Saves the data of a survivor, or else of the running etcd. It goes to the bucket if that works, and otherwise to a
- * file. Returns the ID of the backup or file.
+ * Saves the data of a surviving member, or else of the running etcd, and returns the ID of the backup or file. The data
+ * goes to the backup bucket if possible. It goes to a local file if backups are off or fail, or if the member serves no
+ * snapshot.
  */
 async function saveData(
   operations: RebuildOperations,
@@ -267,8 +268,8 @@ function discardOrThrow(operations: RebuildOperations, { discardUnsaved }: Rebui
 }
 
 /**
- * Throws if a control plane node does not answer. Such a node may have the newest data, so it counts as lost only if
- * another member's data is saved.
+ * Throws if a control plane node does not answer, because the node may have the newest data. Callers skip this check if
+ * another member's data can be saved, or with `--discard-unsaved`.
  */
 function rejectUnresponsiveNodes(observation: ControlPlaneObservation): void {
   const silent = listUsableNodes(observation).filter(({ talos }) => talos === "silent");
@@ -325,11 +326,13 @@ function planFinish(
 }
 
 /**
- * Plans the steps after etcd has started, which add what they find to `notes`. They take a backup only after a restore:
- * otherwise the data may be damaged, and the next run would choose that backup as the newest.
+ * Plans the steps that follow the start of etcd. They add their messages for the user to `notes`. A final backup is
+ * taken only if a snapshot was restored. Otherwise etcd's data may be damaged, and the next rebuild would choose its
+ * backup as the newest.
  */
 function planLastSteps(operations: RebuildOperations, isRestored: boolean, notes: string[]): readonly ProcedureStep[] {
-  // After any failure the progress record is kept, because the user will run the same command again.
+  // `isComplete` becomes false after any failure. The rebuild's progress record is then kept, so that the user can run
+  // the same command again to finish.
   let isComplete = true;
   const track =
     (reportFailure: (problem: string) => void) =>

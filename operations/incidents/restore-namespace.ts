@@ -36,8 +36,8 @@ const SKIPPED_KINDS = [
   "batch/v1 Job",
   "coordination.k8s.io/v1 Lease",
   "cilium.io/v2 CiliumEndpoint",
-  // A VolumeSnapshot's content binds only to the old UID. With a PVC as its source, a restored VolumeSnapshot would
-  // take a new snapshot under the old name.
+  // A restored VolumeSnapshot would not get its old data, because its VolumeSnapshotContent binds only to the old UID.
+  // If its source is a PVC, it would take a new snapshot under the old name.
   "snapshot.storage.k8s.io/v1 VolumeSnapshot",
 ];
 /**
@@ -45,7 +45,10 @@ const SKIPPED_KINDS = [
  * contents, such as the password of a database in a volume.
  */
 const KINDS_WITH_DATA = [`v1 ${PVC_KIND}`, "v1 Secret"];
-/** Matches the API versions whose restored objects start no pods and create no PVCs. */
+/**
+ * Matches the API versions whose objects normally start no pods and create no PVCs, so that they can be restored before
+ * the volumes.
+ */
 const PASSIVE_API_VERSIONS = /^(?:v1$|(?:policy|cilium\.io|(?:networking|rbac\.authorization)\.k8s\.io)\/)/;
 
 /** The restorable contents of one namespace in an etcd snapshot. */
@@ -157,8 +160,8 @@ export async function planNamespaceRestore(
       if (problems.length > 0) reportFailure("workloads and custom resources are not restored while PVCs are missing");
     },
   };
-  // Workloads are created only if no PVC is left to restore, because a StatefulSet or an operator would replace a
-  // missing PVC with an empty one.
+  // This step is skipped if a missing PVC can't be restored, because a StatefulSet or an operator would create an empty
+  // PVC in its place.
   const workloadStep: ProcedureStep = {
     text: `Create ${active.length} workloads and custom resources`,
     run: async (reportFailure) => {
@@ -216,8 +219,8 @@ async function createStoredObject(cluster: KubernetesObjectClient, object: Store
   const { type, content } = object.body;
   const post = async (): Promise<unknown> => {
     if (object.metadata.ownerReferences === undefined) return await cluster.send("POST", collection, content, type);
-    // Owner references are removed, because the garbage collector would delete an object whose owners have new UIDs. A
-    // dry run converts the object to JSON for that.
+    // Owner references are removed, because the garbage collector would delete an object whose owners now have other
+    // UIDs. To edit them, the stored bytes are first converted to JSON by a dry-run request.
     const json = await cluster.send<{ readonly metadata: object }>("POST", `${collection}?dryRun=All`, content, type);
     return await cluster.send("POST", collection, { ...json, metadata: { ...json.metadata, ownerReferences: [] } });
   };

@@ -25,7 +25,8 @@ import { formatNodeDisplayName, type NodeInstance, NodeInstanceManager } from ".
 import { type IncidentProcedure, waitFor } from "./procedure";
 
 /**
- * The Secrets Manager staging label of the version of the bundle's secret that has both CAs until the rotation is over.
+ * The Secrets Manager staging label that marks an unfinished CA rotation. The labelled version of the secrets bundle's
+ * secret contains the old and the new Talos CA.
  */
 const PENDING_ROTATION_LABEL = "PALISADE_ROTATION";
 /** How many workers are changed in parallel. Through the bastion, each node needs its own session. */
@@ -140,7 +141,8 @@ class Revocation {
     );
     const pendingRotation =
       pending?.SecretString === undefined ? undefined : (JSON.parse(pending.SecretString) as CaRotation);
-    // A pending rotation is not resumed if all keys have been rotated since, because it would bring a dropped CA back.
+    // The stored rotation is resumed only if the current Talos CA is its old or its new CA. Otherwise the keys have
+    // been rotated since, and resuming would bring a dropped CA back.
     if (
       pendingRotation !== undefined &&
       [pendingRotation.old.key, pendingRotation.next.key].includes(bundle.certs.os.key)
@@ -163,9 +165,9 @@ class Revocation {
   }
 
   /**
-   * Moves all nodes that are not isolated to a stage of the rotation. The stored configurations change first, so that
-   * the Lambda function always trusts the nodes. Workers change last, because they get their certificates from control
-   * plane nodes.
+   * Moves the nodes that are not isolated to a stage of the CA rotation. The machine configurations in Secrets Manager
+   * change first, so that the reconcile Lambda function always trusts the nodes. Workers change last, because they get
+   * their certificates from control plane nodes.
    */
   async advance(stage: CaRotationStage, reportFailure: (problem: string) => void): Promise<void> {
     const { target, dependencies, config } = this.#deployed;
@@ -232,9 +234,9 @@ class Revocation {
   }
 
   /**
-   * Returns a machine configuration at a stage of the rotation. The trustd token changes together with the issuer, so
-   * that the old token never gets a certificate from the new CA. Running nodes keep their old bootstrap token, because
-   * they have already joined, and a change would restart their Kubernetes components.
+   * Returns a machine configuration at a stage of the CA rotation. The trustd token changes together with the issuing
+   * CA, so that the old token never gets a certificate from the new CA. The Kubernetes bootstrap token is not changed
+   * here, because running nodes have already joined, and a change would restart their Kubernetes components.
    */
   #rotate(text: string, stage: CaRotationStage, role: "control-plane" | "worker"): string {
     const staged = applyCaRotationStage(text, this.#rotation, stage, role);

@@ -3,8 +3,8 @@
  * here changes the cluster.
  */
 import type { AddOnWorkload } from "../../model/add-ons/catalog";
-// The names come from a generated list instead of the add-ons' modules. Those modules would put the chart pins into the
-// Lambda bundle, so that a chart update would redeploy the Lambda functions.
+// The workload names are imported from a generated list instead of the add-ons' own modules. Those modules would put
+// the pinned chart versions into the Lambda bundle, and every chart update would then redeploy the Lambda functions.
 import { WORKLOAD_NAMES } from "../../model/add-ons/workload-names";
 import {
   findKubernetesObject,
@@ -63,11 +63,12 @@ export function readDesiredAndReadyPodCounts({
 }
 
 /**
- * Returns the installed add-on workloads that have fewer ready pods than desired, with the likely cause first. Rejects
- * if the API fails.
+ * Returns the installed add-on workloads that have fewer ready pods than desired. They are in the order of
+ * `WORKLOAD_NAMES`, so that the likely cause of the others comes first. Rejects if the API fails.
  *
  * `ready: 0` is an outage, while a higher number may just be a rollout or a joining node. A pod without a readiness
- * probe counts as ready only after `UNPROBED_POD_MIN_READY_SECONDS`, so after a deployment, call this until it returns nothing.
+ * probe counts as ready only after `UNPROBED_POD_MIN_READY_SECONDS`, so after a deployment, call this until it returns
+ * nothing.
  */
 export async function listUnreadyAddOns(api: KubernetesApiConnection, now: Date): Promise<readonly UnreadyWorkload[]> {
   const paths = [...new Set(WORKLOAD_NAMES.map(formatListPath))];
@@ -136,8 +137,8 @@ export async function listGatewayNames(api: KubernetesApiConnection): Promise<re
 
 /**
  * Returns a message if a gateway's Certificate isn't Ready or expires soon. Returns undefined if it is fine, or if
- * cert-manager doesn't manage it. Pulumi doesn't wait for the Certificate, because a failed order at Let's Encrypt
- * would then stop every `up`, even one that repairs a node.
+ * cert-manager doesn't manage it. This check is needed because `up` doesn't wait for the Certificate: otherwise a
+ * failed order at Let's Encrypt would stop every `up`, even one that repairs a node.
  */
 export async function findCertificateProblem(
   api: KubernetesApiConnection,

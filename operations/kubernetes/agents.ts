@@ -16,7 +16,10 @@ import {
 
 const NAME_LABEL = "app.kubernetes.io/name";
 const AGENTS = ["falco", CONTROL_PLANE_LOG_FORWARDER_ACCOUNT.name];
-/** The name of the log forwarder on worker nodes. Its pods are counted under the name log-forwarder. */
+/**
+ * The name of the log forwarder on worker nodes. The health check treats it and the control plane's log forwarder as
+ * one agent, named log-forwarder.
+ */
 const WORKER_FORWARDER = WORKER_LOG_FORWARDER_ACCOUNT.name;
 const NEW_NODE_MINUTES = 10;
 /**
@@ -25,8 +28,8 @@ const NEW_NODE_MINUTES = 10;
  */
 const NEW_POD_MINUTES = 2;
 /**
- * How long a cluster counts as new. The first `pulumi up` installs the agents long after the control plane nodes have
- * joined.
+ * How long a cluster counts as new, so that missing agents raise no alarm yet. The first `pulumi up` installs Falco and
+ * the log forwarder long after the control plane nodes have joined.
  */
 const NEW_CLUSTER_MINUTES = 60;
 

@@ -11,7 +11,10 @@ export interface KubernetesApiConnection {
   readonly server: HostAndPort;
   /** The server name that the API server's certificate must have. */
   readonly name: string;
-  /** The PEM certificate of the cluster's CA. */
+  /**
+   * The PEM certificates of the CAs that may have signed the API server's certificate. There are two during a key
+   * rotation.
+   */
   readonly authority: string;
   readonly client: CertificateAndKey;
   /** The name of a Node. If it is set, requests have the identity and the permissions of that node's kubelet. */

@@ -9,15 +9,18 @@ export interface BootstrapTokens {
   readonly controlPlane: string;
   readonly worker: string;
   /**
-   * The second set of tokens that exists during a rotation. Its tokens stay enabled, and its groups stay bound to their
-   * roles.
+   * The second set of bootstrap tokens that is valid during a key rotation. These tokens stay enabled too, and the RBAC
+   * groups that are derived from them stay bound to their roles.
    */
   readonly accepted?: Omit<BootstrapTokens, "accepted">;
 }
 
 /** Talos' group for bootstrap tokens. kube-controller-manager approves this group's CSRs for any node name. */
 export const CSR_AUTO_APPROVED_GROUP = "system:bootstrappers:nodes";
-/** The group of the workers' bootstrap token. It may create CSRs, which only the reconcile Lambda function approves. */
+/**
+ * The group of the workers' bootstrap token. It may create CSRs, but Kubernetes doesn't approve them automatically: the
+ * reconcile Lambda function checks and approves them.
+ */
 const WORKER_GROUP = "system:bootstrappers:palisade-workers";
 
 const TOKEN_TYPE = "bootstrap.kubernetes.io/token";
@@ -38,7 +41,7 @@ interface ObjectChange {
 
 /**
  * Returns the changes that would bring the bootstrap tokens and RBAC bindings up to date, without applying them. The
- * list is empty unless the cluster is new, upgraded or restored, or the tokens were rotated.
+ * list is normally empty, except in a new, upgraded or restored cluster, or after the tokens were rotated.
  */
 export async function planTokenAndBindingChanges(
   api: KubernetesApiConnection,

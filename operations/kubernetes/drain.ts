@@ -131,8 +131,8 @@ export async function forceDrainIsolatedNode(api: KubernetesApiConnection, addre
 }
 
 /**
- * Marks a node as unschedulable. Further fields for the Node's spec can override that, and `annotations` are merged
- * into the Node's.
+ * Patches a Node to be unschedulable. `specOverrides` is merged into its spec and can also uncordon it, and
+ * `annotations` is merged into its annotations.
  */
 async function cordon(
   api: KubernetesApiConnection,

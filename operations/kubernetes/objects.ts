@@ -22,12 +22,15 @@ interface LiveObject {
   readonly metadata: { readonly uid: string; readonly ownerReferences?: readonly OwnerReference[] };
 }
 
-/** The annotation that marks a restored object. Its value is "<environment>/<source>". */
+/**
+ * The annotation that marks a restored object. Its value is "<environment>/<source>", where the source is the ID of a
+ * backup, an EBS volume or an EBS snapshot.
+ */
 export const RESTORED_FROM_ANNOTATION = "palisade/restored-from";
 
 /**
- * How long a connection is reused before a new client certificate is signed. A session's certificate is valid for 15
- * minutes, and most of that time must remain for the step that gets the connection.
+ * How long a connection is reused before a new client certificate is signed. The time is short, because the certificate
+ * is valid for 15 minutes, and the last caller to get the connection needs most of that time.
  */
 const CONNECTION_REUSE_MILLISECONDS = 60_000;
 
@@ -90,8 +93,9 @@ export class KubernetesObjectClient {
       type,
       content: Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content, serializeBigInt)),
     };
-    // The request is retried while the quota's status is unknown. A ResourceQuota that is older than a CRD counts the
-    // CRD's objects only after the controller's resync, which happens every five minutes.
+    // The request is retried while Kubernetes rejects it with "status unknown for quota". After a CRD is installed, an
+    // existing ResourceQuota counts the CRD's objects only from the quota controller's next resync, which happens every
+    // five minutes.
     const { status, text } = await waitFor("Kubernetes to compute the namespace's quota", 6, async () => {
       const response = await sendKubernetesRequest(await this.connect(), method, path, body);
       const isQuotaUnknown = response.status === 403 && response.text.includes("status unknown for quota");
@@ -142,9 +146,9 @@ export class KubernetesObjectClient {
   }
 
   /**
-   * Creates an object from a backup, unless it already exists. The object keeps the references to owners that exist. No
-   * field manager owns its restored fields, because with server-side apply, Pulumi and Flux would otherwise get a
-   * conflict when they first change a restored value.
+   * Creates an object from a backup, unless it already exists. It keeps only the owner references whose owners exist.
+   * The restored fields get no field manager, because Pulumi and Flux would otherwise get a server-side apply conflict
+   * when they first change one.
    */
   async restore(object: KubernetesObjectIdentity, origin: string): Promise<void> {
     const collection = await this.requireCollection(object);
@@ -154,8 +158,8 @@ export class KubernetesObjectClient {
       ignoreApiErrorWithStatusCode(409),
     );
     if (created === undefined) return;
-    // One managedFields entry is kept, because the API server assigns all fields of an object without any entry to a
-    // manager called before-first-apply.
+    // managedFields is replaced with one minimal entry instead of being cleared. If an object has no entry, the API
+    // server assigns all its fields to a manager called before-first-apply.
     const entry = {
       manager: "palisade",
       operation: "Update",
@@ -169,8 +173,8 @@ export class KubernetesObjectClient {
   }
 
   /**
-   * Adds the references to owners that were created after a restored object, unless the object already has an owner, as
-   * when a controller has adopted it.
+   * Sets the owner references of a restored object whose owners were created after it. Does nothing if the object
+   * already has an owner, for example because a controller has adopted it.
    */
   async linkOwners(object: KubernetesObjectIdentity): Promise<void> {
     const ownerReferences = await this.#findOwners(object);

@@ -35,11 +35,11 @@ export interface CaTrustChanges {
 
 /**
  * Returns the changes that would publish all trusted CAs in the cluster, without applying them. `isRotated` means that
- * the cluster no longer has only its first certificates.
+ * the cluster's CAs have been rotated or renewed, or are being rotated.
  *
  * kube-controller-manager publishes only the issuing CA, and Talos doesn't allow another `root-ca-file`. So a
- * MutatingAdmissionPolicy puts all trusted CAs into each ConfigMap that the controller writes, including those of new
- * namespaces. Kubernetes before 1.36 has no such policy.
+ * MutatingAdmissionPolicy puts all trusted CAs into each kube-root-ca.crt ConfigMap that the controller writes,
+ * including those of new namespaces. Nothing is changed before Kubernetes 1.36, which has no MutatingAdmissionPolicies.
  */
 export async function planCaTrustChanges(
   api: KubernetesApiConnection,

@@ -14,8 +14,8 @@ const MINUTE_MILLISECONDS = 60_000;
 /** The time after which a kubelet abandons its CSR and creates another (certificateWaitTimeout in client-go). */
 const CSR_TIMEOUT_MILLISECONDS = 15 * MINUTE_MILLISECONDS;
 /**
- * A kubelet that has created no CSR for this long is either gone or has its certificate. Abandoned CSRs remain for a
- * day, and issued ones for an hour.
+ * How long after its last CSR a kubelet no longer counts as waiting, because it is either gone or has its certificate.
+ * The CSRs alone don't show that: abandoned ones remain for a day, but issued ones only for an hour.
  */
 const SILENCE_MILLISECONDS = 2 * CSR_TIMEOUT_MILLISECONDS;
 const NODE_USER_PREFIX = "system:node:";
@@ -41,8 +41,8 @@ export async function listKubeletsAwaitingCertificates(
 }
 
 /**
- * Returns one message for each kubelet that has waited more than 15 minutes for a certificate. Any CSR without a
- * certificate counts as waiting, whether it is pending, denied, or approved but never signed.
+ * Returns one message for each kubelet that has waited more than 15 minutes for a certificate and is still requesting
+ * it. Any CSR without a certificate counts as waiting, whether it is pending, denied, or approved but never signed.
  */
 export function describeOverdueCsrs(
   csrs: readonly KubeletCsr[],
@@ -63,8 +63,8 @@ export function describeOverdueCsrs(
   }
   return [...waits.values()].flatMap(({ first, last, spec: { username, signerName } }) => {
     const node = username.startsWith(NODE_USER_PREFIX) ? username.slice(NODE_USER_PREFIX.length) : undefined;
-    // A joining worker has no Node yet, so only a repeated CSR shows that its instance wasn't terminated in the
-    // meantime.
+    // A kubelet counts only if its node still exists. A joining worker has no Node yet, so it counts as existing only
+    // if it has repeated its CSR.
     const exists = node === undefined ? last - first >= CSR_TIMEOUT_MILLISECONDS : nodes.has(node);
     const isAlive = now.getTime() - last < SILENCE_MILLISECONDS && exists;
     const waited = now.getTime() - first;

@@ -1,9 +1,10 @@
 /**
  * Reads an existing VPC that Palisade doesn't own. It only calls EC2's Describe actions.
  *
- * In a VPC that is shared through RAM, a participant sees the VPC, the shared subnets, route tables and network ACLs,
- * but none of the owner's tags, and no other account's network interfaces (Amazon VPC User Guide, "Share your VPC with
- * other accounts"). Each account has its own zone names, so only zone IDs mean the same to the owner.
+ * The result is incomplete for a VPC that another account shares through AWS RAM. The caller then sees the VPC, the
+ * shared subnets, route tables and network ACLs, but none of the owner's tags, and no other account's network
+ * interfaces (Amazon VPC User Guide, "Share your VPC with other accounts"). Zone names differ between accounts, so only
+ * zone IDs mean the same to the owner.
  */
 import {
   type DhcpOptions,
@@ -46,7 +47,8 @@ export interface DescribedVpc {
 /**
  * Reads a VPC with its subnets, route tables, network ACLs and endpoints. `subnetIds` are the subnets that the caller
  * expects in it. Returns undefined if the account has no such VPC in the client's region, and no subnet of it is shared
- * with the account. Rejects with `AwsError` if a call fails. The client's own timeouts and retries apply.
+ * with the account. Rejects with `AwsError` if a call fails, but leaves out the DNS attributes, DHCP options and
+ * endpoints if reading them is denied. The client's own timeouts and retries apply.
  */
 export async function describeVpc(
   client: EC2,

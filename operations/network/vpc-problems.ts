@@ -9,7 +9,7 @@ import { ANY_CIDR } from "../../model/network/network";
 import type { Plan } from "../../model/plan";
 import { type DescribedVpc, findSubnetRouteTable, listVpcCidrBlocks } from "./describe-vpc";
 
-/** The part of a configuration that is compared with the VPC. */
+/** The stack file's settings that are compared with the existing VPC. */
 export interface ExistingVpcSettings {
   readonly account: Pick<StackConfig["account"], "id" | "region">;
   readonly network: Pick<StackConfig["network"], "vpcId" | "vpcCidr" | "subnets" | "hostedZoneId"> &
@@ -46,7 +46,8 @@ export function findVpcProblems(
     const fix = `choose a range outside ${blocks.join(", ")}`;
     problems.push(createNetworkProblem(key, `overlaps ${block}, a CIDR block of ${vpcId}`, range, fix));
   }
-  // A private hosted zone needs both enableDnsSupport and enableDnsHostnames on the VPC.
+  // Nodes resolve the API's name through a private hosted zone, which needs both enableDnsSupport and
+  // enableDnsHostnames on the VPC. enableDnsHostnames is not checked if the stack file names an existing hosted zone.
   const disabled = [
     ...(described.dnsSupport === false ? ["enableDnsSupport"] : []),
     ...(described.dnsHostnames === false && hostedZoneId === undefined ? ["enableDnsHostnames"] : []),

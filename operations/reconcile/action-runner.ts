@@ -16,8 +16,8 @@ import { removeNodeFromEtcd } from "./removal";
 import type { ClusterSession } from "./session";
 
 /**
- * The time after requesting a start record within which the Bootstrap call must be sent. It is well below the time
- * after which another invocation can create the next record.
+ * How soon an invocation must send Talos' Bootstrap call after it has begun to write the S3 record that permits the
+ * call. This is well below the time after which another invocation may write the next record and bootstrap too.
  */
 const PERMITTED_MILLISECONDS = 10_000;
 
@@ -121,8 +121,8 @@ export class ReconcileActionRunner {
     log({ step: "record-start", node: target.identity, what: STEP_BEGINS, attempt });
     const isPermitted = await records.permit(attempt, instance);
     log({ step: "record-start", node: target.identity, what: isPermitted ? "done" : "done by another call", attempt });
-    // The elapsed time is checked because Lambda may have suspended the process, so that another invocation could have
-    // created the next start record by now.
+    // The Bootstrap call is skipped if too much time has passed. Lambda may have suspended this process, and another
+    // invocation may meanwhile have written its own S3 record that permits a Bootstrap call.
     if (!isPermitted || Date.now() - begun > PERMITTED_MILLISECONDS) return;
     await this.#runStep(
       "bootstrap",
@@ -147,8 +147,8 @@ export class ReconcileActionRunner {
   }
 
   async #removeMember({ member, waiting }: Extract<ReconcileAction, { do: "remove-member" }>): Promise<void> {
-    // The node is probed again. If it is still in maintenance mode, it wasn't a member when the members were listed, so
-    // the member to remove belongs to its previous instance.
+    // The replacement node is probed again before the member at its address is removed. If the node is still in
+    // maintenance mode, it can't have joined etcd, so that member belongs to the previous instance.
     if (waiting?.instance !== undefined) {
       const peer = await this.#session.talosPeer(waiting.target.address);
       if (peer?.isOfCluster !== false) return;

@@ -18,8 +18,9 @@ import type { ReconcileDependencies } from "./session";
 
 /**
  * Finds the control plane nodes that serve the Kubernetes API but are missing from a target group. If `register` is
- * set, they are registered, and otherwise the returned status lists them as `unregistered`. The load balancer's health
- * check is only TCP, so a node that was registered any earlier would get requests before it can answer them.
+ * set, they are registered, and otherwise the returned status lists them as `unregistered`. A node is registered only
+ * once its API server is ready, because the load balancer's TCP health check would let requests through before the node
+ * can answer them.
  */
 export async function reconcileApiTargets(
   status: ClusterStatus,

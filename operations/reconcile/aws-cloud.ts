@@ -30,8 +30,8 @@ import type { CloudOperations, ControlPlaneInstance, PvcVolume, WorkerInstance }
  */
 const BACKUP_SECONDS = 600;
 /**
- * How long a throttled invocation of the backup Lambda function is retried. Lambda runs nothing for a throttled
- * invocation, and most invocations that occupy the concurrency end within this time.
+ * How long a throttled invocation of the backup Lambda function is retried. Retrying is safe, because a throttled
+ * invocation runs nothing, and most invocations that use up the concurrency end within this time.
  */
 const THROTTLED_SECONDS = 60;
 /**

@@ -76,7 +76,10 @@ export interface CloudOperations {
   console(instance: ControlPlaneInstance): Promise<string>;
   /** Returns the text of a Secrets Manager secret. `node` is the control plane node that an error should name. */
   secret(arn: string, node: string): Promise<string>;
-  /** Returns the text of one of the cluster's records in S3, or undefined if the object doesn't exist. */
+  /**
+   * Returns the text of an S3 object in which Palisade keeps a record of the cluster, such as the marker that etcd was
+   * bootstrapped. Returns undefined if the object doesn't exist.
+   */
   record(key: string): Promise<string | undefined>;
   /** Creates a record in S3 with a conditional write. Returns false if the object already exists. */
   createRecord(key: string, text: string): Promise<boolean>;

@@ -40,8 +40,8 @@ export interface ClusterIdentity {
    */
   readonly rotation: string | undefined;
   /**
-   * The keys with which Kubernetes encrypts objects in etcd. The first key encrypts. During a key rotation, the second
-   * key is accepted for decryption.
+   * The keys with which Kubernetes encrypts objects in etcd. The first key encrypts. Any others, such as the second key
+   * during a key rotation, only decrypt.
    */
   readonly secretboxKeys: readonly string[];
   readonly serviceAccountKey: string;
@@ -109,7 +109,8 @@ export function parseClusterIdentity(
   const { cert, key } = getMapping(byKind("KubeAggregatorCAConfig"), "issuingCA");
   const aggregatorCa = toCertificateAndKey(cert, key) ?? decodeCertificateAndKey(getMapping(cluster, "aggregatorCA"));
   const aggregator = aggregatorCa?.crt;
-  // The certificates are sorted, so that the key rotation stages "accept" and "issue" give the same text.
+  // The certificates are sorted, so that the text stays the same when a key rotation moves from the stage "accept" to
+  // "issue", which swaps the issuing and the accepted CA.
   const joinTrusted = (kind: string, crt = ""): string =>
     [crt, byKind(kind)["acceptedCAs"] ?? []].flat().sort().join("");
   const annotations = {

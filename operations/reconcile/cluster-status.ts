@@ -17,8 +17,8 @@ import {
 /** Builds the cluster's status from an observation, and includes the problem if one is given. */
 export function toClusterStatus(observation: ControlPlaneObservation, problem?: StepError): ClusterStatus {
   const { nodes, extra, authority, members = [] } = observation;
-  // Only etcd members count for the oldest version, because etcd moves to the new version when the last old member
-  // leaves, even if that node still responds.
+  // The oldest version is taken only from nodes that are etcd members, if there are any. etcd moves to the new version
+  // as soon as the last old member has left, even if that member's node still responds.
   const counted = nodes.filter((node) => members.length === 0 || findEtcdMember(node, members) !== undefined);
   const oldest = (key: "apiRelease" | "talosRelease") =>
     counted.flatMap((node) => node[key] ?? []).toSorted(compareReleaseVersions)[0];

@@ -43,8 +43,9 @@ export interface CsrDecisionContext {
 }
 
 /**
- * Decides whether a kubelet's CSR is approved or denied. Returns undefined to leave the CSR pending, because EC2 may
- * not list a new instance yet, and an administrator can still approve the CSR.
+ * Decides whether a kubelet's CSR is approved or denied, or returns undefined to leave it pending. A CSR that can't be
+ * matched to a joining instance is left pending instead of denied, because EC2 may not list a new instance yet, and an
+ * administrator can still approve it.
  */
 export function decideCsrApproval(
   { metadata, spec }: CertificateSigningRequest,
@@ -57,8 +58,9 @@ export function decideCsrApproval(
     return names.some((name) => spec.username === `system:node:${name}`) ? "Approved" : undefined;
   }
   if (spec.signerName !== KUBELET_CLIENT_SIGNER || isFrom("controlPlane")) return undefined;
-  // A CSR keeps the groups that its token had when the CSR was created. One with the auto-approved group is denied,
-  // because kube-controller-manager would still approve it.
+  // Only control plane tokens may have the group whose CSRs kube-controller-manager approves automatically. Any other
+  // CSR with that group is denied, because a CSR keeps the groups that its token had when it was created, so it would
+  // still be approved.
   if (spec.groups?.includes(CSR_AUTO_APPROVED_GROUP)) return "Denied";
   if (!isFrom("worker")) return undefined;
 
@@ -66,8 +68,8 @@ export function decideCsrApproval(
   const launched = context.workers.find(({ address }) => getName(address) === name)?.launched.getTime();
   if (launched === undefined || !isWithinJoinWindow(launched, context)) return undefined;
   const isSinceLaunch = (time = ""): boolean => Date.parse(time) >= launched;
-  // The Node's times are compared with the launch, because an earlier instance with the same address may have left its
-  // Node behind, which the new kubelet takes over.
+  // A worker counts as joined only if its Node was created or reported its status after the instance's launch. An older
+  // Node may be left over from an earlier instance with the same address, and the new kubelet takes it over.
   const node = context.nodes.find((candidate) => candidate.metadata.name === name);
   const hasJoined =
     isSinceLaunch(node?.metadata.creationTimestamp) ||
@@ -84,8 +86,8 @@ function isBootstrapUser(username: string, role: "controlPlane" | "worker", toke
 /**
  * Returns whether a worker is still within the time in which it may join the cluster. That time starts at the worker's
  * launch or at the creation of the cluster's oldest Node, whichever is later, because the first workers may wait hours
- * for the control plane. Those workers can be launched before their group's lifecycle hook exists, and then nothing
- * replaces them.
+ * for the control plane. They must still be able to join then: they can be launched before their group's lifecycle hook
+ * exists, so nothing would replace them.
  */
 function isWithinJoinWindow(launched: number, { nodes, now }: CsrDecisionContext): boolean {
   const [oldest = 0] = nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp)).toSorted((a, b) => a - b);

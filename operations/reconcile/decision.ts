@@ -19,17 +19,20 @@ export type ReconcileAction =
    */
   | { readonly do: "configure"; readonly node: NodeObservation }
   /**
-   * Starts etcd for the first time, with this node as its only member. `attempt` is the number of the start record to
-   * create.
+   * Starts etcd for the first time, with this node as its only member. `attempt` numbers the S3 record that is written
+   * first to permit this Bootstrap call.
    */
   | { readonly do: "bootstrap"; readonly node: NodeObservation; readonly attempt: number }
-  /** Records in S3 that the cluster has had an etcd member. After that, etcd is never bootstrapped again. */
+  /**
+   * Records in S3 that the cluster has had an etcd member. After that, the reconcile Lambda function never bootstraps
+   * etcd again.
+   */
   | { readonly do: "record-cluster" }
   /**
    * Removes the etcd member of an instance that is gone. `waiting` is the node in maintenance mode that replaces it.
    */
   | { readonly do: "remove-member"; readonly member: EtcdMember; readonly waiting?: NodeObservation }
-  /** Takes a node out of etcd that is still running but is no longer in the plan. */
+  /** Removes a node from etcd that is still running, but is no longer in the plan. */
   | { readonly do: "leave"; readonly extra: UnplannedEtcdMember };
 
 /**
@@ -45,8 +48,8 @@ const MAX_BOOTSTRAP_RETRY_SECONDS = 16 * 60;
 
 /**
  * Returns the next actions, which can run at the same time. The list is empty if the cluster matches the plan, or if
- * there is nothing to do but wait. Only `up` sets `scaleDown`, because the Lambda function's plan may come from a run
- * that the user has interrupted.
+ * there is nothing to do but wait. `scaleDown` allows the removal of running etcd members that aren't planned. Only
+ * `up` sets it, because the Lambda function's plan may come from a run that the user has interrupted.
  */
 export function decideNextActions(observation: ControlPlaneObservation, scaleDown = false): readonly ReconcileAction[] {
   const { members, hadMembers } = observation;

@@ -36,8 +36,9 @@ type Context = readonly [target: ClusterTarget, dependencies: ReconcileDependenc
 const EVENT_SECONDS = 45;
 
 /**
- * Handles one invocation of the reconcile Lambda function. A direct request gets a problem as part of its response. An
- * event fails with the problem instead, so that Lambda counts the failure and retries. `connect` may also throw a
+ * Handles one invocation of the reconcile Lambda function. Requests that respond with the cluster's status report a
+ * problem in that status. Most other requests and events fail with the problem instead, so that Lambda counts the
+ * failure and retries an event. `connect` returns the planned cluster and the dependencies, and may throw a
  * `StepError`.
  */
 export async function dispatchInvocation(payload: unknown, connect: () => Context): Promise<ReconcileResponse> {
@@ -50,7 +51,8 @@ export async function dispatchInvocation(payload: unknown, connect: () => Contex
     if (member.tf.action === "delete") await prepareInstanceDeletion(member.identity, ...connect());
     return undefined;
   } catch (error) {
-    // Every problem must fail a member guard's request, because any response lets Pulumi delete the member's instance.
+    // A request from the member guard, which Pulumi sends before it deletes a control plane instance, must fail on any
+    // problem. Any successful response would let Pulumi delete the instance.
     return member === undefined && error instanceof StepError
       ? buildStatusForFailedObservation(error)
       : failInvocation(error);

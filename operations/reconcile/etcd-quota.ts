@@ -11,7 +11,7 @@ interface EtcdSpec {
 
 /**
  * Returns the quota in bytes with which a node's etcd member runs. The node itself is asked, because a node that
- * `pulumi up` has kept doesn't have the planned quota.
+ * `pulumi up` has not replaced may have another quota than the planned one.
  */
 export async function readEtcdQuotaBytes(session: ClusterSession, address: string): Promise<number> {
   const { extraArgs } = (await session.withTalos(address, (talos) =>

@@ -19,7 +19,10 @@ export interface HealingAction {
 /** The kinds of record in the healing journal. */
 export type HealingEvent = HealingAction["do"] | "pause";
 
-/** What automatic healing does next: a repair, nothing, or waiting for the given reason. */
+/**
+ * What automatic healing does next: a repair or a journal entry (`HealingAction`), nothing, or waiting for the given
+ * reason.
+ */
 export type HealingDecision =
   | HealingAction
   | { readonly do: "nothing" }
@@ -29,18 +32,22 @@ export type HealingDecision =
 type History = readonly HealingRecord[];
 
 /**
- * How long a node must be down before it is started or rebooted. This is longer than a reboot, and longer than the
- * alarm takes to fire, because a started instance counts as new, which would delay the alarm.
+ * How long a node must be down before automatic healing starts or reboots it. This is longer than a reboot takes. It
+ * also lets the health alarm fire first, because the health check ignores a newly started instance for a while, which
+ * would delay the alarm.
  */
 const DOWN_MINUTES = 5;
 /**
- * How long a repair or a newly started instance blocks further repairs. EC2 waits four minutes before it forces a
- * reboot, and this time is also longer than a defragmentation may take.
+ * How long a repair or a newly started instance blocks further repairs. This is longer than the four minutes that EC2
+ * waits before it forces a reboot, and longer than a defragmentation may take.
  */
 const REPAIR_MINUTES = 10;
 const DAY_MINUTES = 24 * 60;
 
-/** The limits on how often healing events may occur for each instance. Each limit counts only its own events. */
+/**
+ * The rate limits of automatic healing. For each instance, the listed `events` together may occur at most `count` times
+ * in `hours`.
+ */
 const RATE_LIMITS: readonly { events: readonly HealingEvent[]; count: number; hours: number }[] = [
   { events: ["start", "reboot"], count: 3, hours: 6 },
   { events: ["defragment"], count: 4, hours: 24 },
@@ -148,8 +155,8 @@ function decideSpaceRepair(observation: ControlPlaneObservation, history: Histor
   const getPercent = ({ etcd }: NodeObservation): number => (100 * Number(etcd?.dbSize)) / quota;
   const due = available.filter((node) => {
     const last = listRecords(node, history, ["defragment"]).at(-1);
-    // Under a new alarm, each nearly full member is defragmented once regardless of its unused space. etcd counts freed
-    // pages only after further writes, so only an attempt shows how much there is to gain.
+    // After a new NOSPACE alarm, each nearly full member is defragmented once, even if it reports little unused space.
+    // etcd counts freed pages only after further writes, so only a defragmentation shows how much there is to gain.
     if (alarm?.do === "full" && getPercent(node) >= ETCD_QUOTA_ALARM_PERCENT)
       return last === undefined || last.at < alarm.at;
     const isSparse = 100 * Number(node.etcd?.dbSizeInUse) < ETCD_QUOTA_ALARM_PERCENT * Number(node.etcd?.dbSize);

@@ -21,8 +21,8 @@ const API_SERVER_LEASES_PATH =
   "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases?labelSelector=apiserver.kubernetes.io/identity%3Dkube-apiserver";
 const STALE_LEASE_SECONDS = 60;
 /**
- * The age below which another API server's Lease counts as current. It is shorter than the age of a stale Lease, so
- * that Leases that all stop at once are never compared with each other.
+ * The age below which another API server's Lease shows that Leases can still be renewed. It is shorter than
+ * `STALE_LEASE_SECONDS`, so that no node counts as down when all Leases stop being renewed at about the same time.
  */
 const CURRENT_LEASE_SECONDS = 30;
 
@@ -49,8 +49,8 @@ export async function readLeaseRenewalTimes(
 }
 
 /**
- * Returns whether EC2, etcd's member list or the API servers' Leases confirm that a node is down or alive. The result
- * is "unknown" if they confirm neither.
+ * Classifies a control plane node as "down" or "alive" from its EC2 state, etcd's member list and the API servers'
+ * Leases. The result is "unknown" if these confirm neither.
  */
 export function determineNodeLiveness(
   node: NodeObservation,

@@ -33,8 +33,8 @@ export async function runAutomaticHealing(
 }
 
 async function runNextRepair(session: ClusterSession, repairs: InstanceRepairActions): Promise<void> {
-  // The journal is read before the cluster is observed. A repair or pause that starts during the observation then takes
-  // the next record's number, so that this invocation can't add its own record.
+  // The journal is read before the cluster is observed. If another invocation records a repair or a pause in the
+  // meantime, this invocation's own record is then rejected, so it doesn't act on an outdated observation.
   const journal = await readHealingJournal(session);
   const observation = await observeControlPlane(session);
   const quota = await readSmallestQuota(session, observation);

@@ -34,7 +34,9 @@ import { describeEtcdAlarms, findPersistentProblem } from "./persistent-problems
 import { observeControlPlaneReadiness } from "./readiness";
 import { ClusterSession, type ReconcileDependencies } from "./session";
 
-/** The time that a new instance gets to boot and join etcd before the metrics count it. */
+/**
+ * The time that a new control plane instance gets to boot and join etcd before the metrics count it as a missing voter.
+ */
 const JOINING_MILLISECONDS = 10 * 60_000;
 
 /** The result of one health check. A field is absent if its data couldn't be read. */
@@ -42,7 +44,10 @@ export interface HealthCheckResult {
   readonly status?: ClusterStatus;
   readonly nodes?: NodeHealthSummary;
   readonly addOnOutages?: readonly string[];
-  /** The value and description of each check. Unlike `metrics`, the readings include the problems of a new cluster. */
+  /**
+   * The value and description of each check. They also show the problems of a new cluster, for which some values in
+   * `metrics` are set to 0 so that no alarm fires.
+   */
   readonly readings?: HealthMetricReadings;
   readonly metrics: Readonly<Partial<Record<HealthMetric, number>>>;
   readonly errors: readonly string[];
@@ -117,7 +122,10 @@ export async function checkHealth(
   return { status, ...omitUndefined({ nodes, addOnOutages }), readings, metrics, errors };
 }
 
-/** Computes the metrics of etcd's voters and the API servers. Instances that are still joining aren't counted. */
+/**
+ * Computes the metrics for missing etcd voters and unready API servers. A recently launched instance doesn't count as
+ * missing or unready, because it may still be joining.
+ */
 function computeControlPlaneMetrics(observation: ControlPlaneObservation): Partial<Record<HealthMetric, number>> {
   const { nodes, now } = observation;
   const due = nodes.filter(

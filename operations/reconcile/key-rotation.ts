@@ -36,15 +36,15 @@ export interface KeyRotationReport {
   readonly stored: string;
   readonly nodes: NodesByKeys;
   /**
-   * The backup signers that are derived from the etcd encryption keys: first that of the issuing keys, then that of the
-   * accepted keys, and then those of former keys.
+   * The backup signers, one derived from each etcd encryption key. The signer of the key that encrypts comes first,
+   * then that of the other key in the rotation, and then those of former keys.
    */
   readonly signers: readonly string[];
   /** What the next stage of the rotation would break, each as a message that includes the fix. */
   readonly obstacles: readonly string[];
   /**
-   * The launch time of the newest control plane instance, in epoch milliseconds. No API server of the previous rotation
-   * stage has run since then.
+   * The launch time of the newest control plane instance, in epoch milliseconds. `rotate` waits for a token's lifetime
+   * from this time, because until then an old API server may have signed service account tokens with the old key.
    */
   readonly rolled: number;
 }
@@ -153,8 +153,8 @@ async function listUntrustingPods(
   const hosts = new Set(Object.values(nodes).flat());
   for await (const { metadata, spec, status } of listUnfinishedPods(api)) {
     if (!mountsServiceAccountToken(spec) || !hosts.has(status?.hostIP ?? "")) continue;
-    // The start times of containers are checked instead of the pod's, because a pod outlives the replacement of a
-    // control plane node, which keeps its name.
+    // The containers' start times are checked instead of the pod's. When a control plane node is replaced, the Node
+    // keeps its name, so its pods keep their old start time although their containers have restarted.
     const starts = (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? []);
     if (starts.some((start) => Date.parse(start) < Date.parse(published)))
       pods.push(`${metadata.namespace}/${metadata.name}`);

@@ -9,7 +9,7 @@ import type { ControlPlaneInstance } from "./cloud";
 /**
  * The state of the Talos API at a node's address.
  *
- * - `silent`: nothing responds.
+ * - `silent`: nothing responds, or the node isn't contacted because it is isolated or has no running instance.
  * - `waiting`: the server's certificate isn't from the cluster's CA, as on a new control plane node in maintenance
  *   mode.
  * - `configured`: the node has a certificate from the cluster's CA.
@@ -56,9 +56,12 @@ export interface ControlPlaneObservation {
   readonly extra: readonly UnplannedEtcdMember[];
   /** The control plane instances whose identity is no longer in the plan. */
   readonly unplanned?: readonly ControlPlaneInstance[];
-  /** Whether an etcd member was ever seen, which means that the cluster has or had data. */
+  /** Whether S3 has the marker that an etcd member was seen before, which means that the cluster has or had data. */
   readonly hadMembers: boolean;
-  /** The latest record that allows an instance to bootstrap etcd. It is read only while no member was ever seen. */
+  /**
+   * The latest S3 record that allows an instance to bootstrap etcd. It is absent once the cluster has had an etcd
+   * member.
+   */
   readonly start?: EtcdBootstrapRecord;
   /** The SHA-256 fingerprint of the Talos CA. */
   readonly authority: string;

@@ -1,6 +1,6 @@
 /**
  * Checks the control plane pods and the Node object of each control plane node. Each node is checked on its own,
- * because the leaders on other nodes would hide a pod that can't start.
+ * because a scheduler or controller manager that can't start goes unnoticed while another node's is the leader.
  */
 import { getMinorVersion } from "../../model/control-plane/cluster-target";
 import { NODE_STATUS_UNREADABLE } from "../../model/control-plane/rolling-update";
@@ -76,8 +76,9 @@ export async function observeControlPlaneReadiness(session: ClusterSession): Pro
 /** Returns the control plane pods of a node that aren't stable, and whether its Node object is Ready. */
 async function readNode(api: KubernetesApiConnection, hostname: string, isUp: (pod: Pod) => boolean) {
   const up = (await listKubernetesObjects<Pod>(api, CONTROL_PLANE_PODS_PATH)).filter(isUp);
-  // The Node's name is taken from a running pod, because the name may include the domain. After a restore in another
-  // region, an old Node differs only in that domain.
+  // The Node's full name is taken from one of its running pods, because it may include a domain that etcd's hostname
+  // lacks. The short name alone is ambiguous: after a restore in another region, an old Node differs only in the
+  // domain.
   const name = up
     .map(({ spec }) => spec?.nodeName)
     .find((nodeName) => nodeName?.split(".")[0] === hostname.split(".")[0]);

@@ -27,8 +27,8 @@ import { ClusterSession, type ReconcileDependencies } from "./session";
 export type RebuildStep = "look" | "configure" | "join";
 
 /**
- * An `AwsCloud` that reports the marker of an existing cluster (`<cluster>.lives.json`) as present without reading S3,
- * because the marker's bucket may be what was lost. Assuming the marker is safe, because its only effect is to keep an
+ * An `AwsCloud` that reports the S3 marker for an already bootstrapped etcd (`<cluster>.lives.json`) as present without
+ * reading it, because a rebuild must work even if the bucket was lost. This is safe, because the marker only keeps an
  * empty etcd from being started.
  */
 export class AwsCloudForExistingCluster extends AwsCloud {

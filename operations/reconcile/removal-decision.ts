@@ -48,8 +48,8 @@ export function decideMemberRemoval(observation: ControlPlaneObservation, addres
   if (via === undefined || !hasVotingMajority(observation, members))
     return rejectRemoval(`only ${voters.length} of ${members.length} etcd members vote`, WAIT_ADVICE);
   if (member === undefined) return { do: "nothing" };
-  // An etcd alarm blocks the removal of every member except a corrupt one. NOSPACE doesn't block the removal of a
-  // member that is down, because the other members have its data.
+  // An etcd alarm blocks the removal, with two exceptions. A corrupt member may be removed. A member that is down may
+  // be removed despite NOSPACE, because the other members have its data.
   const alarms = listEtcdAlarms(nodes).filter(({ type }) => type !== "NOSPACE" || voters.includes(address));
   if (alarms.length > 0 && !listCorruptMembers(nodes).includes(member.id)) {
     const types = [...new Set(alarms.map(({ type }) => type))].join(" and ");
@@ -63,17 +63,17 @@ export function decideMemberRemoval(observation: ControlPlaneObservation, addres
   if (voters.length < members.length) return rejectRemoval("another etcd member does not vote", WAIT_ADVICE);
   if (isMembershipChanging(observation, members))
     return rejectRemoval("another node has yet to join etcd", WAIT_ADVICE);
-  // Voters are counted instead of matched to the planned nodes, because a node that moves to another address still
-  // votes at the old one.
+  // The number of voters is compared with the number of planned nodes, instead of their addresses, because a node that
+  // is moving to another address still votes at the old one.
   if (voters.length < nodes.length) return rejectRemoval("another planned node is missing from etcd", WAIT_ADVICE);
   if (
     node?.apiRelease !== undefined &&
     nodes.every((candidate) => candidate === node || candidate.apiRelease === undefined)
   )
     return rejectRemoval("it has the only API server that is ready", WAIT_ADVICE);
-  // A node with a ready API server stays while another voter's API server isn't ready, because the `up` run may have
-  // taken this node for down from a single probe. A node that moves is left out of the search, because it has no member
-  // at its new address.
+  // A node with a ready API server is not removed while another voter's API server isn't ready, because `up` may have
+  // wrongly taken this node for down after a single probe. A node that is moving to a new address doesn't count as
+  // another voter, because it has no member there yet.
   const unready = nodes.find(({ target, apiRelease }) => others.includes(target.address) && apiRelease === undefined);
   if (node?.apiRelease !== undefined && unready !== undefined)
     return rejectRemoval(

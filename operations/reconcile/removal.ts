@@ -17,7 +17,10 @@ import { ClusterSession, type ReconcileDependencies } from "./session";
 /** The control plane node that is being removed. */
 export interface NodeToRemove {
   readonly address: string;
-  /** The node's identity, which is used in messages. A node that is no longer in the plan has none. */
+  /**
+   * The node's identity, such as "a", which is used in messages. It is absent when the reconcile loop removes an etcd
+   * member that is not in the plan.
+   */
   readonly identity?: string;
 }
 
@@ -65,8 +68,9 @@ export async function prepareInstanceDeletion(
 }
 
 /**
- * Backs up etcd, deregisters a node from the load balancers, drains it, and removes it from etcd, which takes minutes.
- * Resolves when the node is no longer a member and the other members have a quorum. Rejects with a `StepError`.
+ * Removes a node from etcd, which takes minutes. It first backs up etcd if backups are on, deregisters the node from
+ * the load balancers, and drains it if it votes and there is time. Resolves when the node is no longer a member and the
+ * other members have a quorum. Rejects with a `StepError`.
  */
 export async function removeNodeFromEtcd(session: ClusterSession, node: NodeToRemove): Promise<void> {
   const { cloud, target, log } = session;
@@ -116,10 +120,10 @@ async function endMembership(
 }
 
 /**
- * Drains the node through the API server at `via`. Talos doesn't drain when EC2 shuts it down, so CoreDNS and webhooks
- * would stay in their Services until the node is NotReady. This comes before the member leaves, because the node's API
- * server then stalls the watches of kubelets and of Cilium. It never rejects: a pod that can't move must not keep a node
- * from being replaced.
+ * Drains a control plane node through the API server at `via`. Talos doesn't drain when EC2 shuts it down, so CoreDNS
+ * and webhook pods would stay in their Services until the node is NotReady. The drain must come before the node leaves
+ * etcd, because its API server then stalls the watches of kubelets and of Cilium. It never rejects, because a pod that
+ * can't move must not keep a node from being replaced.
  */
 async function drainNode(session: ClusterSession, { address, identity }: NodeToRemove, via: string): Promise<void> {
   const entry = { step: "drain", node: identity, address } as const;
@@ -134,7 +138,10 @@ async function drainNode(session: ClusterSession, { address, identity }: NodeToR
   }
 }
 
-/** Uncordons a node that has to stay, through any API server: the usual reason is that another node has failed. */
+/**
+ * Uncordons a node whose removal was stopped. It uses any ready API server instead of the one that drained the node,
+ * because a removal is usually stopped by the failure of another node.
+ */
 async function undoDrain(session: ClusterSession, { address, identity }: NodeToRemove): Promise<void> {
   try {
     const api = await session.readyKubernetes();
@@ -172,9 +179,9 @@ async function checkRemoval(
 }
 
 /**
- * Returns whether a node's API server still renews its Lease. If so, the node must not be evicted, because a
- * replacement would be just as unreachable and never get its configuration. If the Leases prove nothing, the result is
- * false, so that the user's decision to remove the node applies.
+ * Returns whether a node's API server still renews its Lease. If so, only the network path to the node is broken, and
+ * it must not be removed: a replacement would be just as unreachable, and never get its configuration. If the Leases
+ * prove nothing, the result is false, so that the user's decision to remove the node applies.
  */
 async function isServing(
   session: ClusterSession,

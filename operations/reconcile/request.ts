@@ -45,9 +45,9 @@ export type ReconcileLambdaRequest =
 /** The longest time that a reconcile request may ask for, so that callers get a response within a minute. */
 const MAX_RECONCILE_SECONDS = 50;
 /**
- * The age after which a scheduled event is skipped. Lambda queues throttled events for six hours, and then runs them
- * together. Lambda's own maximum event age would also apply to lifecycle actions and Spot warnings, and EventBridge's
- * maximum age ends when Lambda has queued the event.
+ * The age after which a scheduled event is skipped, because Lambda queues throttled events for six hours and then runs
+ * them together. The AWS settings can't do this: Lambda's maximum event age would also drop lifecycle actions and Spot
+ * warnings, and EventBridge's no longer applies once Lambda has queued the event.
  */
 const MAX_SCHEDULE_AGE_SECONDS = 120;
 
@@ -87,8 +87,9 @@ const directRequestSchema = z.discriminatedUnion("request", [
 ]);
 
 /**
- * The schema of an EventBridge event. An event reports that an instance has changed its state, or that its Auto Scaling
- * group has launched it or is about to terminate it. A scheduled event has no instance.
+ * The schema of an EventBridge event. An event reports that an instance has changed its state or has a Spot
+ * interruption warning, or that its Auto Scaling group has launched it or is about to terminate it. A scheduled event
+ * has no instance.
  */
 const eventSchema = z.object({
   source: z.string(),

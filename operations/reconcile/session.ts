@@ -1,6 +1,6 @@
 /**
- * Defines the session, which has the cluster's keys for one invocation of the reconcile Lambda function or one step of
- * a command, and connects to the Talos and Kubernetes APIs.
+ * Defines `ClusterSession`, which holds the cluster's keys and connects to the Talos and Kubernetes APIs. A session
+ * lasts for one invocation of the reconcile Lambda function, or for about one step of a command.
  */
 
 import { X509Certificate } from "node:crypto";
@@ -96,9 +96,10 @@ export class ClusterSession {
   }
 
   /**
-   * Throws a `StepError` if the first node's stored configuration doesn't trust the Talos CA in `configuration`. That
-   * happens when an `up` that began before `revoke` has stored the revoked CA. If the first node's own configuration
-   * has the revoked CA, the Lambda function finds no cluster to join.
+   * Throws a `StepError` if the Talos CA in `configuration` isn't trusted by the first control plane node's stored
+   * configuration. This catches a revoked CA that was stored again by an `up` that began before `revoke`. If the first
+   * node's own configuration has the revoked CA, this check passes, but the Lambda function then finds no cluster to
+   * join.
    */
   async requireTrustedAuthority(configuration: string, node: DesiredControlPlaneNode): Promise<void> {
     const { publicKey } = new X509Certificate(parseClusterIdentity(configuration, this.target, node).talosCa.crt);

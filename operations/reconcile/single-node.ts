@@ -1,5 +1,5 @@
 /**
- * Runs the steps with which `pulumi up` changes the only control plane node in place (see
+ * Runs the steps with which `pulumi up` reconfigures the node of a single-node control plane in place (see
  * components/run/single-node.ts).
  */
 import { isDeepStrictEqual } from "node:util";
@@ -16,8 +16,8 @@ import { observeControlPlane } from "./observe";
 import { ClusterSession, type ReconcileDependencies } from "./session";
 
 /**
- * Runs one step of changing the only control plane node in place, and returns the node's state from before the step.
- * Throws a `StepError`.
+ * Runs one step (inspect, back up or apply) of reconfiguring a single-node control plane in place, and returns the
+ * node's state from before the step. Throws a `StepError` if the step fails.
  */
 export async function runSoleControlPlaneUpdateStep(
   step: "inspect" | "backup" | "apply",
@@ -55,9 +55,9 @@ export async function runSoleControlPlaneUpdateStep(
     );
   }
   if (step === "apply" && !isCurrent) {
-    // The configuration is staged and the node rebooted. Talos accepts most changes live, but etcd reads its arguments
-    // only at its start and has no restart call. After a reboot all settings are in effect, and until then the node is
-    // reported as outdated, so an interrupted run resumes.
+    // The configuration is staged and the node rebooted, although Talos accepts most changes live, because etcd reads
+    // its arguments only when it starts and Talos has no call to restart it. The node is reported as outdated until the
+    // reboot, so an interrupted run resumes.
     session.log({ step: "configure", node: identity, what: STEP_BEGINS });
     await session
       .withTalos(address, (talos) => talos.stageConfiguration(stored))

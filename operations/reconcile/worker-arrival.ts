@@ -1,8 +1,10 @@
 /**
- * Completes the launch lifecycle hook of new workers. An Auto Scaling group counts a new worker only when its node is
- * Ready and can mount volumes, and a gateway node only when it is also a healthy load balancer target. Until then, an
- * instance refresh keeps the old worker. Auto Scaling's ELB health checks aren't used, because they would terminate
- * running nodes, and all of them if a route or a certificate is broken.
+ * Completes the launch lifecycle hook of new workers once their node is Ready and can mount volumes. A worker behind a
+ * gateway must also be a healthy load balancer target, if the gateway has any other healthy target. Until the hook
+ * completes, an instance refresh keeps the old worker.
+ *
+ * Auto Scaling's ELB health checks aren't used instead, because they would terminate running nodes, even all of them if
+ * a route or a certificate is broken.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,9 +22,9 @@ import { createWorkerGroupsClient, listTargetGroupsWithHealthyPeers, type Worker
 const PAUSE_MILLISECONDS = 5_000;
 /**
  * How long a new gateway node and its Cilium agent must have been ready before the node is registered with a load
- * balancer. The agent is ready, and Envoy passes the health check, before the agent has compiled and attached the BPF
- * programs that carry Envoy's requests to other nodes. That took 41 seconds in the lab with three nodes on two busy
- * cores, and no Kubernetes object shows it.
+ * balancer. The delay is needed because the agent is ready, and Envoy passes the health check, before the agent has
+ * compiled and attached the BPF programs that carry Envoy's requests to other nodes. No Kubernetes object shows when
+ * that is done. It took 41 seconds in a test cluster with three nodes on two busy cores.
  */
 export const GATEWAY_WARM_UP_SECONDS = 60;
 /**
@@ -62,7 +64,7 @@ export async function completeLaunchHookWhenReady(
 
 /**
  * Completes the launch lifecycle hook of recently launched workers that are ready by now. This catches workers that
- * took longer than the Lambda invocations for their launch event.
+ * became ready only after the Lambda invocations for their launch event had given up.
  */
 export async function completeLaunchHooksOfLateWorkers(
   target: ClusterTarget,
@@ -115,8 +117,8 @@ function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode
 
 /**
  * Registers a new worker in its gateways' target groups, which Auto Scaling would do only after the lifecycle hook.
- * Returns what the worker still waits for, or undefined if there is nothing. A gateway without a healthy target holds
- * no node back, because it is new, lacks its certificate or is already down.
+ * Returns what the worker still waits for, or undefined if there is nothing. Target groups without another healthy
+ * target are skipped, because their gateway is new, lacks its certificate or is already down.
  */
 async function joinGateways(
   gateways: TargetGroupsClient,

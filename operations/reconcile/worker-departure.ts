@@ -1,8 +1,8 @@
 /**
- * Drains workers before they are terminated. Auto Scaling never returns an instance to service once it has entered the
- * terminating lifecycle hook, even if the instance refresh is canceled. So a node whose drain is blocked stays in the
- * hook for as long as AWS allows. An instance enters the hook only after it is deregistered from the gateways' target
- * groups ("How lifecycle hooks work" in AWS' guide).
+ * Drains workers while they wait in the terminating lifecycle hook. A worker whose drain is blocked stays in the hook
+ * for as long as AWS allows, because Auto Scaling never returns it to service, even if the instance refresh is
+ * canceled. Auto Scaling deregisters a worker from the gateways' target groups before it enters the hook ("How
+ * lifecycle hooks work" in AWS' guide).
  */
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { BLOCKED_DRAIN_MINUTES } from "../../model/monitoring/health";
@@ -16,13 +16,13 @@ import { ClusterSession, type ReconcileDependencies } from "./session";
 import { createWorkerGroupsClient, listTargetGroupsWithHealthyPeers, type WorkerGroupsClient } from "./worker-groups";
 
 /**
- * How long a leaving node must be NotReady before it is released without a drain. By then Kubernetes has begun to
- * delete the node's pods itself, and no kubelet would confirm an eviction.
+ * How long a terminating worker must be NotReady before its lifecycle hook is completed without a drain. By then
+ * Kubernetes has begun to delete the node's pods itself, and no kubelet would confirm an eviction.
  */
 const DEAD_NODE_MINUTES = 5;
 /**
- * How long a node of a removed worker pool is drained before it is released anyway. Its pods may have nowhere to go,
- * and Pulumi is waiting to delete the Auto Scaling group.
+ * How long a node of a removed worker pool is drained before it may be terminated with pods left. The time is limited,
+ * because its pods may have nowhere to go, and Pulumi is waiting to delete the Auto Scaling group.
  */
 const REMOVED_POOL_MINUTES = 15;
 
@@ -30,7 +30,7 @@ const REMOVED_POOL_MINUTES = 15;
 interface TerminatingWorker {
   readonly worker: WorkerInstance;
   readonly isRemoved: boolean;
-  /** The worker's Kubernetes Node, or undefined if the worker never joined the cluster. */
+  /** The worker's Kubernetes Node, or undefined if the cluster has no Node for the worker. */
   readonly node: NodeDrainStatus | undefined;
 }
 
@@ -58,8 +58,8 @@ export async function drainSpotInstance(
 }
 
 /**
- * Deregisters a Spot Instance from each gateway target group that has another healthy target. Auto Scaling may still be
- * waiting for the replacement when AWS reclaims the instance.
+ * Deregisters a Spot Instance from each gateway target group that has another healthy target. This isn't left to Auto
+ * Scaling, which may still be waiting for the replacement when AWS reclaims the instance.
  */
 async function leaveGateways({ gateways, list }: WorkerGroupsClient, { id, group }: WorkerInstance): Promise<void> {
   const workerGroup = (await list()).find(({ name }) => name === group);
@@ -69,8 +69,8 @@ async function leaveGateways({ gateways, list }: WorkerGroupsClient, { id, group
 
 /**
  * Runs one drain pass over the workers in the terminating lifecycle hook. Only a schedule starts a pass, so passes
- * don't compete over which worker is drained next. Failures are reported in the BlockedDrains metric instead of a
- * rejection, because Lambda's retry would run at the same time as the next pass.
+ * don't compete over which worker is drained next. Failures are counted in the BlockedDrains metric instead of being
+ * thrown, because Lambda's retry would run at the same time as the next pass.
  */
 export async function drainTerminatingWorkers(
   target: ClusterTarget,
@@ -150,7 +150,7 @@ function findReasonToRelease({ node, isRemoved }: TerminatingWorker): string | u
 }
 
 /**
- * Orders workers by their turn to be drained. A drain that has begun keeps its turn, and the oldest instance is next.
+ * Orders workers for draining: first those whose drain has already begun, and then the others, oldest instance first.
  */
 function compareTurns(a: TerminatingWorker, b: TerminatingWorker): number {
   const readStart = ({ node }: TerminatingWorker): number => node?.drainingSince ?? Number.MAX_SAFE_INTEGER;

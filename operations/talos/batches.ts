@@ -5,8 +5,8 @@ const STALL_SECONDS = 60;
 
 /**
  * Joins the 1 KiB messages of a Talos download into batches of about 256 KiB, because every later stage of the stream
- * has a cost for each chunk. If a batch takes a minute, `cancel` is called, which must cause the source to fail. That
- * limit leaves a Lambda function enough time to try another node.
+ * has a cost for each chunk. If a batch takes a minute, the download counts as stalled and `cancel` is called, which
+ * must make `source` throw. Giving up that early leaves a Lambda function enough time to try another node.
  */
 export async function* batchStreamMessages(
   source: AsyncIterable<{ readonly bytes: Uint8Array }>,

@@ -44,8 +44,8 @@ const PERSIST_MILLISECONDS = 2_000;
 const LEAVE_SECONDS = 60;
 const DEFRAGMENT_SECONDS = 300;
 /**
- * The deadline for an etcd snapshot, which leaves the backup Lambda function 100 seconds to finish. A download that
- * stalls is canceled earlier.
+ * The deadline for downloading an etcd snapshot. It ends 100 seconds before the backup Lambda function's timeout, so
+ * that the function can finish. A download that stalls is canceled earlier.
  */
 const SNAPSHOT_SECONDS = 800;
 /** The deadline for uploads and downloads that may go through the bastion, whose tunnel carries about 1 MB a second. */
@@ -134,7 +134,10 @@ export class TalosClient {
     return this.#download("EtcdSnapshot", {}, SNAPSHOT_SECONDS);
   }
 
-  /** Streams a snapshot of etcd like `etcdSnapshot`, but with a deadline that is long enough for a tunnel. */
+  /**
+   * Streams a snapshot of etcd like `etcdSnapshot`, but with a deadline that is long enough for the slow tunnel through
+   * the bastion.
+   */
   downloadSnapshot(): ByteStream {
     return this.#download("EtcdSnapshot", {}, TUNNEL_TRANSFER_SECONDS);
   }

@@ -20,8 +20,8 @@ interface NodeWithEtcdStatus {
 }
 
 /**
- * Returns the distinct alarms that the nodes' etcd members report. etcd lists alarms among the errors of its status, in
- * the text format of Protocol Buffers, whose spacing varies.
+ * Returns the distinct alarms that the nodes' etcd members report. They are parsed with regular expressions, because
+ * etcd lists alarms among the errors of its status, in the text format of Protocol Buffers, whose spacing varies.
  */
 export function listEtcdAlarms(nodes: readonly NodeWithEtcdStatus[]): readonly EtcdAlarm[] {
   const alarms = new Map<string, EtcdAlarm>();
@@ -43,8 +43,8 @@ export function listCorruptMembers(nodes: readonly NodeWithEtcdStatus[]): readon
 }
 
 /**
- * Returns the link to the runbook section for etcd's alarms. CORRUPT takes precedence over NOSPACE, because freeing
- * space ends with a disarm, which clears every alarm.
+ * Returns the link to the runbook section for etcd's alarms. CORRUPT takes precedence over NOSPACE, because the steps
+ * for NOSPACE end by disarming all alarms, which would clear CORRUPT too.
  */
 export function findEtcdRunbook(alarms: readonly EtcdAlarm[]): string {
   const type = ["CORRUPT", "NOSPACE"].find((known) => alarms.some((alarm) => alarm.type === known));

@@ -228,9 +228,10 @@ export interface TalosServiceInfo {
 }
 
 /**
- * Returns whether the etcd service stays stopped until the next Bootstrap call or reboot. Its state is "Finished" after
- * a call that ended early, and "Failed" after Talos gave up pulling its image. The `cri` service must be running,
- * because a shutdown stops etcd too, but also stops `cri` before the volumes are unmounted.
+ * Returns whether the etcd service has stopped, and stays so until the next Bootstrap call or reboot. Its state is then
+ * "Finished" (after a call that ended early) or "Failed" (after Talos gave up pulling its image). To rule out a node
+ * that is shutting down, the `cri` service must still be running: a shutdown stops both services before it unmounts the
+ * volumes.
  */
 export function isEtcdStopped(services: readonly TalosServiceInfo[]): boolean {
   const getState = (name: string): string => services.find(({ id }) => id === name)?.state ?? "";

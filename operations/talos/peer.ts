@@ -41,8 +41,8 @@ export function computeTalosFingerprint(certificate: X509Certificate): string {
 
 /**
  * Returns the last certificate fingerprint in an instance's console output. The last one counts, because Talos creates
- * a new certificate when its addresses change. Talos writes `"fingerprint": "..."` for each certificate, and repeats
- * the first one in `--cert-fingerprint '...'`.
+ * a new certificate when its addresses change. Two forms are matched: `"fingerprint": "..."`, which Talos writes for
+ * each certificate, and `--cert-fingerprint '...'`, which repeats the first one.
  */
 export function findLastCertFingerprintInConsole(console: string): string | undefined {
   return [...console.matchAll(/"fingerprint":\s*"([A-Za-z0-9+/]{43}=)"|--cert-fingerprint '([A-Za-z0-9+/]{43}=)'/g)]

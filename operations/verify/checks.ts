@@ -151,8 +151,8 @@ export async function verifyPrivilegedPodsRejected({
 }
 
 /**
- * Checks that every namespace with pods has a default-deny network policy, and that such a policy really blocks a pod's
- * connections.
+ * Checks that every namespace with pods, except kube-system and those of `verify` itself, has a default-deny network
+ * policy. It then tests in the temporary namespace that a default-deny policy really blocks a pod's connections.
  */
 export async function verifyDefaultDenyPolicy(context: VerifyContext): Promise<VerifyCheckOutcome> {
   const { api, namespace, controlPlanes } = context;
@@ -175,8 +175,9 @@ export async function verifyDefaultDenyPolicy(context: VerifyContext): Promise<V
 }
 
 /**
- * Returns the namespaces that have pods but no network policy that selects all pods, for both ingress and egress.
- * kube-system is exempt, because it runs the nodes' own components and has no such policy.
+ * Returns the namespaces that have pods, but whose network policies don't select all pods for both ingress and egress.
+ * The temporary namespaces of `verify` are exempt. So is kube-system, because it runs the nodes' own components and has
+ * no default-deny policy.
  */
 async function listNamespacesWithoutDefaultDeny(api: KubernetesApiConnection): Promise<readonly string[]> {
   const policies = (

@@ -137,8 +137,9 @@ function toResultRow(id: string, check: string, outcome: Promise<VerifyCheckOutc
 }
 
 /**
- * Returns the access for `verify`, with a Talos client certificate that is signed locally with the secrets bundle. The
- * deploy role uses this, because it may read the bundle and so needs no Lambda function to sign.
+ * Returns the cluster access for `verify`, with a Talos client certificate that is signed locally with the secrets
+ * bundle. It is meant for callers with the deploy role, which may read the bundle and so needs no Lambda function to
+ * sign the certificate.
  */
 export async function connectForVerifyUsingBundle({
   config,

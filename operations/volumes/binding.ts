@@ -1,4 +1,4 @@
-/** Creates a PVC that gets its data from a kept EBS volume or from an EBS snapshot. */
+/** Creates a PVC that gets its data from an existing EBS volume or from an EBS snapshot. */
 import { createHash, randomUUID } from "node:crypto";
 import { EBS_CSI_DRIVER_NAME, toVolumeSizeGiB } from "../../model/kubernetes/volume-classes";
 import type { Plan } from "../../model/plan";
@@ -13,10 +13,11 @@ export const PERSISTENT_VOLUMES_API_PATH = "/api/v1/persistentvolumes";
 const SNAPSHOT_GROUP = "snapshot.storage.k8s.io";
 
 /**
- * Creates a PVC from its source volume or snapshot. A PVC with a kept volume is bound when this returns.
+ * Creates a PVC from its source volume or snapshot. A PVC that reuses an existing EBS volume is bound when this
+ * returns.
  *
- * @param environment The environment's name. It is recorded with the source's ID, because a restored etcd has the
- * annotations of another environment.
+ * @param environment The environment's name. It is recorded on the PVC along with the source's ID, because a restored
+ * etcd can have such annotations from another environment.
  * @param copy The ID of the source's copy, if the environment may not use the source itself.
  */
 export async function createPvcFromSource(
@@ -54,9 +55,10 @@ export async function createPvcFromSource(
 }
 
 /**
- * Returns the PVC with a storage request that its source can satisfy. The request is kept if possible, because Helm and
- * Pulumi could not apply their manifest to a PVC with a different request. EBS rounds a request such as 500Mi up to
- * whole GiB. A volume that is created from a snapshot can be larger than its source, but a kept volume can't.
+ * Returns the PVC with a storage request that its source can satisfy. The request is kept if, rounded up to whole GiB
+ * as EBS does, it equals the source's size, or if it is larger and the volume is created from a snapshot. Otherwise it
+ * is set to the source's size. Keeping it matters, because Helm and Pulumi could not apply their manifest to a PVC with
+ * a different request.
  */
 export function fitPvcSizeToSource(
   manifest: PvcManifest,
@@ -146,8 +148,8 @@ async function createVolumeSnapshot(
   const snapshots = `/apis/${apiVersion}/namespaces/${namespace}/volumesnapshots`;
   const contents = `/apis/${apiVersion}/volumesnapshotcontents`;
   type VolumeSnapshotObject = { readonly spec: { readonly source: { readonly volumeSnapshotContentName: string } } };
-  // Each VolumeSnapshot names a new VolumeSnapshotContent, because a content outlives its VolumeSnapshot and never
-  // binds to another.
+  // Each new VolumeSnapshot gets a VolumeSnapshotContent with a random name, because a VolumeSnapshotContent outlives
+  // its VolumeSnapshot and never binds to another one.
   const { spec } =
     (await cluster.find<VolumeSnapshotObject>(`${snapshots}/${name}`)) ??
     (await cluster.send<VolumeSnapshotObject>("POST", snapshots, {
@@ -156,9 +158,9 @@ async function createVolumeSnapshot(
       metadata: { name },
       spec: { source: { volumeSnapshotContentName: `${RESTORED_VOLUME_NAME_PREFIX}${randomUUID()}` } },
     }));
-  // `restoreSize` is set to the PVC's request, because the provisioner rejects a smaller request. The snapshot
-  // controller fills it in only if it is missing, and would use EBS' whole GiB (updateSnapshotStatus in
-  // external-snapshotter 8).
+  // `restoreSize` is set to the PVC's request, because the provisioner rejects a request below `restoreSize`. If it
+  // were left unset, the snapshot controller would fill in the EBS snapshot's size in whole GiB (updateSnapshotStatus
+  // in external-snapshotter 8).
   const restoreSize = claim.spec.resources?.requests?.storage;
   await cluster.send("PATCH", `${snapshots}/${name}/status`, { status: { restoreSize } });
   const content = spec.source.volumeSnapshotContentName;

@@ -14,11 +14,12 @@ export interface PvcWithSource {
 /** A function that returns why an EBS volume can't be used for a restore, or undefined if it can. */
 export type VolumeUsabilityCheck = (volume: VolumeSource) => string | undefined;
 
-/** Reports that a PVC has neither a usable volume nor a completed snapshot. */
+/** The error for a PVC that has neither a usable volume nor a completed snapshot. */
 export class NoPvcSourceError extends ExpectedError {}
 
 /**
- * Reports that a PVC's volume is still attached. The volume has newer data than any snapshot, but can't be moved yet.
+ * The error for a PVC whose EBS volume is still attached. The volume has newer data than any snapshot, but can't be
+ * moved yet.
  */
 export class VolumeStillAttachedError extends ExpectedError {}
 
@@ -65,8 +66,8 @@ export function choosePvcSource(
       `${title}: has no kept volume and no completed snapshot; check --from and --region (${listing})`,
     );
   }
-  // If several PersistentVolumes had this PVC's name, the user must choose, because a controller may have recreated the
-  // PVC empty.
+  // If the sources come from several PersistentVolumes, the user must choose one, because a controller may have
+  // recreated the PVC under the same name with an empty volume.
   if (new Set(usable.map(({ persistentVolume }) => persistentVolume)).size > 1) {
     throw new ExpectedError(
       `${title}: several volumes had this name, and the newest may be empty; choose with --source (${listing})`,
@@ -109,8 +110,8 @@ function selectSourcesOfPvc(
   { title, persistentVolume, volumeId }: Parameters<typeof choosePvcSource>[1],
 ): readonly VolumeSource[] {
   const volume = sources.find(({ id }) => id === volumeId);
-  // The volume's tags take precedence. They name the PersistentVolume that the driver created, even if a restore has
-  // since given the volume another PersistentVolume.
+  // The PersistentVolume's name is taken from the EBS volume's tags if possible. The tags keep the name that the EBS
+  // driver gave it, even if a restore has since bound the volume to another PersistentVolume.
   const tagged =
     volume?.persistentVolume ??
     (persistentVolume?.startsWith(RESTORED_VOLUME_NAME_PREFIX) ? undefined : persistentVolume);

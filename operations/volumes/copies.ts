@@ -1,6 +1,6 @@
 /**
- * Copies EBS volumes and snapshots from another environment or region. The copies get the only KMS key and tag that
- * this environment's EBS driver may use.
+ * Copies EBS volumes and snapshots from another environment or region. The copies get this environment's KMS key and
+ * cluster tag, without which its EBS driver may not use them.
  */
 import { EBS } from "@aws-sdk/client-ebs";
 import type { EC2, Snapshot, TagSpecification } from "@aws-sdk/client-ec2";
@@ -20,9 +20,11 @@ type Report = (text: string) => void;
 interface SnapshotJob {
   /** The plural noun for the snapshots in messages. */
   readonly noun: string;
-  /** The key of the tag in which each snapshot records the ID of its origin. */
+  /** The key of the tag in which each new snapshot records the ID of the volume or snapshot that it was made from. */
   readonly tag: string;
-  /** The IDs of the snapshots that have been started, keyed by the ID of their origin. */
+  /**
+   * The IDs of the snapshots that have been started, keyed by the ID of the volume or snapshot that each is made from.
+   */
   readonly started: Map<string, string>;
   readonly advice: string;
   list(): Promise<readonly Snapshot[]>;
@@ -42,7 +44,8 @@ const BUSY_ERROR_NAMES = /^(?:(?:Resource|Request|ConcurrentSnapshot)Limit|Snaps
 
 /**
  * Copies all sources in parallel, and returns a map from each source's ID to the ID of its copy. Copies from an earlier
- * run are reused. If the source is a volume, a new snapshot must first prove that nothing was written since that copy.
+ * run are reused. The earlier copy of a volume is reused only if a new snapshot shows that nothing has been written to
+ * the volume since.
  */
 export async function copyVolumeSources(
   config: StackConfig,
@@ -74,8 +77,8 @@ export async function copyVolumeSources(
 }
 
 /**
- * Checks whether two snapshots of a volume have identical data. Returns false if EBS doesn't answer or the identity
- * lacks ebs:ListChangedBlocks, which only costs another copy.
+ * Returns whether two snapshots of a volume have identical data. Returns false if the EBS call fails, as it does
+ * without the permission ebs:ListChangedBlocks. That is harmless, because the volume is then only copied again.
  */
 function haveSameBlocks(ebs: EBS, FirstSnapshotId: string, SecondSnapshotId: string): Promise<boolean> {
   // 100 is the smallest `MaxResults` that EBS accepts. The client continues past empty pages.
@@ -108,7 +111,7 @@ async function findVolumeKeyId(config: StackConfig, profile: string | undefined)
 /**
  * Returns the job that copies snapshots into the environment's region, encrypted with its KMS key. A copy's tags name
  * no PVC, because its old data would otherwise look like the PVC's newest snapshot. They do name the key's ID, because
- * a copy outlives a destroyed environment, whose successor has the same key alias.
+ * a copy can outlive a destroyed environment, and a recreated environment has a new key under the same alias.
  */
 function createCopyJob(
   config: StackConfig,
@@ -136,8 +139,8 @@ function createCopyJob(
 }
 
 /**
- * Creates a snapshot of each origin, as many at a time as EC2 accepts, and waits for all. Returns a map from each
- * origin's ID to the ID of its snapshot.
+ * Creates a snapshot or a copy of each volume or snapshot in `origins`, as many at a time as EC2 accepts, and waits for
+ * all. Returns a map from each ID in `origins` to the ID of the new snapshot.
  */
 async function runJob(
   origins: readonly string[],

@@ -1,6 +1,6 @@
 /**
  * Manages a temporary admission policy that keeps StatefulSets, Flux and operators from creating empty PVCs during a
- * restore. Their pods wait instead. If the command is interrupted, the admission policy stays until the command has run
+ * restore. Their pods wait instead. If the restore is interrupted, the admission policy stays until the restore is run
  * again.
  */
 import { waitFor } from "../incidents/procedure";
@@ -15,12 +15,16 @@ import { getPvcsApiPath } from "./pvcs";
 /** The settings of an admission policy that rejects empty PVCs during a restore. */
 export interface EmptyPvcDenyPolicy {
   readonly name: string;
-  /** The PVCs to reject, each as "<namespace>/<name>": either only the listed PVC, or all except the listed PVCs. */
+  /**
+   * The PVCs to protect from being created empty, each as "<namespace>/<name>": either `only` one PVC, or all `except`
+   * the listed ones.
+   */
   readonly claims: { readonly only: readonly [string] } | { readonly except: readonly string[] };
   /** The message with which the API server rejects a PVC. */
   readonly message: string;
   /**
-   * The data that a later run of the command needs to continue. It is stored in an annotation of the admission policy.
+   * The data with which an interrupted restore can continue in a later run. It is stored in an annotation of the
+   * admission policy.
    */
   readonly record?: object;
 }

@@ -48,7 +48,7 @@ export interface PersistentVolume {
 export interface SavedPvc {
   /** The PVC's name as "<namespace>/<name>". */
   readonly title: string;
-  /** The PVC's manifest, without a volume name or a data source. */
+  /** The PVC's manifest, without a volume name or a data source, so that it can be bound anew. */
   readonly manifest: PvcManifest;
   /**
    * Where the PVC's data was: on EBS, on a volume of another driver, or nowhere, because no pod had used the PVC yet.

@@ -1,6 +1,6 @@
 /**
- * Plans the steps that roll an existing PVC back: they delete the PVC and its pods, and keep its volume. The pods'
- * controllers need not be stopped.
+ * Plans the steps that roll an existing PVC back to another volume or a snapshot. The steps delete the PVC and its
+ * pods, but keep its old volume. The pods' controllers need not be stopped.
  */
 import { createHash } from "node:crypto";
 import { formatCliCommand } from "../../policy/spelling";
@@ -35,7 +35,10 @@ export function findUnfinishedPvcReplacement(
   return findInterruptedRestoreRecord(cluster, toGuardName(title));
 }
 
-/** Returns the steps before and after the creation of the new PVC, and what the user should know about its pods. */
+/**
+ * Plans the steps that come before and after the creation of the new PVC. Also returns, as `situation`, messages that
+ * tell the user what happens to each pod of the PVC.
+ */
 export async function planPvcReplacement(
   cluster: KubernetesObjectClient,
   replacement: PvcReplacement,

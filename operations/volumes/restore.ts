@@ -1,5 +1,6 @@
 /**
- * Plans the `restore-volume` command, which creates a PVC from a kept EBS volume or a snapshot. It deletes no volume.
+ * Plans the `restore-volume` command, which creates a PVC from an existing EBS volume or a snapshot. It deletes no
+ * volume.
  */
 import type { StackConfig } from "../../config/schema/schema";
 import { STORAGE_CLASS_NAME } from "../../model/kubernetes/volume-classes";
@@ -35,7 +36,7 @@ const RUNBOOK = formatDocsPath("docs/guides/backups.md#restore-a-pvc");
  * Plans the steps that restore one PVC.
  *
  * @param pvc The PVC as "<namespace>/<name>". The caller must have validated both names.
- * @param saved The same PVC as an etcd backup has it.
+ * @param saved The PVC as it is stored in an etcd backup.
  */
 export async function planVolumeRestore(
   deployed: RunningEnvironment,
@@ -182,8 +183,8 @@ function acceptRestored(
 }
 
 /**
- * Returns the PVC to create. Its settings come from the options, the original PVC, or the kept PersistentVolume. A PVC
- * with another name gets none of the original's labels, because they would cause an operator to adopt it.
+ * Returns the PVC to create. Its settings come from the options, the original PVC, or the PersistentVolume that it
+ * reuses. A PVC with another name gets none of the original's labels, because they would cause an operator to adopt it.
  */
 function buildPvcToCreate(
   name: PvcManifest["metadata"],
@@ -204,8 +205,8 @@ function buildPvcToCreate(
 }
 
 /**
- * Looks up a requested volume or snapshot that lacks the environment's tags. The lookup requires `--profile`, because
- * the deploy role could not copy such a source.
+ * Looks up a requested volume or snapshot that lacks the environment's tags. Returns undefined without `--profile`,
+ * because the deploy role could not copy an untagged source anyway.
  */
 async function findUntaggedSource(
   config: StackConfig,

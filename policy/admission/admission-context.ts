@@ -12,8 +12,9 @@ const GROUP = "admissionregistration.k8s.io";
 const EVERYTHING: ResourceValue = {};
 
 /**
- * Returns whether an object is a mutating webhook configuration or admission policy that isn't Palisade's. A team's own
- * mutation may add a field that validation requires. Palisade's mutations add nothing that validation reads.
+ * Returns whether an object is a mutating webhook configuration or mutating admission policy that isn't Palisade's.
+ * These make an offline result uncertain, because they may add a field that validation requires. Palisade's own
+ * mutations add nothing that validation reads.
  */
 export function isCustomMutatingWebhookOrPolicy(object: KubernetesObject): boolean {
   return (
@@ -43,7 +44,8 @@ export class AdmissionContext {
   private readonly namespaces: ReadonlyMap<unknown, KubernetesObject>;
   private readonly inNamespace: ReturnType<typeof indexByNamespace>;
   /**
-   * The key "<kind> <namespace>" of each patch, which shows where a Namespace, LimitRange or ResourceQuota is patched.
+   * The namespaces and kinds that the stack patches, as "<kind> <namespace>". Results that depend on a patched
+   * Namespace, LimitRange or ResourceQuota are undecided.
    */
   private readonly patched: ReadonlySet<string>;
   /**
@@ -51,7 +53,10 @@ export class AdmissionContext {
    */
   private readonly mutations: readonly ResourceValue[];
 
-  /** Indexes `cluster`, which lists every object that is known to be in the cluster, and the patches of objects. */
+  /**
+   * Creates the index from `cluster`, which lists every object that is known to be in the cluster, and also patches to
+   * objects.
+   */
   constructor(cluster: readonly KubernetesObject[]) {
     const fullObjects = cluster.filter(({ partial }) => !partial);
     this.policies = new ValidatingPolicyEvaluator(fullObjects);
@@ -80,7 +85,10 @@ export class AdmissionContext {
     return this.inNamespace(namespace).filter((one) => one.kind === kind);
   }
 
-  /** Returns the reason why an object may be validated in another form or namespace than declared, if there is one. */
+  /**
+   * Returns the reason why the cluster may validate an object differently than it is declared, if there is one: its
+   * provider chooses the namespace, or a mutation may change it first.
+   */
   doubtObject(object: KubernetesObject, origin: KubernetesObject): string | undefined {
     if (origin.namespace === "default" && getAtPath(origin.body, "metadata", "namespace") === undefined)
       return "it names no namespace, so its provider chooses one";

@@ -1,7 +1,7 @@
 /**
  * Evaluates the creation of Kubernetes objects as the cluster's admission control does, with LimitRanges, Pod Security,
- * ValidatingAdmissionPolicies and ResourceQuotas. Every object counts as new, as it would be after a disaster.
- * test/e2e/lab/admission.lab.ts compares the results with those of real API servers.
+ * ValidatingAdmissionPolicies and ResourceQuotas. Objects are evaluated as if they were created anew, as they would be
+ * after a disaster. test/e2e/lab/admission.lab.ts compares the results with those of real API servers.
  */
 import { findPodSpec, getObjectField, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { checkBaselinePodSecurity, checkRestrictedPodSecurity } from "../kubernetes/restricted-workloads";

@@ -9,7 +9,7 @@ import { isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/v
 /** The variables that a CEL expression can read, such as `object` and `request`. */
 export type CelScope = Readonly<Record<string, unknown>>;
 
-/** The value of a CEL expression, or a clause for a message that explains why the expression has no value. */
+/** The result of a CEL expression: its `value`, or as `obstacle` the reason why it couldn't be evaluated. */
 export type CelResult = { readonly value: unknown } | { readonly obstacle: string };
 
 class UnknownValueError extends Error {}

@@ -57,8 +57,8 @@ function listItemsOfType(ranges: readonly KubernetesObject[], type: string): rea
 }
 
 /**
- * Returns the pod with the default requests and limits that its containers get in the cluster. An object of another
- * kind is returned unchanged.
+ * Returns the pod with the default requests and limits that its containers get in the cluster. An object that isn't a
+ * Pod is returned unchanged.
  */
 export function applyLimitRangeDefaults(pod: KubernetesObject, ranges: readonly KubernetesObject[]): KubernetesObject {
   const { spec } = pod.body;

@@ -14,8 +14,8 @@ export interface AdmissionObjection {
    */
   readonly source: string;
   /**
-   * The reason for the objection. It quotes no value of the object except amounts of resources, because any string may
-   * be a secret.
+   * The reason for the objection. Strings from the object are left out or replaced by their field paths, because they
+   * may be secrets. Amounts of resources are shown.
    */
   readonly message: string;
   /** The index of the entry in the ValidatingAdmissionPolicy's `validations` that gave the objection. */

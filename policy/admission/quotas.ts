@@ -1,7 +1,7 @@
 /**
  * Compares what the objects of a namespace use with its ResourceQuotas (pkg/quota/v1/evaluator/core in Kubernetes). The
- * namespace may have further objects in the cluster, so the sums are lower bounds. A denial is therefore certain, but
- * objects that fit here may still exceed the quota.
+ * namespace may have further objects in the cluster, so the sums are lower bounds: a quota that is exceeded here is
+ * exceeded in the cluster too, but objects that fit here may not fit there.
  */
 import { getApiGroup, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { getAtPath, toArrayOrEmpty } from "../stack/value";
@@ -23,8 +23,8 @@ const SOURCE = "ResourceQuota";
 const COUNTED_WITHOUT_PREFIX =
   /^(?:configmaps|persistentvolumeclaims|pods|replicationcontrollers|resourcequotas|secrets|services)$/;
 /**
- * Matches the names of CPU and memory quotas. Such a quota rejects every container that doesn't set that request or
- * limit.
+ * Matches the names of CPU and memory quotas, such as "limits.cpu". A ResourceQuota with one of them rejects every
+ * container that doesn't set the named request or limit.
  */
 const COMPUTE_QUOTA_NAME = /^(?:(requests|limits)\.)?(cpu|memory)$/;
 

@@ -28,8 +28,9 @@ import {
 export interface ControllerCreatedPodOrPvc {
   readonly object: KubernetesObject;
   /**
-   * The minimum number of copies that exist at the same time. It is 0 for short-lived objects, such as the pods of a
-   * Job.
+   * The number of copies of the object that count against quotas. It is 0 if they aren't counted: for short-lived
+   * objects such as a Job's pods, for a DaemonSet, for a workload that is already deployed, and if the number of
+   * replicas is unknown.
    */
   readonly count: number;
   /**
@@ -166,8 +167,8 @@ function addWeights(spec: ResourceProperties): ResourceProperties {
 }
 
 /**
- * Returns the name that an object would have in the cluster. An object that Pulumi has yet to auto-name has its URN as
- * its name, and will get the resource's name and a random suffix, for which zeros are used here.
+ * Returns the name that an object would have in the cluster. Until Pulumi has auto-named an object, `name` is its URN.
+ * The result is then the Pulumi resource's name, with zeros in place of the random suffix.
  */
 export function predictObjectNameInCluster(name: KubernetesObject["name"]): KubernetesObject["name"] {
   return typeof name === "string" && name.startsWith("urn:") ? `${name.split("::").at(-1)}-00000000` : name;

@@ -44,7 +44,10 @@ interface BoundPolicy {
 export interface AdmissionRequest {
   readonly object: KubernetesObject;
   readonly user: AdmissionUser;
-  /** The object that the user wrote. In messages, its string values are replaced by the paths of their fields. */
+  /**
+   * The object that the user wrote: `object` itself, or the workload for which a controller creates `object`. Its
+   * string values are redacted from messages.
+   */
   readonly origin: KubernetesObject;
 }
 
@@ -127,8 +130,9 @@ export class ValidatingPolicyEvaluator {
       resource: { group, version, resource: toPluralResourceName(object) },
       name: predictObjectNameInCluster(object.name),
       namespace: name,
-      // For a team's admission policy, the user who creates a pod or PVC from a template is unknown, because each kind
-      // of workload has its own controller. Palisade's policies don't tell the controllers apart.
+      // A team's admission policy sees an unknown user name for a pod or PVC that is created from a template, because
+      // each kind of workload has its own controller. Palisade's policies get a fixed controller's name, because they
+      // treat all controllers alike.
       userInfo: { ...user, ...(!isPalisadesPolicy && object.name === UNKNOWN && { username: UNKNOWN }) },
     };
     const namespace = this.namespaces.get(object.namespace);
@@ -225,7 +229,10 @@ function evaluateValidations(
 /** The minimum length of a string that is redacted from a message, because shorter strings would match by chance. */
 const MIN_REDACTED_LENGTH = 4;
 
-/** Replaces the object's string values in a message by the paths of their fields, unless `known` contains them too. */
+/**
+ * Redacts the object's string values in a message, by replacing each with the path of its field. Very short values, and
+ * values that also appear in the text `known`, are left as they are.
+ */
 function redactValues(message: string, { body }: KubernetesObject, known: string): string {
   // A string is split at its first dot and both parts are looked up, because a namespace's default host name is the
   // namespace's name, a dot and the domain.

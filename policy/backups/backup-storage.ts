@@ -38,7 +38,7 @@ import {
 } from "./buckets";
 import { listJobsWithPurpose } from "./jobs";
 
-/** The days for which backups must be kept: 30 for the daily generation, and 365 for the twelve monthly backups. */
+/** The number of days for which backups must be kept: 30 for the daily backups, and 365 for the twelve monthly ones. */
 const DAILY_RETENTION_DAYS = 30;
 const MONTHLY_RETENTION_DAYS = 365;
 
@@ -85,8 +85,9 @@ function checkExpiry(stack: StackView, bucket: ResourceView): readonly CheckResu
   if (rules === undefined || setting === UNKNOWN) return [undecided("its lifecycle rules are not known")];
   return rules.flatMap((path) => {
     const rule = getAtPath(setting?.props, ...path);
-    // A rule with an expiration date counts as 0 days, because it deletes all its objects on that date. A `days` of 0
-    // counts as unset, because the provider reads unset days as 0, which S3 would reject.
+    // A rule with an expiration date counts as keeping objects for 0 days, because it deletes all its objects on that
+    // date. In contrast, `days: 0` counts as unset: S3 would reject that value, and the provider reports it when `days`
+    // isn't set.
     const days =
       getAtPath(rule, "expiration", "days") || (getAtPath(rule, "expiration", "date") === undefined ? undefined : 0);
     const noncurrentDays = getAtPath(rule, "noncurrentVersionExpiration", "noncurrentDays");
@@ -188,8 +189,8 @@ export const secretsBundleReplicatedPolicy = defineStackPolicy({
     listSecretsBundleSecrets(stack).flatMap((secret) => {
       const replicas = toListUnlessUnknownOrSecret(getAtPath(secret.props, "replicas"));
       if (isUnknownOrSecret(replicas)) return toPolicyResults(secret.urn, [undecided("replicas is not known")]);
-      // A secrets bundle that is saved with the backups needs no replica. It is copied with them, which
-      // `backupsReplicatedPolicy` checks.
+      // A secrets bundle that the backup job saves with the backups needs no Secrets Manager replica, because it is
+      // copied to another region with them. `backupsReplicatedPolicy` checks that copy.
       const isSaved = listJobsWithPurpose(stack, "etcd-backup").some(({ targets }) =>
         targets.some(({ variables }) => variables["SECRETS_RECIPIENTS"]),
       );

@@ -45,7 +45,8 @@ const SETTING_TYPES = Object.values(BUCKET_CONFIGURATION_TYPES);
 
 /**
  * Returns the buckets that a value refers to. The value may be a name or an ARN, also with an object path. It may also
- * be an output of a bucket's configuration resource, which programs use so that the configuration is created first.
+ * be an output of a resource that configures the bucket, such as BucketVersioning, which programs pass on so that the
+ * configuration is created first.
  */
 export function resolveBucketReference(stack: StackView, { on, path }: PropertyLocation): ResolvedReference {
   const value = getAtPath(on.props, ...path);
@@ -145,8 +146,8 @@ export function listEnabledBucketRulePaths(
 }
 
 /**
- * Returns whether a lifecycle or replication rule covers every object. Filters by size are ignored, because "more than
- * 0 bytes" covers every object.
+ * Returns whether a lifecycle or replication rule has no filter by prefix or tag, and so counts as covering every
+ * object. Filters by size are ignored, because a filter such as "more than 0 bytes" excludes nothing.
  */
 export function coversAllObjects(rule: ResourceValue | undefined): boolean {
   const filter = getAtPath(rule, "filter");

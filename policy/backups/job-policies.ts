@@ -87,8 +87,8 @@ export const etcdSnapshotsEncryptedPolicy = defineStackPolicy({
     const others = findBackupBuckets(stack).home.flatMap((bucket) =>
       toPolicyResults(bucket.urn, [checkBucketUsesCustomerKey(stack, bucket, `the key of bucket ${bucket.name}`)]),
     );
-    // Without a backup job, a bucket's pass is left out, because an encrypted bucket proves nothing while there are no
-    // snapshots.
+    // Without a backup job, only the buckets' failed and undecided results are reported, because an encrypted bucket
+    // proves nothing while there are no snapshots.
     return backups.length > 0 ? [...backups, ...others] : others.filter(({ outcome }) => outcome !== "pass");
   },
 });
@@ -224,15 +224,15 @@ export const caFingerprintPinnedPolicy = defineStackPolicy({
     const areFingerprints = (text: string) => text.split(",").every((part) => SHA_256.test(part.trim()));
     const outputCheck = checkFingerprintOutput(stack);
     const monitors = checkBestJob(stack, "certificate-monitor", ({ targets }) => [
-      // A stack output for the fingerprint isn't required while the fingerprint is hidden, because the engine leaves
-      // out an output that isn't known yet.
+      // While the monitor's fingerprint is unknown or a hidden secret, no stack output for it is required, because the
+      // Pulumi engine leaves out an output that isn't known yet.
       targets.some((target) => isUnknownOrSecret(findJobEnvVar(target, /FINGERPRINT/i)?.[1])) ? PASS : outputCheck,
       ...targets.map((target) =>
         checkMonitorVariable(target, /FINGERPRINT/i, "CA_FINGERPRINTS", areFingerprints, "list SHA-256 fingerprints"),
       ),
     ]);
-    // A missing stack output is reported on the environment, because suppressions that were written for commit 27aa7bf
-    // expect it there.
+    // A missing stack output is reported on the environment's component, because suppressions that were written for
+    // Palisade 0.1.0 (commit 27aa7bf) name that URN.
     const environment = findEnvironmentComponent(stack);
     return monitors.flatMap(({ urn, checks }) => {
       const lacksOutput = outputCheck.outcome !== "pass" && checks.includes(outputCheck);
@@ -268,7 +268,8 @@ function checkMonitorVariable(
   const [name, value] = findJobEnvVar(target, namePattern) ?? [];
   if (name === undefined)
     return target.mayHaveMoreVariables ? undecided(`${defaultName} is not known`) : fail(`must have ${defaultName}`);
-  // A hidden CA_FINGERPRINTS passes, because a fingerprint cannot be known before its certificate is created.
+  // An unknown or secret CA_FINGERPRINTS passes, because a fingerprint cannot be known before its certificate is
+  // created.
   if (isUnknownOrSecret(value)) return defaultName === "CA_FINGERPRINTS" ? PASS : undecided(`${name} is not known`);
   return requireThat(isValid(String(value)), `${name} must ${requirement}`);
 }

@@ -170,9 +170,9 @@ export function findJobEnvVar(
 }
 
 /**
- * Checks that a job with the given purpose exists, is enabled, has a target, and runs at least every `hours` hours. One
- * good job is enough. Only one policy for each purpose calls this and reports a missing job. The other policies then
- * have nothing to evaluate.
+ * Checks that at least one job with the given purpose exists, is enabled, has a target, and runs at least every `hours`
+ * hours. For each purpose, only one policy calls this function, so that a missing job is reported once. The other
+ * policies about that job then have nothing to evaluate.
  */
 export function evaluateJobSchedule(
   stack: StackView,

@@ -1,6 +1,6 @@
 /**
- * Defines the pre-production checklist. The IDs of its items never change and are never removed. An item with policies
- * (policy/catalogue.ts) claims only what those can see in a stack. The other items need evidence
+ * Defines the pre-production checklist. The IDs of its items never change and are never removed. If policies check an
+ * item (policy/catalogue.ts), its statement claims only what they can see in a stack. The other items need evidence
  * (policy/checklist/evidence.ts), or are unsupported.
  */
 import type { PolicyMetadata } from "../definition";
@@ -159,9 +159,9 @@ export const UNSUPPORTED_CHECKLIST_ITEMS: Readonly<Partial<Record<ChecklistItemI
 };
 
 /**
- * The policies without which their checklist item cannot pass, because no other policy checks what the item claims. If
- * one of them has nothing to evaluate, as with a trail outside the stack or without a backup region, the item's other
- * policies don't make it pass.
+ * The policies that must pass for their checklist item to pass, because no other policy checks what the item claims. If
+ * one of them has nothing to evaluate, for example because the stack has no CloudTrail trail or no backup region, the
+ * item doesn't pass, even if its other policies do.
  */
 export const POLICIES_REQUIRED_BY_CHECKLIST: ReadonlySet<string> = new Set([
   "backups-must-be-copied-to-another-region",

@@ -2,9 +2,9 @@
  * Lists the controls of the CIS Kubernetes Benchmark. They are identified by title, because their numbers change with
  * each version of the benchmark. A title may appear in several sections.
  *
- * The numbers are from kube-bench's profiles. For benchmarks before 1.8, the table has only section 1.2, the API
- * server. Those benchmarks are for older Kubernetes versions than Talos 1.13 runs, but old guides quote that section's
- * numbers. In that section, 1.5 has the same numbers as 1.6, 1.7 as 1.24, and 1.9 as 1.10.
+ * The numbers are from kube-bench's profiles. Benchmarks before 1.8 are for older Kubernetes versions than Talos 1.13
+ * runs, so the table has only their section on the API server (1.2), whose numbers old guides quote. In that section,
+ * benchmark 1.5 has the same numbers as 1.6, 1.7 the same as 1.24, and 1.9 the same as 1.10.
  */
 export const CIS_BENCHMARK_VERSIONS = ["1.6", "1.20", "1.23", "1.24", "1.8", "1.10", "1.11", "1.12"] as const;
 export type CisBenchmarkVersion = (typeof CIS_BENCHMARK_VERSIONS)[number];

@@ -1,6 +1,6 @@
 /**
- * Lists the checklist items that a stack can't prove, each with the document or command that proves it, and its maximum
- * age.
+ * Lists the checklist items that no policy can check in a stack. Each has the document or command that serves as
+ * evidence instead, and the maximum age of that evidence.
  */
 
 import { formatDocsPath } from "../spelling";

@@ -107,8 +107,9 @@ function evaluateStorageClasses(stack: StackView): readonly PolicyResult[] {
 }
 
 /**
- * Checks that an ElastiCache cluster belongs to a replication group or runs Memcached. Only a replication group has the
- * encryption setting, which its members share. Memcached writes nothing to disk.
+ * Checks that an ElastiCache cluster belongs to a replication group or runs Memcached. Redis and Valkey can be
+ * encrypted only through a replication group's setting, which its members share. Memcached needs no encryption, because
+ * it writes nothing to disk.
  */
 function checkCacheCluster(cluster: ResourceView): CheckResult {
   if (isPropertySet(cluster, "replicationGroupId") === true) return PASS;

@@ -50,8 +50,8 @@ function checkResource(
 ): readonly CheckResult[] {
   if (kind === "s3/bucketPublicAccessBlock") return [checkBucketBlock(stack, resource)];
   if (kind === "s3/accountPublicAccessBlock") {
-    // If a bucket has a public policy, only the account's ACL settings are required. The full block would also hide the
-    // documents of the cluster's OIDC issuer.
+    // If any bucket has a public policy, only the account's two settings that block public ACLs are required. The two
+    // that block public policies would also hide the public documents of the cluster's OIDC issuer.
     const hasPublicBucket = stack.ofType(S3_BUCKET).some((bucket) => hasPublicPolicy(stack, bucket));
     return [checkBlocksAreOn(resource, hasPublicBucket ? ACL_BLOCKS : S3_BLOCKS)];
   }

@@ -96,8 +96,8 @@ export const noPublicResourcesPolicy = defineStackPolicy({
 });
 
 /**
- * Reports the Kubernetes Services and Ingresses that create a public load balancer, unless the policy about exposed
- * Services already fails them.
+ * Reports the Kubernetes Services and Ingresses that create a public load balancer, unless they already fail
+ * `services-must-not-open-databases-to-the-internet`.
  */
 function evaluateKubernetesLoadBalancers(stack: StackView): readonly PolicyResult[] {
   const reported = new Set(
@@ -138,8 +138,9 @@ function checkResource(stack: StackView, awsResource: AwsResourceWithSettings): 
       ? []
       : [checkSettingIsPresent(settings, name, `is public by default; set ${name} to ${value}`)]),
     ...checkGrants(awsResource),
-    // Two kinds of resource policy are skipped. Checklist item ACC-12 evaluates those of buckets, and a private domain
-    // or API is reachable only from its VPC, whatever its policy allows.
+    // Resource policies aren't checked for buckets, because checklist item ACC-12 covers them. Nor are they for the
+    // types in `PUBLIC_BY_DEFAULT_TYPES`, because a private OpenSearch domain or API is reachable only from its VPC,
+    // whatever its policy allows.
     ...(kind === "s3/bucket" || name !== undefined ? [] : checkResourcePolicies(resource)),
   ];
 }

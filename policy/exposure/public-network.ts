@@ -32,8 +32,8 @@ import { evaluateAwsResources } from "./settings";
 export const SUBNET_SETTING_NAME_PATTERN = /(?:^|\.)(?:\w*[sS]ubnet(?:Ids?|Arns?)|(?:vpcS|clientS|s)ubnets)$/;
 
 /**
- * Matches the types whose subnets aren't checked here: parts of the network itself, and types for which checklist item
- * INF-01 or `resources-must-not-be-public` reports the same finding.
+ * Matches the types whose subnets aren't checked here: networking resources such as NAT gateways and route tables, and
+ * types for which checklist item INF-01 or `resources-must-not-be-public` reports the same finding.
  */
 const SUBNET_CHECK_EXEMPT_TYPES =
   /^(?:ec2\/(?:natGateway|\w*[nN]etworkAcl\w*|route\w*|subnet\w*|flowLog|instance|launchTemplate)|autoscaling\/group|e?lb\/loadBalancer|networkfirewall\/firewall)$/;
@@ -76,12 +76,15 @@ function checkSubnets(stack: StackView, resource: ResourceView, path: PropertyPa
 }
 
 /**
- * The shortest prefix, by IP version, with which a public network counts as deliberately chosen, such as an office's,
- * and not as the internet.
+ * The shortest CIDR prefix, by IP version, at which a public network counts as specific, such as an office's. A wider
+ * public network counts as the internet.
  */
 const MIN_SPECIFIC_PREFIX_LENGTH = { 4: 24, 6: 48 } as const;
 
-/** The ports that checklist items INF-03 to INF-07 already report. INF-09 reports rules that open all ports. */
+/**
+ * The ports that this policy skips, because checklist items INF-03 to INF-07 already report them: those of etcd, the
+ * Kubernetes API, the kubelet and Talos. Rules that open all ports are left to INF-09.
+ */
 const REPORTED_ELSEWHERE = [
   portRangeToTraffic("tcp", 2379, 2380),
   portRangeToTraffic("tcp", 6443, 6443),

@@ -17,10 +17,7 @@ export interface AwsResourceWithSettings {
   readonly resource: ResourceView;
   /** The provider's module and the type, such as "rds/instance". */
   readonly kind: string;
-  /**
-   * The resource's values at any depth, except blocks and lists themselves, and the contents of free-form maps such as
-   * tags.
-   */
+  /** The resource's scalar values at any depth. The contents of free-form maps, such as tags, are left out. */
   readonly settings: readonly AwsResourceSetting[];
 }
 

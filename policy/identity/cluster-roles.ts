@@ -15,7 +15,7 @@ const INLINE_POLICY_TYPE = "aws:iam/rolePolicy:RolePolicy";
 
 /**
  * The resource types that change the permissions of an IAM role, each with the property that names the role. The
- * "Exclusive" types also remove IAM policies from the role, including Palisade's Deny statements.
+ * "Exclusive" types are included because they remove other IAM policies from the role, even Palisade's Deny statements.
  */
 export const ROLE_PROPERTY_BY_TYPE: Readonly<Record<string, string>> = {
   [INLINE_POLICY_TYPE]: "role",

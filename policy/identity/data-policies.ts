@@ -51,8 +51,8 @@ export const dataRequiresTlsAndOwnAccountPolicy = defineStackPolicy({
 });
 
 /**
- * The resource types that set the resource policy of a bucket, secret or KMS key. `property` names that target, and
- * `targets` lists the types that it may have.
+ * The resource types that set the resource policy of a bucket, secret or KMS key. `property` is the input that names
+ * the bucket, secret or key, and `targets` lists the types that this input can refer to.
  */
 const RESOURCE_POLICY_TYPES = [
   { type: "aws:s3/bucketPolicy:BucketPolicy", property: "bucket", targets: [S3_BUCKET] },
@@ -88,8 +88,9 @@ const UNKNOWN_RESOURCE_POLICY = undecided(
 );
 
 /**
- * Checks the resource policy of a bucket or secret. Those of the cluster must deny requests without TLS and requests
- * from other accounts. A team's own must only stay closed to the public and to other accounts.
+ * Checks the resource policy of a bucket or secret. If the bucket or secret serves the cluster, its policy must deny
+ * requests without TLS and from other accounts. If it is a team's own, its policy merely must not admit the public or
+ * other accounts.
  */
 function checkStore(stack: StackView, store: ResourceView): readonly CheckResult[] {
   const statements = readResourcePolicyStatements(stack, store);
@@ -108,8 +109,9 @@ function checkStore(stack: StackView, store: ResourceView): readonly CheckResult
 }
 
 /**
- * Checks that the resource policy of a bucket or secret denies other accounts. The bucket of an OIDC issuer may instead
- * allow reading named objects. `denials` are those of the statements that deny every action to every principal.
+ * Checks that the resource policy of a bucket or secret denies other accounts. The bucket of an OIDC issuer passes
+ * without that Deny if it allows nothing but reading named objects. `denials` are the statements that deny every action
+ * to every principal, apart from their conditions.
  */
 function checkOtherAccountsDenied(
   stack: StackView,
@@ -183,7 +185,10 @@ function isOidcIssuerBucket(stack: StackView, store: ResourceView): boolean {
   return objects.some(({ props }) => props["key"] === ".well-known/openid-configuration");
 }
 
-/** Returns whether a statement allows nothing but `s3:GetObject` on objects that it names without wildcards. */
+/**
+ * Returns whether a statement allows nothing but `s3:GetObject` on objects that it names without wildcards. A Deny
+ * statement passes, because it allows nothing.
+ */
 function allowsOnlyReadingNamedObjects({
   effect,
   actions,
@@ -243,7 +248,10 @@ function checkNoOtherAccountNamed(stack: StackView, target: ResourceView): Check
   return checkAccounts(stack, statements === "absent" ? [] : statements.flatMap(listAllowedCallers));
 }
 
-/** Returns the principals that an Allow statement names, and the values of its conditions on the caller. */
+/**
+ * Returns the principals that an Allow statement names, and the values of its conditions on the caller, such as
+ * `aws:PrincipalAccount`. Returns none for a Deny statement.
+ */
 function listAllowedCallers({ effect, principals, conditions }: ParsedIamStatement): readonly string[] {
   const named = conditions.filter(({ key }) =>
     /^(?:aws:(?:principal(?:account|arn)|sourceowner)|kms:calleraccount)$/.test(key),

@@ -94,7 +94,10 @@ function listEscalations(statement: ParsedIamStatement): readonly string[] {
   return [...new Set([...listEscalatingActions(statement), ...policyWrites, ...accountAccess])];
 }
 
-/** Returns whether a statement names a resource of the service that an action works on, which is IAM for STS. */
+/**
+ * Returns whether a statement's resources include one of the action's own service. For an STS action, IAM resources
+ * count, because STS acts on those.
+ */
 function hasResourceForAction({ resources }: ParsedIamStatement, action: string): boolean {
   const service = action.replace(/^sts/, "iam").replace(/:.*/, "");
   return resources.some((pattern) => matchesIamWildcard(pattern.split(":")[2] ?? "*", service));

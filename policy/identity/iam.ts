@@ -65,7 +65,7 @@ export function parseIamStatements(document: ResourceValue | undefined): readonl
   if (document === undefined || isUnknownOrSecret(document)) return undefined;
   const parsed = typeof document === "string" ? tryParseJson(document) : document;
   const statements = toValueList(getPolicyElement(parsed, "Statement"));
-  // A statement with an unknown or secret value cannot be evaluated, because that value may be "*".
+  // A document is rejected as not known if any statement has an unknown or secret value, because that value may be "*".
   const isFullyKnown = (statement: ResourceValue) =>
     typeof statement === "object" && statement !== null && !containsUnknownOrSecret(statement);
   if (statements.length === 0 || !statements.every(isFullyKnown)) return undefined;
@@ -174,7 +174,7 @@ export function isSingleRoleArn(arn: string): boolean {
 
 /**
  * Matches the lower-case IAM condition operators that are true only for the listed values. Operators with IfExists or
- * ForAllValues don't match, because they are also true for a request without the condition key.
+ * ForAllValues are left out, because they are also true for a request without the condition key.
  */
 export const EQUALITY_OPERATOR_PATTERN =
   /^(?:foranyvalue:)?(?:string(?:equals(?:ignorecase)?|like)|arn(?:equals|like))$/;
@@ -235,8 +235,8 @@ export function isBoolCondition(
 }
 
 /**
- * For each resource type, the separate resource type that can set its resource policy, and the property with which that
- * resource names its target.
+ * For each type of resource, the Pulumi type that sets its resource policy separately (such as BucketPolicy for a
+ * bucket), and the property of that type that names the resource.
  */
 const SEPARATE_POLICY_RESOURCES: Readonly<Record<string, readonly [type: string, names: string]>> = {
   [KMS_KEY]: ["aws:kms/keyPolicy:KeyPolicy", "keyId"],

@@ -49,7 +49,10 @@ export const workersHaveOwnIamRolePolicy = defineStackPolicy({
   },
 });
 
-/** The IAM role of an instance or launch template. "unknown" also stands for a role that is not in the stack. */
+/**
+ * The IAM role of an instance or launch template. It is "none" if there is no role, and "unknown" if the role is not
+ * known or not in the stack.
+ */
 type InstanceRole = ResourceView | "none" | "unknown";
 
 function checkWorker(
@@ -106,8 +109,8 @@ function checkCannotReadCaSecret(stack: StackView, role: ResourceView): CheckRes
 }
 
 /**
- * Returns whether an IAM statement may allow reading a secret. Its conditions are ignored, because this policy does not
- * check which requests meet them.
+ * Returns whether an IAM statement may allow reading a secret. The statement's conditions are assumed to be met,
+ * because Palisade doesn't evaluate them.
  */
 function mayRead(statement: ParsedIamStatement, secret: ResourceView): boolean {
   const { effect, resources, allResourcesBut } = statement;
@@ -116,8 +119,9 @@ function mayRead(statement: ParsedIamStatement, secret: ResourceView): boolean {
 }
 
 /**
- * Returns whether a resource pattern may match the ARN of a secret. AWS adds random characters to the secret's name, so
- * it is enough that either the name or the pattern's text before its first wildcard is a prefix of the other.
+ * Returns whether a resource pattern may match the ARN of a secret. The exact ARN can't be compared, because AWS
+ * appends random characters to the secret's name. So the pattern may match if its text before the first wildcard starts
+ * with the name, or if the name starts with that text.
  */
 function mayMatchSecretArn(pattern: string, { props }: ResourceView): boolean {
   const [, , service = "*", , , kind = "*", ...rest] = pattern.split(":");

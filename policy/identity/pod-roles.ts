@@ -87,9 +87,9 @@ function trustsRole(role: ResourceView, caller: ResourceView): boolean {
 }
 
 /**
- * The AWS managed policies that are too broad for a pod's role, according to their documents in moto 5.2.1. A stack
- * does not show those documents, so this is a selection of the common ones. `permissions-must-be-named` rejects the
- * even broader ones.
+ * Common AWS managed policies that are too broad for a pod's role, according to their documents in the AWS mock moto
+ * 5.2.1. They are listed by name, because a stack doesn't contain the documents of managed policies. Even broader ones,
+ * such as AdministratorAccess, are left to `permissions-must-be-named`.
  */
 const BROAD_AWS_POLICIES: ReadonlySet<string> = new Set([
   "AWSBackupServiceRolePolicyForBackup",
@@ -178,8 +178,9 @@ function describeGrants(
 }
 
 /**
- * Describes the resources on which a statement allows a group of sensitive actions, such as "every bucket". Returns
- * undefined if the statement names only specific resources that are not Palisade's.
+ * Describes the resources on which a statement allows a group of sensitive actions, if they are too many, such as
+ * "every bucket" or "every bucket of Palisade". Returns undefined unless the statement covers every resource of the
+ * kind, all of Palisade's, or the code of one of Palisade's Lambda functions.
  */
 function describeReach(
   stack: StackView,
@@ -191,8 +192,8 @@ function describeReach(
     group.formats.some((format) => resources.some((pattern) => arnPatternMatchesName(pattern, format, name)));
   if (allResourcesBut || reaches(NAME_MATCHED_ONLY_BY_WILDCARD)) return `every ${group.noun}`;
   const { environment } = readSettingsForPolicies(stack);
-  // Palisade's resource names start with these prefixes (see model/names.ts). The ARN of an SSM parameter drops the
-  // leading slash of its name.
+  // Palisade's resource names start with these prefixes (see model/names.ts). The path is listed with and without its
+  // leading slash, because the ARN of an SSM parameter drops that slash.
   const prefixes = [`palisade-${environment}-`, `palisade/${environment}/`, `/palisade/${environment}/`];
   if (environment !== undefined && prefixes.some((prefix) => reaches(`${prefix}${NAME_MATCHED_ONLY_BY_WILDCARD}`)))
     return `every ${group.noun} of Palisade`;
@@ -215,8 +216,8 @@ function allowsServiceOnEntireType({ actions, resources }: ParsedIamStatement): 
 }
 
 /**
- * Matches the IAM condition keys that select some resources of a type, or the service on whose behalf a KMS key is
- * used.
+ * Matches the IAM condition keys that narrow a statement to some resources, for example by tag, or that limit the use
+ * of a KMS key to one service.
  */
 const SELECTING_KEY_PATTERN =
   /^(?:[\w-]+:resourcetag\/.+|s3:(?:existingobjecttag\/.+|dataaccesspointarn)|kms:(?:viaservice|resourcealiases|requestalias|encryptioncontext:.+)|secretsmanager:secretid|ecs:cluster|elasticfilesystem:accesspointarn)$/;

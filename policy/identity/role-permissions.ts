@@ -99,7 +99,9 @@ function checkStatement(statement: ParsedIamStatement, path: string): readonly C
   ];
 }
 
-/** The IAM actions that lead to every other permission, directly or through a machine that has it. */
+/**
+ * The IAM actions with which a principal can gain every other permission, directly or by passing a role to a machine.
+ */
 const ESCALATING_ACTIONS = [
   "iam:AddUserToGroup",
   "iam:AttachGroupPolicy",
@@ -134,8 +136,9 @@ export function matchesEveryResourceOfType(pattern: string, kind: string): boole
 }
 
 /**
- * Returns the actions with which a statement allows taking over the account. Returns none if the statement names the
- * identities that it applies to, or if a condition limits those identities or what they can be given.
+ * Returns the actions with which a statement allows taking over the account. Returns none if its resources are only
+ * specific IAM roles, users, groups or policies, or if a condition limits them by tag, or limits the permissions
+ * boundary or the policy to attach.
  */
 export function listEscalatingActions(statement: ParsedIamStatement): readonly string[] {
   const { resources, allResourcesBut } = statement;
@@ -238,7 +241,10 @@ function readAttachedPolicies(stack: StackView, resource: ResourceView, property
   };
 }
 
-/** Returns whether an IAM role may perform an action on at least one resource, under at least some conditions. */
+/**
+ * Returns whether an IAM role's statements allow an action on at least one resource, under at least some conditions.
+ * Attached AWS managed policies are not considered.
+ */
 export function mayPerformAction({ statements }: Pick<IamRolePermissions, "statements">, action: string): boolean {
   const isAllowed = statements.some(
     (statement) => statement.effect === "Allow" && statementCoversAction(statement, action),

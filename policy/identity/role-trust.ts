@@ -108,8 +108,9 @@ export function statementRequiresMfa({ conditions }: ParsedIamStatement): boolea
 }
 
 /**
- * Matches the AWS services that assume a role on behalf of any account's resource, and pass that resource's account in
- * the request. EC2, S3 and CloudTrail don't pass it, so a condition on the source would lock them out.
+ * Matches the AWS services whose trust statement needs a condition such as `aws:SourceAccount`, because they can assume
+ * a role on behalf of any account's resource. EC2, S3 and CloudTrail aren't listed, because they don't pass the source
+ * account, so that condition would lock them out.
  */
 const SERVICES_WITH_SOURCE_KEYS = /^(?:events|scheduler|states|vpc-flow-logs)\.amazonaws\.com$/;
 
@@ -144,8 +145,8 @@ function checkFederatedProvider({ conditions }: ParsedIamStatement, name: string
 /** Matches the prefix before the organization's name in the OIDC subjects of GitHub, GitLab and Terraform. */
 const SUBJECT_PREFIX_PATTERN = /^(?:repo:|project_path:|organization:)/;
 /**
- * The prefix of the OIDC subject of a Kubernetes service account. A cluster issues tokens only to its own service
- * accounts, so naming either the namespace or the name is specific enough.
+ * The prefix of the OIDC subject of a Kubernetes service account. A subject with this prefix is specific enough if it
+ * names either the namespace or the service account, because a cluster issues tokens only to its own service accounts.
  */
 const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
 
@@ -155,7 +156,8 @@ const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
  */
 function isSpecificSubject(value: string): boolean {
   if (value.startsWith(SERVICE_ACCOUNT_PREFIX)) return /[^*?:]/.test(value.slice(SERVICE_ACCOUNT_PREFIX.length));
-  // In a GitHub subject "@" also ends the owner's name: GitHub appends it with the owner's ID, and no name contains it.
+  // In a GitHub subject, "@" also ends the owner's name, because GitHub can write the owner as "<name>@<ID>", and no
+  // name contains "@".
   const end = value.startsWith("repo:") ? /[:/@]/ : /[:/]/;
   const [organisation = ""] = value.replace(SUBJECT_PREFIX_PATTERN, "").split(end);
   return /^[^*?]+$/.test(organisation);

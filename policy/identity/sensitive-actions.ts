@@ -276,8 +276,8 @@ export const SENSITIVE_ACTIONS: readonly SensitiveActionGroup[] = [
     noun: "launch template",
     formats: ["ec2:launch-template/NAME"],
   },
-  // Reading instance attributes is sensitive because they include user data, which for a worker holds the token with
-  // which it joins the cluster.
+  // Reading an instance's attributes is sensitive, because they include its user data, and a worker's user data has the
+  // token for joining the cluster.
   {
     actions: [
       "ec2:DescribeInstanceAttribute",

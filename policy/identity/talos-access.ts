@@ -20,8 +20,8 @@ import { parseYamlDocuments } from "../stack/yaml-documents";
 const TALOS_ADMIN_ROLE = "os:admin";
 
 /**
- * Requires that no machine configuration turns off RBAC in the Talos API. Talos 1.13 ignores the field and always
- * enforces roles, but older releases obey it, and setting it to false shows the intent to turn them off.
+ * Requires that no machine configuration sets `machine.features.rbac` to false. Talos 1.13 ignores the field and always
+ * enforces roles. It is still checked, because older releases obey it, and false shows the intent to turn roles off.
  */
 export const talosRbacEnforcedPolicy = defineMachineConfigPolicy({
   id: "ACC-01",
@@ -40,8 +40,8 @@ export const talosRbacEnforcedPolicy = defineMachineConfigPolicy({
 });
 
 /**
- * Requires each talosconfig in the stack to have one role, which is not os:admin. Users' own talosconfigs are never in
- * a stack: a command issues them, and they last a day.
+ * Requires each talosconfig in the stack to have one role, which is not os:admin. Users' personal talosconfigs aren't
+ * affected, because a Palisade command issues them outside the stack, and they last a day.
  */
 export const talosconfigHasOneRolePolicy = defineStackPolicy({
   id: "ACC-02",
@@ -72,7 +72,8 @@ function evaluateTalosconfigs({ urn, type, props }: ResourceView, isCluster: boo
     const certificate = type.startsWith("talos:") ? getAtPath(value, "clientCertificate") : undefined;
     return [
       ...rolesOfContexts.map((roles) => checkRoles(roles, `the talosconfig in ${name}`, adminMessage)),
-      // The Talos provider's own certificate may have the administrator role, which it needs to configure nodes.
+      // The Talos provider's own certificate is only checked to have one role. That role may be os:admin, which the
+      // provider needs to configure nodes.
       ...(typeof certificate === "string" && readCertificateRoles(certificate)?.length !== 1
         ? [fail(`the certificate in ${name} must have one role`)]
         : []),

@@ -43,9 +43,9 @@ import { detectSecretsInText } from "./plain-secrets";
 const CA_SECRET_NAME = /talos|machine[-_]?config|(?:kubernetes|k8s|cluster)[-_/]?ca\b|secrets[-_]?bundle/i;
 
 /**
- * Returns the Secrets Manager secrets that may contain a key of the cluster's CAs: those with a private key, and those
- * with a hidden value and a name or tag of the cluster. All values are hidden before deployment and in an exported
- * state.
+ * Returns the Secrets Manager secrets that may contain a key of the cluster's CAs. A secret counts if its value
+ * contains a private key. If its value is hidden, as before deployment and in an exported state, it counts if its name
+ * or its `palisade:role` tag ties it to the cluster.
  */
 export const listCaKeySecrets = memoizePerStack((stack): readonly ResourceView[] => {
   if (findClusterResource(stack) === undefined) return [];
@@ -181,8 +181,8 @@ function checkReaders(stack: StackView, secret: ResourceView): readonly CheckRes
 }
 
 /**
- * Returns the principal ARNs that a statement exempts from its denial to read the secret. Returns undefined if the
- * statement denies something else, or exempts more principals than it names.
+ * Returns the principal ARNs that a Deny statement exempts from a ban on reading the secret. Returns undefined unless
+ * the statement denies that read to every principal, with a negated match on `aws:PrincipalArn` as its only condition.
  */
 function findExemptReaders(statement: ParsedIamStatement, secret: ResourceView): readonly string[] | undefined {
   const { allBut, conditions } = statement;
@@ -197,8 +197,9 @@ function findExemptReaders(statement: ParsedIamStatement, secret: ResourceView):
 }
 
 /**
- * Checks that a role's trust policy requires MFA from users, because a role's session has no information about MFA.
- * Federated principals are exempt, because the identity provider asks for MFA itself.
+ * Checks that a role's trust policy requires MFA from users. MFA must be required when the role is assumed, because the
+ * role's session carries no information about it. Federated principals are exempt, because the identity provider asks
+ * for MFA itself.
  */
 function checkRoleRequiresMfa(role: ResourceView): CheckResult {
   const statements = parseAllowStatements(getAtPath(role.props, "assumeRolePolicy"));

@@ -46,8 +46,8 @@ export function parseCertificate(pem: string | Buffer): X509Certificate | undefi
 }
 
 /**
- * Returns a check that applies `check` to each CA certificate of a machine configuration. The placeholders in a
- * configuration without its secrets are skipped.
+ * Returns a check that applies `check` to each CA certificate of a machine configuration. Values without a PEM
+ * certificate are skipped, such as the placeholders in a configuration that was rendered without its secrets.
  */
 function forEachCaCertificate(check: (certificate: X509Certificate, field: string) => CheckResult) {
   return (config: MachineConfig): readonly CheckResult[] => {
@@ -210,8 +210,9 @@ function checkLifetime(stack: StackView, certificate: ResourceView): CheckResult
 const HOST_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)+$/;
 
 /**
- * Checks the extra names and addresses (SANs) that a machine configuration adds to the API certificates. Talos itself
- * adds the node's own names and the cluster endpoint.
+ * Checks that the extra names and addresses (SANs) that a machine configuration adds to the API certificates are in the
+ * cluster's own DNS zone or network. The node's own names and the cluster endpoint aren't checked, because Talos adds
+ * them itself.
  */
 export const certificateSansInOwnZonePolicy = defineMachineConfigPolicy({
   id: "CRT-10",

@@ -34,8 +34,8 @@ export function resolveKmsKeyReference(stack: StackView, { on, path }: PropertyL
 }
 
 /**
- * Returns whether a key setting selects an AWS managed key, because it is empty or an `alias/aws/` alias. Everybody who
- * may use the service may use that key.
+ * Returns whether a KMS key setting selects an AWS managed key, which it does if it is empty or an `alias/aws/` alias.
+ * Such a key restricts nobody, because everybody who may use the service may use it.
  */
 export function isAwsManagedKey(value: ResourceValue | undefined): boolean {
   return value === undefined || value === "" || (typeof value === "string" && /(^|:)alias\/aws\//.test(value));

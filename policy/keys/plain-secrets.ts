@@ -39,8 +39,8 @@ const MIN_ENCODED_KEY_LENGTH = 28;
  */
 const MAX_ENCODING_DEPTH = 4;
 /**
- * The most bytes that are decompressed for one value, over all layers. Compressed user data has at most 16 KiB, and a
- * decompression bomb must not stop the evaluation.
+ * The most bytes that are decompressed for one value, over all layers of encoding. The limit keeps a decompression bomb
+ * from stopping the evaluation, and leaves room for user data, which has at most 16 KiB when compressed.
  */
 const MAX_UNPACKED_BYTES = 2 * 1024 * 1024;
 
@@ -51,8 +51,8 @@ const NO_SECRETS: ReadonlySet<DetectedSecretKind> = new Set();
 
 /** Returns the kinds of secrets that a text contains, in plain text or inside base64 and gzip. */
 export function detectSecretsInText(text: string): ReadonlySet<DetectedSecretKind> {
-  // A text is skipped if it is shorter than "password=" and a password of six characters, the shortest that is
-  // recognized.
+  // Texts under 15 characters are not searched, because they are too short even for "password=" and six characters, the
+  // shortest password that is recognized after a name.
   if (text.length < 15) return NO_SECRETS;
   const known = searchCache.get(text);
   if (known !== undefined) return known;
@@ -111,16 +111,16 @@ function gunzipWithinBudget(bytes: Buffer, budget: { bytes: number }): string | 
 }
 
 /**
- * Matches the types in which private keys belong, or never leave Pulumi's encrypted state: the providers that generate
- * keys, the Talos provider, and providers' own settings. They are exempted by type, because the policy SDK doesn't show
- * which values are secrets.
+ * Matches the resource types that aren't searched for secrets, because private keys belong in them or never leave
+ * Pulumi's encrypted state: those of the tls, random and Talos providers, and provider resources. They are exempted by
+ * type, because the policy SDK doesn't show which values are secrets.
  */
 const KEY_HOLDING_TYPES = /^(?:tls|random|talos|pulumi:providers):/;
 const SECRET_VALUE_PROPERTIES = ["secretString", "secretStringWo", "secretBinary"];
 
 /**
- * The properties that are readable by everybody who may describe the resource. An unknown value in one of them is
- * undecided, with a few exceptions such as `KNOWN_LATER_PROPERTIES`.
+ * The properties whose values everybody who may describe the resource can read. If such a value is unknown, it can't be
+ * searched for a private key, so the result is undecided. There are a few exceptions, such as `KNOWN_LATER_PROPERTIES`.
  */
 const READABLE_PROPERTIES = new Set([
   "content",
@@ -138,10 +138,10 @@ const READABLE_PROPERTIES = new Set([
 ]);
 
 /**
- * The readable properties that may be unknown without being undecided. They can contain values that the same deployment
- * creates, such as the workers' tokens, so a first preview doesn't know them. `pulumi up` evaluates them again before
- * it creates the resource, and a preview evaluates the machine configurations that user data is built from. A hidden
- * secret in them stays undecided.
+ * The widely readable properties in which an unknown value passes, instead of being undecided. They can contain values
+ * that the same deployment creates, such as the workers' tokens, so a first preview doesn't know them. This is safe,
+ * because `pulumi up` evaluates them again before it creates the resource, and a preview evaluates the machine
+ * configurations that user data is built from. A hidden secret in them stays undecided.
  */
 const KNOWN_LATER_PROPERTIES = new Set(["environment", "userData", "userDataBase64"]);
 
@@ -207,8 +207,9 @@ function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | un
 }
 
 /**
- * Returns whether an unknown value in a ConfigMap or Secret is an ordinary output of another resource. It is not if its
- * name, or a resource that the data depends on, suggests a private key.
+ * Returns whether an unknown value in a ConfigMap or Secret can be taken for a harmless output of another resource.
+ * That is not the case if its name ends in "key" or ".pem", or if the data depends on a resource of the tls or Talos
+ * provider.
  */
 function isComputedData({ type, propertyDependencies }: ResourceView, path: string): boolean {
   if (/(?:key|\.pem)$/i.test(path)) return false;
@@ -269,8 +270,8 @@ const CREDENTIAL_NAME =
 const NO_CREDENTIAL = /^(?:arn:|\/[\w.-]+\/|(?:true|false|none|enabled|disabled|on|off|yes|no)?$)/i;
 
 /**
- * Fails an SSM parameter whose name suggests a credential, unless its value clearly is none. If `name` is not set, the
- * Pulumi resource name is checked, because the provider then uses that.
+ * Fails an SSM parameter whose name suggests a credential, unless its value is clearly something else, such as an ARN.
+ * If `name` is not set, the Pulumi resource name is checked, because the provider then names the parameter after it.
  */
 function checkParameter({ type, name, props }: ResourceView): readonly CheckResult[] {
   const given = getAtPath(props, "name");

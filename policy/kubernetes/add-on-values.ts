@@ -1,6 +1,6 @@
 /**
- * Checks the Helm values and pins that a stack file overrides for add-ons, because Palisade's charts were reviewed only
- * with Palisade's own values.
+ * Checks the Helm values, chart versions and images that a stack file overrides for add-ons, because the add-ons were
+ * reviewed only with Palisade's own versions and values.
  */
 import {
   type CheckResult,
@@ -41,7 +41,10 @@ export const addOnValuesReviewedPolicy = defineStackPolicy({
   ],
 });
 
-/** Reports the overridden chart pin and the unreviewed values of an add-on's Helm release. */
+/**
+ * Returns a finding if the stack file overrides the pinned chart of an add-on's Helm release, and one for each
+ * overridden Helm value that wasn't reviewed.
+ */
 function evaluateRelease(release: ResourceView): readonly PolicyResult[] {
   const chart = findReviewedChart(release);
   if (chart === undefined) return [];
@@ -66,13 +69,19 @@ function reportUnreviewedValue(release: ResourceView, path: Path, value: Resourc
   return { ...fail(`${key} ${effect} (digest: ${digest})`), digest };
 }
 
-/** Returns the finding for an overridden pin. `key` is the path of the override in the stack file. */
+/**
+ * Returns the finding for a stack file that overrides a pinned chart, image or archive. `key` is the path of the
+ * override in the stack file.
+ */
 function reportPin(key: string, pin: string): CheckResult {
   const digest = computeDigest([pin]);
   return { ...fail(`${key} overrides a reviewed pin (digest: ${digest})`), digest };
 }
 
-/** Reports the overridden pins of images and of etcd's archive, which are also used outside of Helm releases. */
+/**
+ * Returns a finding for each pinned image or etcd archive that the stack file overrides. They are reported on the
+ * environment, because they are also used outside of Helm releases.
+ */
 function evaluateOtherPins(stack: StackView): readonly PolicyResult[] {
   const checks = Object.entries(readSettingsForPolicies(stack).pins ?? {}).map(([key, pin]) => reportPin(key, pin));
   return checks.length === 0 ? [] : toPolicyResults(findEnvironmentComponent(stack)?.urn ?? "", checks);
@@ -84,8 +93,9 @@ function listLeaves(value: ResourceValue, path: Path = []): readonly (readonly [
 }
 
 /**
- * Returns whether a Helm value is one of the chart's reviewed tuning values, with a safe content. The content must be a
- * single word, because charts paste values into YAML, where a line break or a template could add any field.
+ * Returns whether an overridden Helm value is one that the chart's review allows to change, and has a safe content. The
+ * content must be a single word, because charts paste values into YAML, where a line break or a template could add any
+ * field.
  */
 function isTuningValue(chart: string, path: Path, value: ResourceValue): boolean {
   const name = path.join(".").replace(/(?<=resources)\.(?:requests|limits)\.(?:cpu|memory|ephemeral-storage)$/, "");

@@ -16,8 +16,9 @@ const IMAGE_SOURCES = "images-need-a-known-source";
 const OUTSIDE_SYSTEM = { key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kube-system"] };
 
 /**
- * The admission policies that a cluster must have. Each entry has the requirements version that added the policy and,
- * unless every cluster needs it, the kind and name of the object whose presence makes it necessary.
+ * The admission policies that a cluster must have. Each entry has the policy's name, and the `requirements.version`
+ * from which it is required. An optional third element makes it required only if the stack has a certain object
+ * ("<kind> <name>"), or a destination on the internet ("destination hosts").
  */
 const REQUIRED_ADMISSION_POLICIES: readonly (readonly [name: string, since: RequirementsVersion, guarded?: string])[] =
   [
@@ -68,7 +69,8 @@ function checkAdmission(stack: StackView): readonly CheckResult[] {
     );
     if (policy === undefined || binding === undefined)
       return fail(`it must have the admission policy ${name}, with a binding`);
-    // Without a list of image sources, that admission policy only warns, because Deny would reject every image.
+    // If the stack file lists no image sources, the admission policy for image sources only has to warn, because Deny
+    // would reject every image.
     const action = name === IMAGE_SOURCES && imageSources.length === 0 ? "Warn" : "Deny";
     return [
       requireThat(

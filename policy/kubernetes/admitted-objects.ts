@@ -1,6 +1,6 @@
 /**
- * Defines the policies that report how the cluster's admission control would respond to the stack's objects. They
- * evaluate the stack's admission settings, and add no requirements of their own.
+ * Defines the policies that report how the cluster's admission control would respond to the stack's objects. They take
+ * their requirements from the stack's own admission policies, LimitRanges, quotas and Pod Security labels.
  */
 import { evaluateAdmission } from "../admission/admission";
 import {
@@ -32,8 +32,8 @@ const GUIDE = formatDocsPath("docs/guides/admission.md");
 const PLACEMENT_ADMISSION_POLICY = "pods-stay-off-control-plane-nodes";
 
 /**
- * Evaluates the admission of objects. Objections are undecided for an object with a team's own Kubernetes provider,
- * which may connect to another cluster.
+ * Returns the objections that admission control would raise to each object. They are marked as undecided if the object
+ * uses a team's own Kubernetes provider, because that may connect to another cluster.
  */
 function evaluateAdmissionInStack(stack: StackView, objects: readonly KubernetesObject[]): AdmissionObjectionsByObject {
   const providers = new Map(stack.resources.map(({ urn, provider }) => [urn, provider]));
@@ -55,9 +55,9 @@ const evaluateStack = memoizePerStack((stack) =>
 );
 
 /**
- * Evaluates the admission policy that keeps pods off control plane nodes for a team's workloads, without its
- * exemptions. The cluster must exempt the add-ons' namespaces, but the stack shows which workloads in them are a
- * team's.
+ * Evaluates a team's workloads against the admission policy that keeps pods off control plane nodes, ignoring that
+ * policy's exemptions. In the cluster, it has to exempt the add-ons' namespaces. Here that isn't needed, because the
+ * stack shows which workloads in those namespaces are a team's.
  */
 const evaluatePlacement = memoizePerStack((stack) => {
   const objects = collectKubernetesObjects(stack).objects.flatMap((object): readonly KubernetesObject[] => {
@@ -70,7 +70,7 @@ const evaluatePlacement = memoizePerStack((stack) => {
   return evaluateAdmissionInStack(stack, objects);
 });
 
-/** Converts the selected objections to an object into check results. */
+/** Converts an object's admission objections into check results, keeping only those for which `isSelected` is true. */
 function toCheckResults(
   objectionsByObject: AdmissionObjectionsByObject,
   object: KubernetesObject,
@@ -106,8 +106,8 @@ const listNamespaces = memoizePerStack(
 );
 
 /**
- * Returns whether an object is a route of Palisade's gateway, in a namespace that the stack creates. The reserved host
- * names of any other namespace are known only to the cluster.
+ * Returns whether an object is a route of Palisade's gateway, in a namespace that the stack creates. Routes in other
+ * namespaces are left out, because only the cluster knows which host names those namespaces have reserved.
  */
 function isOnGateway(stack: StackView, object: KubernetesObject): boolean {
   return (
@@ -120,9 +120,10 @@ function isOnGateway(stack: StackView, object: KubernetesObject): boolean {
 }
 
 /**
- * Returns whether an objection is about a route's host names, which K8S-23 reports. Only the first validation of each
- * admission policy counts: the second of routes-use-their-own-hostnames is about other namespaces' host names, and is
- * not part of K8S-23.
+ * Returns whether an admission objection is about a route's host names, and so is reported by
+ * `routes-must-use-reserved-hostnames` (K8S-23). Only the first validation of the two admission policies counts. The
+ * second validation of routes-use-their-own-hostnames is about other namespaces' host names, which K8S-23 doesn't
+ * cover.
  */
 function isAboutHostnames(
   stack: StackView,
@@ -134,8 +135,9 @@ function isAboutHostnames(
 }
 
 /**
- * Reports admission warnings and undecided results as advice. An undecided object must not fail the critical policy
- * `objects-must-pass-admission`, because that can't be suppressed, and the cluster may admit the object.
+ * Reports admission warnings and undecided admission results, as an advisory policy. Undecided results are reported
+ * here instead of by the critical policy `objects-must-pass-admission`, because the cluster may admit the object, and a
+ * critical finding can't be suppressed.
  */
 export const noAdmissionWarningsPolicy = defineStackPolicy({
   id: "K8S-25",

@@ -1,4 +1,7 @@
-/** Checks that no network policy, security group, network ACL or route blocks the traffic in a namespace's `allow`. */
+/**
+ * Checks that no network policy, security group, network ACL or route blocks the traffic that a namespace's `allow`
+ * list permits.
+ */
 
 import { type CheckResult, defineStackPolicy, fail, PASS } from "../definition";
 import type { CidrBlock } from "../network/cidr-block";
@@ -91,8 +94,9 @@ function findBlockingPolicy(
   const { own, peer, direction, port } = flow;
   if (!isPodSelection(peer) || peer.namespace === own.namespace) return findDenial(flow);
   const other = { ...flow, own: peer, peer: own, direction: direction === "egress" ? "ingress" : "egress" } as const;
-  // The peer's namespace counts as closed only if it has Palisade's default deny policy in this stack. Any other
-  // namespace may be open, or get its network policies from elsewhere.
+  // The peer's namespace counts as blocking the flow only if this stack gives it Palisade's default-deny policy, and no
+  // network policy may allow the flow. A namespace without that default deny may be open, or get its network policies
+  // from elsewhere.
   const isClosed =
     policiesIn(peer.namespace).some((policy) => isPalisadeNetworkPolicy(policy, /^default-deny$/)) &&
     ![...listPolicies(other), ...policiesIn(UNKNOWN)].some((policy) => mayAllowFlow(policy, other));
@@ -115,8 +119,8 @@ function findBlockingNetworkHop(
   // A peer of "any address" stands for public addresses and, on port 443, also for AWS services at the VPC's endpoints.
   const isAnywhere = peer === "world" || peer.prefix === 0;
   const isTarget = (end: NetworkHost): boolean => {
-    // Destinations in the VPC share their subnets, and differ in their security groups.
-    /** Named destinations in the VPC share their subnets, so they are told apart by their security groups. */
+    // A flow to a named destination is matched to hosts in the VPC by the role tag of their security group.
+    /** Addresses can't be used for this, because the named destinations in the VPC share their subnets. */
     if (destination !== undefined && "place" in end) {
       return end.place.groups?.some((group) => readPalisadeRoleTag(group) === `destination:${destination}`) === true;
     }

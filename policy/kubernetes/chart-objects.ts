@@ -11,7 +11,10 @@ import { REVIEWED_CHARTS } from "./reviewed-charts";
  */
 const CILIUM_CRDS = /^cilium\w+\.cilium\.io$/;
 
-/** Matches the objects of Flux's Helm controller. If that controller is switched off, a team may install its own. */
+/**
+ * Matches the names of the objects of Flux's Helm controller. They count as installed by the chart only while that
+ * controller is switched on, because otherwise a team may install its own.
+ */
 const HELM_CONTROLLER_OBJECTS = /^helm-controller$|\.helm\.toolkit\.fluxcd\.io$/;
 
 /**

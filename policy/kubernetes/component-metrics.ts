@@ -30,8 +30,8 @@ const METRICS_PORTS: Readonly<Record<string, readonly number[]>> = {
 };
 const NODE_ROLES: readonly unknown[] = ["control-plane", "worker"];
 /**
- * A placeholder for any namespace or service account other than the scraper's. Nothing can have this name, so only a
- * selector for all other names matches it.
+ * A placeholder name that stands for every namespace or service account except the metrics scraper's. No real object
+ * can have this name, so a selector matches it only if it covers all names but the listed ones.
  */
 const ANY_OTHER = "*";
 

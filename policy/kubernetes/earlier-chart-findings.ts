@@ -1,6 +1,6 @@
 /**
- * Maps findings about Helm charts to those that release 0.1.0 (commit 27369fb) reported for charts that it could not
- * evaluate, so that suppressions written for that release still apply.
+ * Keeps suppressions working that were written for release 0.1.0 (commit 27369fb), which reported a general finding for
+ * Helm charts that it could not evaluate. Today's findings about those charts are mapped to that old finding.
  */
 import type { PolicyMetadata } from "../definition";
 import { memoizePerStack, type StackView } from "../stack/stack";
@@ -31,9 +31,10 @@ const listRenderedUrns = memoizePerStack((stack): ReadonlySet<string> => {
 });
 
 /**
- * Returns the finding without a digest that release 0.1.0 reported in place of the given finding, if there is one. A
- * finding on the stack covered all Helm Releases and the objects that they install. A finding on a Chart covered only
- * its missing preview, because the Chart's objects were evaluated in the Pulumi engine.
+ * Returns the finding that release 0.1.0 reported in place of the given one, if there is one, so that an old
+ * suppression without a digest still matches. For all Helm Releases and their objects, 0.1.0 reported one finding on
+ * the stack resource. For a Chart, it reported only the missing preview, because the Pulumi engine evaluated the
+ * Chart's objects.
  */
 export function findLegacyChartFinding(
   stack: StackView,

@@ -1,6 +1,6 @@
 /**
- * Keeps suppressions working that have a chart digest of release 0.2.0 (commit 7b8e0db), which left out the strings in
- * the chart's values.
+ * Keeps suppressions working whose Helm chart digest was computed by release 0.2.0 (commit 7b8e0db). That release's
+ * digest left out the strings in the chart's values.
  */
 import type { StackView } from "../stack/stack";
 import { matchesStarPattern } from "../stack/wildcard";

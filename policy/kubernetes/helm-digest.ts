@@ -1,4 +1,4 @@
-/** Computes the digests that tie a suppression to exactly the Helm chart and values that were reviewed. */
+/** Computes the digests that tie a suppression to the Helm chart and values that were reviewed. */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";

@@ -89,7 +89,8 @@ export function renderLocalChart(resource: ResourceView, stack: StackView): Char
 
 /**
  * Returns the paths of a chart's values that are Pulumi outputs, as components/kubernetes/chart-outputs.ts records
- * them. Returns undefined for a chart that was declared before `deploy()`, in which any string may be a secret.
+ * them. Returns undefined if there is no record, as for a chart that was declared before `deploy()`. Any string in its
+ * values may then be a secret.
  */
 function findOutputPaths(stack: StackView, { type, name, parent }: ResourceView): readonly ResourceValue[] | undefined {
   const record = stack
@@ -121,8 +122,8 @@ function findUnsupportedInput({ props }: ResourceView): string | undefined {
 function readValues({ type, props }: ResourceView): ResourceProperties | string {
   const values = getAtPath(props, "values") ?? {};
   if (!isObjectValue(values)) return "its values are not known; pass a plain object, with outputs only as its strings";
-  // A Release's hidden files are skipped. The engine hides an asset's contents, but by then the provider has merged the
-  // files into `values`.
+  // A Release's values files are skipped if the Pulumi engine hides their contents. Nothing is lost, because by then
+  // the provider has merged those files into `values`.
   const files = toValueList(props["valueYamlFiles"]).filter(
     (file) => !(type === HELM_RELEASE_TYPE && containsUnknownOrSecret(file)),
   );
@@ -166,7 +167,8 @@ function runHelm({ type, name, props }: ResourceView, template: TemplateInputs):
   const flags = [
     `--namespace=${namespace}`,
     "--values=-",
-    // Pulumi's Helm Release runs hooks, and its Chart resource leaves them out. Neither runs a chart's tests.
+    // The flag mirrors Pulumi: its Helm Release runs a chart's hooks, and its Chart resource leaves them out. Neither
+    // runs a chart's tests.
     type === HELM_RELEASE_TYPE ? "--skip-tests" : "--no-hooks",
     ...(props["skipCrds"] === true ? [] : ["--include-crds"]),
     ...(kubernetesVersion === undefined ? [] : [`--kube-version=${kubernetesVersion}`]),

@@ -57,8 +57,8 @@ const CLUSTER_ADMIN = "cluster-admin";
  */
 const ESCALATING_ROLES = /^system:(?:controller:.+|kube-controller-manager|kubelet-api-admin|node)$/;
 /**
- * The roles of Kubernetes and the add-ons that lead to more permissions, unless they are bound in a team's restricted
- * namespace.
+ * The roles of Kubernetes and the add-ons that allow privilege escalation, unless they are bound only within a
+ * namespace that is neither a system namespace nor privileged.
  */
 const ESCALATING_BEYOND_TEAMS = [
   "admin",
@@ -136,8 +136,9 @@ function checkAdministrator(
 }
 
 /**
- * Returns whether a binding grants its role in a wider scope than a team's restricted namespace. It is false for an
- * add-on's own binding, and for a team's role that has the name of an add-on's role, whose rules ACC-09 evaluates.
+ * Returns whether a binding grants a role of Kubernetes or an add-on cluster-wide, or in a system or privileged
+ * namespace. An add-on's own binding doesn't count. Neither does a binding to a team's own role that merely has the
+ * same name, because checklist item ACC-09 evaluates that role's rules.
  */
 function reachesBeyondTeam(stack: StackView, binding: KubernetesObject): boolean {
   if (findBindingScope(stack, binding) === BindingScope.namespace || isFromAddOnsComponent(binding.resource))
@@ -205,9 +206,13 @@ const DANGEROUS_VERBS: readonly (readonly [verb: RegExp, what: string])[] = [
   [/^impersonate/, "act as somebody else"],
 ];
 
-/** The one dangerous permission that a role may have because its component needs it, by the exact name of the role. */
+/**
+ * The roles that may have one dangerous permission because their component needs it. It maps each role's exact name to
+ * the description of that permission.
+ */
 const EXCEPTIONS: ReadonlyMap<string, DangerousPermission> = new Map([
-  // Kubelets request their serving certificates (K8S-15), and nothing built into Kubernetes approves the requests.
+  // kubelet-csr-approver must approve the kubelets' requests for serving certificates (K8S-15), because nothing built
+  // into Kubernetes does.
   ["kubelet-csr-approver", APPROVE_CERTIFICATES],
   // The CA injector writes the CA's certificate into webhooks whose certificates cert-manager renews.
   ["cert-manager-cainjector", CHANGE_ADMISSION],
@@ -241,8 +246,9 @@ export const noRbacEscalationPolicy = defineStackPolicy({
 });
 
 /**
- * Checks a role's permissions for the widest scope in which it is bound to anybody but administrators. Palisade's own
- * roles are exempt: `palisade:sre` patches Nodes to cordon them, within an admission policy's limits.
+ * Checks that a role's permissions are safe in the widest scope in which it is bound to anybody but administrators.
+ * Palisade's own roles are exempt, because `palisade:sre` must patch Nodes to cordon them, which an admission policy
+ * limits.
  */
 function checkWhereBound(stack: StackView, role: KubernetesObject): readonly CheckResult[] {
   if (isFromAddOnsComponent(role.resource)) return [];
@@ -347,8 +353,8 @@ function checkPodServiceAccount({ object, spec }: WorkloadPodSpec): CheckResult 
     accountName.value || getAtPath(spec.value, "serviceAccount") || (object.partial ? undefined : DEFAULT_ACCOUNT);
   if (name !== DEFAULT_ACCOUNT && !isUnknownOrSecret(name)) return PASS;
   if (!isUnknownOrSecret(mounts.value) && parseTalosBoolean(mounts.value) === false) return PASS;
-  // An unknown name passes if the pod depends on a ServiceAccount of the stack, because the default account is created
-  // by Kubernetes.
+  // An unknown service account name passes if the pod depends on a ServiceAccount of the stack. That won't be the
+  // default account, which Kubernetes creates itself.
   const urns = Object.values(object.resource.propertyDependencies).flat();
   if (isUnknownOrSecret(name) && urns.some((urn) => urn.includes("kubernetes:core/v1:ServiceAccount::"))) return PASS;
   const hidden = [accountName, mounts].find(({ value }) => isUnknownOrSecret(value));

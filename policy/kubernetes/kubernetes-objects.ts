@@ -36,8 +36,9 @@ export interface KubernetesObject {
   readonly apiVersion: string;
   readonly kind: string;
   /**
-   * The namespace that Kubernetes puts the object in, which is "default" if it names none. It is undefined for a
-   * cluster-scoped object.
+   * The namespace that Kubernetes puts the object in. If the object names none, it is the Helm release's namespace or
+   * "default". It is undefined for a cluster-scoped object, and for a custom kind outside a chart that names no
+   * namespace.
    */
   readonly namespace: KubernetesObjectName | undefined;
   readonly name: KubernetesObjectName;
@@ -45,8 +46,8 @@ export interface KubernetesObject {
   /** The Pulumi resource to which findings about the object are attached. */
   readonly resource: ResourceView;
   /**
-   * The object's path in its resource, such as "objs.2", or "yaml.2" for the third YAML document. It is empty if the
-   * resource is the object itself.
+   * The object's path in its resource, such as "objs.2", "yaml.2" for the third YAML document, or "<kind>/<name>" in a
+   * Helm Release. It is empty if the resource is the object itself.
    */
   readonly field: string;
   /** Whether the object is a patch, which leaves the fields that it doesn't set unchanged. */
@@ -143,12 +144,15 @@ export function indexByNamespace(
   return (namespace) => index.get(namespace) ?? [];
 }
 
-/** The location of a Kubernetes object in its Pulumi resource, and what that location implies about the object. */
+/**
+ * The location of a Kubernetes object in its Pulumi resource, with the API version and kind that this location implies,
+ * and whether the object is a patch.
+ */
 export interface ObjectLocation {
   readonly stack: StackView;
   readonly resource: ResourceView;
   readonly field: string;
-  /** The API version to assume, like `kind` below, if the object doesn't state its own. */
+  /** The API version to assume if the object doesn't state its own. `kind` below works the same way. */
   readonly apiVersion?: string;
   readonly kind?: string;
   readonly partial?: boolean;
@@ -185,7 +189,8 @@ function toKubernetesObject(
   const { stack, resource, field, apiVersion, kind, partial = false } = location;
   const object = { apiVersion, kind, body, resource, field, partial };
   const name = getAtPath(body, "metadata", "name");
-  // An object without a known name, such as one with `generateName`, goes by its URN if it is a resource of its own.
+  // An object without a known name, such as one with `generateName`, is identified by its URN if it is a Pulumi
+  // resource of its own.
   const fallbackName: KubernetesObjectName = field === "" ? resource.urn : UNKNOWN;
   return {
     ...object,
@@ -232,7 +237,8 @@ export function readObjectsDeclaredByResource(
 ): readonly (KubernetesObject | string)[] {
   const [, apiVersion, kind = ""] = RESOURCE_TYPE_PATTERN.exec(resource.type) ?? [];
   if (apiVersion === undefined) return [];
-  // A custom kind may itself end in "Patch". It is then no patch, and its `kind` property has the suffix too.
+  // A type that ends in "Patch" is a patch, unless its `kind` property ends in "Patch" too. In that case it is a custom
+  // kind that has this name.
   const partial = kind.endsWith("Patch") && resource.props["kind"] !== kind;
   const location = { stack, resource, field: "", apiVersion, kind: partial ? kind.slice(0, -"Patch".length) : kind };
   return parseKubernetesObjectOrList(resource.props, { ...location, partial });
@@ -282,8 +288,8 @@ function readResource(stack: StackView, resource: ResourceView, hasChildren: boo
 }
 
 /**
- * The digest of an unpinned chart. No suppression matches it, because a chart that can change unnoticed must not be
- * accepted.
+ * The value that stands in for the digest of a Helm chart whose version isn't pinned. No suppression matches it,
+ * because a chart that can change unnoticed must not be accepted.
  */
 const NO_DIGEST = "none";
 
@@ -294,7 +300,8 @@ function readChart(stack: StackView, resource: ResourceView): readonly ObjectOrU
     return [{ ...undecided(`the chart was not checked: ${problem} (digest: ${digest})`), digest, earlierDigest }];
   }
   const { documents, namespace } = rendered;
-  // With `createNamespace`, Helm creates a missing namespace without labels, a quota or a network policy.
+  // With `createNamespace`, Helm creates a missing namespace without labels, a quota or a network policy. That
+  // namespace is added to the objects, so that the policies check it too.
   const createsNamespace =
     resource.props["createNamespace"] === true &&
     !stack.ofType(NAMESPACE_RESOURCE_TYPE).some(({ props }) => getAtPath(props, "metadata", "name") === namespace);
@@ -307,8 +314,9 @@ function readChart(stack: StackView, resource: ResourceView): readonly ObjectOrU
 }
 
 /**
- * Gives an object that Helm rendered the release's namespace if it has none, and the URN that the provider gives a
- * Chart's child. That way, one suppression covers one object, both in an offline preview and in the engine.
+ * Completes an object that Helm rendered: it gets the release's namespace if it has none, and the URN that the
+ * Kubernetes provider would give it as a Chart's child. With that URN, the same suppression covers the object both in
+ * an offline preview and in the Pulumi engine.
  */
 function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespace: string): KubernetesObject {
   const { resource: chart, kind, apiVersion, body } = object;
@@ -323,8 +331,8 @@ function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespac
   const type = `kubernetes:${getApiGroup(object) === "" ? "core/" : ""}${apiVersion}:${kind}`;
   const urn = `${chart.urn.split("::").slice(0, 3).join("::")}$${type}::${name}`;
   const resource = { urn, type, name, props: body, protect: false, parent: chart.urn, propertyDependencies: {} };
-  // Messages name a Release's object by kind and name, because the engine reports a finding with an unknown URN on the
-  // stack.
+  // Messages name a Helm Release's object by kind and name. The object's URN isn't known to the Pulumi engine, which
+  // therefore shows the finding on the stack instead of the object.
   const field = chart.type === HELM_RELEASE_TYPE ? `${kind}/${ownName}` : "";
   return { ...object, name: ownName || UNKNOWN, namespace, resource, field };
 }

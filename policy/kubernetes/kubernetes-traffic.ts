@@ -180,8 +180,8 @@ function checkNoAllowAllRule(policy: KubernetesObject): readonly CheckResult[] {
       listElementsOrUnknownField(getNestedField(spec, direction)).map((rule) => {
         const isOpen = isKubernetesPolicy ? isOpenRule(rule.value, direction) : isOpenCiliumRule(rule.value, policy);
         if (isOpen) return fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
-        // Only unknown values in the top four levels of a rule, which select its peers, make it undecided. A label's
-        // value lies deeper, and doesn't matter.
+        // An unknown value makes the result undecided only if it is in the top four nesting levels of the rule, which
+        // select its peers. An unknown label value is nested deeper, and can't make the rule allow everything.
         return containsUnknownOrSecret(rule.value, 4) ? undecided(`${rule.field} is not known`) : PASS;
       }),
     ),
@@ -219,8 +219,9 @@ function isOpenCiliumRule(rule: ResourceValue | undefined, { namespace }: Kubern
 }
 
 /**
- * Returns whether a CIDR block stands for every address, which includes a /1, half of all addresses. A block that
- * excepts a network of /16 or larger stands for the internet instead, which a rule may name.
+ * Returns whether an IP block of a network policy counts as "every address", which a /0 or a /1 does. The block doesn't
+ * count if its `except` list has a network of /16 or larger, because it then means "the internet", which a rule may
+ * allow.
  */
 function isEveryAddress(cidr: ResourceValue | undefined, except: readonly ResourceValue[]): boolean {
   const block = parseCidrBlock(cidr);

@@ -28,8 +28,9 @@ const POD_SECURITY_PREFIX = "pod-security.kubernetes.io/";
 const MODES = ["enforce", "audit", "warn"] as const;
 
 /**
- * The Kubernetes minor releases for Pod Security's version labels. `oldest` is the last release that added a check, and
- * so the minimum that a label must name. `written` is the release that a remediation writes.
+ * The Kubernetes minor releases (1.x) for Pod Security's version labels. `oldest` is the minimum that a label must
+ * name, because it is the last release that added a Pod Security check. `written` is the release that automatic
+ * remediation writes into the labels.
  */
 const POD_SECURITY_VERSION = { oldest: 34, written: 35 };
 
@@ -94,8 +95,8 @@ function checkLabels(object: KubernetesObject, hostWorkload: KubernetesObject | 
       ),
     ];
   }
-  // A namespace that enforces "privileged" may have any audit and warn level, so that this one decision is reported
-  // once.
+  // The audit and warn labels may have any level if the namespace enforces "privileged" or needs host access. A
+  // privileged namespace thus gets at most one finding about its levels, and not three.
   const isPrivilegedOnPurpose = isPrivileged || labels[`${POD_SECURITY_PREFIX}enforce`] === "privileged";
   const auditAndWarnLevels = isPrivilegedOnPurpose ? ["privileged", "baseline", "restricted"] : ["restricted"];
   const label = (name: string, isValid: boolean, wanted: string): CheckResult => {

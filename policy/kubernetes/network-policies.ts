@@ -57,8 +57,8 @@ function listCiliumPorts(rule: ResourceValue): readonly ResourceValue[] {
 }
 
 /**
- * Returns the flows that a network policy allows. It reads only the forms that Palisade writes for a namespace's
- * `allow`.
+ * Returns the flows that a network policy allows. It understands only the rule forms that Palisade generates from a
+ * namespace's `allow` setting, which lists the traffic that its pods need.
  */
 export function listAllowedFlows(policy: KubernetesObject): readonly NetworkPolicyFlow[] {
   const namespace = String(policy.namespace);
@@ -191,8 +191,8 @@ export function deniesFlow(policy: KubernetesObject, flow: FlowWithNodePeer): bo
 }
 
 /**
- * Returns whether a network policy may allow a flow between pods. It is false only if the policy certainly allows none
- * of it.
+ * Returns whether a network policy may allow a flow between two sets of pods. The result is false only if the policy
+ * certainly allows the flow for none of those pods.
  */
 export function mayAllowFlow(
   policy: KubernetesObject,

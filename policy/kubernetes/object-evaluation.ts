@@ -39,8 +39,8 @@ export function evaluateObjects(
 }
 
 /**
- * Runs a check on every Kubernetes object like `evaluateObjects`, and also fails a Palisade cluster that has no add-ons
- * yet.
+ * Runs a check on every Kubernetes object like `evaluateObjects`. It also returns a failure if a Palisade stack has no
+ * Kubernetes objects at all, because the cluster's add-ons are then missing.
  */
 export function evaluateObjectsAndRequireAddOns(
   stack: StackView,
@@ -49,7 +49,10 @@ export function evaluateObjectsAndRequireAddOns(
   return [...evaluateObjects(stack, check), ...reportMissingAddOns(stack)];
 }
 
-/** Runs a check on every Pod and pod template of the stack, and fails a Palisade cluster that has no add-ons yet. */
+/**
+ * Runs a check on every Pod and pod template of the stack. It also returns a failure if a Palisade stack has no
+ * Kubernetes objects at all, because the cluster's add-ons are then missing.
+ */
 export function evaluatePodSpecs(
   stack: StackView,
   check: (pod: WorkloadPodSpec) => readonly CheckResult[],
@@ -73,9 +76,9 @@ export function definePodPolicy({ check, ...metadata }: PolicyWithCheck<Workload
 }
 
 /**
- * Returns a failure for a Palisade environment whose stack has no Kubernetes objects at all. A Palisade cluster always
- * starts with its add-ons, so they must be missing, and no policy about objects can pass. Other stacks get no result,
- * because a cluster's workloads may be in a separate stack.
+ * Returns a failure if a Palisade stack has no Kubernetes objects at all. Palisade always installs add-ons with a
+ * cluster, so they must be missing, and the policies about Kubernetes objects must not pass. A stack that Palisade did
+ * not create gets no result, because its workloads may be in a separate stack.
  */
 export function reportMissingAddOns(stack: StackView): readonly PolicyResult[] {
   if (collectKubernetesObjects(stack).sources.length > 0) return [];

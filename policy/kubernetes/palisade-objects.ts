@@ -1,6 +1,7 @@
 /**
- * Checks that no other resource patches or redeclares an object of Palisade or of an add-on's chart. The other policies
- * evaluate Palisade's objects, and trust the charts, only as Palisade declares them.
+ * Checks that no resource patches or redeclares a Kubernetes object that Palisade or an add-on's Helm chart creates.
+ * This is needed because the other policies evaluate those objects only as Palisade declares them, and trust the
+ * charts.
  */
 import { type CheckResult, defineStackPolicy, fail, PASS, undecided } from "../definition";
 import { formatDocsPath } from "../spelling";
@@ -63,8 +64,8 @@ export const palisadeObjectsUnchangedPolicy = defineStackPolicy({
 type FindTarget = (object: KubernetesObject) => ProtectedObject | undefined;
 
 /**
- * Returns whether Palisade declared an object. A team's resource may also have an ApplicationNamespace as its parent,
- * but it doesn't have Palisade's label.
+ * Returns whether Palisade declared a Kubernetes object. Below an ApplicationNamespace component, the object must also
+ * have the label `app.kubernetes.io/managed-by: palisade`, because a team may give its own resources that parent too.
  */
 function isPalisadeObject({ resource, body, partial }: KubernetesObject): boolean {
   const manager = getAtPath(body, "metadata", "labels", "app.kubernetes.io/managed-by");
@@ -142,8 +143,8 @@ function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: Pro
 }
 
 /**
- * Returns whether a patch sets only other fields than Palisade's patches of the same object. In an object that Palisade
- * only patches, it owns just the fields that it sets.
+ * Returns whether a team's patch sets none of the fields that Palisade's own patches of the same object set. Such a
+ * patch is allowed, because in an object that Palisade only patches, Palisade owns just the fields that it sets.
  */
 function setsOtherFields(object: KubernetesObject, { declared }: ProtectedObject): boolean {
   if (!object.partial || declared.length === 0) return false;

@@ -12,8 +12,8 @@ export interface ChartReview {
    */
   readonly tuningValues: readonly string[];
   /**
-   * The names of the chart's RBAC roles that allow privilege escalation. The add-ons need them, and run on control
-   * plane nodes.
+   * The names of the chart's RBAC roles that allow privilege escalation. They are accepted, because the add-ons need
+   * them and run on control plane nodes.
    */
   readonly escalatingRoles: readonly string[];
   /** The API groups of the chart's CRDs. */
@@ -40,8 +40,9 @@ export function isFromAddOnsComponent({ urn }: Pick<ResourceView, "urn">): boole
 }
 
 /**
- * Returns the name of the reviewed chart that a Helm release of the AddOns component installs, from the reviewed
- * archive or from an override of it. add-on-values.ts checks the stack file's values and overrides.
+ * Returns the name of the chart in `REVIEWED_CHARTS` that a Helm release of the AddOns component installs, or undefined
+ * for any other release. A release also counts if the stack file overrides the chart's archive, because
+ * add-on-values.ts checks the stack file's overrides and values.
  */
 export function findReviewedChart({ urn, props }: ResourceView): string | undefined {
   if (!isFromAddOnsComponent({ urn })) return undefined;

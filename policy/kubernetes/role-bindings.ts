@@ -64,7 +64,8 @@ export function findReferencedRoles(stack: StackView, binding: KubernetesObject)
 const AGGREGATED_ROLES = ["view", "edit", "admin"];
 
 /**
- * Returns the label selectors with which a binding's role aggregates other roles, if it is `view`, `edit` or `admin`.
+ * Returns the label selectors with which the built-in ClusterRole `view`, `edit` or `admin` aggregates other roles, if
+ * the binding refers to one of the three. Otherwise the list is empty.
  */
 function listBuiltInSelectors({ body }: KubernetesObject): readonly ResourceValue[] {
   if (getAtPath(body, "roleRef", "kind") !== "ClusterRole") return [];

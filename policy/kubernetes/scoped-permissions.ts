@@ -62,7 +62,8 @@ const SCOPED_PERMISSIONS: readonly ScopedPermission[] = [
     resources: /^(?:kustomize\.toolkit\.fluxcd\.io\/kustomizations|helm\.toolkit\.fluxcd\.io\/helmreleases)$/,
     verbs: WRITE_VERBS,
   },
-  // Changing Namespaces is dangerous in any scope, because a RoleBinding grants it for the binding's own Namespace.
+  // Permission to change Namespaces is dangerous even in a RoleBinding, because it then applies to the binding's own
+  // Namespace object, which has the Pod Security labels.
   {
     what: "change Pod Security labels",
     from: BindingScope.namespace,
@@ -70,15 +71,16 @@ const SCOPED_PERMISSIONS: readonly ScopedPermission[] = [
     verbs: UPDATE_VERBS,
   },
   { what: "create privileged namespaces", from: BindingScope.cluster, resources: /^\/namespaces$/, verbs: ["create"] },
-  // A PersistentVolume may be a directory of the node, and Pod Security doesn't check PersistentVolumes.
+  // Writing PersistentVolumes is dangerous, because one may expose a directory of the node, and Pod Security doesn't
+  // check them.
   {
     what: "write PersistentVolumes",
     from: BindingScope.cluster,
     resources: /^\/persistentvolumes$/,
     verbs: WRITE_VERBS,
   },
-  // A Node's labels and taints decide which node gets a pod and its tokens, and its addresses decide where the API
-  // server looks for the kubelet.
+  // Writing Nodes is dangerous, because a Node's labels and taints decide which node gets a pod and its tokens, and its
+  // addresses decide where the API server looks for the kubelet.
   { what: "write Nodes", from: BindingScope.cluster, resources: /^\/nodes(?:\/status)?$/, verbs: WRITE_VERBS },
   {
     what: "redirect API requests with APIServices",
@@ -135,8 +137,8 @@ function grantsPermission(
 }
 
 /**
- * Returns whether an aggregation selector may select a ClusterRole that is not in the stack, other than the parts of
- * `view`.
+ * Returns whether a ClusterRole's aggregation selector may select roles that are not in the stack, such as those of
+ * Kubernetes or an add-on. A selector with the label `aggregate-to-view` doesn't count.
  */
 function maySelectForeignRoles(selector: ResourceValue): boolean {
   const labels = getAtPath(selector, "matchLabels");

@@ -1,6 +1,6 @@
 /**
- * Checks that a team's network policies don't open an entry of `network.destinations` for which its namespace has no
- * `allow`.
+ * Checks that a team's network policies let a namespace reach an entry of the stack file's `network.destinations`, such
+ * as a database, only if the namespace's `allow` setting lists that destination.
  */
 
 import { defineStackPolicy, fail, PASS } from "../definition";
@@ -51,8 +51,8 @@ export const destinationEgressNeedsOptInPolicy = defineStackPolicy({
 });
 
 /**
- * Returns the names of the destinations that a flow opens, because they have its protocol, its port and one of its
- * addresses.
+ * Returns the names of the entries of `network.destinations` that an egress flow can reach, because the flow matches
+ * their protocol, one of their ports and one of their addresses.
  */
 function listOpenedDestinations(
   { portMatrix, vpcCidr }: Partial<EnvironmentSettingsForPolicies>,
@@ -60,8 +60,8 @@ function listOpenedDestinations(
 ): readonly string[] {
   const { destinations = [], networks = {}, segments = {} } = portMatrix ?? {};
   const { direction, peer: block, port, destination } = flow;
-  // Port 443 without a named destination is exempt, because an `allow` for "internet" opens HTTPS to any address, or to
-  // the VPC's endpoints.
+  // A flow on port 443 that names no destination is exempt, because a namespace that is allowed to reach "internet" may
+  // use HTTPS to any address, or to the VPC's endpoints.
   if (direction !== "egress" || typeof block === "string" || isPodSelection(block) || (!destination && port === 443))
     return [];
   const overlaps = (text: string | undefined): boolean => {

@@ -32,8 +32,8 @@ const CONFIG_LOCATIONS: Readonly<Record<ClusterComponentName, readonly [kind: st
   "kube-controller-manager": ["KubeControllerManagerConfig", "cluster", "controllerManager"],
   "kube-scheduler": ["KubeSchedulerConfig", "cluster", "scheduler"],
   kubelet: ["KubeletConfig", "machine", "kubelet"],
-  // Talos has no document for etcd. No configuration has the kind below, so etcd's settings come from the v1alpha1
-  // document.
+  // Talos has no separate document for etcd. "EtcdConfig" is a placeholder kind that no configuration has, so etcd's
+  // settings come from the v1alpha1 document.
   etcd: ["EtcdConfig", "cluster", "etcd"],
 };
 
@@ -105,7 +105,7 @@ export class ComponentArguments {
 
   /**
    * Returns the values of an argument that the component is started with. An empty list means that the component's own
-   * default applies, which includes the case that an empty value removed Talos' argument.
+   * default applies. The list is also empty if `extraArgs` removes Talos' argument by setting it to an empty value.
    */
   values(name: string): readonly string[] {
     const before = Object.hasOwn(this.own, name) ? [this.own[name] ?? ""] : [];
@@ -152,7 +152,10 @@ export const requireOneOf = (...allowed: readonly string[]): ArgumentRequirement
   message: `must be ${allowed.join(" or ")}`,
   allows: (value) => allowed.includes(value),
 });
-/** Builds the requirement that a boolean argument has the value `on`. `why` is appended to the message. */
+/**
+ * Builds the requirement that a boolean argument is true, or is false if the parameter `on` is false. `why` is appended
+ * to the message.
+ */
 export const requireBoolean = (on: boolean, why = ""): ArgumentRequirement => ({
   message: `must be ${on}${why === "" ? "" : `: ${why}`}`,
   allows: (value) => parseBooleanArgument(value) === on,
@@ -190,15 +193,15 @@ export function getComponentConfig(config: MachineConfig, component: ClusterComp
 // camel case.
 
 /**
- * Matches the families of harmless arguments: those about size and speed, and those for single sign-on (`oidc-`), which
- * a team should have.
+ * Matches the names of harmless arguments by their prefix or suffix: those that tune sizes and speed, and those for
+ * single sign-on (`oidc-`), which teams are encouraged to use.
  */
 const HARMLESS_FAMILIES =
   /^(?:concurrent|container-log|cpu|eviction|horizontal-pod-autoscaler|leader-elect|log|max|memory-manager|node|oidc|shutdown|topology-manager)-|^(?:image-(?:gc|maximum|minimum)|kube-api)|-(?:burst|bytes|count|duration|frequency|inflight|interval|limit|period|qps|rate|seconds|sizes?|threshold|timeout|ttl)$/;
 
 /**
- * The harmless arguments that belong to no family: those about size, speed, names and addresses, and some that can only
- * restrict access.
+ * The harmless arguments that `HARMLESS_FAMILIES` doesn't match by prefix or suffix: those about size, speed, names and
+ * addresses, and some that can only restrict access.
  */
 export const HARMLESS_ARGUMENTS: ReadonlySet<string> = new Set(
   `address advertise-address allocate-node-cidrs allow-privileged api-audiences audit-log-compress auto-compaction-mode auto-compaction-retention
@@ -213,7 +216,8 @@ export const HARMLESS_ARGUMENTS: ReadonlySet<string> = new Set(
 );
 
 /**
- * Matches the arguments of control plane components that have their own policies: K8S-01 to K8S-05, K8S-07 and K8S-08.
+ * Matches the arguments of control plane components that are skipped here, because the policies of the checklist items
+ * K8S-01 to K8S-05, K8S-07 and K8S-08 check them individually.
  */
 const CHECKED_BY_OTHER_POLICIES =
   /^(?:admission-control-config-file|anonymous-auth|audit-log-(?:max\w+|path)|audit-policy-file|authorization-(?:mode|webhook-.+)|bind-address|(?:dis|en)able-admission-plugins|feature-gates|profiling|service-account-extend-token-expiration|tls-cipher-suites|tls-min-version|use-service-account-credentials)$/;
@@ -325,8 +329,9 @@ export const componentArgumentsSafePolicy = defineMachineConfigPolicy({
 });
 
 /**
- * Returns a message for each unsafe or unknown argument of every component except the kubelet, whose arguments K8S-15
- * checks. Each message begins with its field.
+ * Returns a message for each unsafe or unknown argument in the `extraArgs` of the control plane components and etcd.
+ * Each message begins with the argument's field path. Arguments that have their own policy are left out, and so are the
+ * kubelet's, which `kubeletHardenedPolicy` checks.
  */
 export function listArgumentProblems(config: MachineConfig, facts: MachineConfigPolicySettings): readonly string[] {
   const required = { ...ARGUMENT_REQUIREMENTS, "listen-metrics-urls": buildMetricsUrlRequirement(facts) };
@@ -346,8 +351,9 @@ const PID_LIMIT_REQUIREMENT: ArgumentRequirement = {
 };
 
 /**
- * The requirements for the kubelet's arguments, and for the fields of its configuration file, by their names as
- * arguments. Talos forces most of these settings in the file, but an argument would still override the file.
+ * The requirements for the kubelet's settings, by argument name. They apply both to its arguments and to the matching
+ * fields of its configuration file. Arguments are checked too, because they would override the safe values that Talos
+ * forces in the file for most of these settings.
  */
 const KUBELET_REQUIREMENTS: Readonly<Record<string, ArgumentRequirement>> = {
   "anonymous-auth": requireBoolean(false),
@@ -412,7 +418,7 @@ export const kubeletHardenedPolicy = defineMachineConfigPolicy({
       // KubeletConfig has no `disableManifestsDirectory`, because Talos starts its kubelet without the manifests
       // directory.
       isDocument ? PASS : checkFieldIsTrue(getNestedField(kubelet, "disableManifestsDirectory")),
-      // Talos gives a kubelet that doesn't register its node the authorizer AlwaysAllow.
+      // `skipNodeRegistration` is rejected, because Talos then sets the kubelet's authorization mode to AlwaysAllow.
       checkFieldIsFalseOrUnset(
         getNestedField(config.section("KubeNodeConfig", "machine", "kubelet"), "skipNodeRegistration"),
         ": the kubelet would let everybody in",

@@ -181,8 +181,9 @@ export const controlPlaneRequiresTls13Policy = defineMachineConfigPolicy({
 });
 
 /**
- * The minimum retention of the audit log in days, files and megabytes, which CIS requires and Talos sets. A value of 0
- * would fill the disk, after which nothing more is logged.
+ * The minimum values for the audit log's retention in days, its number of files, and each file's size in megabytes. CIS
+ * requires these values, and Talos sets them. A value of 0 (no limit) fails too, because the log would fill the disk,
+ * after which nothing more is logged.
  */
 const AUDIT_LOG_MINIMUMS = { "audit-log-maxage": 30, "audit-log-maxbackup": 10, "audit-log-maxsize": 100 };
 const AUDIT_FILE: ArgumentRequirement = {
@@ -230,8 +231,8 @@ const CREDENTIAL_RESOURCES = [
 ];
 
 /**
- * Matches the URLs of health checks and similar requests. Like events and the routine requests of Kubernetes' own
- * components, they fill the audit log without adding information.
+ * Matches the URLs of health checks and similar requests. An audit policy may leave them unrecorded, because they fill
+ * the audit log without adding information, like events and the routine requests of Kubernetes' own components.
  */
 const HEALTH_CHECK_PATHS = /^\/(?:healthz|livez|readyz|version|swagger)[\w/*.-]*$/;
 const CONTROLLERS =
@@ -384,8 +385,8 @@ function isRoutine(rule: ResourceValue | undefined): boolean {
 }
 
 /**
- * Checks that a component listens on loopback, unless its metrics are scraped. The policy doesn't cite CIS 1.3.7 and
- * 1.4.2, because they have no exception for a scraper. kube-bench checks both.
+ * Checks that a component listens on loopback, unless the stack file lets a scraper read its metrics. Because of that
+ * exception, the policy doesn't list CIS 1.3.7 and 1.4.2 among its references. kube-bench checks those two controls.
  */
 function checkBindAddress(
   config: MachineConfig,
@@ -422,10 +423,11 @@ export const controlPlaneHardenedPolicy = defineMachineConfigPolicy({
     ]),
     checkBindAddress(config, "kube-controller-manager", facts),
     checkBindAddress(config, "kube-scheduler", facts),
-    // By default, Kubernetes extends the lifetime of a pod's service account token to a year.
+    // This argument must be explicitly false, because by default Kubernetes extends the lifetime of a pod's service
+    // account token to a year.
     readApiServerArgs(config).needs("service-account-extend-token-expiration", requireBoolean(false)),
-    // This argument may be absent, because Talos passes it a second time without a value, so it stays on if `extraArgs`
-    // removes it.
+    // `use-service-account-credentials` is checked only if it has a value. Talos also passes it a second time as a bare
+    // flag, so it stays on even if `extraArgs` removes it.
     readControllerManagerArgs(config).allows("use-service-account-credentials", requireOneOf("true")),
     // The scheduler ignores the `profiling` argument that Talos sets. Its configuration file decides, and there
     // profiling is on by default (cmd/kube-scheduler/app/options).
@@ -489,12 +491,13 @@ function checkPodSecurityPlugin(configuration: ValueWithFieldPath, minor: number
       const level = getNestedField(configuration, "defaults", mode);
       const version = getNestedField(configuration, "defaults", `${mode}-version`);
       const pinnedMinor = Number(/^v1\.(\d+)$/.exec(String(version.value))?.[1] ?? Number.NaN);
-      // A Kubernetes release that can't be parsed from the setting or the image's tag is NaN, which counts as too old.
+      // If the Kubernetes release can't be parsed from the version setting or from the image's tag, the comparison with
+      // NaN is false, so the version counts as too old.
       const isRecent = pinnedMinor >= minor;
       return [
         requireThat(levels.includes(String(level.value)), `${level.field} must be ${levels.join(" or ")}`),
-        // A version pins a Pod Security level to its definition in that release, so an older version admits what has
-        // since been found to be dangerous.
+        // An older Pod Security version is rejected, because it pins the level to its definition in that release, and
+        // so admits what has since been found to be dangerous.
         requireThat(
           !version.value || version.value === "latest" || isRecent,
           `${version.field} must be latest, or no older than the release in the tag of kube-apiserver's image`,

@@ -28,8 +28,8 @@ interface DangerousSetting {
 const isHttps = (value: ResourceValue) => typeof value === "string" && /^https:\/\//i.test(value);
 
 /**
- * Returns whether a kernel module is one of Talos' NVIDIA extensions, and has no parameters. A GPU pool must load these
- * modules, and without parameters they change no protection.
+ * Returns whether a kernel module comes from Talos' NVIDIA extensions and has no parameters. These modules are allowed,
+ * because GPU nodes must load them, and without parameters they weaken no protection.
  */
 export function isNvidiaKernelModule(module: ResourceValue): boolean {
   const name = getAtPath(module, "name");
@@ -165,8 +165,8 @@ const DANGEROUS_SETTINGS: readonly DangerousSetting[] = [
     allows: (value) => value === "none" || value === "flannel",
   },
   {
-    // These are the images of components that run with the cluster's keys or as root on the host. The policy can't tell
-    // whether a private registry is the team's own.
+    // These images are checked, because their components run with the cluster's keys or as root on the host. Any
+    // private registry passes, because the policy can't tell whether it is the team's own.
     pathPattern: /^(?:machine\.kubelet|cluster\.\w+|Kube\w+Config)\.image$/,
     message: "must be a release (a tag or a digest), and from a registry in which not everybody can publish",
     allows: (value) =>
@@ -180,15 +180,16 @@ const DANGEROUS_SETTINGS: readonly DangerousSetting[] = [
  * Returns a failure for each dangerous setting of a machine configuration, and for each document of an unreviewed kind.
  */
 export function checkDangerousSettings(config: MachineConfig): readonly CheckResult[] {
-  // The stage of a key rotation is read from each configuration's own annotation, because a run that repairs one node
-  // leaves the other nodes at their stages.
+  // A second CA is accepted only during a key rotation. Whether one is under way is read from each configuration's own
+  // annotation, because nodes can be at different stages: a run that repairs one node leaves the others as they are.
   const keys = getNestedField(config.document("KubeNodeConfig"), "annotations", "palisade/keys").value;
   const isRotating = /^\d+-(?:accept|issue|reverted)\b/.test(String(keys));
   const unknown = config.kinds().filter((kind) => !REVIEWED_DOCUMENT_KINDS.has(kind));
   const documents = [config.main(), ...config.kinds().flatMap((kind) => listDocumentsOfKind(config, kind))];
   return [
     ...documents.flatMap((document) => findDangerousSettings(document, isRotating)),
-    // A document's kind is a value, so a message quotes it only if it has the form of a Talos kind.
+    // A message names the document's kind only if it looks like a Talos kind, because findings must not quote arbitrary
+    // values of a configuration.
     ...unknown.map((kind) =>
       fail(
         `${/^[A-Za-z]{1,40}Config$/.test(kind) ? kind : "a document"} must not be set: no policy knows what it does`,

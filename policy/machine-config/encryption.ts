@@ -89,8 +89,8 @@ function isKey(value: ResourceValue | undefined): boolean {
 /** A volume of a Talos node, with its encryption settings. */
 export interface SystemVolume {
   /**
-   * The name STATE or EPHEMERAL. It is undefined for a volume that the configuration names, because messages never
-   * quote values.
+   * The volume's name for messages: STATE or EPHEMERAL. It is undefined for any other volume, because that name is a
+   * value from the configuration, and messages don't quote such values.
    */
   readonly name?: string;
   /**
@@ -219,7 +219,8 @@ function checkKey(key: ValueWithFieldPath): readonly CheckResult[] {
   const staticKey = getNestedField(key, "static");
   const endpoint = getNestedField(key, "kms", "endpoint");
   const pcrs = getNestedField(key, "tpm", "options", "pcrs");
-  // A key source counts if it is present at all, because a source without settings is an empty map.
+  // This tests only whether a field such as `tpm` is present, because a key source without settings is written as an
+  // empty map.
   const has = (...path: readonly string[]) => getNestedField(key, ...path).value !== undefined;
   return [
     requireThat(

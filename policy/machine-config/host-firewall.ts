@@ -15,9 +15,10 @@ const KUBERNETES_API = "6443/tcp";
 const ETCD_PORTS = [2379, 2380];
 
 /**
- * Checks that Talos' host firewall blocks by default, and opens no port to unlisted public networks. The policy doesn't
- * use the port matrix, so that a wrong matrix can't make it pass, and it doesn't compare the rules with the security
- * groups. Configurations without a v1alpha1 document are checked too, because a node boots with them.
+ * Checks that Talos' host firewall blocks ingress by default, and opens no port to public networks, except the
+ * Kubernetes API to its allowlist. The policy is independent of the security groups and of the port matrix (Palisade's
+ * list of allowed flows), so that a wrong matrix can't make it pass. Configurations without a v1alpha1 document are
+ * checked too, because a node boots with them.
  */
 export const hostFirewallBlocksByDefaultPolicy = defineStackPolicy({
   id: "INF-19",
@@ -69,8 +70,8 @@ function checkRule(
         opened === KUBERNETES_API && block.prefix > 0 && clients.some((client) => blockContains(client, block));
       const sourceDescription =
         block.prefix === 0 ? `every IPv${block.version} address` : `a public IPv${block.version} network`;
-      // A source's `except` field is ignored, so the whole subnet must be private or belong to the API's listed
-      // clients.
+      // The rule's `except` field is ignored here, so the whole `subnet` must be private, or be on the Kubernetes API's
+      // allowlist if the rule opens only that API.
       return requireThat(
         isPrivateBlock(block) || isClient,
         `${subnet.field} must not open ${opened} to ${sourceDescription}`,
@@ -79,7 +80,7 @@ function checkRule(
   ];
 }
 
-/** Parses a port or a range such as "2379-2380". A part that is not a number is NaN, so the result is undefined. */
+/** Parses a port or a port range such as "2379-2380". Returns undefined if the value is neither. */
 function parsePortRange(value: ResourceValue): readonly [low: number, high: number] | undefined {
   const [low = Number.NaN, high = low, ...others] = String(value).split("-").map(parseDecimalInteger);
   return others.length === 0 && low >= 0 && low <= high && high <= 65_535 ? [low, high] : undefined;

@@ -17,9 +17,9 @@ import { isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/v
 import { MachineConfig, parseMachineConfigText, type TalosMinorVersion } from "./machine-config";
 
 /**
- * A machine configuration in a resource, or the reason why it can't be evaluated. `name` is the property's path, or the
- * configuration's name in Palisade's MachineConfigs component, and never a value. In a message, `problem` follows the
- * name.
+ * A machine configuration that was found in a resource, or the reason (`problem`) why it can't be evaluated. `name`
+ * identifies it in messages, where `problem` follows it. It is the property's path, or the configuration's name in
+ * Palisade's MachineConfigs component, and never a property's value.
  */
 export type EmbeddedMachineConfig =
   | { readonly name: string; readonly config: MachineConfig }
@@ -86,8 +86,9 @@ function findConfigsInValue(
 }
 
 /**
- * Returns problems for the hidden configurations that a node may get and that no other resource shows, and for a node
- * that boots without a firewall. Every machine configuration policy reports them, because none can evaluate them.
+ * Returns a problem for each property that may give a node an unknown or secret machine configuration which no other
+ * resource exposes, and for a node that boots without a firewall. Every machine configuration policy reports these
+ * problems as undecided.
  */
 function listHiddenConfigs(
   resource: ResourceView,
@@ -103,8 +104,9 @@ function listHiddenConfigs(
   const role = getResourceTag(resource, ROLE_TAG);
   const isWorker = type === LAUNCH_TEMPLATE && role === "worker";
   const isNode = isWorker || (isInstance && role === "control-plane");
-  // A worker's user data may be unknown, because the MachineConfigs component shows its configuration. A control plane
-  // node's user data has only a firewall, and is known in a preview.
+  // Unknown user data is accepted for a worker, because the MachineConfigs component exposes the worker's configuration
+  // to the policies. It is reported for a control plane node, whose user data has only a firewall and should be known
+  // in a preview.
   return [
     ...(isNode && bootsWithoutFirewall(props) ? [NO_FIREWALL_PROBLEM] : []),
     ...(isWorker ? [] : hidden(USER_DATA)),
@@ -117,8 +119,8 @@ const NO_FIREWALL_PROBLEM = {
 };
 
 /**
- * Returns whether a node's user data lacks a host firewall. If Talos finds no configuration in the user data, it waits
- * in maintenance mode and accepts one from anybody.
+ * Returns whether a node's user data lacks a host firewall. That is dangerous, because without a configuration in the
+ * user data, Talos waits in maintenance mode and accepts one from anybody.
  */
 function bootsWithoutFirewall(props: ResourceView["props"]): boolean {
   const userData = USER_DATA.map((name) => props[name]).filter((value) => (value ?? null) !== null);
@@ -133,8 +135,9 @@ function bootsWithoutFirewall(props: ResourceView["props"]): boolean {
 }
 
 /**
- * Reads the configurations that Palisade's MachineConfigs component shows. They have no secrets, so every preview knows
- * them. A missing configuration is reported, because it couldn't be evaluated before a deployment.
+ * Reads the machine configurations that Palisade's MachineConfigs component exposes to the policies. These copies
+ * contain no secrets, so they are known in every preview. An expected configuration that is missing is returned as a
+ * problem, because it couldn't be evaluated before a deployment.
  */
 function readShownConfigs(
   { urn, props }: ResourceView,

@@ -12,8 +12,8 @@ import {
 import { parseYamlDocuments } from "../stack/yaml-documents";
 
 /**
- * The Talos minor version that a configuration is written for. It decides which documents are read, and how arguments
- * are merged.
+ * The Talos minor version that a machine configuration is written for. It decides which checks apply, and which default
+ * arguments Talos is assumed to set.
  */
 export type TalosMinorVersion = "1.13" | "1.14";
 
@@ -41,8 +41,8 @@ const ROLES_BY_MACHINE_TYPE: Readonly<Record<string, "control-plane" | "worker">
 export class MachineConfig {
   readonly contract: TalosMinorVersion;
   /**
-   * The node's role. It is undefined without a v1alpha1 document, in which case the node applies the other documents
-   * and waits in maintenance mode for the rest.
+   * The node's role. It is undefined if `machine.type` is invalid, or if there is no v1alpha1 document. Without that
+   * document, the node applies the other documents and waits in maintenance mode for the rest.
    */
   readonly role: "control-plane" | "worker" | undefined;
   /** The reason why the configuration can't be evaluated, or undefined if it can. */
@@ -50,8 +50,9 @@ export class MachineConfig {
   private readonly documents: readonly TalosDocument[];
 
   /**
-   * Wraps the documents of one configuration. A configuration doesn't name its Talos version, so without `contract` the
-   * version is inferred from the kinds of the documents.
+   * Wraps the documents of one machine configuration. `contract` is the Talos minor version that it is written for. If
+   * that is not given, it is inferred from the kinds of the documents, because a configuration doesn't name its
+   * version.
    */
   constructor(documents: readonly TalosDocument[], contract?: TalosMinorVersion) {
     this.documents = documents;
@@ -92,8 +93,8 @@ export class MachineConfig {
   }
 
   /**
-   * Returns the document of a kind if there is one, because Talos prefers it. Otherwise it returns the field of the
-   * v1alpha1 document that the kind replaces.
+   * Returns the document of the given kind if the configuration has one, because it takes precedence in Talos.
+   * Otherwise it returns the older equivalent: the field at the path `legacy` in the v1alpha1 document.
    */
   section(kind: string, ...legacy: readonly string[]): ValueWithFieldPath {
     return this.has(kind) ? this.document(kind) : this.main(...legacy);
@@ -130,7 +131,10 @@ export function parseTalosBoolean(value: ResourceValue | undefined): boolean | u
   return FALSE.test(value) ? false : "other";
 }
 
-/** Parses a string as a decimal integer. Any other notation gives NaN, because programs disagree about its meaning. */
+/**
+ * Parses a string as a decimal integer. Any other notation, such as "010" or "0x10", gives NaN, because programs
+ * disagree about its meaning.
+ */
 export function parseDecimalInteger(value: ResourceValue | undefined): number {
   return typeof value === "string" && /^-?(?:0|[1-9]\d*)$/.test(value) ? Number(value) : Number.NaN;
 }
@@ -242,8 +246,8 @@ function decodeText(text: string): string | undefined {
 }
 
 /**
- * Returns a YAML document as a Talos document, or undefined if it is none. A `cluster` key alone is not enough, because
- * a secrets bundle has one too.
+ * Returns a YAML document as a document of a Talos machine configuration, or undefined if it isn't one. A `cluster` key
+ * alone doesn't identify a v1alpha1 document, because a Talos secrets bundle has that key too.
  */
 function toTalosDocument(value: ResourceValue): TalosDocument | undefined {
   if (!isObjectValue(value)) return undefined;

@@ -99,8 +99,9 @@ function getInstallerImage(config: MachineConfig): ValueWithFieldPath {
 }
 
 /**
- * Rejects dangerous settings and workloads on control plane nodes, and requires KubePrism. Configurations without a
- * v1alpha1 document are checked too, because a node applies them while it waits in maintenance mode for the rest.
+ * Rejects dangerous settings on every node, requires KubePrism, and requires that control plane nodes run no workloads.
+ * Configurations without a v1alpha1 document are checked for dangerous settings too, because a node applies them while
+ * it waits in maintenance mode for the rest.
  */
 export const unusedFeaturesOffPolicy = defineMachineConfigPolicy({
   id: "K8S-17",
@@ -118,8 +119,8 @@ export const unusedFeaturesOffPolicy = defineMachineConfigPolicy({
     return [
       ...dangerous,
       ...(config.role === "control-plane" ? checkControlPlaneTaint(config) : []),
-      // Without KubePrism, nodes reach the Kubernetes API only through its load balancer, so a control plane node would
-      // call itself through it.
+      // KubePrism is required, because without it nodes reach the Kubernetes API only through the load balancer, so a
+      // control plane node would call itself through the load balancer.
       requireThat(hasPrism, `${prism.field} must be true`),
       checkHostDnsForwarding(config.main("machine", "features", "hostDNS")),
       checkHostDnsForwarding(getNestedField(config.document("ResolverConfig"), "hostDNS")),
@@ -209,8 +210,8 @@ export const kubeSpanDisabledPolicy = defineMachineConfigPolicy({
 });
 
 /**
- * The Talos API roles that pods may have, which only read without secrets, or back up etcd. Every other role can change
- * the host, or fake information about it.
+ * The Talos API roles that pods may have: `os:reader` reads information without secrets, and `os:etcd:backup` backs up
+ * etcd. Every other role can change the host, or fake information about it.
  */
 const ALLOWED_TALOS_ROLES = ["os:reader", "os:etcd:backup"];
 
@@ -240,9 +241,9 @@ export const podTalosApiAccessLimitedPolicy = defineMachineConfigPolicy({
 });
 
 /**
- * The minimum value of each kernel parameter that keeps Talos' own defaults (pkg/kernel/kspp and its
- * kernel_param_defaults) and the hardening guide's values. `*` stands for the name of a network interface. A value in a
- * machine configuration overrides Talos' default.
+ * The lowest allowed value of each kernel parameter, because a sysctl in a machine configuration overrides Talos'
+ * hardened default. The values are Talos' own defaults (pkg/kernel/kspp and its kernel_param_defaults) and those of the
+ * hardening guide. `*` stands for the name of a network interface.
  */
 const SYSCTL_MINIMUMS: ReadonlyMap<string, number> = new Map([
   ["fs.protected_fifos", 2],

@@ -1,6 +1,7 @@
 /**
- * The document kinds of Talos 1.13 and 1.14 whose fields were compared with the checklist. Any other kind is a finding.
- * When a new Talos version is supported, a test fails for each of its new kinds until it is listed here.
+ * The document kinds of Talos 1.13 and 1.14 whose fields were reviewed against Palisade's security checklist. A
+ * document of any other kind is a finding. When a new Talos version is supported, a test fails for each of its new
+ * kinds until it is listed here.
  */
 export const REVIEWED_DOCUMENT_KINDS: ReadonlySet<string> = new Set(
   [

@@ -1,4 +1,7 @@
-/** Checks that an environment's own alarms and triggers are enabled. A team may disable those that it has added. */
+/**
+ * Checks that the CloudWatch alarms and certain EventBridge rules that Palisade creates are enabled, and so are
+ * GuardDuty detectors. A team may disable the alarms and rules that it has added itself.
+ */
 import { checkProperty, defineResourcePolicy, requireThat } from "../definition";
 import { formatCliCommand } from "../spelling";
 import { ENVIRONMENT_COMPONENT_TYPE } from "../stack/environment";
@@ -6,8 +9,8 @@ import { getAtPath, parseBooleanValue, UNKNOWN } from "../stack/value";
 import { EVENTBRIDGE_RULE_TYPE, isRuleOrScheduleEnabled } from "./security-alarms";
 
 /**
- * Matches the names of the EventBridge rules that this policy requires to be enabled. Other policies report a disabled
- * rule of a job or of a security event.
+ * Matches the names of the EventBridge rules that this policy requires to be enabled. The rules for scheduled jobs and
+ * for security events are not listed, because other policies check those.
  */
 const TRIGGER_NAME_PATTERN = /^(?:reconcile-.+|alarms-refresh-failed|alarms-snapshots-stopped)$/;
 const GUARDDUTY_DETECTOR_TYPE = "aws:guardduty/detector:Detector";

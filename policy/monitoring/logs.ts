@@ -38,7 +38,8 @@ export const vpcHasFlowLogPolicy = defineStackPolicyForEach({
 
 /**
  * The fields that a flow log's format must have: source, destination, port, protocol, and whether the packet was
- * accepted. The "pkt-" addresses count too, because behind a gateway they identify the real host.
+ * accepted. `pkt-srcaddr` and `pkt-dstaddr` may replace `srcaddr` and `dstaddr`, because behind a gateway they identify
+ * the real host.
  */
 const REQUIRED_FLOW_LOG_FIELDS = [
   /\{(?:pkt-)?srcaddr\}/,

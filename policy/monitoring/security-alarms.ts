@@ -78,8 +78,9 @@ export function pickWorstCheck(checks: readonly AlarmCheckResult[]): AlarmCheckR
 }
 
 /**
- * Merges the results of alarm checks into one result for each reason why no alarm is raised. Its message lists every
- * event with that reason, after the introductory words in `when`.
+ * Merges the results of alarm checks, so that there is one result for each reason why no alarm is raised. Its message
+ * lists the events that share the reason. The parameter `when` is the wording that introduces that list, as in "no
+ * alarm is raised when ...".
  */
 export function summarizeMissingAlarms(
   checks: readonly { readonly what: string; readonly check: AlarmCheckResult }[],
@@ -116,8 +117,8 @@ const listDefaultBusRules = memoizePerStack((stack): readonly ParsedEventRule[] 
 );
 
 /**
- * Returns the EventBridge rules whose pattern may match a sample event. For many events that differ only in one detail,
- * call it once with `ACCOUNT_SPECIFIC_PLACEHOLDER` in the place of that detail.
+ * Returns the EventBridge rules on the default bus whose pattern may match a sample event. To find the rules for many
+ * events that differ in only one field, call it once with the wildcard `ACCOUNT_SPECIFIC_PLACEHOLDER` in that field.
  */
 export function listMatchingEventRules(stack: StackView, event: SampleEvent): readonly ParsedEventRule[] {
   return listDefaultBusRules(stack).filter(({ pattern }) => matchesEventPattern(pattern, event) !== false);
@@ -199,8 +200,8 @@ const indexTargetsByRule = memoizePerStack((stack) => {
 });
 
 /**
- * Returns a map key for an EventBridge rule: the value of the property `name`, and the region, because each region may
- * have a rule of the same name.
+ * Returns a map key that identifies an EventBridge rule by its name and region, because each region may have a rule of
+ * the same name. The parameter `name` says which of the resource's properties holds the rule's name.
  */
 function toRuleKey({ props }: ResourceView, name: string): string {
   return `${String(getAtPath(props, name))} ${String(getAtPath(props, "region"))}`;
@@ -255,7 +256,8 @@ function isOwnEventBus(stack: StackView, { props }: ResourceView): boolean {
 
 /**
  * Returns why EventBridge cannot publish to a target's SNS topic, or undefined if nothing is known to prevent it.
- * EventBridge needs permission from both the topic and its KMS key, and no event reports that it was denied.
+ * EventBridge needs permission from both the topic and its KMS key. This is checked in advance, because no event
+ * reports a denied delivery.
  */
 function describePublishDenial(stack: StackView, target: ResourceView): string | undefined {
   const [topic] = stack.refer(target, ["arn"], SNS_TOPIC).resources;
@@ -294,7 +296,8 @@ export function checkNotificationTarget(stack: StackView, on: ResourceView, path
 }
 
 /**
- * Checks that an SNS topic has a subscription without a filter policy. A disposable environment needs no subscriber.
+ * Checks that an SNS topic has a subscription without a filter policy. A topic without any subscription passes in an
+ * environment that the stack file marks as disposable.
  */
 export function checkTopicHasSubscriber(stack: StackView, topic: ResourceView): CheckResult {
   const { resources, unknown } = stack.referrers(topic, "aws:sns/topicSubscription:TopicSubscription", "topic");

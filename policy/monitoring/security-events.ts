@@ -93,7 +93,10 @@ function buildEvent(source: string, type: string, detail: Fields): SampleEvent {
 }
 
 const ACCOUNT_FIELDS: Fields = { accountId: ACCOUNT_SPECIFIC_PLACEHOLDER, principalId: "AIDAEXAMPLE" };
-/** The CloudTrail identity of an arbitrary assumed role, which no EventBridge rule could have excluded on purpose. */
+/**
+ * The CloudTrail identity of an arbitrary assumed role, for sample events. It is made up, so that no EventBridge rule
+ * could have excluded it on purpose.
+ */
 const ASSUMED_ROLE_IDENTITY: Fields = {
   ...ACCOUNT_FIELDS,
   type: "AssumedRole",

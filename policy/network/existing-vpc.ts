@@ -57,8 +57,8 @@ export const existingVpcUnchangedPolicy = defineStackPolicy({
     const environment = findEnvironmentComponent(stack);
     const vpcId = readSettingsForPolicies(stack).existingVpc?.id;
     if (environment === undefined || vpcId === undefined) return [];
-    // Every output of a VPC that the stack creates counts as the stack's own, because the outputs include the IDs of
-    // its default resources. The existing VPC doesn't count, even if the stack imports it.
+    // Collects the URNs and IDs of the resources that the stack creates. For a VPC, all outputs are collected, because
+    // they include the IDs of its default resources. The existing VPC is left out, even if the stack imports it.
     const own = new Set<unknown>(
       stack.resources
         .filter(({ type, props }) => type.startsWith("aws:") && props["id"] !== vpcId)
@@ -77,8 +77,9 @@ export const existingVpcUnchangedPolicy = defineStackPolicy({
 });
 
 /**
- * Checks that a property names no part of a VPC that the stack didn't create. `own` has the URNs and IDs of what the
- * stack creates. Any other network ID fails, because nothing shows which VPC it belongs to.
+ * Checks that a property doesn't refer to a VPC, subnet, route table or other network resource that the stack didn't
+ * create. `own` has the URNs and IDs of what the stack creates. Any other network ID fails, because it may belong to
+ * the existing VPC.
  */
 function checkTarget(
   { props, propertyDependencies }: ResourceView,

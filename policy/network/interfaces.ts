@@ -1,6 +1,7 @@
 /**
- * Finds the network interfaces of the resources in a VPC, and the part of the cluster that each belongs to. Also checks
- * that those parts are kept apart, and that instances are private.
+ * Finds the network interfaces of the resources in a VPC, and the part of the cluster that each belongs to: control
+ * plane nodes, workers, administration or load balancers. Also checks that these parts share no subnet or security
+ * group, and that instances are private.
  */
 
 import {
@@ -347,7 +348,10 @@ const PART_BY_ROLE: Readonly<Record<string, ClusterNetworkRole>> = {
   bastion: "administration",
   "management-function": "administration",
 };
-/** The role that a security group without a `palisade:role` tag gets from the part of the cluster that uses it. */
+/**
+ * The role that is assumed for a security group without a `palisade:role` tag, by the part of the cluster that uses the
+ * group.
+ */
 const ROLE_BY_PART: Readonly<Record<ClusterNetworkRole, string>> = {
   "control plane nodes": "control-plane",
   workers: "worker",
@@ -415,10 +419,7 @@ export function inferSecurityGroupRole(stack: StackView, group: ResourceView | u
   return readPalisadeRoleTag(group) ?? (only === undefined || others.length > 0 ? undefined : ROLE_BY_PART[only]);
 }
 
-/**
- * Returns whether a security group belongs to workers, by use or by its role tag, so that its members are not only
- * control plane nodes.
- */
+/** Returns whether workers use a security group, or its `palisade:role` tag is "worker". */
 export function isUsedByWorkers(stack: StackView, group: ResourceView): boolean {
   return (
     indexPartsBySecurityGroup(stack).get(group)?.has("workers") === true || readPalisadeRoleTag(group) === "worker"
@@ -448,8 +449,9 @@ export const clusterNetworkSeparationPolicy = defineStackPolicy({
 });
 
 /**
- * Returns the subnets that a part of the cluster must have to itself. Load balancers may share an existing subnet that
- * is declared for both the management and the endpoints tier, because they belong there.
+ * Returns the subnets that a part of the cluster, such as the workers, must not share with another part. For load
+ * balancers, it leaves out an existing VPC's subnet that is declared for both the management and the endpoints tier,
+ * because they are meant to share that one.
  */
 function listUnsharedSubnets({ part, subnets }: InterfacesWithClusterRole): ResolvedReference {
   if (part !== "load balancers") return subnets;

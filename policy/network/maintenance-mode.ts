@@ -12,9 +12,10 @@ import { listNetworkInterfaces } from "./interfaces";
 import { readPalisadeRoleTag } from "./security-group-rules";
 
 /**
- * Requires that only the provisioning subnets can reach a control plane node in maintenance mode. Such a node accepts a
- * configuration from any client, which then controls the console output that the reconcile function trusts. Security
- * groups can't tell it from a configured node, so the firewall in its user data has to protect it.
+ * Requires that only the provisioning subnets, where the reconcile Lambda function runs, can reach a control plane node
+ * in Talos' maintenance mode. In that mode the node accepts a configuration from any client, who would then control the
+ * console output that the function trusts. Security groups can't tell whether a node is in maintenance mode, so the
+ * firewall in its user data has to protect it.
  */
 export const maintenanceModeFirewalledPolicy = defineStackPolicy({
   id: "INF-03",
@@ -32,7 +33,9 @@ export const maintenanceModeFirewalledPolicy = defineStackPolicy({
     return listMachineConfigsByResource(stack)
       .filter(({ urn }) => nodes.has(urn))
       .flatMap(({ urn, configs }) => {
-        // User data that is missing, unreadable or open by default is left to `host-firewall-must-block-by-default`.
+        // Only the configurations without a v1alpha1 document, which a node boots with, are checked here. The policy
+        // `host-firewall-must-block-by-default` reports user data that is missing, is unreadable or accepts ingress by
+        // default.
         const boot = configs.flatMap((item) => ("config" in item && item.config.role === undefined ? item.config : []));
         const keepsOldUserData = nodes.get(urn)?.ignoreChanges?.includes("userDataBase64") === true;
         return boot.flatMap((config) =>

@@ -50,8 +50,8 @@ export const networkMatchesPortMatrixPolicy = defineStackPolicy({
   evaluate: (stack) => {
     const analysis = analyzeReachability(stack);
     const { environment, matrix } = analysis;
-    // The policy doesn't apply to a stack without Palisade's component, which has no port matrix, or without network
-    // interfaces.
+    // The policy doesn't apply to a stack without Palisade's Environment component, because that component registers
+    // the port matrix (the list of allowed flows). Nor does it apply to a stack without network interfaces.
     if (environment === undefined || analysis.network.spots.length === 0) return [];
     if (matrix === undefined)
       return toPolicyResults(environment.urn, [
@@ -111,8 +111,8 @@ const RESTRICTED_PORTS: readonly (readonly [title: string, traffic: TrafficSet])
   ["10250/tcp (kubelet)", portRangeToTraffic("tcp", 10250, 10250)],
 ];
 /**
- * The prefix length from which a public CIDR block counts as deliberately allowed, and not as the internet. The
- * policies for the individual ports evaluate those blocks.
+ * A public CIDR block of /24 or narrower counts as a network that was allowed on purpose, and not as "the internet".
+ * The policies for the individual ports, such as that for the Talos API, evaluate those blocks instead.
  */
 const DELIBERATE_PREFIX_LENGTH = 24;
 

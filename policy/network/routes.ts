@@ -38,6 +38,7 @@ const GATEWAY_TYPES = [INTERNET_GATEWAY_TYPE, VPN_GATEWAY_TYPE, NAT_GATEWAY_TYPE
  * - "network": other networks, through a transit gateway, a VPN gateway or VPC peering.
  * - "local": other hosts of an existing VPC.
  * - "anywhere": whatever the owner of an existing VPC has configured.
+ * - "nowhere": no route carries the packets.
  * - "unknown": a target that is not known, or somebody else's appliance.
  */
 export type RouteTargetKind = "internet" | "nat" | "network" | "local" | "anywhere" | "nowhere" | "unknown";
@@ -45,15 +46,18 @@ export type RouteTargetKind = "internet" | "nat" | "network" | "local" | "anywhe
 /** The next hop of a packet that leaves a subnet. */
 export interface NextHop {
   readonly exit: RouteTargetKind;
-  /** The route resource, or the route table that has the route inline. Undefined if there is neither. */
+  /**
+   * The resource that decides the hop: a Route, or the route table if its route is inline or none matches. It is the
+   * subnet if its route table is not known, and undefined if the route is only assumed.
+   */
   readonly route: ResourceView | undefined;
   /** The internet, VPN or NAT gateway that the route leads to, if it is in the stack. */
   readonly gateway: ResourceView | undefined;
   /** The name of the route's property that names its target, such as "natGatewayId". */
   readonly by: string;
   /**
-   * True if somebody else manages the route or the network behind it. The route then counts as leading to every
-   * address, which is the worst case for flows that must be closed, and an assumption for flows that must be open.
+   * True if somebody else manages the route or the network behind it. The route is then assumed to reach every address.
+   * This is the worst case for flows that must be blocked, but an unverified assumption for flows that must work.
    */
   readonly isAssumed?: boolean;
 }
@@ -71,8 +75,8 @@ const TARGET_KIND_BY_PROPERTY: Readonly<Record<string, RouteTargetKind>> = {
   vpcPeeringConnectionId: "network",
 };
 /**
- * The property name and target kind for a route to any other target, such as an appliance, whose owner decides where
- * packets go.
+ * The fallback [property name, target kind] for a route whose target is not in `TARGET_KIND_BY_PROPERTY`, such as a
+ * network appliance. The kind is "unknown", because the target's owner decides where packets go.
  */
 const OTHER_TARGET = ["", "unknown"] as const;
 
@@ -200,7 +204,11 @@ export class RouteTableIndex {
     );
   }
 
-  /** Returns whether a subnet has a route to an internet gateway, or undefined if the stack does not show that. */
+  /**
+   * Returns whether a subnet has a route to an internet gateway, or undefined if the stack does not show that. If the
+   * subnet is in an existing VPC and its route table has not been read, it returns whether the subnet is in the public
+   * tier.
+   */
   leadsToInternet(subnet: ResourceView): boolean | undefined {
     if (this.isAssumed(subnet)) return isSubnetInTier(subnet, "public");
     const { tables, hidden } = this.tablesOf(subnet);
@@ -210,7 +218,10 @@ export class RouteTableIndex {
     return hidden || isUnclear || this.anywhere.some(({ exit }) => exit === "internet") ? undefined : false;
   }
 
-  /** Returns whether the stack shows that a subnet has a default route to a NAT gateway or to central egress. */
+  /**
+   * Returns whether the stack shows that a subnet has a default route to a NAT gateway, or to a transit gateway that
+   * provides central internet egress.
+   */
   hasEgress(subnet: ResourceView): boolean {
     const { tables, hidden } = this.tablesOf(subnet);
     const isEgressRoute = ({ exit, isAssumed, blocks }: Route) =>

@@ -99,8 +99,8 @@ function parseRuleAt(
   const peers = [
     ...["cidrBlocks", "ipv6CidrBlocks", "cidrIpv4", "cidrIpv6"].flatMap((name) => parseCidrPeers(value(name))),
     ...["prefixListIds", "prefixListId"].flatMap((name) =>
-      // The prefix list of the public gateway's load balancer is not in the stack, so it counts as the worst case: the
-      // entire internet.
+      // If the internet-facing web load balancer admits a prefix list, the list's entries are not in the stack. The
+      // rule is therefore treated as the worst case, 0.0.0.0/0.
       direction === "ingress" &&
       readPalisadeRoleTag(group) === "web-public-load-balancer" &&
       typeof value(name) === "string"

@@ -227,8 +227,8 @@ export interface RestrictedPort {
   /** The roles whose security groups may be the source of a rule that opens the port. */
   readonly roles: readonly string[];
   /**
-   * True if workers may also reach the port when the stack file names a metrics scraper. Network policies keep the
-   * workers' other pods out.
+   * True if workers may also reach the port when the stack file names a metrics scraper, which runs on them. This is
+   * acceptable, because network policies block the workers' other pods.
    */
   readonly isScraped?: true;
   /** The role that a security group must have to open the port. If it is undefined, any group may open the port. */
@@ -251,9 +251,9 @@ export const KUBERNETES_API_CALLER_ROLES = [
 ] as const;
 
 /**
- * The shortest prefix length of a network that may reach a restricted port. A public /16 already has more addresses
- * than one organization uses for egress, and a private /16 is an entire site. The stack file's validation has the same
- * limit, but this policy does not rely on it.
+ * The widest IPv4 network that may reach a restricted port, as a prefix length. A public /16 already has more addresses
+ * than one organization uses for egress, and a private /16 is an entire site. The policy enforces this limit itself,
+ * although the stack file's validation has it too.
  */
 const MIN_LISTED_PREFIX_LENGTH = 16;
 
@@ -374,8 +374,8 @@ function checkPeer(
       return reportSource(undecided, "a security group that is not in the stack");
     case "group": {
       const role = inferSecurityGroupRole(stack, peer.group);
-      // An untagged group that admits itself and has no workers counts as the usual rule between control plane nodes,
-      // in a stack whose groups have no role.
+      // A security group that has no role, is not used by workers and admits itself is assumed to be that of the
+      // control plane nodes. This accepts their usual rule in a stack whose security groups have no role tags.
       const isOwn = peer.self && role === undefined && !isUsedByWorkers(stack, peer.group);
       if (isOwn && port.roles.includes("control-plane")) return PASS;
       if (role === "worker" && port.isScraped && readSettingsForPolicies(stack).hasScraper === true) return PASS;

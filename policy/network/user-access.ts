@@ -73,8 +73,8 @@ function checkVpn(endpoint: ResourceView): readonly CheckResult[] {
     checkRequires(CERTIFICATE_AUTHENTICATION_TYPES, "a client certificate"),
     checkRequires(SIGN_ON_AUTHENTICATION_TYPES, "a sign-on (federated or by a directory)"),
     checkProperty(endpoint, ["connectionLogOptions", "enabled"], isTrueValue, "be true"),
-    // A `splitTunnel` of false fails even if it is intended, because the provider also fills in false when the program
-    // sets nothing.
+    // `splitTunnel: false` fails even if it is intended, because it can't be told from a missing setting, for which the
+    // provider fills in false.
     checkProperty(endpoint, "splitTunnel", isTrueValue, "be true: all traffic of a client would go through the VPC"),
   ];
 }
@@ -183,8 +183,8 @@ function checkAuthorizedNetwork(stack: StackView, rule: ResourceView): CheckResu
 }
 
 /**
- * Checks that a VPN authorization rule names a user group. A VPN with only certificates passes here, because
- * certificates carry no group and its missing sign-on is reported on the VPN endpoint.
+ * Checks that a Client VPN authorization rule names a user group. A rule passes without one if its VPN authenticates
+ * only by certificate, because certificates carry no group. Another policy reports that VPN's missing single sign-on.
  */
 function checkAuthorizedGroup(stack: StackView, rule: ResourceView): CheckResult {
   const group = getAtPath(rule.props, "accessGroupId");
@@ -217,8 +217,8 @@ function evaluateBastionIngress(stack: StackView, rules: readonly ParsedSecurity
 }
 
 /**
- * Checks that an ingress rule opens neither SSH nor Remote Desktop. A rule that opens every port passes here, because
- * `ingress-must-list-its-ports` evaluates it.
+ * Checks that an ingress rule opens neither SSH nor Remote Desktop. A rule that opens all or almost all ports passes
+ * here, because the policy `ingress-must-list-its-ports` evaluates it.
  */
 function checkRemoteLoginPorts(rule: ParsedSecurityGroupRule): readonly CheckResult[] {
   if (rule.peers.length === 0 || allowsAlmostAllPorts(rule.ports) === true) return [PASS];

@@ -14,7 +14,8 @@ export const ingressFromWorkersHasEgressPolicy = defineStackPolicy({
   since: "0.2.0",
   statement: "A port that a security group opens to the workers is also open in the workers' egress rules",
   severity: "low",
-  // The policy only warns, because such a rule exposes nothing and programs written for earlier releases have them.
+  // The policy only warns, because an ingress rule without a matching egress rule exposes nothing, and programs written
+  // for earlier releases of Palisade have such rules.
   level: "advisory",
   remediation: `Declare the port in network.destinations, and attach cluster.network.destinations[NAME].securityGroupId instead of your own group (${formatDocsPath("docs/guides/network.md")}).`,
   evaluate: (stack) => {

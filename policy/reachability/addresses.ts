@@ -6,10 +6,16 @@
 import { ALL_IPV4_ADDRESSES, blockContains, type CidrBlock, parseCidrBlock } from "../network/cidr-block";
 import { getOrCompute } from "../stack/stack";
 
-/** The index of an address class: the IP addresses that have the same narrowest CIDR block among those in the stack. */
+/**
+ * The index of an address class. A class is the set of IP addresses for which the same CIDR block is the narrowest of
+ * the stack's blocks that contains them, so rules and routes treat them alike.
+ */
 export type IpEquivalenceClassIndex = number;
 
-/** The consecutive address classes in a CIDR block, from `from` up to but not including `end`. */
+/**
+ * The address classes that lie inside a CIDR block, as a range of their indexes from `from` up to but not including
+ * `end`.
+ */
 export interface IpEquivalenceClassRange {
   readonly from: IpEquivalenceClassIndex;
   readonly end: IpEquivalenceClassIndex;

@@ -104,7 +104,8 @@ function toListenerTraffic(protocol: string, port: number): TrafficSet {
 }
 
 /**
- * A target that is registered with a target group: a test for the network interfaces that it means, and its own port.
+ * A target that is registered with a target group. `is` tests whether given network interfaces are that target, and
+ * `port` is the target's own port, if it has one.
  */
 interface RegisteredTarget {
   is(candidate: TargetCandidate): MaybeUnknown<boolean>;
@@ -149,8 +150,8 @@ function preservesClientAddress(props: ResourceView["props"]): MaybeUnknown<bool
 }
 
 /**
- * Returns the targets that are registered with a target group. If the stack registers none, something else does, so any
- * instance may be a target.
+ * Returns the targets that are registered with a target group. If the stack registers none, they are assumed to be
+ * registered outside the stack, so any instance may be a target.
  */
 function listRegisteredTargets(
   stack: StackView,
@@ -205,8 +206,8 @@ function buildTargetTest(
 }
 
 /**
- * Returns whether network interfaces have a target's IP address. An address that is not fixed to any interface may
- * belong to any interface without a fixed address in its subnet, so the answer is then unknown.
+ * Returns whether network interfaces have a load balancer target's IP address. The answer is unknown if no interface
+ * has that address as a fixed one, and these interfaces may get it dynamically from their subnet.
  */
 function hasAddress(
   candidate: TargetCandidate,
@@ -221,8 +222,8 @@ function hasAddress(
 }
 
 /**
- * Returns the resources and IP addresses that are registered individually as load balancer targets. Their network
- * interfaces must not be grouped with similar ones.
+ * Returns the resources and IP addresses that a TargetGroupAttachment registers as load balancer targets. The network
+ * model needs them, because it must not merge their network interfaces with similar ones that are not targets.
  */
 export const listIndividuallyRegisteredTargets = memoizePerStack((stack): ReadonlySet<unknown> => {
   const targets = stack.ofType(TARGET_GROUP_ATTACHMENT);

@@ -56,7 +56,10 @@ export interface LoadBalancedFlow {
   readonly forward: ListenerForwardingRoute;
   readonly target: InternalHost;
   readonly paths: readonly NetworkPath[];
-  /** The traffic that reaches the target. Its `works` assumes that the client's request reaches the listener. */
+  /**
+   * The traffic that reaches the target. Its field `works` (the traffic that works for ordinary clients) assumes that
+   * the client's request reaches the listener.
+   */
   readonly outcome: ReachableTraffic;
 }
 
@@ -102,8 +105,8 @@ export function listDestinationHosts({ spots, outside }: NetworkModel): readonly
 }
 
 /**
- * Returns the pairs of hosts between which traffic flows or may flow, and those that `isAskedFor` selects, because all
- * pairs would be too many. Pairs that connect through a load balancer come last.
+ * Returns the pairs of hosts between which traffic flows or may flow. Pairs without traffic are left out, because there
+ * would be too many, unless `isAskedFor` selects them. Pairs that connect through a load balancer come last.
  */
 export function findReachableHostPairs(
   network: NetworkModel,
@@ -125,8 +128,8 @@ export function findReachableHostPairs(
 
 /** Returns whether a connection between two hosts makes sense at all, before any rule or route is considered. */
 function isPossiblePair(from: NetworkHost, to: NetworkHost): boolean {
-  // An external destination needs an internal source other than a load balancer, which only calls targets inside the
-  // stack.
+  // A host outside the stack can be called only from inside the stack, and not by a load balancer, whose targets are
+  // all inside.
   if (!("place" in to)) return "place" in from && from.place.kind !== "balancer";
   return !("place" in from) || from.place !== to.place || to.place.several;
 }
@@ -150,7 +153,8 @@ function securityGroupsMayAllow({ groups }: NetworkModel, from: NetworkHost, to:
 }
 
 /**
- * Returns the pairs of a client and the targets that it reaches, if the given pair's destination is a load balancer.
+ * If the given pair's destination is a load balancer, returns one pair of the client and each target that the load
+ * balancer forwards to. Otherwise the list is empty.
  */
 function listForwardedPairs(network: NetworkModel, { from, to, outcome }: HostPair): readonly HostPair[] {
   if (!("place" in to) || to.place.kind !== "balancer" || isTrafficEmpty(outcome.can.maybe)) return [];
@@ -191,7 +195,10 @@ function listForwardedFlows(
     });
 }
 
-/** The effect of one filter on a network path, such as a security group or a route table, on the ports in question. */
+/**
+ * One step in the trace of a network path: what one filter, such as a security group or a route table, does to the
+ * traced ports.
+ */
 export interface NetworkPathStep {
   /**
    * The filter's name in messages, such as "egress rules of security group". A name appears again for the path from a
@@ -312,8 +319,9 @@ function traceFurthestPath(
 }
 
 /**
- * Returns the steps whose rules, routes or listeners open a path, each resource once. Steps for replies are left out,
- * and so are network ACLs if something more specific also opens the path.
+ * Returns the steps whose rules, routes or listeners let traffic through a path, with one step for each such resource.
+ * Steps for replies are left out. Network ACL steps are returned only if there are no others, because they are less
+ * specific.
  */
 export function listStepsThatAllowTraffic(steps: readonly NetworkPathStep[]): readonly NetworkPathStep[] {
   const seen = new Set<ResourceView>();

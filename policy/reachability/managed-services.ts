@@ -15,7 +15,8 @@ import {
 import { getAtPath } from "../stack/value";
 
 /**
- * The prefix of a declared destination's name, both as a peer in the port matrix and as the role of its security group.
+ * The prefix that marks the name of an entry of `network.destinations`, such as a database. The prefixed name
+ * identifies the entry in the port matrix, and is the role tag of its security group.
  */
 export const DESTINATION_ROLE_PREFIX = "destination:";
 
@@ -75,7 +76,10 @@ const ENGINE_PORTS: readonly (readonly [engine: RegExp, port: number])[] = [
   [/memcached/, 11211],
 ];
 
-/** Returns the port matrix names of the declared destinations that any of the given security groups belongs to. */
+/**
+ * Returns the role tags, such as "destination:orders", of those given security groups that belong to an entry of
+ * `network.destinations`.
+ */
 export function listSecurityGroupDestinationTags(groups: readonly ResourceView[] = []): readonly string[] {
   return groups
     .flatMap((group) => readPalisadeRoleTag(group) ?? [])
@@ -92,7 +96,10 @@ export function listDestinationServiceInterfaces(stack: StackView): readonly Res
   );
 }
 
-/** Returns the network interfaces of all managed services in a stack, such as databases, caches and brokers. */
+/**
+ * Returns the network interfaces of the stack's managed services whose types are listed in `MANAGED_SERVICES`, such as
+ * databases, caches and brokers.
+ */
 export const listManagedServiceInterfaces = memoizePerStack((stack): readonly ResourceNetworkInterfaces[] =>
   Object.entries(MANAGED_SERVICES).flatMap(([type, service]) =>
     stack.ofType(type).flatMap((resource): readonly ResourceNetworkInterfaces[] => {

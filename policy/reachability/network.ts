@@ -50,8 +50,8 @@ export interface EquivalentNetworkInterfaces
 }
 
 /**
- * A host inside the stack, where a network path can start or end: a group of network interfaces with one class of the
- * addresses that they may have.
+ * A host inside the stack, where a network path can start or end. It is a group of similar network interfaces
+ * (`place`), together with one class of the IP addresses that they may have (`address`).
  */
 export interface InternalHost {
   readonly place: EquivalentNetworkInterfaces;
@@ -59,7 +59,10 @@ export interface InternalHost {
   readonly far: RemoteHost;
 }
 
-/** A host outside the stack, which stands for one class of addresses. */
+/**
+ * A host outside the stack. It represents one address class: a set of IP addresses that all rules and routes treat
+ * alike.
+ */
 export interface ExternalHost {
   /**
    * The host's name in messages: the name of its network in the port matrix, "internet", "other-hosts" in an existing
@@ -165,8 +168,8 @@ export class NetworkModel {
     const { addresses, stack } = this;
     const listKinds = (blocks: readonly CidrBlock[]) => blocks.flatMap((block) => addresses.in(block));
     const existing = stack.existing.filter(({ type }) => type === VPC || type === SUBNET);
-    // In an existing VPC no address is excluded, because any of them may be somebody else's host, even in the cluster's
-    // own subnets.
+    // The addresses of a VPC that the stack creates can't belong to external hosts, so they are marked as taken. In an
+    // existing VPC none are, because any address may be somebody else's host, even in the cluster's own subnets.
     const taken = new Set(existing.length > 0 ? [] : listKinds(inside));
     const subnets = new Map(
       existing
@@ -195,7 +198,8 @@ export class NetworkModel {
       taken.add(candidate.address);
       callers.push(candidate);
     }
-    // AWS decides which public addresses a service has, so the internet addresses that no rule names stand for them.
+    // The public addresses of an AWS service such as S3 are usually not known, so the service is modeled with the class
+    // of internet addresses that no rule names.
     const unnamed = callers.find(({ name }) => name === "internet");
     if (unnamed === undefined) return callers;
     const services = this.stack
@@ -222,8 +226,8 @@ export function readResourceCidrBlocks({ props }: ResourceView): readonly CidrBl
 }
 
 /**
- * Returns the CIDR blocks of the AWS service behind an existing VPC's endpoint, because that VPC's network ACLs may
- * name the addresses of S3.
+ * Returns the CIDR blocks of the AWS service behind an existing VPC's endpoint, or an empty list for the stack's own
+ * endpoints. They are needed because an existing VPC's network ACLs may name the addresses of S3.
  */
 function listServiceBlocks({ isExisting, props }: ResourceView): readonly CidrBlock[] {
   return isExisting ? (parseCidrBlocks(toValueList(props["cidrBlocks"])) ?? []) : [];
@@ -282,8 +286,8 @@ function groupSimilarInterfaces(
       const vpc = subnet === undefined ? undefined : stack.refer(subnet, ["vpcId"], VPC).resources[0];
       const attachedGroups = findAttachedGroups(stack, resourceInterfaces, vpc);
       const tagged = findInterfaceRole(roles, resources, attachedGroups.groups);
-      // An interface outside the subnet tier of its role doesn't get that role, because it uses the security group for
-      // something else.
+      // An interface that is outside the subnet tier intended for its security group's role doesn't get that role,
+      // because it evidently uses the group for another purpose.
       const tier = matrix?.segments.get(tagged);
       const isMisplaced = tier !== undefined && !isSubnetInTier(subnet, tier);
       const role = isMisplaced ? (resources[0]?.name ?? tagged) : tagged;

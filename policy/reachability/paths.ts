@@ -84,8 +84,8 @@ export function buildPathBetweenInternalHosts(
   const { groups } = network;
   const { place: caller } = from;
   const { place: called } = to;
-  // A packet that a load balancer forwards matches both rules for the load balancer's security group and rules for the
-  // client's address.
+  // If the load balancer preserves the client's address, the target's rules can match a forwarded packet in two ways:
+  // by the load balancer's security group, and by the client's address.
   const seen =
     forwardedRequest?.client === undefined ? from.far : { ...from.far, address: forwardedRequest.client.address };
   const border = listCrossSubnetFilters(
@@ -149,8 +149,8 @@ function listLocalRouteFilters(
   to: IpEquivalenceClassIndex,
 ): readonly TrafficFilter[] {
   if (subnet?.isExisting !== true) return [];
-  // Only the first route counts. Any further one is to a prefix list that could not be read, and such a route doesn't
-  // replace the local route.
+  // Only the first result, the most specific known route, is used. Any further result is a route to a prefix list that
+  // could not be read, which doesn't replace the VPC's local route.
   return routes
     .from(subnet, addresses, to)
     .slice(0, 1)
@@ -264,10 +264,10 @@ interface TransitFilters {
 const NO_TRANSIT: TransitFilters = { out: [], into: [], shared: false };
 
 /**
- * Returns the filters that a transit gateway attachment adds for an interface. The network ACL of the attachment's
- * subnet treats packets to the transit gateway as ingress, and packets from it as egress. If the attachment shares the
- * interface's subnet, no rule applies to packets from the transit gateway (AWS documentation: "Network ACLs for transit
- * gateways"). An attachment that another stack created adds no filter.
+ * Returns the traffic filters that a transit gateway attachment adds to a network interface's path. The network ACL of
+ * the attachment's subnet treats packets to the transit gateway as ingress, and packets from it as egress. If the
+ * attachment is in the interface's own subnet, no ACL rule applies to packets from the transit gateway (AWS
+ * documentation: "Network ACLs for transit gateways"). An attachment that another stack created adds no filter.
  */
 function buildTransitFilters(
   { acls, addresses, stack }: NetworkModel,
@@ -506,7 +506,8 @@ function listVpcEntryFilters(
       buildPublicAddressFilter(place),
     ];
   }
-  // A route to another network shows that the VPC has an entrance, because a route can only name an attached gateway.
+  // The VPC can be entered from other networks if it has a gateway, attachment or peering for them. A route to another
+  // network proves that too, because a route can only name an attached gateway.
   const hasEntrance =
     vpc === undefined ||
     routes.leadToNetworks ||

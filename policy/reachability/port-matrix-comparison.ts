@@ -47,7 +47,8 @@ export interface PortMatrixDifference {
   /** False if the difference depends on a value that is not known. */
   readonly certain: boolean;
   /**
-   * A pair of hosts that serves as an example of the difference. `shown` is the differing traffic between those two.
+   * One pair of hosts that serves as an example of the difference. The next field, `shown`, is the differing traffic
+   * between these two hosts.
    */
   readonly pair: HostPair;
   readonly shown: TrafficSet;
@@ -93,8 +94,8 @@ export function findPortMatrixDifferences(
 }
 
 /**
- * Returns whether an extra flow of a listed public network is already reported for the entire internet. The network is
- * a part of the internet, so the flow is reported only once.
+ * Returns whether unexpected traffic from or to a named public network is already reported as a difference for the
+ * entire internet. The internet includes that network, so the traffic is then not reported a second time.
  */
 function isReportedForInternet(candidate: PortMatrixDifference, all: readonly PortMatrixDifference[]): boolean {
   return (["from", "to"] as const).some((side) => {
@@ -161,7 +162,10 @@ export class PortMatrixLookup {
     return !isTrafficEmpty(this.between(from, to));
   }
 
-  /** Returns the traffic between two hosts that is tolerated because of `network.destinations`, but is not required. */
+  /**
+   * Returns the traffic between two hosts that the port matrix doesn't list, but that is tolerated because an entry of
+   * `network.destinations` opens it as a side effect.
+   */
   findOptional(from: NetworkHost, to: NetworkHost): TrafficSet {
     const { destinations = [] } = this.matrix;
     if (destinations.length === 0 || !("place" in from)) return NO_TRAFFIC;
@@ -172,11 +176,12 @@ export class PortMatrixLookup {
   }
 
   /**
-   * Returns the traffic to a private network that is tolerated as a side effect of a declared destination.
+   * Returns the traffic from a role to an external private network that is tolerated as a side effect of an entry of
+   * `network.destinations`.
    *
    * A security group rule for the internet names 0.0.0.0/0, so it also matches private networks that have a route.
-   * Network ACLs can't close that, because they must admit replies. It is accepted only where a destination causes it:
-   * to a destination's network, and on a destination's ports. Network policies keep pods out.
+   * Network ACLs can't block that traffic, because they must admit replies. It is tolerated only if it goes to a
+   * destination's network, or uses a destination's ports. Network policies still block it for pods.
    */
   private findSideEffects(role: string, to: ExternalHost): TrafficSet {
     const destinations = (this.matrix.destinations ?? []).filter(
@@ -190,9 +195,10 @@ export class PortMatrixLookup {
   }
 
   /**
-   * Returns the traffic with external hosts that is tolerated in an existing VPC or with central egress. Security group
-   * rules for the internet name 0.0.0.0/0, so where others manage the routes, a flow from or to the internet is also
-   * possible with private addresses, on the same ports.
+   * Returns the traffic from or to an external host that is tolerated because the port matrix allows it for the
+   * internet. This applies only where others manage the routes: in an existing VPC, or with egress through a transit
+   * gateway. Security group rules for the internet name 0.0.0.0/0, so there they also open their ports to private
+   * addresses.
    */
   findPrivateInternet(from: NetworkHost, to: NetworkHost): TrafficSet {
     const { existingVpc, hasCentralEgress } = readSettingsForPolicies(this.network.stack);
@@ -202,8 +208,9 @@ export class PortMatrixLookup {
   }
 
   /**
-   * Returns the traffic that is tolerated because the source's address is in `applications.cidrs`. Those networks may
-   * contain the VPC, whose hosts then may do what application clients do, but need not be able to.
+   * Returns the traffic that is tolerated because the source's address is in `applications.cidrs`, the networks of the
+   * applications' clients. Those networks may include the VPC itself. Its hosts may then reach the applications like
+   * any client, but the port matrix doesn't require that.
    */
   findAsClient(from: NetworkHost, to: NetworkHost): TrafficSet {
     const isListed = this.matrix.networks

@@ -32,7 +32,9 @@ const END_OFFSET = OTHER_PROTOCOLS_OFFSET + 256;
 export const NO_TRAFFIC: TrafficSet = [];
 export const ALL_TRAFFIC: TrafficSet = [0, END_OFFSET];
 export const ALL_TCP_TRAFFIC: TrafficSet = [0, UDP_OFFSET];
-/** All protocols except TCP. Their packets count as delivered even if no reply gets back. */
+/**
+ * The traffic of all protocols except TCP. The reachability analysis counts it as delivered even if no reply gets back.
+ */
 export const NON_TCP_TRAFFIC: TrafficSet = [UDP_OFFSET, END_OFFSET];
 
 export const NOTHING_ALLOWED: AllowedTraffic = { sure: NO_TRAFFIC, maybe: NO_TRAFFIC };
@@ -45,7 +47,10 @@ export function portRangeToTraffic(protocol: "tcp" | "udp", from: number, to: nu
   return [start + from, start + to + 1];
 }
 
-/** Combines two traffic sets in one pass over their bounds. `isInResult` decides from membership in each set. */
+/**
+ * Combines two traffic sets in one pass over their bounds. `isInResult` is told whether a port is in `a` and in `b`,
+ * and returns whether it belongs in the result.
+ */
 function combineTraffic(a: TrafficSet, b: TrafficSet, isInResult: (inA: boolean, inB: boolean) => boolean): TrafficSet {
   const bounds: number[] = [];
   let i = 0;
@@ -240,15 +245,15 @@ export interface TrafficFilter {
   readonly resource: ResourceView | undefined;
   readonly passes: AllowedTraffic;
   /**
-   * The part of `passes` that is useful to clients, if that is less. A port that is open only for health checks serves
-   * no client.
+   * The part of `passes` that carries clients' requests. It is set only on a load balancer's filter, where it leaves
+   * out the ports that are open only for health checks.
    */
   readonly serves?: AllowedTraffic;
   /** The filter's rules, routes or listeners that match the traffic, in the order in which they are evaluated. */
   readonly openers: readonly TrafficFilterRule[];
   /**
-   * The destination ports of replies at this filter, if something on the path, such as a NAT gateway, connects in the
-   * client's place.
+   * The ports that replies are addressed to at this filter, if they are not the client's own ephemeral ports. This is
+   * the case behind a NAT gateway, which connects in the client's place.
    */
   readonly clientPorts?: TrafficSet;
   /** The reason why the filter is closed or undecided, if none of its rules explains that. */
@@ -256,7 +261,8 @@ export interface TrafficFilter {
   /** True if somebody else manages the filter, so that it is assumed to be open. */
   readonly isAssumed?: boolean;
   /**
-   * The remote address that a network ACL rule or a route would have to name. Only those two kinds of filter set it.
+   * The class of the remote address that this filter was built for, which a rule or route must match to let the traffic
+   * through. Only filters for network ACLs and routes set it.
    */
   readonly far?: IpEquivalenceClassIndex;
 }
@@ -287,8 +293,8 @@ export function buildFilterFromRules(
 }
 
 /**
- * Creates a filter that is open for all traffic, closed for all traffic, or undecided. `reason` is kept unless it is
- * open.
+ * Creates a filter that is open for all traffic, closed for all traffic, or undecided, depending on `isOpen`. `reason`
+ * explains a closed or undecided filter, and is dropped for an open one.
  */
 export function buildAllOrNothingFilter(
   what: string,
@@ -368,8 +374,8 @@ export function computeReachableTraffic({ requests, answers, clientPorts }: Netw
 }
 
 /**
- * Combines the results of several paths of which packets take an unknown one. Only traffic that passes all of them is
- * certain, and traffic that passes any of them is possible.
+ * Combines the reachable traffic of several alternative paths, when it is not known which of them packets take. Only
+ * traffic that passes all paths is certain, and traffic that passes any path is possible.
  */
 export function combineAlternativePaths(outcomes: readonly ReachableTraffic[]): ReachableTraffic {
   const [first = NO_REACHABLE_TRAFFIC, ...rest] = outcomes;

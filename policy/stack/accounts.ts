@@ -41,7 +41,10 @@ export function getAllowedAccountIds({ props }: ResourceView): readonly string[]
   return list.some(isUnknownOrSecret) ? undefined : list.filter((id) => typeof id === "string");
 }
 
-/** Parses a provider's input that is not a plain string, because the engine stores such inputs as JSON text. */
+/**
+ * Parses a provider's input that is a list or an object, which the Pulumi engine stores as JSON text. Returns undefined
+ * for a string that is not JSON, and any other value unchanged.
+ */
 export function parseProviderInput(value: ResourceValue | undefined): ResourceValue | undefined {
   if (typeof value !== "string") return value;
   const parsed = tryParseJson(value);

@@ -1,7 +1,7 @@
 /**
- * Finds rules, routes and IAM policies that were added outside Pulumi. These are resources of their own, so such an
- * addition changes only the outputs of its security group, network ACL, route table or role. A refresh doesn't report
- * that (pulumi/pulumi#16072).
+ * Finds rules, routes and IAM policies that were added outside Pulumi. The stack declares each of these as a separate
+ * resource, so an addition shows up only in the outputs of its security group, network ACL, route table or role. A
+ * refresh doesn't report such a change (pulumi/pulumi#16072).
  */
 import { createHash } from "node:crypto";
 import { defineStackPolicyForEach, requireThat } from "../definition";
@@ -21,13 +21,19 @@ import {
 /** The values that identify a rule, route or IAM policy. */
 type Entry = readonly ResourceValue[];
 
-/** Describes how to list the entries of a security group, route table, network ACL or role. */
+/**
+ * Describes how to list the rules, routes or IAM policies ("entries") of a security group, route table, network ACL or
+ * role (the "container").
+ */
 interface Container {
-  /** Lists the entries that exist in AWS, from the container's outputs. */
+  /**
+   * Lists the rules, routes or IAM policies that exist in AWS, from the outputs of their security group, network ACL,
+   * route table or role.
+   */
   readonly list: (props: ResourceValue) => readonly Entry[];
   /**
-   * The resource types that declare entries, each with the property that names the container and a function that lists
-   * the entries.
+   * The resource types with which the stack declares a rule, route or IAM policy. Each comes with the property that
+   * names its security group, route table, network ACL or role, and a function that lists what it declares.
    */
   readonly members: readonly (readonly [
     type: string,
@@ -81,7 +87,10 @@ function listRules(
     .map((peer) => [direction, "rule", protocol, ...ports, peer]);
 }
 
-/** The resource types that can get entries outside Pulumi, each with the functions that list its entries. */
+/**
+ * The resource types to which rules, routes or IAM policies can be added outside Pulumi, each with the functions that
+ * list the existing ones and the declared ones.
+ */
 export const TYPES_WITH_OUT_OF_BAND_RULES: Readonly<Record<string, Container>> = {
   [SECURITY_GROUP]: {
     list: (group) =>
@@ -102,7 +111,8 @@ export const TYPES_WITH_OUT_OF_BAND_RULES: Readonly<Record<string, Container>> =
       ],
     ],
   },
-  // The provider's `routes` output leaves out local and propagated routes, and those of gateway endpoints.
+  // Local and propagated routes, and those of gateway endpoints, are not reported as additions, because the provider's
+  // `routes` output leaves them out.
   "aws:ec2/routeTable:RouteTable": {
     list: (table) => pickValues(table, "routes").flatMap(createEntryLister("route to", DESTINATION_PROPERTIES)),
     members: [["ec2/route:Route", "routeTableId", createEntryLister("route to", DESTINATION_PROPERTIES)]],
@@ -135,9 +145,10 @@ export const TYPES_WITH_OUT_OF_BAND_RULES: Readonly<Record<string, Container>> =
 };
 
 /**
- * Reports rules, routes and IAM policies that exist in AWS but not in the stack. Only `gate --state` runs this policy.
- * In the pack it would reject an `up` that removes a rule, because the rule's group keeps the outputs of the last
- * refresh. Its messages may quote values, because these come from AWS and not from the program.
+ * Reports rules, routes and IAM policies that exist in AWS but not in the stack. Only the command `gate --state` runs
+ * this policy. It is not in the policy pack, where it would reject an `up` that removes a rule, because the security
+ * group's outputs from the last refresh still have that rule. Unlike other policies, it may quote values in messages,
+ * because they come from AWS and not from the program.
  */
 export const noRulesAddedOutsidePulumiPolicy = defineStackPolicyForEach({
   id: "INF-25",

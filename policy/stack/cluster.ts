@@ -6,8 +6,8 @@ import { memoizePerStack, type ResourceView } from "./stack";
 export type NodeRole = "control-plane" | "worker";
 
 /**
- * Returns the node role of each resource that carries a machine configuration, by URN. The configuration that a node
- * boots with is more reliable than its tags.
+ * Returns the node role of each resource that carries a machine configuration, by URN. The role is read from that
+ * configuration, because it is more reliable than the resource's tags.
  */
 export const getNodeRolesByUrn = memoizePerStack(
   (stack): ReadonlyMap<string, NodeRole> =>

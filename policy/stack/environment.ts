@@ -6,8 +6,8 @@ import { DEFAULT_REQUIREMENTS_PIN, REQUIREMENTS_VERSIONS, type RequirementsVersi
 import { memoizePerStack, type ResourceView, type StackView } from "./stack";
 
 /**
- * The type of the component that registers the policy facts. It registers them as outputs, because a stack policy never
- * receives a component's arguments.
+ * The type of Palisade's root component, which registers the environment's settings that policies need ("policy
+ * facts"). It registers them as outputs, because a stack policy never receives a component's arguments.
  */
 export const ENVIRONMENT_COMPONENT_TYPE = "palisade:index:Environment";
 
@@ -15,9 +15,9 @@ const stringListSchema = z.array(z.string()).readonly();
 const flowSchema = z.tuple([z.string(), z.string(), z.enum(["tcp", "udp"]), z.number(), z.number()]).readonly();
 
 /**
- * The schema of each policy fact. The program writes the facts (components/policy-facts.ts), and the policies read them
- * through this file. Each fact is validated separately, because an exported state may come from another release, and a
- * value may be unknown or secret.
+ * The schema of each "policy fact": a setting of the environment that the program registers for the policies
+ * (components/policy-facts.ts). Each fact is validated separately, so that an invalid one doesn't hide the others: an
+ * exported state may come from another release, and a value may be unknown or secret.
  */
 const POLICY_FACT_SCHEMAS = {
   environment: z.string(),
@@ -25,8 +25,8 @@ const POLICY_FACT_SCHEMAS = {
   requirements: z.enum(REQUIREMENTS_VERSIONS),
   vpcCidr: z.string(),
   /**
-   * The existing VPC from `network.vpcId` and `network.subnets`. `provisioningCidrs` includes the subnets of spare
-   * zones.
+   * The existing VPC from the stack file's `network.vpcId` and `network.subnets`. `provisioningCidrs` are the subnets
+   * from which nodes are provisioned, including those of spare zones.
    */
   existingVpc: z
     .object({
@@ -53,8 +53,9 @@ const POLICY_FACT_SCHEMAS = {
   /** The Kubernetes version, such as "1.36.2", for which Helm charts are rendered. */
   kubernetesVersion: z.string().optional(),
   /**
-   * Facts about the nodes' AMIs. `official` lists the stack file keys that name an official AMI by its owner.
-   * `gpuPools` lists the pools that have a GPU and such an AMI.
+   * A summary of the nodes' AMIs. `official` lists the stack file keys that select an official Talos AMI by its owner.
+   * `gpuPools` lists the worker pools that have a GPU or another accelerator, but whose AMI is known to have no driver
+   * for it.
    */
   nodeImages: z.object({
     official: stringListSchema,
@@ -73,13 +74,19 @@ const POLICY_FACT_SCHEMAS = {
      * every state of the stack contains them.
      */
     flows: z.array(flowSchema).min(1).readonly(),
-    /** The CIDR blocks of each network that the flows name. */
+    /**
+     * The CIDR blocks of the external networks that the flows name, by name. A network whose addresses the stack file
+     * doesn't define is left out.
+     */
     networks: z.record(z.string(), stringListSchema).readonly(),
-    /** For each role, the tier tag of the subnets that its network interfaces are or will be in. */
+    /**
+     * For each security group role, such as "worker", the tier of the subnets that its network interfaces are or will
+     * be in.
+     */
     segments: z.record(z.string(), z.string()).readonly(),
     /**
-     * The entries of `network.destinations`. `peer` is a destination's name in the flows, which is "internet" for
-     * hosts.
+     * The entries of the stack file's `network.destinations`. `peer` is the name that `flows` uses for a destination.
+     * It is "internet" for a destination that is given by DNS host names.
      */
     destinations: z
       .array(
@@ -93,9 +100,15 @@ const POLICY_FACT_SCHEMAS = {
       .readonly()
       .optional(),
   }),
-  /** The optional parts that are turned off, and whose absence no other policy reports. */
+  /**
+   * The optional parts of Palisade that the stack file turns off. Parts whose absence another policy already reports
+   * are left out.
+   */
   disabledParts: stringListSchema.optional(),
-  /** The overridden images, and the digest of an overridden etcd chart archive, by their keys in the stack file. */
+  /**
+   * The container images that the stack file's `pins` override, and the digest of the etcd chart archive if that is
+   * overridden, by their keys in the stack file.
+   */
   pins: z.record(z.string(), z.string()).optional(),
   /** The stack file's `applications.nodeAgents`. */
   nodeAgents: z
@@ -144,8 +157,9 @@ export const readSettingsForPolicies = memoizePerStack((stack): Partial<Environm
 });
 
 /**
- * Returns the requirements version that the stack pins. Returns the default for a state of an earlier release, and for
- * a stack without an environment. The newest pin applies, so that a second environment cannot lower it.
+ * Returns the stack's `requirements.version`. Returns the default version for a state of an earlier release, and for a
+ * stack without an Environment component. If the stack has several environments, the newest of their versions applies,
+ * so that adding one cannot lower it.
  */
 export function readRequirementsPin(stack: StackView): RequirementsVersion {
   const pins = stack.ofType(ENVIRONMENT_COMPONENT_TYPE).map(({ props }) => props["requirements"]);
@@ -159,15 +173,15 @@ export interface AccessAndDeletionSettings {
   /** True if losing the environment is acceptable. It is never true for production, whatever the stack file sets. */
   readonly disposable: boolean;
   /**
-   * True if the stack file allows control plane nodes and load balancers to be deleted, either always or for the run
-   * before a replacement.
+   * True if control plane nodes and load balancers may be deleted, because the environment is disposable or the stack
+   * file turns `protection.deletionProtection` off, for example for the run before a replacement.
    */
   readonly deletable: boolean;
 }
 
 /**
- * Returns the access and deletion facts of the environment. Returns undefined for a stack that Palisade did not create,
- * and if the admin networks, the API's allowlist or `disposable` are not known.
+ * Returns the networks that may access the environment, and whether it may be deleted. Returns undefined for a stack
+ * that Palisade did not create, and if the admin networks, the API's allowlist or `disposable` are not known.
  */
 export const readAccessAndDeletionSettings = memoizePerStack((stack): AccessAndDeletionSettings | undefined => {
   const {

@@ -31,8 +31,8 @@ import { TAGGABLE_TYPES } from "./taggable-types";
 import { getAtPath, isObjectValue, isUnknownOrSecret, type MaybeUnknown, type ResourceValue, UNKNOWN } from "./value";
 
 /**
- * The required tags, each with a pattern of its accepted names. A name is compared without its prefix, in lower case,
- * and with its words joined.
+ * The required tags, each with a pattern of its accepted names. Before a tag's name is matched, it is converted to
+ * lower case, and any prefix and separators are removed: "acme:Cost-Center" becomes "costcenter".
  */
 const REQUIRED_TAGS: readonly (readonly [what: string, spellings: RegExp])[] = [
   ["environment", /^(?:environment|env|stage)$/],
@@ -137,7 +137,7 @@ export const statefulResourcesProtectedPolicy = defineStackPolicyForEach({
     return [
       checkProtectOption(stack, resource),
       checkProperty(resource, "forceDestroy", isNotTrueValue, "be false: it deletes what the bucket holds"),
-      // Secrets Manager keeps a deleted secret for a month, unless the recovery window is set otherwise.
+      // A missing `recoveryWindowInDays` passes, because Secrets Manager then keeps a deleted secret for a month.
       checkProperty(
         resource,
         "recoveryWindowInDays",
@@ -176,7 +176,10 @@ const OPAQUE_TYPES =
 const UNEVALUATED_INGRESS_TYPES =
   /^aws:(?:apigateway(?:v2)?\/vpcLink|ec2\/(?:networkInterfaceSecurityGroupAttachment|vpcEndpointService|vpcIpv4CidrBlockAssociation|vpnGatewayRoutePropagation)|ec2transitgateway\/instanceConnectEndpoint|elb\/loadBalancer|globalaccelerator\/endpointGroup|ram\/resourceAssociation):/;
 
-/** Reports each resource that policies cannot evaluate once, so that the other policies don't have to repeat it. */
+/**
+ * Reports each resource that policies cannot evaluate as undecided, so that the other policies don't have to report it
+ * again.
+ */
 export const onlyEvaluableResourcesPolicy = defineResourcePolicy({
   id: "INF-03",
   name: "resources-must-be-in-a-form-that-rules-read",

@@ -38,8 +38,8 @@ export function createExistingResourceView(
 }
 
 /**
- * Returns views of the existing VPC, its subnets and its S3 endpoint. Route tables and network ACLs are left out,
- * because policies treat the routes and ACLs of these subnets as assumptions.
+ * Returns resource views of the existing VPC, its subnets and its S3 endpoint. Route tables and network ACLs are left
+ * out, because somebody else manages them, so policies assume that they let traffic through.
  */
 function listExistingVpcViews(stack: StackView): readonly ResourceView[] {
   const { existingVpc, vpcCidr = null } = readSettingsForPolicies(stack);

@@ -47,8 +47,8 @@ const PUBLIC_REGISTRIES = ["docker.io", "gcr.io", "ghcr.io", "public.ecr.aws", "
 
 /**
  * Returns whether an image comes from an allowed source. With `allowPrivateRegistries`, any registry that is not in
- * `PUBLIC_REGISTRIES` is allowed too. This is for cases such as a stack that Palisade did not create, whose own
- * registries nobody has listed.
+ * `PUBLIC_REGISTRIES` is allowed too. Callers set it when they don't know the team's own registries, such as in a stack
+ * that Palisade did not create.
  */
 export function isFromAllowedImageSource(image: string, allowPrivateRegistries: boolean): boolean {
   const repository = getImageRepository(image);

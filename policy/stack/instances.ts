@@ -89,8 +89,9 @@ export const noInPlaceInstanceChangesPolicy = defineResourcePolicy({
 const UNPINNED_SSM_PARAMETER = /^resolve:ssm:(?!.+:\d+$)/;
 
 /**
- * Requires a fixed AMI. Any AMI ID passes, because a stack doesn't show how the program found it (with `getAmi` by
- * owner and name, or as the newest image), and a new image changes the ID.
+ * Requires that instances and launch templates name a fixed AMI. Any AMI ID passes, even one that the program looked up
+ * as the newest image with `getAmi`. The stack doesn't show how the ID was found, and a new image shows up as a changed
+ * ID.
  */
 export const amiPinnedPolicy = defineStackPolicyForEach({
   id: "INF-22",
@@ -215,8 +216,8 @@ function checkVolume(stack: StackView, resource: ResourceView, path: PropertyPat
 }
 
 /**
- * Checks a root volume that the resource doesn't configure. It passes only through the region's default encryption and
- * default key.
+ * Checks the root volume of an instance or launch template that doesn't configure one. It passes only if the stack
+ * turns on default EBS encryption for the region, with a customer-managed default key.
  */
 function checkUnnamedRoot(stack: StackView, resource: ResourceView): readonly CheckResult[] {
   if (!isEbsEncryptedByDefault(stack, resource)) return [NO_ROOT_VOLUME_FAILURE];

@@ -1,6 +1,6 @@
 /**
- * Policies for the Talos release and the AMIs of nodes. They read the facts that the program registers, because a
- * resource shows only an AMI's ID.
+ * Defines the policies for the Talos release and the AMIs of nodes. They read the settings that the Environment
+ * component registers as outputs, because an instance or launch template shows only its AMI's ID.
  */
 import {
   type CheckResult,
@@ -14,8 +14,9 @@ import { formatCliCommand, formatDocsPath } from "../spelling";
 import { type EnvironmentSettingsForPolicies, findEnvironmentComponent, readSettingsForPolicies } from "./environment";
 
 /**
- * Defines a stack policy that checks the environment's policy facts, and reports on the Environment component. `check`
- * returns undefined if a fact is missing, as in the state of an earlier release.
+ * Defines a stack policy that checks the settings which the Environment component registers for policies ("policy
+ * facts"), and reports on that component. `check` returns undefined to skip the policy if a setting is missing, as in
+ * the state of an earlier release.
  */
 export function defineEnvironmentSettingsPolicy({
   check,

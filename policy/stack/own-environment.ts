@@ -100,7 +100,10 @@ function evaluateProviderAccounts(stack: StackView): readonly PolicyResult[] {
   });
 }
 
-/** Checks that environment tags name the stack's environment or, if that isn't known, the same as the first tag. */
+/**
+ * Checks that each resource's environment tag names the stack's environment. If that environment isn't known, the tags
+ * must match that of the first tagged resource.
+ */
 function evaluateEnvironmentTags(stack: StackView): readonly PolicyResult[] {
   const tagged = stack.resources.flatMap((resource) => {
     const values = ["palisade:environment", "environment", "env"].map((name) =>
@@ -165,8 +168,9 @@ export const noCrossEnvironmentReferencesPolicy = defineStackPolicy({
 });
 
 /**
- * Returns whether a reference is to the backup copy in the declared second account. That account and its key may appear
- * in a role's IAM policy, and in a replication rule for that account's bucket.
+ * Returns whether a property refers to the second AWS account to which the stack file copies the backups, or to that
+ * account's KMS key, in a place where this is allowed: a role's IAM policy, or a replication rule for that account's
+ * bucket.
  */
 function isBackupCopy(stack: StackView, { type, props }: ResourceView, { path, name }: DataStoreReference): boolean {
   const { backupCopy } = readSettingsForPolicies(stack);
@@ -179,8 +183,8 @@ function isBackupCopy(stack: StackView, { type, props }: ResourceView, { path, n
 }
 
 /**
- * Returns whether the name of a secret, key or bucket belongs to another Palisade environment. The environment follows
- * "palisade" in the name. Names of "prod-eu" cannot be distinguished from names of "prod".
+ * Returns whether the name of a secret, key or bucket belongs to another Palisade environment, judging by the text
+ * after "palisade-" or "palisade/". As a limitation, the environment "prod" takes the names of "prod-eu" for its own.
  */
 function belongsToOtherEnvironment(ownEnvironment: string | undefined, name: string): boolean {
   const suffix = /(?:^|[/:])palisade[-/](.*)$/.exec(name)?.[1];
@@ -217,8 +221,8 @@ const KMS_KEY_PROPERTY = /^(?:kms(?:Master)?Key(?:Id|Arn)?|targetKeyId)$/;
 function findReferenceKind(path: readonly string[]): string | undefined {
   const last = path.at(-1) ?? "";
   if (KMS_KEY_PROPERTY.test(last)) return "key";
-  // A replication rule's `destination.account` counts as a bucket reference, because a bucket's name doesn't show which
-  // account owns it.
+  // An S3 replication rule's `destination.account` is checked like a reference to a bucket, because the bucket's name
+  // alone doesn't show which account owns it.
   if (last === "account" && path.at(-2) === "destination") return "bucket";
   return KIND_BY_PROPERTY[last];
 }

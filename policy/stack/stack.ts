@@ -20,8 +20,8 @@ export interface ResourceView {
   /** The properties that keep their deployed values, whatever the program sets. */
   readonly ignoreChanges?: readonly string[] | undefined;
   /**
-   * True if the resource uses the default provider in an offline preview. Unlike the engine, the offline preview
-   * doesn't list that provider among the resources.
+   * True if the resource uses Pulumi's default provider in Palisade's offline preview. Unlike the engine, the offline
+   * preview doesn't list that provider among the resources, so its settings can't be looked up.
    */
   readonly hasUnlistedProvider?: boolean;
   /** The URN of the resource's provider. */
@@ -73,7 +73,10 @@ export interface ResolvedReference {
   readonly external: boolean;
   /** The distinct values that match no such resource of the stack. */
   readonly externalIds: readonly string[];
-  /** True if a value is unknown, and the engine's dependencies don't show that it refers to one of `resources`. */
+  /**
+   * True if a value is not known yet, and Pulumi's property dependencies don't prove that it refers to one of
+   * `resources`, so the list may be incomplete.
+   */
   readonly unknown: boolean;
 }
 
@@ -148,8 +151,8 @@ export class StackView {
     const dependencies = (from.propertyDependencies[property] ?? []).flatMap((urn) => this.byUrn.get(urn) ?? []);
     const candidates = dependencies.filter((resource) => types.includes(resource.type) && !resources.has(resource));
     for (const resource of candidates) resources.add(resource);
-    // Pulumi lists the dependencies of a whole top-level property, so some of them may belong to other values in that
-    // property.
+    // Counts the dependencies of other types that the hidden values could come from. Pulumi lists dependencies only for
+    // a whole top-level property, so those whose ID appears in a known value of the property are left out.
     const others = dependencies.filter(
       ({ type, props }) =>
         !types.includes(type) && !listNestedStrings(from.props[property]).some((text) => text === props["id"]),
@@ -175,7 +178,7 @@ export class StackView {
     return { resources: index.to.get(target) ?? NO_RESOURCES, unknown: index.unknown };
   }
 
-  /** Returns the resource of one of `types` whose ID, ARN or name is `value`. */
+  /** Returns the resource of one of `types` that has `value` as its `id`, `arn`, `name`, `keyId` or `bucket`. */
   identified(value: string, types: readonly string[]): ResourceView | undefined {
     for (const type of types) {
       const found = this.byIdentity.get(type)?.get(value);

@@ -24,8 +24,9 @@ export function mergeInputsAndOutputs(
   // Only the inputs of a Kubernetes patch are evaluated, because its outputs are the whole object, which has another
   // owner.
   if (/^kubernetes:.+Patch$/.test(type) && Object.keys(inputs).length > 0) return inputs;
-  // Zero values are dropped only for AWS, where they come from Terraform's SDK. In Kubernetes they have a meaning:
-  // `podSelector: {}` selects every pod. A resource without inputs was read, so all its outputs are real values.
+  // Zero values, such as "" or an empty list, are dropped from the outputs only for AWS, where Terraform's SDK fills
+  // them in. In Kubernetes they have a meaning: `podSelector: {}` selects every pod. They are also kept for a resource
+  // without inputs, because it was read from AWS, so all its outputs are real values.
   const hasZeroValues = type.startsWith("aws:") && Object.keys(inputs).length > 0;
   return { ...inputs, ...mergeObject(inputs, outputs, hasZeroValues) };
 }
@@ -66,14 +67,15 @@ function mergeList(
     const index = unpaired.findIndex((input) => matches(input, output));
     return index < 0 ? output : merge(unpaired.splice(index, 1)[0] ?? null, output, hasZeroValues);
   };
-  // Known elements are paired first, then partly hidden ones, then fully hidden ones. The less is known of an element,
-  // the more inputs it matches, so it has to take one that is left over.
+  // Known outputs are paired with an input first, then partly hidden ones, then fully hidden ones. A hidden output
+  // matches more inputs, so it must not take one that a known output needs.
   const ranks = outputs.map((output) => Number(containsUnknownOrSecret(output)) + Number(isUnknownOrSecret(output)));
   const merged = [0, 1, 2].reduce(
     (list, rank) => list.map((output, index) => (ranks[index] === rank ? pair(output) : output)),
     outputs,
   );
-  // Pairing is a guess, so an unpaired input is kept if a hidden output may correspond to it.
+  // An input that was not paired with any output is kept if a hidden output may correspond to it, because the pairing
+  // is only a guess.
   const hidden = outputs.filter((_, index) => ranks[index] !== 0);
   return [...merged, ...unpaired.filter((input) => hidden.some((output) => matches(input, output)))];
 }

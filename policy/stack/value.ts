@@ -134,7 +134,7 @@ function readSecretValue(source: Readonly<Record<string, unknown>>): ResourceVal
 
 /**
  * Removes the unknown outputs that the program did not set. The provider computes these, and a preview reports all of
- * them as unknown. With them, a policy would be undecided until the first deployment.
+ * them as unknown. If they were kept, policies would be undecided until the first deployment.
  */
 export function omitComputedOutputs(
   outputs: ResourceProperties,

@@ -9,8 +9,8 @@ import type { ResourceValue } from "./value";
 export type YamlParseResult = { readonly documents: readonly ResourceValue[] } | { readonly problem: string };
 
 /**
- * The longest text that is parsed. A machine configuration has tens of thousands of characters, and the parser takes a
- * second for a few million.
+ * The longest YAML text that is parsed, in characters. The limit is far above the tens of thousands in a machine
+ * configuration, and bounds the parsing time, which is a second for a few million.
  */
 const MAX_YAML_CHARACTERS = 1024 * 1024;
 const UNREADABLE = { problem: "cannot be read as YAML" };
@@ -58,7 +58,7 @@ function parseUncached(text: string, numbers: NumberHandling): YamlParseResult {
         schema: "failsafe",
         customTags: numbers === "text" ? ["null", "bool"] : ["null", "bool", "int", "float"],
         merge: true,
-        // The library's search for repeated keys takes the square of their number.
+        // The check for duplicate keys is turned off, because the library takes quadratic time for it.
         uniqueKeys: false,
         prettyErrors: false,
         logLevel: "silent",

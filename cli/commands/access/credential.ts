@@ -1,6 +1,6 @@
 /**
- * The `cluster-access credential` command is the credential plugin that a kubeconfig runs before each call to the
- * Kubernetes API.
+ * The `cluster-access credential` command is the credential plugin that a kubeconfig runs to get a client certificate
+ * for the Kubernetes API.
  */
 
 import { X509Certificate } from "node:crypto";
@@ -69,8 +69,9 @@ export async function printExecCredential(selection: EnvironmentSelection, role?
 }
 
 /**
- * Gets a client certificate with the user's own identity, and opens the local port to the Kubernetes API. No
- * certificate is cached, so the key never reaches the disk, and neither `revoke` nor a new CA locks anybody out.
+ * Gets a client certificate with the user's own identity, and opens the local port to the Kubernetes API. The
+ * certificate is not cached, so its key never reaches the disk, and no stale certificate locks the user out after the
+ * `revoke` command or a change of the CA.
  */
 async function openAsUser(
   loaded: LoadedEnvironment,
@@ -85,8 +86,8 @@ async function openAsUser(
 }
 
 /**
- * Returns whether the calling kubeconfig trusts other CAs than the cluster's current ones, which includes a CA that was
- * dropped. client-go passes the kubeconfig's CAs in `KUBERNETES_EXEC_INFO`.
+ * Returns whether the CAs in the calling kubeconfig differ from the cluster's current CAs, even if the only difference
+ * is a CA that the cluster has dropped. client-go passes the kubeconfig's CAs in `KUBERNETES_EXEC_INFO`.
  */
 function isKubeconfigOutdated(ca: string): boolean {
   const data = /"certificate-authority-data":"([^"]+)"/.exec(process.env["KUBERNETES_EXEC_INFO"] ?? "")?.[1];
@@ -96,8 +97,8 @@ function isKubeconfigOutdated(ca: string): boolean {
 }
 
 /**
- * Returns a promise that rejects when the time limit for connecting is over. The timers don't keep the process alive,
- * and they end the process if something else still keeps it alive.
+ * Returns a promise that rejects when the time limit for connecting is over. Shortly after that, it forces the process
+ * to exit, in case something else keeps the process alive. Its own timers don't keep the process alive.
  */
 function rejectAfterTimeout(environment: string): Promise<never> {
   return new Promise((_, reject) => {

@@ -1,4 +1,7 @@
-/** Opens a deployed environment for a command: messages go to the terminal, and a signal closes the connections. */
+/**
+ * Connects a CLI command to a deployed environment. Notices are printed to the terminal, and the connections are closed
+ * when the process receives a signal.
+ */
 import type { Plan } from "../../../model/plan";
 import { connectToDeployedEnvironment, invokeLambdaFunction } from "../../../operations/access/deployed";
 import type { OperationLogger } from "../../../operations/log";

@@ -21,8 +21,8 @@ export type ApiRelayStartResult =
 const IDLE_MILLISECONDS = 60_000;
 
 /**
- * Relays a local port to the Kubernetes API until the relay is idle or stopped, and returns the exit code. The caller
- * passes the route, so that no stack file has to be read and the connection opens sooner.
+ * Relays a local port to the Kubernetes API until the relay is idle or stopped, and returns the exit code. The route to
+ * the API is a parameter, so that no stack file has to be read and the connection opens sooner.
  */
 export async function runKubernetesApiRelay(
   environment: string,

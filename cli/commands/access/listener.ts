@@ -9,8 +9,8 @@ import { openCredentialLog } from "./log";
 /** Returns a `RelayLauncher` that starts `cluster-access listen` in the background and writes to the plugin's log. */
 export function createBackgroundApiRelayLauncher(environment: string): RelayLauncher {
   const log = openCredentialLog(environment, "credential");
-  // The caller is the process that asked for the credential. cli/start.mjs runs between that process and this one, and
-  // passes the caller's process ID on.
+  // `caller` is the ID of the process that asked for the credential, such as kubectl. If the launcher cli/start.mjs
+  // runs between that process and this one, it passes the ID on in `PALISADE_CALLER`.
   const caller = Number(process.env["PALISADE_CALLER"] ?? process.ppid);
   return { caller, log, start: (port, route) => startListener(environment, port, route, log) };
 }
@@ -25,8 +25,9 @@ async function startListener(
   const args = ["cluster-access", "listen", environment, "--port", String(port), ...toRouteArguments(route)];
   log(`starts ${args.join(" ")}`);
   const child = fork(process.argv[1] ?? "", args, {
-    // The listener gets its own process group, because Pulumi's engine kills the provider's group. It gets no output
-    // streams, because callers wait until those streams are closed.
+    // The listener gets its own process group, so that it survives when Pulumi's engine kills the process group of the
+    // Kubernetes provider. It gets no output streams, because the programs that run the credential plugin wait until
+    // those streams are closed.
     detached: true,
     stdio: ["ignore", "ignore", "ignore", "ipc"],
   });

@@ -1,6 +1,6 @@
 /**
- * Signs a user in with their own identity, through an IAM role of `access.talos`. These roles can read no key of the
- * cluster, so a Lambda function issues the user's certificates.
+ * Signs a user in with their own identity, through one of the IAM roles for the stack file's `access.talos`. These
+ * roles can't read the cluster's private keys, so a Lambda function issues the user's certificates.
  */
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
@@ -124,8 +124,8 @@ export function invokeCertificateIssuer({ plan }: LoadedEnvironment, request: ob
 }
 
 /**
- * Assumes the IAM role for `role`, with an MFA code if needed. A session that needed a code is saved in `file`, if that
- * is given, because a code works only once. The session lasts an hour.
+ * Assumes the IAM role for `role` for one hour, with an MFA code if needed. If a code was needed and `file` is given,
+ * the session is saved there for later commands, because a code works only once.
  */
 async function assumeRole(
   { config }: LoadedEnvironment,
@@ -165,7 +165,10 @@ async function assumeRole(
   return session;
 }
 
-/** How long a saved session must still be valid for a command to use it. This covers the longest `verify`. */
+/**
+ * How long a saved AWS session must still be valid for a command to reuse it. This is enough for the longest run of the
+ * `verify` command.
+ */
 const MIN_SESSION_MINUTES = 15;
 
 const sessionSchema = z.object({

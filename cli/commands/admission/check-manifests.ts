@@ -102,7 +102,8 @@ export function evaluateManifests(
     // Skip the team's Namespace, which the stack owns, and a chart's test pods, which no Helm install creates.
     if (typeof object === "string" || (isNamespace(object) && object.name === namespace)) return [];
     if (isHelmTestHook(object)) return [];
-    // Flux moves every namespaced object into the team's namespace. Without Flux, the namespace is only a default.
+    // Flux moves every namespaced object into the team's namespace. Without Flux, only objects that name no namespace
+    // go there.
     const isMoved = !isClusterScoped(EMPTY_STACK, object) && (flux || !getAtPath(object.body, "metadata", "namespace"));
     return { location, object: { ...object, field: "", ...(isMoved && { namespace }) } };
   });
@@ -110,8 +111,8 @@ export function evaluateManifests(
     .flatMap((entry) => read(toResourceProperties(entry)))
     .filter((entry) => typeof entry !== "string");
   const objects = locatedObjects.map(({ object }) => object);
-  // Objects that RBAC denies are never created, so a team's own quota or admission policy doesn't affect its other
-  // objects.
+  // Objects that RBAC denies are left out of the admission evaluation, because they are never created. So a quota or
+  // admission policy that Flux may not create doesn't affect the team's other objects.
   const permissions = new Map(objects.map((object) => [object, flux ? checkFluxPermission(flux, object) : []]));
   const permitted = objects.filter((object) => permissions.get(object)?.every(({ action }) => action !== "deny"));
   const user = toServiceAccountUser(namespace, flux?.serviceAccount ?? "deployer");

@@ -65,7 +65,8 @@ export async function exportAdmissionRules(
 ): Promise<void> {
   const { config, stackFile } = loadEnvironment(source);
   showProgressLine("recording the program's resources ...");
-  // The rules are read from `deployment`, because it doesn't contain the values of secrets.
+  // The recording's `deployment` is used instead of its `withSecrets`, so that the exported rules can't contain the
+  // value of a secret.
   const { deployment } = await recordProgramResourcesOffline(stackFile, "recorded", source.keys).finally(
     clearProgressLine,
   );
@@ -163,8 +164,8 @@ function findFluxPermissions(
     .map((binding) => {
       const kind = getAtPath(binding.body, "roleRef", "kind");
       const name = getAtPath(binding.body, "roleRef", "name");
-      // A ClusterRoleBinding counts as unknown, because it can also grant cluster-scoped resources, which the list
-      // doesn't tell apart from namespaced ones.
+      // The permissions from a ClusterRoleBinding count as unknown, because they can include cluster-scoped resources,
+      // and the returned list doesn't tell those apart from namespaced ones.
       if (binding.namespace === undefined) return undefined;
       if (kind === "ClusterRole" && name === "edit") return EDIT_ROLE_RESOURCES;
       const role = objects.find(

@@ -1,6 +1,6 @@
 /**
- * Defines and reads the admission rules file that the platform project exports for a team. Later releases must still be
- * able to read it.
+ * Defines and reads the file with a namespace's admission rules, which the `admission-rules` command exports for an
+ * application team. Later releases of Palisade must still be able to read the file.
  */
 import { z } from "zod";
 import { tryOrUndefined } from "../../../pki/attempt";
@@ -23,8 +23,9 @@ const admissionRulesSchema = z.object({
       /** The resources that Flux's service account may create, as "resource.group". */
       resources: namesSchema,
       /**
-       * Whether `resources` is complete. False if the service account has a ClusterRoleBinding, a wildcard permission,
-       * or a role that only the cluster has.
+       * Whether `resources` lists everything that Flux's service account may create. False if the account has a
+       * ClusterRoleBinding or a wildcard permission, or is bound to a role other than `edit` that the stack doesn't
+       * define.
        */
       hasOnlyKnownRoles: z.boolean(),
       /** The variables of Flux's `postBuild.substitute`. Missing if Flux substitutes nothing. */

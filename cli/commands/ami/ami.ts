@@ -66,8 +66,8 @@ export async function runAmiCommand(environment: string, options: AmiOptions): P
 }
 
 /**
- * Returns the ARN of the KMS key that encrypts the snapshot, and throws unless it is an enabled symmetric key. Looking
- * up an AWS managed key by its alias creates the key if the account has none yet.
+ * Returns the ARN of the KMS key that encrypts the snapshot, and throws unless it is an enabled symmetric key. This
+ * also works for an AWS managed key that the account doesn't have yet, because looking up its alias creates it.
  */
 async function requireKmsKeyArn({ plan }: EditableStackFile, key: string): Promise<string> {
   const found = await createRetryingAwsClient(KMS, plan.account)
@@ -100,8 +100,9 @@ async function findOrPublishAmi(
   keyArn: string,
 ): Promise<string> {
   const ec2 = createRetryingAwsClient(EC2, stack.plan.account);
-  // A local file is unpacked first, because the AMI's name depends on the file's content. A download is identified by
-  // its schematic and release, so it can wait until no AMI is found.
+  // A local file is unpacked before the search for an existing AMI, because the AMI's name depends on the file's
+  // content. An image from Image Factory is identified by its schematic and release, so it is downloaded only if no AMI
+  // is found.
   let prepared = "file" in request.source ? await prepareDiskImage(request) : undefined;
   try {
     const name = buildAmiName(stack, request, keyArn, prepared?.disk.digest);
@@ -154,7 +155,8 @@ async function publishAmi(
   { disk, sha256, blocks, boot }: PreparedDiskImage,
   { name, keyArn }: { readonly name: string; readonly keyArn: string },
 ): Promise<string> {
-  // The deploy role may launch only from this account's snapshots that have the environment's tag.
+  // The tags include the environment's tag, because the deploy role may launch instances from a snapshot of this
+  // account only if the snapshot has that tag.
   const tags = {
     ...getBaseTags(config),
     Name: name,
@@ -181,8 +183,8 @@ async function publishAmi(
 }
 
 /**
- * Writes the AMI to the stack file. Returns warnings about overridden settings of Pulumi.yaml, and about what is still
- * wrong with the stack file, such as the AMI of another pool.
+ * Writes the AMI to the stack file. Returns a warning for each setting of Pulumi.yaml that the stack file now
+ * overrides, and for each problem that the stack file still has, such as an unsuitable AMI of another pool.
  */
 async function pinImage(
   stack: EditableStackFile,

@@ -36,8 +36,8 @@ function subtractRanges(range: ByteRange, holes: readonly ByteRange[]): readonly
 
 /**
  * Lists the free byte ranges of an XFS 5 file system. Each allocation group has a tree of its free extents
- * (xfs_format.h in Linux), which is a single leaf in a new file system. A group with a deeper tree, and any other file
- * system, counts as full.
+ * (xfs_format.h in Linux). Only a tree with a single leaf is read, which is what a new file system has. A group with a
+ * deeper tree counts as full, and so does any other file system.
  */
 function listFreeXfsRanges(disk: RawDiskImage, { start }: ByteRange): readonly ByteRange[] {
   const superblock = readDiskBytes(disk, start, 512);

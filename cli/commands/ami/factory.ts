@@ -35,8 +35,9 @@ const schematicSchema = z.object({
 });
 
 /**
- * Parses a schematic's YAML and returns its extensions, or a fault. Settings that don't belong in an AMI are faults
- * too, so that they are found before the file is sent to a public service.
+ * Parses the YAML of an Image Factory schematic, and returns its extensions or a validation error. Settings that don't
+ * belong in an AMI are errors too, so that they are found before the file is sent to the factory, which is a public
+ * service.
  */
 export function parseSchematic(text: string): Pick<FactorySchematic, "extensions"> | ValidationFault {
   const { data } = schematicSchema.safeParse(tryParseYaml(text));

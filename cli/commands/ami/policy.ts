@@ -35,8 +35,9 @@ export function buildAmiIamPolicy(config: StackConfig, key: string): PolicyDocum
   const byAlias = alias === undefined ? undefined : { "ForAnyValue:StringEquals": { "kms:ResourceAliases": alias } };
   const requireTags = (kind: "Request" | "Resource"): IamPolicyStatement["Condition"] => ({
     StringEquals: { [`aws:${kind}Tag/${ENVIRONMENT_TAG}`]: environment },
-    // Any snapshot can be given the environment tag and the version tag. So the cluster tag must also be absent, which
-    // excludes the snapshots of the cluster's volumes, because they cannot lose that tag.
+    // The request is allowed only if the Talos version tag is present and the cluster's tag is absent. Requiring tags
+    // is not enough, because any snapshot can be given them. The snapshots of the cluster's volumes can't lose the
+    // cluster's tag, so they are excluded.
     Null: {
       [`aws:${kind}Tag/${TALOS_VERSION_TAG}`]: "false",
       ...Object.fromEntries(Object.keys(getClusterTags(config)).map((tag) => [`aws:${kind}Tag/${tag}`, "true"])),

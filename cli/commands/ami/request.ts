@@ -36,7 +36,10 @@ export interface AmiOptions extends ConfigFileOption {
 /** The validated options of the `ami` command: which AMI to create, from which source, and for which nodes. */
 export interface AmiRequest {
   readonly target: AmiTargetNodes;
-  /** The contents of the AMI, still without the schematic ID and the extensions that Image Factory reports. */
+  /**
+   * The description of the AMI, such as its Talos release and architecture. For an image from Image Factory,
+   * `resolveAmiRequest` adds the schematic ID and the extensions later.
+   */
   readonly contents: CustomAmiContents;
   readonly source: { readonly file: string } | { readonly id: string } | { readonly text: string };
   readonly factory: string;
@@ -44,7 +47,10 @@ export interface AmiRequest {
   readonly certificate: X509Certificate | undefined;
 }
 
-/** Records a problem with an option. It returns undefined, so that a caller can return its result. */
+/**
+ * Records a problem with an option. It returns undefined, so that a caller can record a problem and give up in one
+ * `return` statement.
+ */
 type RecordProblem = (option: string, wrong: string, fix: string, got?: string) => undefined;
 
 /** Validates the options, and returns the request for an AMI. Throws one `ExpectedError` that lists every problem. */
@@ -109,7 +115,8 @@ function isValidFactoryUrl(text: string): boolean {
 
 /**
  * Chooses where the image comes from: a local file, a schematic ID, or the text of a schematic. Without `--file`,
- * `--extension` or `--schematic`, it is the schematic of the nodes' current AMI.
+ * `--extension` or `--schematic`, it uses the schematic of the nodes' current AMI, and records a problem if that is
+ * unknown.
  */
 function chooseSource(
   { file, schematic, extension }: AmiOptions,

@@ -43,7 +43,10 @@ export interface AmiTargetNodes {
   readonly volumeGiB: number;
   /** The contents that the stack file records for the nodes' current AMI, if it records any. */
   readonly current: CustomAmiContents | undefined;
-  /** Whether the nodes have a custom AMI whose extensions don't follow from `talos.schematic`. */
+  /**
+   * Whether the nodes have a custom AMI that the stack file's `talos.schematic` doesn't describe, because that key is
+   * unset or the pool has its own image.
+   */
   readonly isUnknown: boolean;
 }
 
@@ -57,9 +60,11 @@ export interface PinnedAmi {
 export const PLACEHOLDER_AMI_ID = "ami-00000000";
 
 /**
- * Loads a stack file, and tolerates AMIs that are missing or don't fit, because the `ami` command is the fix for those.
- * The returned `config` therefore has no `image.contents`, and a pool that needs its own AMI gets a placeholder.
- * `stackFile` keeps the values as written. Throws `ConfigError` for every other problem.
+ * Loads a stack file without rejecting missing or unsuitable AMIs, because the `ami` command exists to fix those.
+ * Throws `ConfigError` for other problems in the file.
+ *
+ * In the returned `config`, `image.contents` is removed, and a pool that lacks an AMI for its architecture has a
+ * placeholder. The returned `stackFile` keeps the values as written.
  */
 export function loadStackIgnoringAmis(environment: string, config: string | undefined): EditableStackFile {
   const file =
@@ -93,8 +98,8 @@ export function loadStackIgnoringAmis(environment: string, config: string | unde
 }
 
 /**
- * Removes `image.contents` from the `talos` section or a worker pool. A pool that has no image, and another
- * architecture than the default, gets a placeholder AMI.
+ * Returns the `talos` section or a worker pool without its `image.contents`. If a pool has no image and its
+ * architecture differs from the default, it gets a placeholder AMI.
  */
 function relaxImage(part: unknown, defaultArchitecture: unknown): unknown {
   if (!isObject(part)) return part;
@@ -106,8 +111,8 @@ function relaxImage(part: unknown, defaultArchitecture: unknown): unknown {
 }
 
 /**
- * Returns a top-level section of the stack file, or undefined if it is missing or is not JSON. The validation of the
- * configuration reports those cases.
+ * Returns a top-level section of the stack file, or undefined if it is missing or is not JSON. Those cases throw no
+ * error here, because the later validation of the configuration reports them.
  */
 function readSection(stackFile: StackFile, section: string): unknown {
   return tryOrUndefined(() => readStackFileValue(stackFile, [section])) ?? undefined;
@@ -155,7 +160,10 @@ export function findAmiTargetNodes(
   };
 }
 
-/** Lists the problems that the gate would report if the target nodes used this AMI. */
+/**
+ * Validates the AMI's contents, such as its extensions, as if the stack file gave this AMI to the target nodes. Returns
+ * the problems that the `gate` command would then report.
+ */
 export function listAmiContentProblems(
   config: StackConfig,
   { poolIndex }: AmiTargetNodes,

@@ -28,7 +28,10 @@ export function toAmiContentTags(contents: CustomAmiContents): Readonly<Record<s
   };
 }
 
-/** Reads an AMI's contents from its tags. Returns undefined for an AMI that the `ami` command has not created. */
+/**
+ * Reads an AMI's contents from the tags that the `ami` command writes. Returns undefined if those tags are missing or
+ * invalid.
+ */
 export function readAmiContentTags(ami: Ami): CustomAmiContents | undefined {
   const lists = (ami.Tags ?? []).filter(({ Key }) => Key?.startsWith(`${EXTENSIONS_TAG_PREFIX}-`));
   const names = lists.flatMap(({ Value = NONE }) => (Value === NONE ? [] : Value.split(" ")));

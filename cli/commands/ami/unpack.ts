@@ -153,7 +153,8 @@ async function runDecompressor(program: string, name: string, chunks: Chunks, wr
   const closed = once(child, "close");
   const results = await Promise.allSettled([pipeline(chunks, child.stdin), write(child.stdout)]);
   const [code] = await closed;
-  // An `ExpectedError` is reported first, because a broken pipe is only the consequence of another failure.
+  // An `ExpectedError` from either stream is thrown first, because it is the real cause. A broken pipe in the other
+  // stream only follows from it.
   for (const result of results) {
     if (result.status === "rejected" && result.reason instanceof ExpectedError) throw result.reason;
   }

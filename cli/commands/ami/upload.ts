@@ -29,11 +29,14 @@ export interface AmiUploadRequest {
   readonly blocks: readonly number[];
 }
 
-/** The number of blocks that are uploaded in parallel. No other blocks are kept in memory. */
+/**
+ * The number of snapshot blocks that are uploaded in parallel. This also limits memory use, because only these blocks
+ * are kept in memory.
+ */
 const PARALLEL_BLOCK_UPLOADS = 8;
 /**
- * The time without a new block after which EBS cancels the snapshot, even if this process was killed. EBS allows no
- * shorter time.
+ * The number of minutes without a new block after which EBS cancels the unfinished snapshot, which also works if this
+ * process was killed. It is the shortest timeout that EBS allows.
  */
 const SNAPSHOT_IDLE_MINUTES = 10;
 const MAX_PENDING_MINUTES = 30;
@@ -173,7 +176,8 @@ export class AmiUpload {
       this.#imageId = ImageId;
       return ImageId;
     } catch (error) {
-      // The AMI's name may be taken by an attempt whose response was lost, or by another run with the same input.
+      // If the registration failed, look for an AMI of this name and use it. An earlier attempt whose response was lost
+      // may have created it, or another run with the same input.
       const found = await findOwnAmiByName(this.#ec2, name).catch(() => undefined);
       if (found?.ImageId === undefined) throw error;
       if (found.BlockDeviceMappings?.some(({ Ebs }) => Ebs?.SnapshotId === SnapshotId)) this.#imageId = found.ImageId;

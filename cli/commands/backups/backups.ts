@@ -38,8 +38,8 @@ const COLUMNS = [
 ];
 
 /**
- * Lists an environment's etcd backups, after creating or testing a backup if the options ask for that. The exit code is
- * 1 if either fails, or if no complete, verified backup is recent enough.
+ * Lists an environment's etcd backups, after creating or testing a backup if the options ask for that. Returns the exit
+ * code, which is 1 if creating or testing fails, or if no recent backup is complete and passes the signature check.
  */
 export async function runBackupsCommand(environment: string, options: BackupsOptions): Promise<number> {
   const { config, plan } = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
@@ -53,9 +53,11 @@ export async function runBackupsCommand(environment: string, options: BackupsOpt
     process.stdout.write(formatJson(buildSecondAccountTemplate(config)));
     return ExitCode.passed;
   }
-  // Creating the store rejects an invalid backup location before any Lambda function runs.
+  // The store is created only to validate the backup location, so that an invalid one is rejected before any Lambda
+  // function runs.
   createBackupStore(config, options);
-  // A Lambda function may be silent for 15 minutes, so a short call to STS first shows whether AWS responds at all.
+  // A quick call to STS first checks that AWS is reachable, because a Lambda invocation may take 15 minutes without any
+  // response.
   if (options.now || options.test) await withProgress(requireCallerInAccount(plan.account));
   try {
     if (options.now) {

@@ -18,7 +18,8 @@ export async function restoreBackupToFile(environment: string, options: RestoreB
   const { output, secrets } = options;
   const { config } = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
   const isPiped = output === "-";
-  // An etcd snapshot is never piped, because damage may show only at its end, when the reader already has most of it.
+  // Only the secrets bundle may be written to a pipe. An etcd snapshot may not, because damage may show only at its
+  // end, when the receiving program already has most of it.
   if (isPiped && (!secrets || process.stdout.isTTY)) {
     throw new ExpectedError("--output: - is only for --secrets into a pipe; name a new file");
   }

@@ -19,8 +19,8 @@ export interface BackupSelectionOptions extends ConfigFileOption, BackupBucketOp
 }
 
 /**
- * Calls `read` with the authentic backups that the options select, newest first, and returns the first backup that is
- * not damaged. See `findUsableBackup`.
+ * Tries the authentic backups that the options select, newest first, by calling `read` with each. Returns the first one
+ * that is not damaged. See `findUsableBackup`.
  */
 export async function readNewestValidBackup(
   config: StackConfig,

@@ -1,6 +1,6 @@
 /**
- * Compares the account with the state backend that an environment needs before its first `up`. This changes nothing in
- * AWS, and both `bootstrap` and `doctor` use it.
+ * Checks which parts of an environment's Pulumi state backend exist in the AWS account, and which are still needed
+ * before the first `up`. This changes nothing in AWS, and both `bootstrap` and `doctor` use it.
  */
 import { IAM } from "@aws-sdk/client-iam";
 import { ignoreMissingResource } from "../../../operations/aws-error";
@@ -26,7 +26,8 @@ export interface StateBackendStatus {
 
 /**
  * Inspects the state bucket, both KMS keys and the Pulumi stack, and returns the steps that are still needed. Throws
- * `ExpectedError` if a new key or a new stack would take the place of one that is in use.
+ * `ExpectedError` if a key or the stack is missing although the environment already uses it, because a new one must not
+ * replace it.
  */
 export async function inspectStateBackend(
   { config, plan }: LoadedEnvironment,

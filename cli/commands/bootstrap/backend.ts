@@ -29,9 +29,9 @@ export class S3StateBackend {
   /** The backend's URL, in the form that `pulumi login` takes. */
   readonly url: string;
   /**
-   * The key prefix under which `up` keeps its downloads. It is inside the folder of the stack's backups, because the
-   * deploy role of every release may write there. Pulumi never reads that folder, and deletes it only in `stack rm
-   * --remove-backups` (pkg/backend/diy/state.go).
+   * The S3 key prefix under which `up` stores the files that it downloads. It is inside Pulumi's folder for the stack's
+   * backups, because the deploy role may write there in every Palisade release. Pulumi never reads that folder, and
+   * deletes it only in `stack rm --remove-backups` (pkg/backend/diy/state.go).
    */
   readonly downloads: string;
   readonly #stateFile: string;
@@ -48,10 +48,12 @@ export class S3StateBackend {
   }
 
   /**
-   * Returns the environment variables that point the Pulumi CLI at this backend. They enable gzip unless the user has
-   * set a compression variable, because the CLI uploads the whole state before and after each operation. Switching is
-   * safe: the CLI reads every format regardless of these variables, and removes the old file when it writes another
-   * format (pkg/backend/diy/state.go).
+   * Returns the environment variables that point the Pulumi CLI at this backend. Unless the user has set a compression
+   * variable, they also enable gzip, which helps because the CLI uploads the whole state before and after each
+   * operation.
+   *
+   * Enabling gzip for an existing stack is safe: the CLI reads every format regardless of these variables, and removes
+   * the old file when it writes another format (pkg/backend/diy/state.go).
    */
   get variables(): NodeJS.ProcessEnv {
     const isChosen = COMPRESSION_VARIABLES.some((name) => process.env[name]);
@@ -91,7 +93,8 @@ export class S3StateBackend {
 
   /**
    * Returns the S3 object of the stack's state file, or undefined if the stack isn't initialized. Throws
-   * `ExpectedError` if an interrupted change of the file's format has left only a backup.
+   * `ExpectedError` if only a `.bak` file is left, because Pulumi was interrupted while it changed the state file's
+   * compression.
    */
   async findStateObject(): Promise<S3Object | undefined> {
     const objects = (await this.#listObjects(this.#stateFile)) ?? [];
@@ -104,8 +107,9 @@ export class S3StateBackend {
         .at(-1);
     const state = findNewest(/^(?:\.gz|\.zst)?$/);
     const backup = findNewest(/^(?:\.gz|\.zst)?\.bak$/);
-    // A backup without a state file means an interrupted change of format only if the stack is locked. Pulumi removes
-    // the old format before it writes the new one, and `pulumi stack rm` also leaves a backup, but no lock.
+    // A `.bak` file without a state file has two possible causes. If the stack is locked, Pulumi was interrupted while
+    // it changed the state's compression, because it removes the old file before it writes the new one. If there is no
+    // lock, `pulumi stack rm` left the file, which is no error.
     if (state !== undefined || backup === undefined || !(await this.isLocked())) return state;
     const url = `s3://${this.bucket.Bucket}/${backup.Key}`;
     throw new ExpectedError("the state is missing, because Pulumi was stopped while it changed the state's format", {
@@ -128,7 +132,10 @@ export class S3StateBackend {
   }
 }
 
-/** Returns the shared message for an environment whose `bootstrap` has not run or has not finished. */
+/**
+ * Returns a message that states what is `missing`, and asks the user to run `bootstrap` for the environment as an
+ * administrator.
+ */
 export function describeUnfinishedBootstrap(environment: string, missing: string): string {
   return `${missing}; run ${formatCliCommand("bootstrap", environment)} as an administrator`;
 }

@@ -99,8 +99,8 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   ];
   const save = async () => file.save(text, survey.secretsProvider);
   const steps = [
-    // The stack file is written first. Pulumi creates the stack before it saves the secrets provider, and would ask for
-    // a passphrase if the file named no provider.
+    // Writing the stack file is the first step, so that the file names its `secretsprovider` before the Pulumi stack is
+    // created. Pulumi saves the provider only after it has created the stack, and would otherwise ask for a passphrase.
     ...(edits.length > 0 ? [{ text: `Write into ${file.name}`, details: edits, run: save }] : []),
     ...survey.steps,
     ...iamSteps,

@@ -43,8 +43,8 @@ export function listDeployRolePermissions(
 }
 
 /**
- * Returns the permissions boundaries that the stack file names and that are not among the `policies` that `bootstrap`
- * writes.
+ * Returns the external permissions boundaries: those that the stack file names, except for the ones that `bootstrap`
+ * writes itself, which are in `policies`.
  */
 export function listExternalPermissionsBoundaries(
   config: StackConfig,

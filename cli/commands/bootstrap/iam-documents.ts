@@ -98,10 +98,11 @@ export type ManagedPolicyRenderer = (
 
 /**
  * Builds the managed IAM policies with placeholders for the ARNs of the two KMS keys, and returns a function that fills
- * in the real ARNs. Placeholders are needed because a process can record the program only once, and `bootstrap` shows
- * its steps before the keys exist. Each placeholder is as long as a key ID.
+ * in the real ARNs. The keys may not exist yet when `bootstrap` shows its steps, and the policies can't be built again
+ * later, because a process can run the Pulumi program offline only once. Each placeholder is as long as a key ID.
  *
- * Palisade's boundaries are included only if the stack file names them. A boundary with another name is the team's own.
+ * The permissions boundaries that Palisade defines are included only if the stack file names them. If it names other
+ * boundaries, the team manages those itself.
  */
 export async function createManagedPolicyRenderer(
   loaded: LoadedEnvironment,
@@ -145,9 +146,9 @@ export function buildStateBucketStatements(config: StackConfig, bucket: string):
 
 /**
  * Returns the key policy statement that lets only the deploy roles decrypt the stack's secrets, which include the
- * cluster's CA keys. With the default key policy alone, any role that may read buckets and decrypt could get the CA
- * keys from the state, although Secrets Manager denies that role the same keys. Other stacks that share the KMS key
- * aren't affected.
+ * cluster's CA keys. Without this statement, any role that may read S3 buckets and decrypt with KMS could get the CA
+ * keys from the Pulumi state, and so bypass the restriction on them in Secrets Manager. The statement doesn't affect
+ * other stacks that share the KMS key.
  */
 export function buildDenyDecryptStatement(config: StackConfig): IamStatementJson {
   return {
@@ -165,7 +166,8 @@ export function buildDenyDecryptStatement(config: StackConfig): IamStatementJson
 
 /**
  * Returns the trust policy statement that lets an IAM user or role assume the deploy role. The statement requires MFA
- * only of users, because AWS reports MFA only for them. For a role, its own sign-in has to require MFA.
+ * only of IAM users, because AWS reports MFA only for them. For a trusted role, MFA has to be enforced where people
+ * sign in to that role.
  */
 export function buildTrustStatement(config: StackConfig, principal: string): IamStatementJson {
   const allow = { Effect: "Allow", Action: "sts:AssumeRole", Principal: { AWS: principal } };

@@ -152,8 +152,9 @@ async function planDeployRoleSteps(
 ): Promise<readonly BootstrapStep[]> {
   const [, Path = "/", RoleName = ""] = /:role(.*\/)(.+)$/.exec(arn) ?? [];
   const role = (await iam.getRole({ RoleName }).catch(ignoreMissingResource))?.Role;
-  // IAM finds a role by its name alone, so the stack file's ARN may have the wrong path. The key policy would then deny
-  // the stack's secrets to the real role, and thus to everybody.
+  // Reject an ARN in the stack file whose path differs from the real role's, since IAM finds a role by its name alone.
+  // The KMS key policy allows only the stack file's ARNs, so with a wrong path nobody could decrypt the stack's
+  // secrets.
   if (role !== undefined && role.Arn !== arn) {
     throw new ExpectedError(`account.deployRoleArns: must have the role's path, got ${arn}; write ${role.Arn}`);
   }
@@ -264,8 +265,8 @@ async function planInlinePolicySteps(
     {
       text: `${verb} the inline policy ${target.PolicyName} of ${RoleName}`,
       mayRemovePermissions: current !== undefined,
-      // Every statement is listed, because whoever changed the stack file chose these permissions, and an administrator
-      // approves them here.
+      // The step's details show every statement of the policy, because an administrator must approve permissions that
+      // whoever edited the stack file has chosen.
       details: wanted.Statement.map(
         ({ Action, Resource, Condition }) =>
           `${[Action].flat().join(", ")} on ${[Resource].flat().join(", ")}${Condition ? " (with conditions)" : ""}`,

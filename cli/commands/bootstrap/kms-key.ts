@@ -38,7 +38,8 @@ export class BootstrapKmsKey {
   /**
    * Looks up the key, sets `arn`, and returns the steps that create the key or complete its setup.
    *
-   * @param inUse The key that the bucket or the stack file already names. A new key never replaces it.
+   * @param inUse The key that the bucket or the stack file already names. If it differs from this key's alias and can't
+   * be found, the method throws instead of planning a new key.
    */
   async plan(inUse: string | undefined): Promise<readonly BootstrapStep[]> {
     const kms = this.#kms;
@@ -68,9 +69,9 @@ export class BootstrapKmsKey {
   }
 
   /**
-   * Returns `steps`, followed by a step that lets only the deploy roles decrypt with the key, unless that restriction
-   * is current. The administrator uses the key in `steps`, so an existing restriction is lifted before them and
-   * restored after them.
+   * Returns `steps`, followed by a step that lets only the deploy roles decrypt with the key, unless the key policy
+   * already says so. If that restriction exists and `steps` is not empty, it is lifted before the steps and restored
+   * after them, because they use the key as the administrator.
    */
   async planDecryptRestriction(steps: readonly BootstrapStep[]): Promise<readonly BootstrapStep[]> {
     const wanted = buildDenyDecryptStatement(this.#config);
@@ -106,8 +107,9 @@ export class BootstrapKmsKey {
    * key with the alias is known to be complete.
    */
   async #create(): Promise<void> {
-    // The key's environment tag gets a value that is no environment's name. Deploy roles may administer keys that have
-    // their environment's tag, and can tag keys that have none as their own.
+    // The key's environment tag is set to a value that matches no environment, so that no deploy role can administer
+    // the key. A deploy role may administer keys that have its environment's tag, and may add that tag to keys that
+    // have none.
     const tags = { ...getBaseTags(this.#config), [ENVIRONMENT_TAG]: `${this.#config.environment}:bootstrap` };
     const Tags = Object.entries(tags).map(([TagKey, TagValue]) => ({ TagKey, TagValue }));
     this.arn ??= (await this.#kms.createKey({ Description: this.#description, Tags })).KeyMetadata?.Arn;

@@ -16,8 +16,8 @@ export interface BootstrapStep {
 }
 
 /**
- * Returns the end of a step's description that lists the deleted principals which the step removes, or "" if there are
- * none. It is for steps that write back a policy which others may have edited.
+ * Returns a suffix for a step's description, which says that the step also removes these deleted IAM principals from a
+ * policy. Returns "" if there are none. It is for steps that write back a policy which others may have edited.
  */
 export function describeRemovedPrincipals(deleted: readonly string[]): string {
   return deleted.length === 0 ? "" : `, and remove principals that no longer exist: ${deleted.join(", ")}`;

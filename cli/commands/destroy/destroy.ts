@@ -85,7 +85,8 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
     // The state is read again, because after Ctrl-C Pulumi 3.259 can exit with 0 and report that the resources have
     // been deleted.
     if (code !== 0 || (await readState()).resources?.length) {
-      // What outlasts the destroy is printed now, because the state of the next run may no longer have these resources.
+      // The resources that a destroy keeps are printed now, although it is unfinished. The next run could not list
+      // those that have already left the state.
       for (const kept of resources.flatMap(describeRetained)) printNotice(kept, "Stays in any case: ");
       printNotice(
         `The destroy is unfinished, so ${environment} still costs money. To continue: ${formatCliCommand("destroy", environment)}`,
@@ -154,8 +155,8 @@ function reportObstacles(obstacles: readonly string[]): number {
 /** Lists the reasons why a destroy must not start, most of them with their fix. */
 function listObstacles(environment: string, state: ExportedState["deployment"], pvcs: readonly string[]): string[] {
   const { resources = [], pending_operations: pending = [] } = state;
-  // The environment's `disposable` output is missing after a failed first deployment. In that case the `protect` option
-  // of each resource decides.
+  // Stop if the state records that the environment was deployed as not disposable. After a failed first deployment that
+  // output is missing, and the checks of single resources below, such as `protect`, decide instead.
   if (resources.some(({ type, outputs }) => type === ENVIRONMENT_COMPONENT_TYPE && outputs?.["disposable"] === false)) {
     return [`${environment} is deployed as protected, although its stack file has protection.disposable`];
   }
@@ -183,7 +184,9 @@ function hasDeletionProtection({ custom, external, retainOnDelete, outputs = {} 
   return Object.entries(outputs).some(([name, value]) => value === true && DELETION_PROTECTION_PROPERTY.test(name));
 }
 
-/** Returns whether deleting a resource takes a final snapshot, for which the resource has no name. */
+/**
+ * Returns whether a resource is set to take a final snapshot when it is deleted, but has no `finalSnapshotIdentifier`.
+ */
 function lacksSnapshotName({ external, retainOnDelete, outputs = {} }: StateResource): boolean {
   if (external || retainOnDelete) return false;
   return outputs["skipFinalSnapshot"] === false && !outputs["finalSnapshotIdentifier"];
@@ -198,7 +201,10 @@ function buildTagQueries(config: StackConfig) {
   return tags.map(([key, value]) => ({ Filters: [{ Name: `tag:${key}`, Values: [value] }] }));
 }
 
-/** Lists the PVCs that have EBS volumes, because the volume guard would stop the destroy for them. */
+/**
+ * Lists the cluster's PVCs that have EBS volumes. While any exist, Palisade's VolumeGuard resource would stop the
+ * destroy.
+ */
 async function listPvcs(config: StackConfig, client: EC2): Promise<readonly string[]> {
   const volumes = await collectPageItems(
     paginateDescribeVolumes({ client }, { ...buildTagQueries(config)[0] }),

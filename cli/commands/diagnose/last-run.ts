@@ -1,7 +1,7 @@
 /**
- * Reads and stores the errors of `up`. The errors come from Pulumi's event log, which its Automation API uses too, so
- * that Pulumi keeps the terminal. The errors of a failed run stay in `.palisade/last-up/`, without secrets, until the
- * next run.
+ * Reads and stores the errors of `up`. They are read from Pulumi's event log, as the Automation API does, so that
+ * Pulumi's own output can go straight to the terminal. The errors of a failed run stay in `.palisade/last-up/`, without
+ * secrets, until the next run.
  */
 import { createReadStream, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -15,8 +15,8 @@ import { PRIVATE_FILE_MODE } from "../../lib/system";
 import { redactSecrets } from "./redact";
 
 /**
- * What Pulumi's event log records about the update, or about the preview if no update followed. Pulumi starts the file
- * anew for each of the two.
+ * A summary of Pulumi's event log for one `up`. It covers the update, or the preview if no update followed, because
+ * Pulumi overwrites the preview's log when the update starts.
  */
 export interface PulumiRunSummary {
   readonly errors: readonly PulumiRunError[];
@@ -78,7 +78,10 @@ export function loadFailedRun(environment: string): FailedPulumiRun | undefined 
   return existsSync(file) ? parseJson(failedRunSchema, readFileSync(file, "utf8")) : undefined;
 }
 
-/** Parses JSON with a schema. Returns undefined for invalid text, because a killed process leaves half a line. */
+/**
+ * Parses JSON with a schema. Invalid text yields undefined instead of an error, because a killed process can leave an
+ * incomplete line.
+ */
 function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
   return tryOrUndefined(() => schema.parse(JSON.parse(text)));
 }

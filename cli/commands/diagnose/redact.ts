@@ -1,6 +1,6 @@
 /**
- * Removes secrets from text that other programs wrote: console output, logs, events and errors. Text that may or may
- * not be a secret is removed too.
+ * Removes secrets from text that other programs wrote: console output, logs, events and errors. In case of doubt, text
+ * is treated as a secret and removed.
  */
 import { stripVTControlCharacters } from "node:util";
 import { isNonSecretValue, looksLikeSecret, nameImpliesSecret } from "../../../config/read/secret-detection";
@@ -10,8 +10,8 @@ const HIDDEN = "[secret]";
 const MAX_LINE_LENGTH = 6000;
 
 /**
- * Matches a PEM block, even if its end was cut off. If its beginning was cut off, its lines are removed as random words
- * instead.
+ * Matches a PEM block, even if its end was cut off. A block whose beginning was cut off doesn't match, and is left to
+ * the check for random-looking words.
  */
 const PEM = /-----BEGIN [A-Z0-9 ]{0,40}-----[\s\S]*?(?:-----END [A-Z0-9 ]{0,40}-----|$)/g;
 /** Matches the name and separator of name=value, name: value, name:value, "name":"value" and --name value. */
@@ -21,8 +21,8 @@ const VALUE = /^(?:(?:Basic|Bearer|Token) \S+|\\?"[^"]*"?|'[^']*'?|[^\s,;&]+)/i;
 /** Matches a YAML key whose value begins on the next line. */
 const NAME_AT_END = /(?<![\w.-])([\w.-]{1,80}):[ \t]{0,3}\r?\n[ \t]+/g;
 /**
- * Matches a password up to the end of its line, because passwords can have spaces. Other secrets have none, and after
- * "token: " or "credentials: ", the rest of a line is usually an error's cause.
+ * Matches a password up to the end of its line, because passwords can contain spaces. Other secrets are not matched
+ * this way: they have no spaces, and the text after "token: " or "credentials: " usually explains an error.
  */
 const PASSWORD = /(pass(?:word|phrase): )\S.*/gi;
 const OTHER_SECRET_NAMES =
@@ -50,7 +50,9 @@ function redactLine(fullLine: string): string {
   return looksLikeSecret(line) ? HIDDEN : line;
 }
 
-/** Hides the value of each assignment in a line whose name suggests a secret. Booleans, null and ARNs stay. */
+/**
+ * Hides the values in a line that are assigned to names which suggest a secret. Booleans, null and ARNs are not hidden.
+ */
 function hideAssignedSecrets(line: string): string {
   let result = "";
   let end = 0;
@@ -69,7 +71,10 @@ function isNameOfSecret(name: string): boolean {
   return nameImpliesSecret(name) || OTHER_SECRET_NAMES.test(name);
 }
 
-/** Hides a word that looks like a secret, or else its long random parts. ARNs and SHA-256 digests stay. */
+/**
+ * Hides a whole word if it looks like a secret, and otherwise only its long random-looking parts. ARNs and SHA-256
+ * digests don't count as random.
+ */
 function hideWord(word: string): string {
   if (looksLikeSecret(word)) return HIDDEN;
   if (word.startsWith("arn:")) return word;

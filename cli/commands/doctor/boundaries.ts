@@ -52,7 +52,8 @@ export function checkPermissionsBoundaries(
     const { PolicyVersion } = await iam.getPolicyVersion({ PolicyArn, VersionId });
     return checkBoundaryAllowsRoleActions(config, boundary, parseIamPolicyJson(PolicyVersion?.Document));
   };
-  // A deploy role that `bootstrap` didn't create may have a boundary that the stack file doesn't name.
+  // If the stack file names no boundary for the deploy roles, each role's actual boundary is looked up and checked,
+  // because a role that `bootstrap` didn't create may have one anyway.
   const unnamed = config.account.deployBoundaryArn === undefined ? listDeployRolePermissions(config, policies) : [];
   const checkUnnamed = async (role: RoleWithBoundary): Promise<DoctorResults> => {
     const found = await iam.getRole({ RoleName: getRoleName(role) }).catch(ignoreMissingResource);
@@ -131,8 +132,9 @@ export function evaluateBoundaryPerRoleAction(
 }
 
 /**
- * Adds the real path to the ARN pattern of a service-linked role. The deploy role's policies have a wildcard in place
- * of that path, which would overlap every role name prefix in a boundary.
+ * Narrows the ARN pattern of a service-linked role to the path `aws-service-role/`. The deploy role's policies have a
+ * wildcard in place of that path, so the pattern would otherwise seem to overlap every role name prefix that a boundary
+ * mentions.
  */
 function narrowServiceRolePath(resource: string): string {
   return resource.replace(":role/*AWSServiceRole", ":role/aws-service-role/*/AWSServiceRole");
@@ -183,7 +185,10 @@ function getRoleName({ arn }: RoleWithBoundary): string {
   return arn.slice(arn.lastIndexOf("/") + 1);
 }
 
-/** Joins IAM actions into one line. Beyond `MAX_LISTED_ACTIONS`, it gives only their number and their services. */
+/**
+ * Joins IAM actions into one line. It names the first `MAX_LISTED_ACTIONS`, and gives only the number and the services
+ * of the rest.
+ */
 function abridgeActions(actions: readonly string[]): string {
   const more = actions.length - MAX_LISTED_ACTIONS;
   if (more <= 0) return actions.join(", ");

@@ -1,10 +1,14 @@
 /**
- * Evaluates how many of the requests that a role's IAM policies allow also pass a permissions boundary. A statement
- * describes many requests, and their context is only partly known, so the result is "all", "some" or "none".
+ * Evaluates whether a permissions boundary allows "all", "some" or "none" of the requests that a role's IAM policies
+ * allow. A yes or no is not enough, because one statement describes many requests, and their context is only partly
+ * known.
  */
 import type { ParsedIamCondition, ParsedIamStatement } from "../../../policy/identity/iam";
 
-/** How many requests of a set match or are allowed. "some" also stands for a result that can't be determined. */
+/**
+ * How much of a set of IAM requests a statement matches or a boundary allows. "some" also stands for a result that
+ * can't be determined.
+ */
 export type IamRequestCoverage = "all" | "some" | "none";
 
 /**
@@ -54,7 +58,10 @@ export function evaluateBoundaryCoverage(
   return intersect([measure("Allow"), negate(measure("Deny"))]);
 }
 
-/** Returns how many of the needed requests a statement applies to, by its actions, resources and conditions. */
+/**
+ * Returns whether a statement of the boundary applies to all, some or none of the requests in `need`, by its actions,
+ * resources and conditions.
+ */
 function matchStatement(statement: ParsedIamStatement, need: NeededPermission): IamRequestCoverage {
   const listed = unite(
     statement.actions.map((pattern) => matchWildcards(pattern.toLowerCase(), need.action.toLowerCase())),
@@ -70,8 +77,9 @@ function matchStatement(statement: ParsedIamStatement, need: NeededPermission): 
 }
 
 /**
- * Matches the needed resource against a resource pattern of the boundary. IAM documents policy variables only after an
- * ARN's account field, so a pattern with an earlier variable is matched as if no variable were known.
+ * Matches the resource that a role needs against a resource pattern of the boundary. AWS documents policy variables
+ * only for the part of an ARN after the account ID. If the pattern has a variable before that part, all its variables
+ * count as unknown.
  */
 function matchResource(pattern: string, { resource, context }: NeededPermission): IamRequestCoverage {
   const hasEarlyVariable = /^(?:[^:$]*:){0,4}[^:$]*\$\{/.test(pattern);
@@ -157,19 +165,23 @@ function matchArn(pattern: string, arn: string): IamRequestCoverage {
   return intersect(split(pattern).map((field, index) => matchWildcards(field, fields[index] ?? "")));
 }
 
-/** Returns how many of the strings that `wanted` stands for match `pattern`. Both may contain `*` and `?`. */
+/**
+ * Returns whether `pattern` matches all, some or none of the strings that `wanted` matches. Both may contain the
+ * wildcards `*` and `?`.
+ */
 function matchWildcards(pattern: string, wanted: string): IamRequestCoverage {
   if (canAlign(pattern, wanted, false)) return "all";
   return /[*?]/.test(wanted) && canAlign(pattern, wanted, true) ? "some" : "none";
 }
 
 /**
- * Returns whether two wildcard patterns can be matched character by character. With `isMutual`, the wildcards of
- * `wanted` also match, which tests whether the patterns overlap. Without it, a wildcard of `wanted` is matched only by
- * a wildcard that is at least as wide, which tests whether `pattern` covers `wanted`.
+ * Compares two wildcard patterns. With `isMutual`, it returns whether they overlap, so that some string matches both.
+ * Without it, it returns whether `pattern` covers `wanted`, for which each wildcard of `wanted` must meet a wildcard
+ * that is at least as wide.
  */
 function canAlign(pattern: string, wanted: string, isMutual: boolean): boolean {
-  // A position in both strings is encoded as one number: the index in `pattern` times `width`, plus that in `wanted`.
+  // The search tracks a pair of indexes, one into each string, and encodes the pair as one number: `patternIndex *
+  // width + wantedIndex`.
   const width = wanted.length + 1;
   const reached = new Set([0]);
   // The set serves as the search's queue, because iterating over a Set also visits the entries that the loop adds.

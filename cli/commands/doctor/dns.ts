@@ -76,8 +76,8 @@ async function listVpcZones(
 }
 
 /**
- * Returns each zone that the VPC resolves once: the account's public zones, the zone of `network.hostedZoneId`, and the
- * private zones that are associated with the VPC.
+ * Returns the hosted zones that the VPC resolves, without duplicates: the account's public zones, the zone of
+ * `network.hostedZoneId`, and the private zones that are associated with the VPC.
  */
 function listResolvedZones(
   config: StackConfig,
@@ -118,8 +118,8 @@ async function checkHiddenNames(
   if (dns.hostedZoneId !== undefined || managed.includes(zone.id)) return [];
   const mayHaveHiddenRecords = zone.isInAccount && isWithinDomain(dns.zone, zone.name);
   const records = mayHaveHiddenRecords ? await listRecords(client, zone.id, dns.zone) : [];
-  // A private zone as a whole is hidden only by a zone of the same name, because the more specific of two private zones
-  // answers a query.
+  // Another private zone counts as hidden only if it has the same name as Palisade's zone. If it is below Palisade's
+  // zone, it still answers its queries, because the more specific private zone wins.
   const zoneNames = zone.isPrivate && zone.name !== dns.zone ? [] : [zone.name];
   const names = [...zoneNames, ...records.map(({ Name }) => normalizeDnsName(Name))];
   const hiddenName = names.find((name) => isWithinDomain(name, dns.zone) && name !== dns.apiName);
@@ -138,8 +138,8 @@ async function checkGatewayName(
   { name, hostedZoneId, path }: GatewayDnsName,
   dnsRecord: ConfiguredGateway["dnsRecord"],
 ): Promise<DoctorResults> {
-  // A name without a `hostedZoneId` is skipped, because the team provides its record and certificate, which may be
-  // private.
+  // A gateway name without a `hostedZoneId` is not checked, because the team then provides the DNS record and the
+  // certificate itself, and they may be private.
   if (hostedZoneId === undefined) return [];
   const problems: string[] = [];
   const conflict = await findConflictingRecord(context, hostedZoneId, name, dnsRecord);
@@ -170,8 +170,8 @@ async function findConflictingRecord(
   if (dnsRecord === "none" || config.standby !== undefined) return undefined;
   const records = await listRecords(client, hostedZoneId, name);
   const isInState = managed.some((id) => id.startsWith(`${hostedZoneId}_${name}_A`));
-  // The alias target identifies the stack's record, because a record's ID in the state doesn't follow changes of its
-  // set identifier.
+  // The stack's own record is recognized by its alias target. Its ID in the Pulumi state is not enough, because that ID
+  // isn't updated when the record's set identifier changes.
   const isOwnRecord = ({ AliasTarget }: ResourceRecordSet): boolean =>
     isInState && AliasTarget !== undefined && managed.includes(normalizeDnsName(AliasTarget.DNSName));
   const canCoexist = ({ Type, Weight }: ResourceRecordSet): boolean =>

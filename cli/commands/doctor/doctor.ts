@@ -43,8 +43,8 @@ export async function runDoctorCommand(environment: string, json: boolean): Prom
   const getManaged = memoize(() => backend.readManagedNames());
   const record = async () => (await recordResourcesWithUnknownIds(loaded.stackFile)).withSecrets;
   showProgressLine("Checking");
-  // The program is recorded before the checks start, because recording blocks the event loop, and that time would count
-  // against the timeouts of AWS requests.
+  // `getPolicies` runs the Pulumi program offline, so it is awaited before the checks start. The run blocks the event
+  // loop, and that time would otherwise count against the timeouts of AWS requests.
   if (typeof caller !== "string") await Promise.allSettled([getPolicies()]);
   const runWithCredentials = async (
     check: (caller: CallerIdentity) => Promise<DoctorResults>,

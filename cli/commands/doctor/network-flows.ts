@@ -1,4 +1,7 @@
-/** Evaluates the port matrix against the real routes and network ACLs of an existing VPC. */
+/**
+ * Checks that the real routes and network ACLs of an existing VPC allow the connections that the cluster needs, which
+ * the port matrix lists.
+ */
 import { groupByKey } from "../../../model/grouping";
 import { mergeCidrs } from "../../../model/network/cidr";
 import { ANY_CIDR } from "../../../model/network/network";
@@ -99,9 +102,9 @@ export function checkPortMatrixFlows({ stack, withoutS3Endpoint }: StackViewWith
 }
 
 /**
- * Returns a predicate for the hosts whose flows are checked. Only the widest public CIDR blocks represent the internet,
- * because a company may deny single public networks without cutting nodes off from the internet. Other hosts with
- * public addresses count only if the stack file names them.
+ * Returns a predicate that selects the hosts whose flows are checked. Among the public CIDR blocks that represent the
+ * internet, it selects only the widest, because a company may block single public networks without cutting nodes off
+ * from the internet. Other hosts with public addresses are selected only if the stack file names them.
  */
 function createHostFilter({ outside, addresses }: NetworkModel): (end: NetworkHost) => boolean {
   const readPrefix = ({ address }: NetworkHost) => addresses.blockOf(address)?.prefix ?? 0;
@@ -119,7 +122,8 @@ function findObstacles(network: NetworkModel, pair: HostPair, expected: TrafficS
   const { works } = pair.outcome;
   const blocked = subtractTraffic(expected, works.maybe);
   const paths = pair.forwarded?.paths ?? listPathsBetweenHosts(network, pair.from, pair.to);
-  // If several paths are possible, the first is the one whose route is known to match.
+  // If the flow has several possible paths, only the first is inspected, which is the one whose route is known to
+  // match.
   const [path] = paths;
   if (path === undefined) return [];
   const tcp = intersectTraffic(expected, ALL_TCP_TRAFFIC);
@@ -177,8 +181,8 @@ function proposeFix(
       entry,
     };
   }
-  // Traffic to a private network must not take the default route to a NAT gateway, so the missing route belongs in the
-  // route table of the source's subnet.
+  // If traffic for a private network ends up at a NAT gateway, it took the default route by mistake. The missing route
+  // then belongs in the route table of the source's subnet, not in that of the NAT gateway's subnet.
   const isBeforeNat = kind === "nat-gateway" && !addresses.isPublic(far) && "place" in from;
   const table = findRouteTableId(stack, isBeforeNat ? from.place.subnet : resource);
   return { where: `route table ${table}`, fix: { kind: "route", remark: describeRoute(trafficFilter) }, entry };
@@ -191,8 +195,8 @@ function describeRoute({ kind, routeTarget }: TrafficFilter): string {
 }
 
 /**
- * Returns the CIDR block that a route or network ACL entry should name for the address `far`. For a host in a subnet,
- * that is the whole subnet, because nodes are replaced and their addresses change.
+ * Returns the CIDR block that a proposed route or network ACL rule should name for `far`, the address at the flow's
+ * other end. For a host in a subnet, that is the whole subnet, because nodes are replaced and their addresses change.
  */
 function findCidrForEntry({ stack, addresses, outside }: NetworkModel, far: number): string {
   const subnet = stack
@@ -240,7 +244,7 @@ function describeFix(fix: ObstacleFix, obstacles: readonly Obstacle[]): string {
     cidr,
     ports: fix.kind === "acl-rule" ? describeCombinedTraffic(group.map(({ ports }) => ports)) : "",
   }));
-  // CIDR blocks that need the same ports share one request.
+  // CIDR blocks that need the same ports are merged into one piece of advice for the VPC's owner.
   const requests = [...groupByKey(portsOfEachCidr, ({ ports }) => ports)].map(([ports, group]) => {
     const cidrs = mergeCidrs(group.map(({ cidr }) => cidr)).join(", ");
     if (fix.kind === "route") return `request a route to ${cidrs}${fix.remark}`;

@@ -1,4 +1,7 @@
-/** The `doctor` check of an existing VPC. It reads from AWS what the policies can only assume about that VPC. */
+/**
+ * The `doctor` check of an existing VPC. It reads the VPC's real settings from AWS, because the CrossGuard policies
+ * can't see them and have to assume that they are right.
+ */
 import { EC2, paginateDescribeFlowLogs, type VpcEndpoint } from "@aws-sdk/client-ec2";
 import type { Problem } from "../../../config/error";
 import type { StackConfig } from "../../../config/schema/schema";

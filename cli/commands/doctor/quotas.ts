@@ -1,6 +1,6 @@
 /**
- * The `doctor` check that compares the account's service quotas with what the plan needs, plus what others use.
- * Resources that the environment already has count only once.
+ * The `doctor` check that the account's service quotas cover the environment's planned resources, in addition to what
+ * other workloads use. Resources that the environment already has are not counted twice.
  */
 import {
   EC2,
@@ -168,8 +168,8 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly QuotaD
 }
 
 /**
- * Reads a service quota, and checks that the demand fits into what others have left. It only warns if `needed` fits and
- * `most` doesn't.
+ * Reads a service quota, and checks that the environment fits into the part that other workloads don't use. The result
+ * is a warning instead of a failure if the initial size (`needed`) fits, but the maximum size (`most`) doesn't.
  */
 export async function checkDemandFitsServiceQuota(
   { account }: Pick<Plan, "account">,

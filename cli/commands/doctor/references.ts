@@ -1,6 +1,6 @@
 /**
- * The `doctor` check that looks up every AWS resource which the stack file refers to. A test compares the table of
- * lookups with the stack file's schema.
+ * The `doctor` check that looks up the AWS resources which the stack file refers to. So that no reference is forgotten,
+ * a test compares `AWS_LOOKUP_CHECKS_BY_CONFIG_KEY` with the stack file's schema.
  */
 
 import { getOwnProperty } from "../../../config/read/schema-walk";

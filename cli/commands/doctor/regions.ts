@@ -7,8 +7,9 @@ import { createRetryingAwsClient } from "../../lib/aws/client";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 /**
- * Tests each region with one call to CloudWatch Logs. The test uses that service because Control Tower's Region deny
- * control covers it, as it does EventBridge, but exempts KMS and STS.
+ * Checks that the account can use each region in which `up` creates resources, with one call to CloudWatch Logs there.
+ * That service reveals Control Tower's Region deny control, which blocks CloudWatch Logs and EventBridge but exempts
+ * KMS and STS.
  */
 export function checkRegionAccess({ account, audit, storage }: Plan): Promise<DoctorResults> {
   const uses = [

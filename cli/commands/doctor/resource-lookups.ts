@@ -23,8 +23,9 @@ const EXPIRY_WARNING_DAYS = 30;
 const MILLISECONDS_PER_DAY = 86_400_000;
 
 /**
- * Returns an error handler that turns a denied lookup into a warning with `advice`. Other accounts usually deny such
- * lookups, and an "unknown" result would keep a correct stack file from being reported as ready.
+ * Returns an error handler that turns an "access denied" error into a warning with `advice`. It is only a warning,
+ * because other accounts usually deny lookups of their resources, and an "unknown" result would make `doctor` report a
+ * correct stack file as not ready.
  */
 export function warnOnAccessDenied(advice: string): (error: unknown) => DoctorResults {
   return (error) => {
@@ -83,8 +84,8 @@ export const checkSamlProvider: ReferencedAwsResourceCheck = async (SAMLProvider
     : toDoctorResults("fail", `${SAMLProviderArn} does not exist; aws iam list-saml-providers prints the account's`);
 
 /**
- * Checks that an ARN pattern matches an IAM user or role of the account. No match is only a warning, because the trust
- * policy has the pattern in a condition, where IAM accepts any text.
+ * Checks that an ARN pattern matches an IAM user or role of the account. A pattern without a match is only a warning,
+ * because it doesn't make `up` fail: the trust policy has the pattern in a condition, where IAM accepts any text.
  */
 export const checkIamPrincipalExists: ReferencedAwsResourceCheck = async (pattern, { config }) => {
   const iam = { client: createRetryingAwsClient(IAM, config.account) };

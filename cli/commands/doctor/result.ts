@@ -1,5 +1,5 @@
 /**
- * Defines the results of `doctor` checks. The message of a result that isn't a pass also says how to fix the problem.
+ * Defines the results of `doctor` checks. The message of a failure or a warning should also say how to fix the problem.
  */
 
 import type { StackConfig } from "../../../config/schema/schema";

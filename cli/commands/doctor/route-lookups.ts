@@ -17,14 +17,17 @@ import { checkDemandFitsServiceQuota } from "./quotas";
 import { type DoctorResults, type ReferencedAwsResourceCheck, toDoctorResults } from "./result";
 
 /**
- * Returns the parameters of an EC2 request that filters by one value. With a filter, EC2 returns an empty list for an
- * unknown ID. Without one, it returns an error that depends on the ID's form.
+ * Returns the parameters of an EC2 request that filters by one value. Lookups by ID use a filter, because EC2 then
+ * returns an empty list for an unknown ID, instead of an error that depends on the ID's form.
  */
 function filterBy(Name: string, value: string): { Filters: { Name: string; Values: string[] }[] } {
   return { Filters: [{ Name, Values: [value] }] };
 }
 
-/** Returns whether two CIDR blocks have a relation such as `overlaps`. It returns false if either block is invalid. */
+/**
+ * Parses two CIDR blocks, and tests them with `relation`, such as `parsedCidrsOverlap`. Returns false if either block
+ * is invalid.
+ */
 function compareCidrs(relation: typeof parsedCidrsOverlap, firstCidr = "", secondCidr = ""): boolean {
   const left = parseCidr(firstCidr);
   const right = parseCidr(secondCidr);
@@ -209,8 +212,9 @@ async function checkHostedZone(
 }
 
 /**
- * Returns the domains that a `hostedZoneId` must cover, given the settings of the gateway or additional name that has
- * the key. A gateway's zone also covers its additional names that have no zone of their own.
+ * Returns the domains that must be in the hosted zone of a `hostedZoneId` setting. `keys` is the map that contains the
+ * setting: a gateway, or one of its `additionalNames`. For a gateway, the result includes the additional names that
+ * have no zone of their own.
  */
 function listDomains(keys: unknown): readonly string[] {
   const inheriting = [getOwnProperty(keys, "additionalNames")]

@@ -36,7 +36,10 @@ export async function checkLocalTools(plan: Plan): Promise<DoctorResults> {
   ];
 }
 
-/** Checks that the caller is of a kind that can assume a role, and warns if an IAM user has no MFA device for codes. */
+/**
+ * Checks that the caller is a kind of AWS identity that can assume a role. Warns if it is an IAM user without an MFA
+ * device that generates one-time codes.
+ */
 export async function checkCallerIdentity({ account }: StackConfig, caller: CallerIdentity): Promise<DoctorResults> {
   requireCallerCanAssumeRoles(caller);
   const lacksMfa =

@@ -1,6 +1,6 @@
 /**
- * The `doctor` check that asks EC2 about regions and instance families that Palisade doesn't know. The offline preview
- * can only warn about them.
+ * The `doctor` check that asks EC2 whether the regions and instance types which Palisade doesn't know really exist. The
+ * offline preview can't ask AWS, so it only warns about them.
  */
 import { EC2 } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../../config/schema/schema";

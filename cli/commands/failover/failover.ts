@@ -101,8 +101,8 @@ export async function runFailoverCommand(environment: string, options: FailoverO
   const asDeployRole = <T>(work: () => Promise<T>): Promise<T> =>
     withCredentials(createRenewingCredentialProvider(session), work);
   try {
-    // An active standby reads the backup only if its failover is unfinished. After a complete failover, a restore would
-    // bring back what the user has deleted since.
+    // If the standby is already active, the primary's backup is read only to finish an interrupted failover. After a
+    // complete failover, a restore would bring back what the user has deleted since.
     if (primary === undefined && (await withProgress(asDeployRole(() => isFailoverUnfinished(cluster))))) {
       rejectProblems(checkBackupOptions(config, options));
       primary = findPrimaryCluster(config, options);

@@ -37,9 +37,11 @@ export interface PrimaryCluster {
 }
 
 /**
- * Returns a standby's primary, and the region to read its data in. Volumes exist only in the primary's own region, so
- * another region needs `--from-snapshots`. With that option, the default is the standby's region if it has the data,
- * then the first backup region, and last the primary's own region.
+ * Returns a standby's primary cluster, and the region from which to read the primary's data. By default that is the
+ * primary's own region. Any other region has only snapshots, and so requires `--from-snapshots`.
+ *
+ * With `--from-snapshots`, the default is the first of these that applies: the standby's region if it has the data, the
+ * primary's first backup region, the primary's own region.
  */
 export function findPrimaryCluster({ account, standby }: StackConfig, options: RestorationOptions): PrimaryCluster {
   const config = standby?.of === undefined ? undefined : loadEnvironmentLeniently({ environment: standby.of }).config;
@@ -90,7 +92,8 @@ async function readBackup(
 ): Promise<Omit<FailoverRestoreData, "volumes">> {
   const { secondAccount, profile, file, secretsIdentity } = options;
   const readOptions = { ...options, ...omitUndefined({ region: secondAccount ? undefined : region }) };
-  // IAM roles are global, so STS is called in the region that the data is read in, in case the primary's is down.
+  // The primary's deploy role is assumed through STS in the region that the data is read from, because the primary's
+  // region may be down. That works because IAM roles are global.
   const session =
     (profile ?? file) === undefined
       ? await assumeDeployRole({ ...config, account: { ...config.account, region } }, caller, {})
@@ -116,8 +119,8 @@ async function readBackup(
 }
 
 /**
- * Returns the keys that encrypt a backup's Kubernetes Secrets. The keys are in the backup's secrets bundle, which needs
- * another age identity than the snapshot.
+ * Returns the keys that encrypt a backup's Kubernetes Secrets. They are in the backup's secrets bundle, which is
+ * decrypted with `identity`. That is a different age identity from the one for the etcd snapshot.
  */
 function readEncryptionKeys(
   { store, backup, manifest }: AuthenticatedBackup,

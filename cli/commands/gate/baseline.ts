@@ -28,10 +28,10 @@ import { compareResourceDigests, type ResourceDifference } from "./resource-chan
 const SEVERITIES = ["low", "medium", "high", "critical"] as const;
 
 /**
- * The checklist items whose findings always count as new:
+ * The IDs of the checklist items whose findings count as new even if the baseline report has them too:
  *
  * - CMP-04, because a suppression may have expired, which depends on the date and not on the change.
- * - CMP-09, because nothing was checked, so nothing can be compared.
+ * - CMP-09, which reports problems such as a stack in which nothing was checked, so that nothing can be compared.
  */
 const ALWAYS_NEW_CHECKLIST_IDS: ReadonlySet<string> = new Set<ReportedFinding["id"]>(["CMP-04", "CMP-09"]);
 
@@ -82,11 +82,14 @@ export interface BaselineDifference {
   /** The findings that got worse since the baseline, which fail the gate too. */
   readonly worsened: readonly ReportedFinding[];
   /**
-   * The unchanged findings in `worsened`, which are there because their policy has a new finding about the same
-   * resource.
+   * The findings in `worsened` that have not changed themselves. They are in that list only because the same policy has
+   * a new finding about the same resource.
    */
   readonly repeated: readonly ReportedFinding[];
-  /** The findings that the baseline has too. They don't fail the gate. */
+  /**
+   * The findings of mandatory policies that the baseline report has too, and that have not become worse. They don't
+   * fail the gate.
+   */
   readonly known: readonly ReportedFinding[];
   /** The baseline's findings that are gone, although their policy is still mandatory. */
   readonly fixed: readonly Pick<ReportedFinding, "policy" | "urn">[];
@@ -106,8 +109,8 @@ export interface BaselineDifference {
 }
 
 /**
- * A policy that is less strict than in the baseline. `gone` means that the policy no longer exists, and `without a
- * subject` that the change removed or hid everything that the policy checked.
+ * A policy that is enforced less strictly than in the baseline report. `to` is its new level, or "gone" if the policy
+ * no longer exists, or "without a subject" if the change removed or hid everything that the policy checked.
  */
 export interface WeakenedPolicy {
   readonly policy: string;
@@ -138,14 +141,17 @@ export function parseBaselineReport(text: string, stack: string): BaselineReport
 export interface BaselineComparisonOptions {
   /** Evaluates the named policies at their default enforcement levels, and returns their findings. */
   evaluate?(policies: readonly string[]): readonly ReportedFinding[];
-  /** The digests that the suppressions name, which identify the content that was reviewed. */
+  /**
+   * The digests in the project's suppressions. Each identifies the content, such as a Helm chart, that was reviewed
+   * when its finding was suppressed.
+   */
   readonly reviewed?: readonly (string | undefined)[];
 }
 
 /**
- * Makes the findings of policies that are newer than the pin mandatory in both reports, because a change may not add a
- * finding whatever the pin is. This applies only to policies that the baseline evaluated, since otherwise it is not
- * known whether a finding is new.
+ * Returns the report and its baseline with the findings of deferred policies made mandatory. A policy is deferred if it
+ * is newer than the stack file's `requirements.version`, but a change must still not add a finding for it. Policies
+ * that the baseline didn't evaluate are left as they are, because it is not known whether their findings are new.
  */
 function enforceDeferredPolicies(report: GateReport, baseline: BaselineReport): readonly [GateReport, BaselineReport] {
   const evaluated = new Set(baseline.rules.flatMap(({ policy, outcome }) => (outcome === "disabled" ? [] : policy)));
@@ -199,7 +205,7 @@ export function compareWithBaseline(
   };
 }
 
-/** The baseline's findings that fail the gate, by fingerprint. */
+/** The baseline report's unsuppressed findings of mandatory policies, by fingerprint. */
 type FailingBaselineFindings = ReadonlyMap<string, BaselineReport["findings"]>;
 
 /** Sorts a report's failing findings into those that are new, worse than in the baseline, and known from it. */
@@ -259,10 +265,12 @@ function listNewAdvice(report: GateReport, baseline: BaselineReport): readonly R
 }
 
 /**
- * Returns the suppressed findings whose digest is neither named by a suppression nor found in the baseline.
+ * Returns the suppressed findings whose content has changed without a review: their digest is neither in a suppression
+ * nor in the baseline report.
  *
- * A digest in the format of an earlier release covers no strings, so it still matches a chart with another image. A
- * baseline that has a `configuration` has digests in the current format, and so reveals that change.
+ * This is needed because a suppression may have a digest in the format of an earlier release, which ignores strings,
+ * and so still matches a chart whose image has changed. The result is empty for a baseline without `configuration`,
+ * whose digests may have that format too.
  */
 function findUnreviewedFindings(
   { findings }: GateReport,
@@ -328,7 +336,8 @@ const STRICTNESS = { mandatory: 2, advisory: 1, disabled: 0, gone: 0 } as const;
 function listLoweredPolicies({ rules }: GateReport, baseline: BaselineReport): readonly WeakenedPolicy[] {
   const now = new Map(rules.map((policyResult) => [policyResult.policy, policyResult]));
   return baseline.rules.flatMap((policyResult): readonly WeakenedPolicy[] => {
-    // A report lists the policy for type errors only while it fails, so its absence is not a lowering.
+    // The policy for TypeScript errors is skipped. A report lists it only while it fails, so its absence doesn't mean
+    // that it was removed or disabled.
     if (policyResult.policy === PROGRAM_COMPILES_POLICY_NAME) return [];
     const current = now.get(policyResult.policy);
     const to = current === undefined ? "gone" : toEffectiveLevel(current);

@@ -1,6 +1,6 @@
 /**
- * Detects changes in a team's Helm charts and manifests. Their inputs only name files, whose contents can change while
- * the names stay the same.
+ * Detects changes in a team's Helm charts and manifests. Comparing the inputs of their Pulumi resources is not enough,
+ * because those only name files, whose contents can change.
  */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
@@ -29,8 +29,8 @@ const RETAIN_ON_DELETE_KEY = toOptionDigestKey("retainOnDelete");
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${PULUMI_SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
 /**
- * A JSON replacer that writes hidden values as unknown, and a quoted number as that number, as earlier releases'
- * reports do.
+ * A JSON replacer that writes secrets and unknown values as the marker for unknown values, and a string such as "80" as
+ * a number. This matches the reports of earlier Palisade releases, so that digests can be compared with theirs.
  */
 function normalizeJsonValue(_: string, value: ResourceValue): ResourceValue {
   if (isUnknownOrSecret(value)) return UNKNOWN_VALUE_MARKER;
@@ -38,8 +38,8 @@ function normalizeJsonValue(_: string, value: ResourceValue): ResourceValue {
 }
 
 /**
- * Returns a digest of the local files of each of a team's charts, manifests and kustomizations. For a Helm chart that
- * the policies have rendered, it also returns digests of the objects.
+ * Returns a digest of the local files of each of a team's charts, manifests and kustomizations, by URN. For a Helm
+ * chart that was rendered for the policy evaluation, it also returns digests of the rendered Kubernetes objects.
  */
 export function collectChartDigests(state: PulumiStateForPolicies): ChartDigestsByUrn {
   const { resources } = state.deployment;
@@ -103,8 +103,9 @@ function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean):
 }
 
 /**
- * Returns `side` with the rendered objects of its changed charts added as resources. Unchanged charts are left out,
- * because they may still render random values.
+ * Returns the report `side` with the rendered Kubernetes objects of its Helm charts added as resources, so that they
+ * can be compared with those of the report `other`. Charts that are the same in both reports are not expanded, because
+ * random values could make their objects look changed.
  */
 export function addChartObjectsAsResources<Report extends GateReportResourceData>(
   side: Report,

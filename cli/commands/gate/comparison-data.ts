@@ -92,10 +92,11 @@ function priceNodes(resources: readonly PricedResource[], region: string): Reado
 const PREFIX_LIST_PLACEHOLDER_CIDR = "198.18.0.0/15";
 
 /**
- * Returns the stack's possible network connections, one text for each.
+ * Returns the stack's possible network connections, with one line of text for each.
  *
- * The policies treat the gateway's prefix list as the whole internet, which is the worst case. That would hide the
- * removal of the list from a comparison, so here the list is traced as a CIDR block of its own, and shown by its ID.
+ * If the application gateway admits a prefix list, the list is traced as a placeholder CIDR block and shown by its ID.
+ * The CrossGuard policies instead assume the worst case, that the list is the whole internet. With that assumption,
+ * removing the list would not change any line.
  */
 function listFlows(resources: readonly ResourceView[]): readonly string[] {
   const usesPrefixList = ({ type, urn, props }: ResourceView): boolean =>

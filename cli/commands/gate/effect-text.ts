@@ -1,4 +1,7 @@
-/** Describes the effects of a change in words: the changed keys with their values, and their consequences. */
+/**
+ * Turns the effects of a change into text for the gate's summary: the changed stack file keys with their values, and
+ * their consequences.
+ */
 import { isObject } from "../../../config/read/schema-walk";
 import type { SettingChange, SettingValue } from "../../../config/schema/change-conditions";
 import type { ChangeEffect } from "../../../model/change/effect";
@@ -15,9 +18,11 @@ export interface TextFormatter {
   text(words: string): string;
 }
 
-/** The most entries of a list that are shown. The stack file's diff has the rest. */
+/**
+ * The maximum number of list entries that the gate's summary shows. Reviewers find the rest in the stack file's diff.
+ */
 const MAX_LIST_ENTRIES = 6;
-/** The most characters of a value that are shown. */
+/** The maximum number of characters that the gate's summary shows of a changed value. */
 const MAX_VALUE_LENGTH = 240;
 
 const PRODUCT_NAME_BY_KEY: Readonly<Record<string, string>> = {
@@ -82,7 +87,8 @@ export function describeSettingChange({ key, before, after }: SettingChange, sty
 
 /** Describes the entries that a change of a list edits, adds and drops, such as "adds a, b; drops c". */
 function describeEntryChanges(added: readonly string[], removed: readonly string[], style: TextFormatter): string {
-  // Patches and certificates appear as a name with a digest, so an edited one has the same name on both sides.
+  // Entries for Talos patches and certificates have the form "name (digest)". The digest is stripped, so that an entry
+  // whose name is both added and removed can be reported as edited.
   const removedNames = removed.map(removeDigestFromLabel);
   const edited = added.map(removeDigestFromLabel).filter((entry) => removedNames.includes(entry));
   const list = (verb: string, entries: readonly string[]): readonly string[] =>
@@ -118,8 +124,9 @@ function isAboutResource(effect: ChangeEffect): effect is ChangeEffectOnResource
 }
 
 /**
- * Describes effects in lines of text: one line for each set of changed keys, and one for all resources with the same
- * effect. The causes in `shown` are named without their values.
+ * Returns lines of text that describe the effects of a change. Effects that the same stack file keys cause share a
+ * line, and so do resources that have the same effect. Changed keys that are in `shown` are named without repeating
+ * their values.
  */
 export function describeChangeEffects(
   effects: readonly ChangeEffect[],

@@ -65,7 +65,8 @@ export interface StackToEvaluate {
   readonly reported: PulumiStateForPolicies;
   readonly levels: EnforcementLevels;
   /**
-   * Whether the stack's secrets last. They are "throw-away" for a recorded program, which creates new ones in each run.
+   * Whether the stack's secrets stay the same between runs. They are "kept" for an exported state, and "throw-away" for
+   * an offline run of the program, which generates new secrets each time.
    */
   readonly secrets: "kept" | "throw-away";
   readonly disposable: boolean;
@@ -91,8 +92,8 @@ export async function runGateCommand(
     );
     const earlier =
       environmentBaseline ?? (baseline === undefined ? undefined : readBaselineFile(baseline, target.stack));
-    // Collecting the comparison data takes as long as the policies do, so it is skipped unless the report may be
-    // compared, now or later.
+    // The data for comparing reports takes as long to collect as the policies take to evaluate. So it is collected only
+    // if there is a baseline, or if a JSON report is written that could become one.
     const includesComparisonData = format === "json" || baseline !== undefined || reports !== undefined;
     gateResult = evaluateStackForGate(target, suppressions, earlier, includesComparisonData);
   } catch (error) {
@@ -189,8 +190,9 @@ function writeFailureReport(
 }
 
 /**
- * Reads an exported state, or records an environment's resources. With `typeCheck`, it also checks the types of a
- * recorded program, unless the earlier result is still valid. Throws ExpectedError or ConfigError.
+ * Loads the resources that the gate evaluates, from an exported state or by running an environment's program offline.
+ * With `typeCheck`, it also type-checks that program, unless the result in `typeCheck.earlier` is still valid. Throws
+ * ExpectedError or ConfigError.
  */
 export async function loadStackToEvaluate(
   source: StackSource,

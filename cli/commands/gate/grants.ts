@@ -92,8 +92,8 @@ export function findOwningApplicationNamespace(urn: string, urns: readonly strin
     !/(?::Namespace|NetworkPolicy)$/.test(getResourceTypeFromUrn(urn))
   )
     return undefined;
-  // The name is checked too, because a team can make the component the parent of its own network policy, which has
-  // another name.
+  // Being a child of the ApplicationNamespace is not enough, because a team can give its own network policy that
+  // parent. So the resource must also have one of the names that the component generates.
   const isChild = (owner: string): boolean =>
     getResourceNameFromUrn(urn).startsWith(getResourceNameFromUrn(owner)) &&
     (getResourceTypeFromUrn(urn).endsWith(":Namespace") ||

@@ -42,8 +42,8 @@ export function addUndeployableChangeFindings(
 }
 
 /**
- * Marks the new and worse findings of policies that are newer than the pin as mandatory, because they fail the gate
- * too.
+ * Marks the new and worse findings of deferred policies as mandatory, because they fail the gate too. A policy is
+ * deferred, and otherwise only advisory, if it is newer than the stack file's `requirements.version`.
  */
 export function markNewFindingsMandatory(report: GateReport, difference: BaselineDifference | undefined): GateReport {
   const added = [...(difference?.fresh ?? []), ...(difference?.worsened ?? [])].filter(({ deferred }) => deferred);
@@ -63,8 +63,8 @@ export function markNewFindingsMandatory(report: GateReport, difference: Baselin
 }
 
 /**
- * Converts the impact for the JSON report. `nodes` and `data` keep the format of release 0.2.0, with stack file keys as
- * the `inputs` of nodes.
+ * Converts the impact of a change to its form in the JSON report. The fields `nodes` and `data` keep the format of
+ * Palisade 0.2.0. In an entry of `nodes`, `inputs` lists the stack file keys that cause the change.
  */
 export function toImpactJson(
   { effects, resourceEffects, ...rest }: ChangeImpact,

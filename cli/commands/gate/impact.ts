@@ -1,6 +1,6 @@
 /**
- * Assesses what a change does to a running environment: the effects of its keys and resources, the opened ports and the
- * cost.
+ * Assesses what a change does to a running environment: the effects of changed stack file keys and resources, the newly
+ * opened ports and the new cost.
  */
 import { formatMockedReadName } from "../../../config/read/mock-file";
 import { isObject } from "../../../config/read/schema-walk";
@@ -31,23 +31,32 @@ export interface ChangeImpact {
   /** The effects of changed stack file keys and of changed resources. An effect on a resource has a `urn`. */
   readonly effects: readonly (ChangeEffect | ChangeEffectOnResource)[];
   /**
-   * All effects on resources, including those on Palisade's own resources that `effects` reports through stack file
-   * keys.
+   * The effects on all resources. Unlike `effects`, this keeps the effects on Palisade's own resources that a changed
+   * stack file key already explains.
    */
   readonly resourceEffects: readonly ChangeEffectOnResource[];
-  /** The rejections that fail the gate. Those that `protection.acceptedChanges` lets pass are in `accepted`. */
+  /**
+   * The changes that cannot be deployed, which fail the gate. Those that the stack file allows in
+   * `protection.acceptedChanges` are in `accepted` instead.
+   */
   readonly rejected: readonly ChangeEffect[];
   readonly accepted: readonly { readonly effect: ChangeEffect; readonly reason: string }[];
   /**
-   * Whether both reports have all that a comparison needs, including their configuration. Otherwise there may be more
-   * effects.
+   * Whether both compared reports have all the data that a comparison needs, including the stack file's configuration.
+   * If not, the change may have effects that are not listed.
    */
   readonly isComplete: boolean;
-  /** The URNs of Palisade's resources that change although no stack file key does. The effect of that is unknown. */
+  /**
+   * The URNs of Palisade's own resources that change although no stack file key has changed. The gate can't tell what
+   * these changes do.
+   */
   readonly unexplained: readonly string[];
-  /** The rejections that a later revert of the change would meet. */
+  /** The parts of the change that cannot be undone, each as the rejection that reverting it would cause. */
   readonly irreversible: readonly ChangeEffect[];
-  /** The values that either report could not evaluate offline. Resources that depend on them may be missing. */
+  /**
+   * The values and chart files that could not be read offline for the current report or the baseline. Resources that
+   * depend on them may be missing from the comparison.
+   */
   readonly unknown: readonly string[];
   /** Whether the Palisade release changes while everything that nodes are created from stays the same. */
   readonly upgradeKeepsNodes: boolean;
@@ -59,8 +68,8 @@ export interface ChangeImpact {
    */
   readonly opened?: readonly string[];
   /**
-   * The monthly cost in USD, which an older baseline lacks. `unpriced` lists the added and changed resources that the
-   * estimate leaves out.
+   * The estimated monthly cost in USD before and after the change. `before` is missing if an older baseline report has
+   * no cost. `unpriced` lists the added and changed resources that the estimate leaves out.
    */
   readonly cost: { readonly before?: number; readonly after?: number; readonly unpriced: readonly string[] };
 }
@@ -99,8 +108,9 @@ export function assessChangeImpact(
     now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
   const changedMocks = listDifferingKeys(now.mocked?.mocks, before.mocked?.mocks);
   const isSameProgram = now.mocked !== undefined && now.mocked.program === before.mocked?.program;
-  // An effect that seems to come from a changed mock alone is still shown, with a caveat, because the program may read
-  // other files too.
+  // If a mock of a value that the program reads has changed, but the program has not, the effects on resources may come
+  // from the mock alone. They are shown with a caveat instead of being dropped, because the program may also read other
+  // files that have changed.
   const mockCaveat = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
   const resourceEffects = (renamed.length > 0 ? [] : findChangeEffectsOnResources(comparison)).map((effect) => ({
     ...effect,
@@ -137,8 +147,8 @@ export function assessChangeImpact(
     ? Object.keys(now.resources).filter((urn) => getResourceTypeFromUrn(urn).includes("/"))
     : [];
   const affectsOnlyPalisadeResources = [...touched, ...resourceEffects.map(({ urn }) => urn)].every(isFromStackFile);
-  // Without both configurations, a node secret may have been set again unnoticed, because only the configuration shows
-  // that.
+  // Setting a secret such as `registryPasswords` again can replace nodes, but shows only in the stack file's
+  // configuration. If one of the compared reports lacks that configuration, the secret may have changed unnoticed.
   const hasHiddenSecret = keyEffects === undefined && NODE_SECRET_KEYS.some((key) => now.configuration?.settings[key]);
   const changesNoKey = keyEffects?.every(({ causes }) => causes.length === 0) === true;
   const neededParts = [keyEffects && before.resources, before.properties, before.lifecycles, before.flows];
@@ -164,8 +174,8 @@ export function assessChangeImpact(
 }
 
 /**
- * Returns the rejections that a revert would meet, by comparing the reports in the other direction. New resources don't
- * count, because their protection can be turned off.
+ * Returns the reasons why reverting the change would be rejected, by comparing the two reports in the opposite
+ * direction. Resources that the change adds don't count, because their deletion protection can be turned off first.
  */
 function findRevertRejections(
   now: GateReportForComparison,
@@ -207,8 +217,8 @@ function compareReleases(
 }
 
 /**
- * Returns an effect that names the add-ons whose pods may restart because their Helm release or workload changes,
- * whether through a key, a pin or an upgrade of Palisade.
+ * Returns an effect that names the add-ons whose pods may restart because their Helm release or workload changes. The
+ * cause may be a stack file key, a pinned version or an upgrade of Palisade.
  */
 function findAddOnRestarts(comparison: BaselineResourceComparison): readonly ChangeEffect[] {
   const nameAddOn = (urn: string): string => getResourceNameFromUrn(urn).replace(/^add-ons-/, "");
@@ -224,7 +234,10 @@ function findAddOnRestarts(comparison: BaselineResourceComparison): readonly Cha
     : [{ kind: "in-place", causes: [], text: `may restart the pods of ${joinWithAnd(addOns)}` }];
 }
 
-/** Returns what either side could not evaluate offline, without the mocked reads that the change can't affect. */
+/**
+ * Returns the outside values that the program reads, but that could not be evaluated offline for the current report or
+ * the baseline. With `areMocksUnaffected`, values that have a mock are left out, because the change can't affect them.
+ */
 function listUnknownReads(
   now: GateReportForComparison,
   before: GateReportForComparison,
@@ -235,7 +248,10 @@ function listUnknownReads(
   return [...reads].filter((read) => !mocked.includes(read));
 }
 
-/** Names the charts whose files can't be compared, because their digest is partial or the baseline has none. */
+/**
+ * Names the charts and manifests whose local files can't be compared with the baseline report, because the digest
+ * doesn't cover all files or the baseline has no digest.
+ */
 function listUncomparedChartFiles(now: GateReportForComparison, before: GateReportForComparison): readonly string[] {
   return Object.entries(now.charts ?? {})
     .filter(([urn, { isPartial }]) => isPartial || (urn in before.resources && !before.charts?.[urn]))
@@ -282,8 +298,9 @@ function compareEncryption(
 }
 
 /**
- * Returns the reason with which `protection.acceptedChanges` accepts the rejection of `key`. An entry that the baseline
- * has too doesn't count, because it was written for an earlier change.
+ * Returns the reason that the stack file's `protection.acceptedChanges` gives for allowing the rejected change of
+ * `key`, or undefined if there is none. An entry that is the same in the baseline report doesn't count, because it was
+ * written for an earlier change.
  */
 function findAcceptanceReason(
   now: GateReportForComparison,
@@ -324,8 +341,9 @@ function toStepTarget(name: string): ResourceAction["target"] {
 }
 
 /**
- * Estimates the monthly cost in USD after the change. An existing Auto Scaling group ignores a new `size` and only
- * moves into its new bounds, so the report's cost is corrected for that.
+ * Estimates the monthly cost in USD after the change. The report prices each Auto Scaling group at its configured
+ * `size`. But an existing group ignores a new `size`, and is only resized to fit its new `min` and `max`, so the cost
+ * is corrected for that.
  */
 function estimateCost(now: GateReportForComparison, before: GateReportForComparison): number | undefined {
   const sizes = new Map(before.configuration?.groups?.map(({ name, size }) => [name, size]));

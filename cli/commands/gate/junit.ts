@@ -59,8 +59,9 @@ const SKIP_REASONS: Partial<Readonly<Record<PolicySummary["outcome"], string>>> 
 };
 
 /**
- * Returns the test status of a policy. A policy that is lowered or assumed, or whose findings are suppressed, has not
- * passed, so it is skipped like one that applies to nothing.
+ * Returns the JUnit status of a policy. A policy counts as skipped instead of passed if it applies to nothing, is
+ * disabled, is lowered to advisory or not yet enforced, relies on assumptions about the network, or has only suppressed
+ * findings.
  */
 function toTestStatus({ outcome, level, lowered, deferred }: PolicySummary): "failed" | "skipped" | "passed" {
   if (outcome === "suppressed" || outcome in SKIP_REASONS || lowered) return "skipped";

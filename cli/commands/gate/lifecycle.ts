@@ -23,8 +23,8 @@ export const resourceLifecycleSchema = z.object({
   /** The access that the resource grants, one line for each grant, as `listKubernetesGrants` returns it. */
   grants: z.array(z.string()).readonly().optional(),
   /**
-   * A digest of a data expiry rule's inputs without its periods and counts, which shows whether the rule still covers
-   * the same data.
+   * For a resource that expires data, such as an S3 lifecycle configuration: a digest of its inputs without the periods
+   * and counts. An unchanged digest means that it still covers the same data.
    */
   scope: z.string().optional(),
   /** The resource's `replaceOnChanges` option. */
@@ -39,15 +39,21 @@ export const resourceLifecycleSchema = z.object({
   ignored: z.array(z.string()).readonly().optional(),
   /** The resource's former URNs. */
   aliases: z.array(z.string()).readonly().optional(),
-  /** Whether the resource may hold data. Set only where the resource's type alone would give the wrong answer. */
+  /**
+   * Whether the resource may hold data. It is set only if the answer differs from the default for the resource's type.
+   */
   mayHoldData: z.boolean().optional(),
   /** Digests of the provider's region, and of the provider settings that choose an account or a cluster. */
   provider: z.object({ region: z.string(), target: z.string() }).optional(),
   /**
-   * The URNs of the resources from which this resource takes inputs that could replace it, and those in `replaceWith`.
+   * The URNs of the resources whose replacement may replace this one: those that supply its inputs that force a
+   * replacement, and those in its `replaceWith` option.
    */
   sources: z.array(z.string()).optional(),
-  /** True if an input that could replace the resource is a secret, or is unknown in a preview. */
+  /**
+   * True if an input whose change could replace the resource has a value that can't be compared, because it is a secret
+   * or is unknown in a preview.
+   */
   hasHiddenInput: z.boolean().optional(),
 });
 export type ResourceLifecycle = z.infer<typeof resourceLifecycleSchema>;
@@ -70,7 +76,10 @@ export const chartDigestsSchema = z.object({
 });
 export type ChartDigestsByUrn = Readonly<Record<string, z.infer<typeof chartDigestsSchema>>>;
 
-/** The nested inputs that replace an EC2 instance. The tag holds the digest of a control plane node's configuration. */
+/**
+ * The paths of the nested inputs whose change replaces an EC2 instance. They include the tag with the digest of a
+ * control plane node's machine configuration.
+ */
 export const INSTANCE_REPLACING_INPUT_PATHS = [
   `tags.${CONFIGURATION_DIGEST_TAG}`,
   "rootBlockDevice.encrypted",
@@ -83,8 +92,9 @@ export function isControlPlaneOrBastionInstance(urn: string): boolean {
 }
 
 /**
- * Checks whether a resource may hold data. By default, only a provider's resources do, whose types contain a "/",
- * because a component's data is in its children.
+ * Returns whether a resource may hold data. Unless `lifecycle` gives the answer, that is true for a provider's resource
+ * (whose type contains a "/") that isn't known to be stateless. It is false for a component, whose data is in its
+ * children.
  */
 export function resourceMayHoldData(urn: string, lifecycle?: ResourceLifecycle): boolean {
   return (
@@ -93,7 +103,10 @@ export function resourceMayHoldData(urn: string, lifecycle?: ResourceLifecycle):
   );
 }
 
-/** The resource options that the policies don't read. */
+/**
+ * The Pulumi resource options that the gate needs to predict replacements, in addition to those that the CrossGuard
+ * policies read.
+ */
 interface LifecycleOptions {
   readonly aliases?: readonly string[];
   readonly replaceOnChanges?: readonly string[];
@@ -173,7 +186,8 @@ function listNestedReplacingPaths(
 
 /** Checks whether a resource may hold data, by its inputs and children as well as its type. */
 function mayResourceHoldData({ type, inputs, custom }: UntypedStateResource, hasChildren: boolean): boolean {
-  // A component without children may hold data, because a provider expands it, as it does a Helm chart.
+  // A component without children may hold data, because a provider may create its children only during the deployment,
+  // as for a Helm chart.
   if (custom !== true) return !hasChildren && !/^(?:palisade|pulumi):/.test(type);
   const isStatefulSetWithoutPvcs =
     type.endsWith(":StatefulSet") &&
@@ -187,8 +201,8 @@ const EXPIRY_PERIOD_PATTERN = /(?<=(?:days|count|countNumber|versions|deleteAfte
 const PROVIDER_TARGET_SETTINGS = ["allowedAccountIds", "assumeRole", "assumeRoles", "profile", "cluster", "context"];
 
 /**
- * Returns digests of the region and the target (account or cluster) of a resource's provider. A resource without a
- * provider uses the default one, which `palisade up` starts in the cluster's region.
+ * Returns digests of the region and the target (account or cluster) of a resource's provider. A resource without an
+ * explicit provider gets the cluster's region, because `palisade up` configures the default provider for that region.
  */
 function digestProviderSettings(
   provider: UntypedStateResource | undefined,
@@ -205,11 +219,11 @@ function digestProviderSettings(
 }
 
 /**
- * Returns short digests of a resource's secret inputs, because the SDK marks some inputs as secrets whatever they hold,
- * such as a Kubernetes Secret's data.
+ * Returns a short digest of each secret input of a resource. Secret inputs must be compared too, because Pulumi's SDK
+ * marks some inputs as secret whatever they contain, such as a Kubernetes Secret's data.
  *
- * The stack file's secrets are placeholders here. For an input that comes from a generated key, only the field names
- * count, because its values differ in each run.
+ * The digests can't reveal the stack file's secrets, which are placeholders in an offline run. For an input that comes
+ * from a `random` or `tls` resource, string values are ignored, because they differ in each run.
  */
 function digestSecretInputs(resource: UntypedStateResource | undefined): ResourceLifecycle["secretInputs"] {
   const { inputs = {}, propertyDependencies = {} } = resource ?? {};

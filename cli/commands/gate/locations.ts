@@ -51,8 +51,8 @@ function readKeyLines(path: string): ReadonlyMap<string, number> {
 }
 
 /**
- * Returns the line of the first stack file key that the advice names. If the file doesn't set that key, returns the
- * line of the section that it belongs in.
+ * Returns the line number of the first stack file key that a finding's `advice` mentions. If the file doesn't set that
+ * key, returns the line of the section that the key belongs in.
  */
 function findKeyLine(keys: ReadonlyMap<string, number>, advice: string): number | undefined {
   const named = advice.match(/(?<=palisade:)[\w.]+|\b\w+(?:\.\w+)+/g) ?? [];

@@ -1,7 +1,7 @@
 /**
  * Stores Talos machine configurations in the gate's report as the path of each field with a digest of its value, so
- * that a later run can name the fields that differ. The report has no values, so it can't contain a secret that
- * redaction would miss, such as a password in a URL.
+ * that a later run can name the fields that differ. The values themselves are not stored, because they could contain a
+ * secret that redaction misses, such as a password in a URL.
  */
 import { parseAllDocuments } from "yaml";
 import { isObject } from "../../../config/read/schema-walk";
@@ -20,8 +20,9 @@ export interface MachineConfigDifference {
   readonly added: readonly string[];
   readonly removed: readonly string[];
   /**
-   * The field paths that differ, each with the configurations in which it does. A new or removed document is a single
-   * entry, such as "new NetworkRuleConfig etcd" or "gone NetworkRuleConfig etcd".
+   * The paths of the fields that differ, each with the names of the machine configurations in which it differs. A YAML
+   * document that is added or removed as a whole is a single entry, such as "new NetworkRuleConfig etcd" or "gone
+   * NetworkRuleConfig etcd".
    */
   readonly fields: readonly { readonly path: string; readonly nodes: readonly string[] }[];
 }

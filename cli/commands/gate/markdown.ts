@@ -10,9 +10,15 @@ import { splitFlowText } from "./flow-text";
 import type { GateReport } from "./report";
 import { describeFindings, type SummarySection, summarizeGateReport } from "./summary";
 
-/** The most lines that the summary shows of a section. The collapsed details continue it. */
+/**
+ * The maximum number of lines that a section has in the visible part of the pull request comment. Further lines go into
+ * the collapsed details.
+ */
 const MAX_SUMMARY_LINES = 10;
-/** The most lines that the collapsed details show of a section. Further lines are only counted. */
+/**
+ * The maximum number of lines that a section has in the collapsed details of the pull request comment. Further lines
+ * are only counted.
+ */
 const MAX_DETAIL_LINES = 40;
 
 const MARKDOWN_FORMATTER: TextFormatter = { code, text };
@@ -78,7 +84,8 @@ function listDetails(report: GateReport, difference: BaselineDifference): readon
 }
 
 /**
- * Lists the new and removed flows. If only a flow's outside addresses changed, one line shows the new and the old ones.
+ * Lists the network flows that a change adds and removes. If a flow changed only in its addresses outside the VPC, one
+ * line shows both the new and the old addresses.
  */
 function describeFlowChanges({ added, removed }: NonNullable<BaselineDifference["flows"]>): readonly string[] {
   const former = groupByKey(removed, (flow) => splitFlowText(flow).way);

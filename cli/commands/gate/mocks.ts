@@ -1,6 +1,6 @@
 /**
- * Records digests of a program and its mocks, so that the gate can tell whether a change may involve the values that
- * the program reads from outside its stack.
+ * Computes digests of a Pulumi program and of its mocks, which replace the values that it reads from outside its stack
+ * during an offline preview. The gate compares the digests to tell whether a change may involve those values.
  */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ import { computeShortDigest } from "./resource-changes";
 export const mockDigestsSchema = z.object({
   /** A digest of the program's source files, and of the stack file's keys that are not Palisade's. */
   program: z.string(),
-  /** Short digests of the mocks, by the name of the read that they answer. */
+  /** Short digests of the mocks, by the name of the outside read that they replace in an offline preview. */
   mocks: z.record(z.string(), z.string()),
 });
 export type MockDigests = z.infer<typeof mockDigestsSchema>;

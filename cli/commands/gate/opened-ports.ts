@@ -9,9 +9,12 @@ import { type ParsedFlow, parseFlow } from "./flow-text";
 
 /** The baseline's flows, prepared for checking whether they cover an added flow. */
 interface BaselineFlows {
-  /** The address ranges into which the CIDR blocks of the added and the baseline's flows divide all addresses. */
+  /**
+   * Divides all IPv4 addresses into ranges, at the boundaries of the CIDR blocks in the added flows and the baseline's
+   * flows.
+   */
   readonly addresses: IpAddressPartition;
-  /** The names of the ends that are known to be inside the VPC. */
+  /** The names of the flows' sources and destinations that are known to be inside the VPC. */
   readonly insideNames: ReadonlySet<string>;
   /** The baseline's flows, by the key that `toRouteKey` returns. */
   readonly flowsByRoute: ReadonlyMap<string, readonly ParsedFlow[]>;
@@ -20,8 +23,9 @@ interface BaselineFlows {
 }
 
 /**
- * Returns the added flows that open something new, with those through the internet gateway first. An added flow may
- * have been possible before: it may only have lost ports or addresses, or its outside end may have a new name.
+ * Returns the added flows that allow traffic which the baseline didn't allow, with those through the internet gateway
+ * first. Not every added flow does: it may be an old flow with fewer ports or addresses, or with a new name for its
+ * outside end.
  */
 export function findNewlyOpenedFlows(added: readonly string[], before: readonly string[]): readonly string[] {
   const flows = added.map(parseFlow);
@@ -62,8 +66,9 @@ function wasPossibleBefore(flow: ParsedFlow, baseline: BaselineFlows): boolean {
 }
 
 /**
- * Checks whether the baseline has an address range in a narrower block, under another name than the outside end of
- * `old`. This matters because the internet's "0.0.0.0/0" leaves out every network that has its own name.
+ * Returns whether the baseline assigns the address `range` to a more specific outside network than the one in the flow
+ * `old`. In that case `old` doesn't cover the range, because the internet's "0.0.0.0/0" excludes every network that has
+ * its own name.
  */
 function belongedToOtherNetwork(old: ParsedFlow, range: IpEquivalenceClassIndex, baseline: BaselineFlows): boolean {
   const { addresses, insideNames, outsideFlows } = baseline;
@@ -94,7 +99,10 @@ function includesEveryAddress({ blocks }: ParsedFlow): boolean {
   );
 }
 
-/** Returns a key for a flow's ends, protocol and gateways. It leaves out the outside end's name, which can change. */
+/**
+ * Returns a key that identifies a flow by its source, destination, protocol and gateways. If one end is outside the
+ * VPC, its name is left out, because that name can change.
+ */
 function toRouteKey(flow: ParsedFlow, insideNames: ReadonlySet<string>): string {
   const outside = findOutsideEnd(flow, insideNames);
   return `${outside === "from" ? "" : flow.from} to ${outside === "to" ? "" : flow.to}: ${flow.route}`;

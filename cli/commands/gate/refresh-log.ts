@@ -17,9 +17,9 @@ const refreshStepSchema = z.object({
 const refreshEventSchema = z.object({ resOutputsEvent: z.object({ metadata: refreshStepSchema }) });
 
 /**
- * Returns the state with refreshed outputs for the resource types that are checked for additions, such as security
- * groups. Other resources keep their outputs, because the log masks secrets. Throws ExpectedError if the log lacks a
- * result.
+ * Returns the state with refreshed outputs for the resources that are checked for additions made outside Pulumi, such
+ * as security groups with extra rules. Other resources keep their outputs, because the event log masks secrets. Throws
+ * ExpectedError if the log has no result for a resource that is checked.
  */
 export function applyPulumiRefreshLogToState(
   { deployment }: PulumiStateForPolicies,

@@ -76,7 +76,10 @@ function isIgnored(side: GateReportResourceData, urn: string, path: string): boo
   return side.lifecycles?.[urn]?.ignored?.some((ignoredPath) => isPathWithin(path, ignoredPath)) === true;
 }
 
-/** Checks whether either report hides the value at `path`, or a value that contains it. */
+/**
+ * Returns whether the current report or the baseline has only a placeholder for the input at `path` or for one of its
+ * parents, because the value is a secret, an asset or unknown.
+ */
 function isHidden({ before, now }: BaselineResourceComparison, urn: string, path: string): boolean {
   const paths = path.split(".").map((_, index, parts) => parts.slice(0, index + 1).join("."));
   return [before, now].some((side) =>
@@ -85,8 +88,9 @@ function isHidden({ before, now }: BaselineResourceComparison, urn: string, path
 }
 
 /**
- * Returns the value that a report stores for an input path, null if it is unset, or undefined if that is not known. A
- * report without `release` stored fewer values, so a value that it lacks counts as unset only if the whole input is.
+ * Returns the value that a report stores for an input path: null if the input is unset, or undefined if that is not
+ * known. Old reports, which have no `release` field, stored fewer values. For them, a missing value counts as unset
+ * only if its top-level input is absent too.
  */
 function readStoredValue(
   { lifecycles, properties, release }: GateReportResourceData,
@@ -112,8 +116,8 @@ export function listChangedInputValues(comparison: BaselineResourceComparison, u
 }
 
 /**
- * Compares the input at `path` between the two reports. Returns `unknown` for a nested path that is inside a secret, or
- * for which one report has no digest.
+ * Compares the input at `path` between the current report and the baseline. Returns "unknown" if the top-level input
+ * has changed, and `path` is a nested path that is inside a secret or has no digest in one of the reports.
  */
 export function compareInputAtPath(
   comparison: BaselineResourceComparison,
@@ -137,8 +141,8 @@ const { unset: UNSET_DIGEST, on: TRUE_DIGEST } = digestEachInput({ unset: null, 
 const INPUTS_WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localSecondaryIndexes)$/;
 
 /**
- * Checks whether an input of an AWS resource that appears or disappears may be no change at all. An unset input may
- * have the provider's default, or keep the value that AWS has.
+ * Returns whether setting or unsetting an input of an AWS resource may leave the resource as it is. That is possible
+ * because an unset input gets the provider's default, or keeps the value that it has in AWS.
  */
 function mayBeDefault({ before, now }: BaselineResourceComparison, urn: string, path: string): boolean {
   if (!getResourceTypeFromUrn(urn).startsWith("aws:")) return false;
@@ -163,7 +167,10 @@ function usesProviderRegion({ now }: BaselineResourceComparison, urn: string): b
   );
 }
 
-/** The inputs that replace a Helm release whose rendered objects are compared one by one. */
+/**
+ * The inputs whose change replaces a Helm release. They apply when both reports have the release's rendered objects, so
+ * that other changes are found by comparing those objects.
+ */
 const RENDERED_RELEASE_REPLACING_INPUTS = { always: ["name", "namespace"], sometimes: [] };
 
 /**
@@ -189,8 +196,8 @@ export function predictReplacement(
   const isReplacing = (path: string): boolean | undefined =>
     isReplacedByInput(comparison, urn, path, always.includes(path), values.get(path));
   const compare = (path: string): string => compareInputAtPath(comparison, urn, path);
-  // The engine matches a wildcard or an index in `replaceOnChanges` against the changed paths. For such a path, the
-  // reports only show whether its top-level input changed.
+  // The paths in `replaceOnChanges` force a replacement. If a path has a wildcard or an index, the replacement is only
+  // possible, not certain, because the gate's reports show only whether its top-level input changed.
   const forced = (current?.replacedOn ?? []).flatMap((path) =>
     path === "*" ? listChangedInputs(comparison, urn) : [path],
   );
@@ -245,10 +252,11 @@ export function predictReplacement(
 }
 
 /**
- * Checks whether the input at `path` replaces the resource, and returns undefined if that is not known.
+ * Returns whether the input at `path` has changed in a way that replaces the resource, or undefined if that is not
+ * known.
  *
  * @param alwaysReplaces Whether every change of the input replaces a resource of this type.
- * @param change The input's old and new value, if the reports store them.
+ * @param change The input's old and new value, if the compared reports store them.
  */
 function isReplacedByInput(
   comparison: BaselineResourceComparison,
@@ -301,11 +309,12 @@ function mayBeReplacedWithSource(
 ): boolean {
   const current = comparison.now.lifecycles?.[urn];
   const replacement = earlier.get(source);
-  // Palisade's own resources are never a cause, because they keep their IDs except in changes that cannot be deployed.
+  // A source that is one of Palisade's own resources never causes a replacement, because it keeps its ID in every
+  // change that can be deployed.
   if (replacement === undefined || isFromStackFile(source)) return false;
-  // A Kubernetes object without data is replaced only with a source that is deleted before it is created again. Pulumi's
-  // engine then first deletes every resource that the source's outputs could replace. To find those, it treats each
-  // input that uses such an output as changed entirely.
+  // A Kubernetes object without data counts as replaced only if its source is deleted before it is created again. In
+  // that case, Pulumi's engine first deletes the resources that depend on the source. It selects them by assuming that
+  // each input which uses an output of the source changes entirely.
   if (getResourceTypeFromUrn(urn).startsWith("kubernetes:") && !resourceMayHoldData(urn, current))
     return replacement.isDeletedFirst === true;
   // A replaced subnet or parameter group doesn't count, because data stores refer to it by name, and a new name shows
@@ -316,7 +325,10 @@ function mayBeReplacedWithSource(
 }
 
 const WORKER_TEMPLATE_URN_PART = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";
-/** Matches the inputs of an Auto Scaling group that stack file keys set. Those keys declare their own effects. */
+/**
+ * Matches the inputs of an Auto Scaling group that stack file keys set. Changes of these inputs are ignored here,
+ * because the gate reports the effects of the changed keys instead.
+ */
 const GROUP_INPUTS_SET_BY_KEYS =
   /^(?:capacityRebalance|desiredCapacity|m(?:ax|in)Size|mixedInstancesPolicy|tags|targetGroupArns)$/;
 /** The inputs that can change without disrupting an EC2 instance. Any other input may stop or replace it. */
@@ -357,9 +369,9 @@ const NODE_DEPENDENCY_TYPES =
   /^(?:aws:(?:autoscaling\/|ec2\/|iam\/instanceProfile:|kms\/key:|lb\/loadBalancer:|secretsmanager\/secret:)|random:|tls:)/;
 
 /**
- * Checks that the change replaces no node. It also compares the resources that nodes refer to
- * (`NODE_DEPENDENCY_TYPES`), because the nodes' own inputs don't show when one of those is replaced: offline, its ID
- * stays the same, and generated keys are random and so cannot be compared.
+ * Returns whether the change is known to replace no node. Besides the nodes, it compares the resources that they depend
+ * on (`NODE_DEPENDENCY_TYPES`). A replaced dependency wouldn't show in a node's inputs, because offline its ID stays
+ * the same, and generated keys are random and cannot be compared.
  */
 export function areNodesUnchanged(comparison: BaselineResourceComparison): boolean {
   const { before, machines, now } = comparison;

@@ -13,8 +13,8 @@ export interface GateResult {
   /** The differences from the baseline. Undefined if the gate ran without a baseline. */
   readonly difference: BaselineDifference | undefined;
   /**
-   * Whether the gate passed. With a baseline, this means that no finding is new or worse, and that the change can be
-   * deployed.
+   * Whether the gate passed. With a baseline, this means that no finding that blocks the gate is new or worse, and that
+   * the change can be deployed.
    */
   readonly passed: boolean;
   readonly disposable: boolean;

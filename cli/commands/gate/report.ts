@@ -32,7 +32,10 @@ export interface GateReport extends ReportComparisonData, StackEvaluation {
   readonly findings: readonly ReportedFinding[];
   /** A digest of each resource's inputs, by URN. The values of secrets and certificates don't affect it. */
   readonly resources: Readonly<Record<string, string>>;
-  /** Short digests of each resource's individual inputs and options, which show a comparison which ones differ. */
+  /**
+   * Short digests of each resource's individual inputs and protecting options, so that a comparison with a baseline can
+   * name the ones that differ.
+   */
   readonly properties: InputDigestsByUrn;
 }
 
@@ -55,10 +58,16 @@ export interface ReportComparisonData {
   readonly secrets?: string;
   /** Digests of the stack file's `secretsprovider` and `encryptedkey`. */
   readonly encryption?: Readonly<Record<string, string>>;
-  /** The result of the program's type check. Missing if Pulumi checks no types. */
+  /**
+   * The result of the program's TypeScript type check. It is missing for an exported state, and if Pulumi would not
+   * type-check the program.
+   */
   readonly types?: TypeCheckResult;
   readonly mocked?: MockDigests;
-  /** The evaluated commit, such as "commit 1a2b3c4", if the project is in a Git repository. */
+  /**
+   * The evaluated Git commit, such as "commit 1a2b3c4". It is set only with `--format markdown` or `--reports`, and if
+   * the project is in a Git repository.
+   */
   readonly commit?: string;
 }
 
@@ -127,8 +136,8 @@ function parseSourcePosition({
 const PROTECTING_OPTIONS = ["protect", "retainOnDelete", "ignoreChanges"] as const;
 
 /**
- * Returns those of a resource's protecting options that are set, as "option NAME". Unset ones are left out, as in a
- * state.
+ * Returns the values of a resource's `protect`, `retainOnDelete` and `ignoreChanges` options, under keys such as
+ * "option protect". Options that are false or empty are left out, as they are in an exported Pulumi state.
  */
 function readProtectingOptions(resource: object): Readonly<Record<string, unknown>> {
   const options = resource as Readonly<Partial<Record<(typeof PROTECTING_OPTIONS)[number], unknown>>>;

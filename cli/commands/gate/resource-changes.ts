@@ -56,7 +56,10 @@ export function isOptionDigestKey(key: string): boolean {
   return key.startsWith(OPTION_KEY_PREFIX);
 }
 
-/** The digests that a report has of its resources, by URN: of all inputs together, and of each input. */
+/**
+ * The digests of resource inputs in a gate report, by URN. `resources` has one digest of all inputs of a resource, and
+ * `properties` has a digest of each input.
+ */
 export interface ResourceDigests {
   readonly resources: Readonly<Record<string, string>>;
   readonly properties?: InputDigestsByUrn | undefined;

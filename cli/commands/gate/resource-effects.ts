@@ -1,6 +1,6 @@
 /**
- * Finds what a change does to the resources that no stack file key describes: a team's own resources, and Palisade's if
- * the program or another Palisade release changes them.
+ * Works out the effects of a change by comparing resources, where no stack file key describes those effects. This
+ * covers a team's own resources, and Palisade's resources if the program or another Palisade release changes them.
  */
 
 import type { SettingChange } from "../../../config/schema/change-conditions";
@@ -74,8 +74,8 @@ function findEffectsOnResource(
   replacements: Map<string, ReplacementPrediction>,
 ): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
-  // Apart from data stores, stack file keys describe how Palisade's own resources change, so only their values and
-  // protections are compared.
+  // Palisade's own resources are checked only for changed values and lost protections, because the stack file keys
+  // describe their other changes. Data stores and removed resources are the exception, and get the full analysis below.
   if (isFromStackFile(urn) && !isDataStore(urn) && urn in now.resources)
     return describeValueAndProtectionChanges(comparison, urn);
   const effects = urn in now.resources ? [] : [...describeRemoval(comparison, urn)];
@@ -99,8 +99,8 @@ function findEffectsOnResource(
     const [first = createEffect(urn, "access", classifyChange(comparison, urn)), ...rest] = effects;
     return [{ ...first, causes: [grants], inputs: [] }, ...rest];
   }
-  // An ApplicationNamespace's access effect already says what its labels and network policies do, so they get no
-  // effect of their own.
+  // If an ApplicationNamespace's grants have changed, its effect already describes the changes of its Namespace and
+  // network policies. So their effects are dropped, as long as they are only about access or in-place updates.
   const owner = findOwningApplicationNamespace(urn, namespaces);
   const isExplained = owner !== undefined && compareGrants(comparison, owner) !== undefined;
   if (isExplained && effects.every(({ kind }) => kind === "access" || kind === "in-place")) return [];
@@ -150,8 +150,8 @@ function hasOption(side: GateReportResourceData, urn: string, option: string): b
 }
 
 /**
- * Checks whether a resource may hold data. Among Palisade's own resources, only the known data stores and namespaces
- * have data that it cannot create again.
+ * Returns whether a resource may hold data. Of Palisade's own resources, only the known data stores and Kubernetes
+ * namespaces count, because Palisade can recreate the contents of the others.
  */
 function holdsData(side: GateReportResourceData, urn: string): boolean {
   return isFromStackFile(urn)
@@ -231,7 +231,8 @@ function describeReplacement(
     !RETENTION_RESOURCE_TYPE_PATTERN.test(getResourceTypeFromUrn(urn));
   if (is === "none" || (!hasData && !getResourceTypeFromUrn(urn).includes("/"))) return [];
   if (is === "possible" && isInHelmRelease(urn) && getResourceTypeFromUrn(urn).endsWith(":Secret")) return [];
-  // A Helm release's ConfigMap is updated in place, because only Pulumi's provider replaces a ConfigMap for new data.
+  // A ConfigMap in a Helm release is never reported as replaced, because Helm updates it in place. Only Pulumi's
+  // Kubernetes provider replaces a ConfigMap when its data changes.
   if (isInHelmRelease(urn) && getResourceTypeFromUrn(urn).endsWith(":ConfigMap")) return [];
   if (is === "certain" && isInHelmRelease(urn)) {
     return [createWarning(urn, "Helm doesn't replace objects, so the upgrade may fail", inputs)];
@@ -248,7 +249,10 @@ function toReplacementVerb({ is }: ReplacementPrediction): string {
   return is === "certain" ? "replaced" : "may be replaced";
 }
 
-/** Returns the effect of a replacement apart from lost data: a rejection, a warning that `up` may fail, or a notice. */
+/**
+ * Returns the effects of replacing a resource, other than lost data: a rejection if the resource is protected, a
+ * warning that `up` may fail, or a plain notice.
+ */
 function describeDisruption(
   comparison: BaselineResourceComparison,
   urn: string,
@@ -308,8 +312,8 @@ function describeValueAndProtectionChanges(
   replacement?: ReplacementPrediction,
 ): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
-  // Palisade's certificates are exempt, because a rotation unprotects them and they can be issued again from their
-  // keys.
+  // Removing `protect` or `retainOnDelete` from Palisade's own certificates is not reported, because a key rotation
+  // unprotects them, and they can be issued again from their keys.
   const isRenewable = isFromStackFile(urn) && getResourceTypeFromUrn(urn).endsWith(":SelfSignedCert");
   const lostOptions = ["protect", "retainOnDelete"]
     .filter((option) => hasOption(before, urn, option) && !hasOption(now, urn, option) && !isRenewable)
@@ -351,8 +355,8 @@ function toEffectKind(type: string): ChangeEffect["kind"] {
 }
 
 /**
- * Returns the effect of whatever `found` doesn't yet cover of the change to a team's resource. The resource's type
- * decides which section of the pull request comment shows it.
+ * Returns the effects of a change to a team's resource that are not yet among the `found` effects. The resource's type
+ * decides which section of the pull request comment shows them.
  */
 function describeRemainingChange(
   comparison: BaselineResourceComparison,

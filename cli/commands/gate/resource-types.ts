@@ -20,8 +20,8 @@ export function toModuleAndTypeName(type: string): string {
 }
 
 /**
- * The inputs that put a data store at risk, by type. They can delete data in place, or they replace the store only for
- * values that the table's generator doesn't try.
+ * The inputs whose change may lose data, by type of data store. They either delete data in place, or replace the store
+ * only for some values, which the generated table replacing-inputs.txt misses.
  */
 const DATA_RISK_INPUTS_BY_TYPE: Readonly<Record<string, string>> = {
   "apps:StatefulSet": "spec.ordinals spec.persistentVolumeClaimRetentionPolicy spec.replicas",
@@ -94,8 +94,8 @@ export function findReplacingInputs(type: string): Readonly<Record<"always" | "s
 }
 
 /**
- * Matches the types that count as data stores only for a team. Palisade's own resources of these types hold nothing
- * that it cannot create again.
+ * Matches the types that count as data stores only if the team's own code creates the resource. Palisade's own
+ * resources of these types hold nothing that Palisade cannot create again.
  */
 const TEAM_ONLY_STORE_TYPES = /:(?:ec2\/instance:Instance|Parameter|Secret|StatefulSet|v1:Namespace)$/;
 
@@ -107,8 +107,8 @@ export function isDataStore(urn: string): boolean {
 }
 
 /**
- * The patterns of types whose removal gets no warning about data. The statement that no data is deleted doesn't depend
- * on this list.
+ * The patterns of resource types that hold no data, so that their removal gets no warning about data. A mistake in this
+ * list can't make the gate claim that "no data is deleted", because that claim doesn't depend on it.
  */
 const STATELESS_TYPE_PATTERNS = [
   /^(?:acm|a?lb|apigateway\w*|(?:app)?autoscaling|iam|lambda|pulumi|scheduler|sns|vpc|wafv2):/,

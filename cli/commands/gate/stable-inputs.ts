@@ -12,7 +12,10 @@ import { maskCertificatesAndPublicKeys } from "../../offline/key-placeholders";
 
 type Inputs = Readonly<Record<string, unknown>>;
 
-/** The path by which kubeconfigs name Palisade's start file. It depends on where npm installed the package. */
+/**
+ * The relative path of Palisade's cli/start.mjs, which kubeconfigs run as their credential plugin. It is normalized in
+ * inputs, because it depends on where npm installed Palisade.
+ */
 const START_FILE = relative(PROJECT_FOLDER, join(PALISADE_ROOT, "cli", "start.mjs")).replaceAll("\\", "/");
 /**
  * The folder of downloaded charts. Their contents aren't read, because they are named by their digest and may be
@@ -21,8 +24,8 @@ const START_FILE = relative(PROJECT_FOLDER, join(PALISADE_ROOT, "cli", "start.mj
 const DOWNLOADED_CHARTS_FOLDER = ".palisade/charts/";
 
 /**
- * Returns the inputs with sorted keys, placeholders for secrets and temporary keys, and content digests for the paths
- * of assets.
+ * Returns a resource's inputs in a form that is the same in every run: object keys are sorted, secrets, certificates
+ * and public keys are replaced by placeholders, and assets by a digest of their content.
  */
 export function normalizeInputsForDigest(inputs: Inputs): Inputs {
   return Object.fromEntries(

@@ -72,8 +72,8 @@ export function summarizeGateReport(
     for (const cause of effects.flatMap(({ causes }) => causes)) shown.add(cause);
     return lines;
   };
-  // The sections on nodes, ports, cost and other changes are left out until the change can be deployed, because they
-  // mean little before.
+  // If the change cannot be deployed, the sections on nodes, ports, cost and other changes are left out, because they
+  // mean little until that is fixed.
   const isDeployable = impact.rejected.length === 0;
   const sections: readonly SummarySection[] = [
     { title: "Cannot be deployed", lines: describeRejections(impact, style) },
@@ -123,16 +123,20 @@ function listRemarks({ accepted, lowered, known, impact }: BaselineDifference): 
 }
 
 /**
- * Checks whether the change may open ports that the flows don't show. The flows cover neither pods nor the network
- * interfaces that a managed service creates. A label, a prefix list or another security group can open those, so
- * nothing is known about ports once a team's resource changes.
+ * Returns whether the change may open ports that the report's network flows don't show, because the flows cover neither
+ * pods nor the network interfaces of managed services. That is so if a Kubernetes network policy or Gateway changes. It
+ * is also so if any of a team's resources changes, because a label, a prefix list or another security group can open
+ * ports.
  */
 function mayOpenPorts({ resources: { added, changed, removed }, impact }: BaselineDifference): boolean {
   if (impact.resourceEffects.some(({ urn }) => !isFromStackFile(urn))) return true;
   return [...added, ...changed, ...removed].some((urn) => /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn));
 }
 
-/** Returns the sentence about what the change is known not to do, or "" if nothing can be ruled out. */
+/**
+ * Returns the summary's reassuring sentence, such as "No node is replaced and no data is deleted.", or "" if no risk
+ * can be ruled out.
+ */
 function describeAllClear(difference: BaselineDifference): string {
   const { effects, isComplete, keepsData, opened, unexplained, unknown, upgradeKeepsNodes } = difference.impact;
   const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
@@ -177,8 +181,8 @@ export function describeFindings(
 }
 
 /**
- * Describes what the change lets pass: new suppressions, accepted rejections, lowered policies and the findings that
- * those hide.
+ * Returns the summary lines on checks that the change weakens: new suppressions, rejections that
+ * `protection.acceptedChanges` accepts, lowered policies, and the findings that disabled policies no longer report.
  */
 function describeSuppressedAndLowered(
   { accepted, lowered, hidden, impact }: BaselineDifference,
@@ -202,8 +206,8 @@ function describeSuppressedAndLowered(
 }
 
 /**
- * Returns the advice to raise the requirements pin, if that would restore lowered policies. A missing or lowered pin is
- * their usual cause, and one line in the stack file undoes it.
+ * Returns the advice to raise `requirements.version` in the stack file, if that would enforce lowered policies again. A
+ * missing or lower version is the usual reason why a policy is lowered.
  */
 function advisePin(
   { rules, requirements }: GateReport,

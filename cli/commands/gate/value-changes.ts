@@ -29,8 +29,8 @@ function isLower({ before, after }: SettingChange): boolean {
 }
 
 /**
- * Describes how a changed retention period loses data, if it does. A log group without a period keeps its events
- * forever, while other types have a default, which may be anything.
+ * Returns the text for a change of a retention period that may expire data, or undefined if the change is harmless. An
+ * unset period means "forever" for a log group. For other types it means an unknown default, so data may expire.
  */
 function describeRetention(change: SettingChange, type: string): string | undefined {
   const { before, after } = change;
@@ -89,7 +89,8 @@ const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
     path: /^(?:allocatedStorage|size|storageCapacity|rootBlockDevice\.volumeSize|spec\.resources\.requests\.storage)$/,
     type: /^aws:(?:rds\/instance|ebs\/volume|fsx\/\w+FileSystem|ec2\/instance):|:PersistentVolumeClaim$/,
     kind: "rejected",
-    // With storage autoscaling (`maxAllocatedStorage`), the provider ignores a lower value.
+    // A smaller size is not rejected if RDS storage autoscaling (`maxAllocatedStorage`) is on, because the AWS provider
+    // then ignores it.
     describe: (change, _, now) =>
       isLower(change) && !now["maxAllocatedStorage"] ? "storage can only grow" : undefined,
     fix: "restore the value, or move the data to a new resource",
@@ -146,8 +147,9 @@ export function listEffectsOfInputChange(
 }
 
 /**
- * The conditions under which the AWS provider replaces a resource, by "type input". `npm run test:providers --
- * change-tables` plans each change in both directions with the real provider.
+ * The conditions under which a changed input makes the AWS provider replace a resource, by keys such as "ssm:Parameter
+ * tier". `npm run test:providers -- change-tables` verifies them by planning each change in both directions with the
+ * real provider.
  */
 export const REPLACEMENT_CONDITIONS: Readonly<
   Record<string, (change: SettingChange, now: InputValuesByPath) => boolean | undefined>

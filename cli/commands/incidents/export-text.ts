@@ -1,6 +1,6 @@
 /**
- * Renders an exported namespace as YAML and as a summary. Text from the old cluster must not be able to add a line to
- * the output or to hide a line.
+ * Renders a namespace that was exported from an etcd snapshot, as YAML and as a summary. The output must not let text
+ * from the snapshot's cluster forge or hide a line.
  */
 import { Document, Scalar, visit } from "yaml";
 import { escapeControlCharacters } from "../../../config/read/visible-text";
@@ -13,8 +13,8 @@ import { formatCliCommand } from "../../../policy/spelling";
 /** How many omitted objects the summary names for each reason. The YAML file names all of them. */
 const MAX_NAMES_IN_SUMMARY = 8;
 /**
- * Matches strings that must be quoted, because kubectl reads more forms of numbers than YAML defines, such as 0O1, and
- * drops the spaces of a blank block.
+ * Matches strings that must be quoted so that kubectl reads them unchanged. kubectl accepts more forms of numbers than
+ * YAML defines, such as 0O1, and drops the spaces of a block scalar that has only white space.
  */
 const AMBIGUOUS_STRING = /^(?:[-+._]*\d|\s|<<$)/;
 
@@ -28,7 +28,10 @@ export function renderNamespaceYaml(result: NamespaceExport): string {
   return [renderComments(head), ...result.objects.map(renderObject)].join("---\n");
 }
 
-/** Returns the paragraphs that summarize an exported namespace. Those below a heading begin with two spaces. */
+/**
+ * Returns the paragraphs that summarize an exported namespace. Paragraphs that belong to a heading are indented by two
+ * spaces.
+ */
 export function summarizeNamespaceExport(result: NamespaceExport): readonly string[] {
   const { namespace, objects } = result;
   const kinds = [...groupByKey(objects, ({ manifest }) => manifest.kind)].map(([kind, all]) => `${all.length} ${kind}`);

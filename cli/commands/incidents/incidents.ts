@@ -1,6 +1,6 @@
 /**
- * The `isolate` and `revoke` commands run their procedures from operations/incidents, with the stack file, local files
- * and the terminal.
+ * Implements the `isolate` and `revoke` commands. The procedures are in operations/incidents, and this file connects
+ * them to the stack file, local files and the terminal.
  */
 
 import { join } from "node:path";

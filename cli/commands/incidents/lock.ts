@@ -8,12 +8,16 @@ import type { IncidentProcedure, ProcedureStep } from "../../../operations/incid
 import { ExpectedError } from "../../lib/exit";
 import { S3StateBackend } from "../bootstrap/backend";
 
-/** How long to wait for the lock's status. An incident must not wait for a state bucket that may be lost. */
+/**
+ * How long to wait for S3 to report whether Pulumi has locked the stack. The time is short, because incident response
+ * must not be held up by a state bucket that may be lost.
+ */
 const LOCK_TIMEOUT_MILLISECONDS = 3_000;
 
 /**
- * Returns the procedure with a warning added if Pulumi has locked the stack. An exclusive procedure throws instead, and
- * checks the lock again before each step.
+ * Returns the incident procedure with checks of Pulumi's stack lock added. A locked stack normally only adds a warning.
+ * If the procedure `isExclusive`, a lock throws instead, both now and before each step. If the lock can't be read at
+ * the start, an exclusive procedure only gets a warning.
  */
 export async function addPulumiLockChecks(
   config: StackConfig,

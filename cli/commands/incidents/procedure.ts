@@ -65,7 +65,10 @@ export async function confirmAndRunProcedure(
   return await runSteps(procedure, await IncidentRecord.begin(config, command, procedure));
 }
 
-/** Returns a log that prints indented lines to the terminal. It skips "begins" entries and consecutive repeats. */
+/**
+ * Returns a logger that prints indented lines to the terminal. It skips entries that only say that a step "begins", and
+ * lines that repeat the previous one.
+ */
 export function createDeduplicatingLog(): OperationLogger {
   let last = "";
   return (entry) => {
@@ -140,7 +143,8 @@ export class IncidentRecord {
 
   async add(step: string, problems: readonly string[]): Promise<void> {
     this.#finishedSteps.push({ step, ended: new Date().toISOString(), problems });
-    // After a failed write, the next attempt is at the end, because an unresponsive bucket must not delay every step.
+    // Once a write has failed, the record isn't written again until the procedure ends, because an unresponsive bucket
+    // must not delay every step.
     if (this.#failure === undefined) await this.#write();
   }
 

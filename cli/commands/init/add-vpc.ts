@@ -1,6 +1,6 @@
 /**
- * Runs `init --vpc` for an environment that already has a stack file, such as the file from which `vpc-request` printed
- * its request.
+ * Runs `init --vpc` for an environment that already has a stack file. For example, the user may have created the file
+ * earlier in order to request a VPC with the `vpc-request` command.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -27,8 +27,8 @@ export async function addVpcToStackFile(options: InitOptions, folder: string): P
   const name = `Pulumi.${environment}.yaml`;
   const stackFile = readStackFile(folder, environment);
   const { id, region } = readRawStackFileSection(stackFile, "account");
-  // A stack file without an account ID or region is invalid, so validating it throws an error with the file's own
-  // problems.
+  // If the account ID or the region is missing, the stack file is validated only in order to throw the error that lists
+  // its problems.
   const account =
     typeof id === "string" && typeof region === "string"
       ? { id, region }

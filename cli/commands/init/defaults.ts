@@ -1,11 +1,14 @@
 /**
- * The default values that `init` writes into a stack file before they are looked up in the account, each with its
- * source.
+ * The default values that `init` writes into a new stack file until the real values have been looked up in the AWS
+ * account. The comments name their sources.
  */
 import { AMAZON_LINUX_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
 import { getArnPartition } from "../../../config/schema/regions";
 
-/** The name of the bastion's default AMI: Amazon Linux 2023 of 14 September 2026, as public projects pin it. */
+/**
+ * The name of the bastion's default AMI: Amazon Linux 2023 of 14 September 2026. The name is taken from public projects
+ * that pin this AMI.
+ */
 export const DEFAULT_BASTION_AMI_NAME = "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64";
 /**
  * The name pattern of the Amazon Linux 2023 AMIs for the bastion. It excludes the minimal images, which lack the SSM
@@ -51,8 +54,8 @@ export function chooseInstanceType(use: keyof typeof INSTANCE_TYPE_CANDIDATES, r
 }
 
 /**
- * Returns a backup region that every account has enabled, in the same part of the world as `home` if there is one. The
- * result differs from `avoided`, except in GovCloud, which has only two regions.
+ * Returns a backup region other than `home` that is enabled in every AWS account, in the same part of the world if
+ * there is one. It also differs from `avoided`, except in GovCloud, which has only two regions.
  */
 export function chooseBackupRegion(home: string, avoided?: string): string {
   if (getArnPartition(home) !== "aws") return home === "us-gov-west-1" ? "us-gov-east-1" : "us-gov-west-1";

@@ -38,8 +38,8 @@ import { findUnverifiedValues, replaceUnverifiedValues } from "./unverified-valu
 import { describeWorkflowSetup, renderMissingWorkflows } from "./workflows";
 
 /**
- * Runs the `init` command in the user's `folder`, and returns its exit code. It throws `ExpectedError` or `ConfigError`
- * before it writes anything.
+ * Runs the `init` command in the user's `folder`, and returns its exit code. If it throws `ExpectedError` or
+ * `ConfigError`, it has left no file behind.
  */
 export async function runInitCommand(options: InitOptions, folder: string): Promise<number> {
   const { environment } = options;
@@ -223,8 +223,8 @@ function buildNewProjectFiles(folder: string): FileContentsByPath {
       ? {}
       : { "package.json": renderPackageJson(findInstallSource(folder)) }),
     ...(existsSync(join(folder, ".gitignore")) ? {} : { ".gitignore": ignored }),
-    // .npmrc is also left out in an npm workspace, where npm ignores it. There, and if the team has its own .npmrc,
-    // `preview` asks for the setting.
+    // No .npmrc is created if the team has its own, or if the folder is in an npm workspace, where npm ignores the
+    // file. In both cases, `preview` later asks the user to add the npm setting that Palisade needs.
     ...(existsSync(join(folder, ".npmrc")) || dirname(locateNpmrc(folder)) !== folder ? {} : { ".npmrc": npmrc }),
     ...files,
     ...renderMissingWorkflows(folder),

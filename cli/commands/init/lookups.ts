@@ -128,8 +128,8 @@ async function chooseZonesAndInstanceTypes(
 }
 
 /**
- * Returns the instance types that may replace one of `init`'s default types. Any other type was chosen by the user and
- * has no alternatives, because a smaller type must not replace it.
+ * Returns the instance types to try if `type` is not offered in enough zones. Only `init`'s default types have
+ * alternatives. Any other type was chosen by the user, and must not be replaced by a smaller one.
  */
 function listAlternatives(type: string): readonly string[] {
   const { production, trial, bastion } = INSTANCE_TYPE_CANDIDATES;
@@ -137,9 +137,9 @@ function listAlternatives(type: string): readonly string[] {
 }
 
 /**
- * Returns the search for the bastion's AMI and, for the default owner, a fallback search by the alias "amazon". The
- * fallback is needed because another account publishes Amazon Linux in each opt-in region. It comes second because the
- * alias also includes verified partners.
+ * Returns the AMI searches for the bastion, in the order in which to try them. If the owner is still `init`'s default,
+ * a second search uses the owner alias "amazon", because each opt-in region has its own account that publishes Amazon
+ * Linux. The alias is only the fallback, because it also matches verified partners.
  */
 function listBastionSearches(
   image: AmiSelector,

@@ -13,14 +13,17 @@ import {
 
 const HOIST_SETTING = "publicHoistPattern";
 /**
- * The dependencies whose install scripts Palisade doesn't need. pnpm 12 fails until each script is allowed or denied.
+ * The dependencies whose install scripts Palisade doesn't need. `init` denies these scripts in pnpm's settings, because
+ * pnpm 12 fails until each script is allowed or denied.
  */
 const PACKAGES_WITH_SCRIPTS = ["@pulumi/kubernetes", "esbuild", "protobufjs"];
 
 /**
- * Adds `publicHoistPattern` to pnpm's settings, and returns a note for the user, or undefined if the project doesn't
- * need the setting. If the settings can't be edited, the note only says what to write. That includes a workspace's
- * settings, which are outside the folder and affect other projects.
+ * Adds `publicHoistPattern` to the project's pnpm settings, and returns a note for the user. Returns undefined if the
+ * project doesn't need the setting.
+ *
+ * If the settings can't be edited, the note tells the user what to add. The settings of an enclosing workspace are
+ * never edited, because they are outside the folder and affect other projects.
  */
 export function configurePnpmHoisting(folder: string): string | undefined {
   const pnpm = findPnpmInstallWithoutPulumiSdk(folder);

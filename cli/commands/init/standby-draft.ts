@@ -22,8 +22,9 @@ export interface StandbyEnvironmentOptions {
 }
 
 /**
- * The editable settings of a standby, and the notes and questions that arise while they are derived. Methods take keys
- * as the configuration reference writes them, such as `workers[0].image`. A key without a namespace is in Palisade's.
+ * The editable settings of a standby, with the notes and questions for the user that arise while they are derived from
+ * the primary's. The methods take stack file keys such as `workers[0].image`. A key without a config namespace is in
+ * `palisade:`.
  */
 export class StandbySettingsDraft {
   readonly primary: StackConfig;
@@ -33,7 +34,7 @@ export class StandbySettingsDraft {
   readonly marks: string[] = [];
   /** Notes for the user about what differs from the primary, and what to do about it. */
   readonly notes: string[] = [];
-  /** The lines of an error that asks for values which only the user knows. */
+  /** The requests for values that only the user knows. If there are any, `init` fails with an error that lists them. */
   readonly questions: string[] = [];
 
   constructor(primary: StackConfig, settings: StackFileSettings, target: StandbyEnvironmentOptions) {
@@ -105,7 +106,10 @@ export class StandbySettingsDraft {
     );
   }
 
-  /** Adds a question for the key unless `--set` gives it. `init` rejects a draft that has questions. */
+  /**
+   * Records that the user must give a value for `key`, unless a `--set` option already does. `init` then fails, and
+   * asks for the value with `reason` and `example`.
+   */
   require(key: string, reason: string, example: string): void {
     if (!this.isGiven(key)) this.questions.push(`${key}: ${reason}; add --set ${key}=${example}`);
   }

@@ -29,7 +29,8 @@ export function deriveStandbyNodeAmis(draft: StandbySettingsDraft): void {
     if (!("id" in image)) {
       draft.rewrite(key, (text) => replaceWholeWord(text, primary.account.region, target.region));
     } else if (isOwn || !mayBeOfficial(draft, use)) {
-      // No AMI has this placeholder name, so `bootstrap` fails until the `ami` command has replaced it.
+      // A custom AMI must be built again for the standby. Until then the stack file gets a name that no AMI has, so
+      // that `bootstrap` fails unless the user has run the `ami` command.
       draft.set(key, { owner: target.account, name: `${name}-${target.environment}-${use.pool ?? "nodes"}` });
       draft.notes.push(`${use.key} is a custom AMI. Before bootstrap, run ${formatAmiCommand(draft, use)}`);
     } else {
@@ -43,8 +44,9 @@ export function deriveStandbyNodeAmis(draft: StandbySettingsDraft): void {
 }
 
 /**
- * Returns whether an AMI that the primary names by ID may be the official Talos AMI. The ID doesn't show that, and the
- * AMI's region may be down, so this checks whether the stack file has settings that need a custom AMI.
+ * Returns whether an AMI that the primary names by ID may be the official Talos AMI. It guesses from whether the
+ * primary's settings need a custom AMI, because the ID doesn't tell, and the AMI can't be looked up while its region is
+ * down.
  */
 function mayBeOfficial({ primary, target }: StandbySettingsDraft, { pool, architecture }: ConfiguredAmi): boolean {
   if (getArnPartition(target.region) !== "aws" || primary.encryption.diskKey === "tpm") return false;
@@ -113,8 +115,8 @@ export function deriveStandbyRegistries(draft: StandbySettingsDraft): void {
     });
   for (const key of Object.keys(draft.settings)) draft.rewrite(key, move);
   const { images } = primary.applications;
-  // An isolated standby doesn't keep the primary's registry as a source, because it has no route to another region's
-  // ECR.
+  // The allowed image sources list both the primary's registry and the standby's. In `isolated` network mode they list
+  // only the standby's, because it has no route to ECR in another region.
   if (images.length > 0 && primary.network.mode !== "isolated") {
     draft.set("applications.images", [...new Set([...images, ...images.map(move)])]);
   }

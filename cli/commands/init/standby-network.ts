@@ -1,6 +1,6 @@
 /**
- * Derives the network settings of a standby. A setting of the primary that the standby can't use is removed if that
- * only closes a network path. Otherwise the user has to give a new value.
+ * Derives the network settings of a standby from its primary's. A setting that the standby can't use is removed if its
+ * removal only closes a network path. For any other unusable setting, the user must give a new value.
  */
 import { isBehindTransitGateway, listSiemAndRegistryMirrorCidrs } from "../../../config/rules/collector-and-mirrors";
 import { hasTransitGatewayDestination } from "../../../config/rules/egress";
@@ -50,8 +50,9 @@ function deriveVpc(draft: StandbySettingsDraft, hasVpc: boolean): void {
       "access.podRoleVpcArns is left out, so the standby's tokens work from anywhere. Set it once the standby's VPC exists.",
     );
   }
-  // The standby needs its own `dnsZone`, because two clusters must not share the name api.<dnsZone>. If the primary's
-  // zone doesn't contain its environment's name, the standby uses the default, which contains the standby's name.
+  // The standby needs its own `dnsZone`, because two clusters must not share the name api.<dnsZone>. So the primary's
+  // name in the zone is replaced by the standby's. If the zone doesn't contain that name, the key is removed, because
+  // the default zone contains the standby's name.
   const renamed = replaceWholeWord(dnsZone, primary.environment, target.environment);
   draft.set("network.dnsZone", renamed === dnsZone ? undefined : renamed);
   if (hasVpc) {
@@ -99,7 +100,8 @@ function deriveTransitGateway(draft: StandbySettingsDraft): void {
 
 function deriveGateways(draft: StandbySettingsDraft): void {
   const { applications } = draft.primary;
-  // The prefix list can't simply be removed, because without its allowlist the gateway would be open to everybody.
+  // A standby in another region or account can't use the primary's prefix list, so the user must name another. The list
+  // can't simply be removed, because the gateway would then be open to everybody.
   if (draft.isElsewhere && applications.allowList?.prefixListId !== undefined) {
     if (draft.isGiven("applications.allowList")) draft.remove("applications.allowList");
     else
@@ -116,8 +118,8 @@ function deriveGateways(draft: StandbySettingsDraft): void {
 }
 
 /**
- * Removes the primary's peering connections, because each belongs to one VPC, and the standby's VPC doesn't exist yet.
- * This step must run last, because removing a destination changes the indexes of the others.
+ * Removes the primary's peering connections from the standby's settings, because each belongs to the primary's VPC.
+ * This step must run last, because removing an entry of `network.destinations` changes the indexes of the others.
  */
 function derivePeering(draft: StandbySettingsDraft, hasVpc: boolean): void {
   const all = draft.primary.network.destinations ?? [];

@@ -57,8 +57,8 @@ export function deriveStandbySettings(draft: StandbySettingsDraft): readonly str
 }
 
 /**
- * Removes the encrypted values from the settings. Returns a command that sets each of them again, except for the
- * cluster's own secrets.
+ * Removes the encrypted values from the standby's settings. Returns the `pulumi config set` commands with which the
+ * user sets them again, except for secrets that are specific to the primary's cluster.
  */
 function removeSecrets({ settings, target }: StandbySettingsDraft): readonly string[] {
   const commands: string[] = [];
@@ -88,8 +88,9 @@ function deriveAccount(draft: StandbySettingsDraft): void {
   const newPrefix = getPhysicalName(target, "");
   const move = (text: string): string =>
     replaceWholeWord(replaceWholeWord(text, primary.account.region, target.region), primary.account.id, target.account);
-  // Deploy roles that aren't named after the primary are left out. `bootstrap` writes a deploy role's policies for one
-  // environment, so two environments can't share the role.
+  // The standby gets renamed copies of the deploy roles that are named after the primary. In the same account, other
+  // deploy roles are left out: two environments can't share a role, because `bootstrap` writes a role's policies for
+  // one environment.
   const roles = primary.account.deployRoleArns ?? [];
   const shared = roles.filter((arn) => !arn.includes(oldPrefix));
   if (shared.length > 0 && !draft.isInOtherAccount && !draft.isGiven("account.deployRoleArns")) {

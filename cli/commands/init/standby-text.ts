@@ -69,8 +69,8 @@ export class StandbyStackFileEditor {
     }
     const node = nodes.pop();
     if (!isNode(node)) return;
-    // The parents are written in block style, because a mark is a comment after the value, so the value needs its own
-    // line.
+    // The maps and lists around the value are switched to YAML's block style, because the `# unverified` comment
+    // follows the value, which therefore needs its own line.
     for (const parent of nodes) if (isMap(parent) || isSeq(parent)) parent.flow = false;
     if (isSeq(node)) node.flow = true;
     node.comment = UNVERIFIED_VALUE_YAML_COMMENT.slice(1);
@@ -103,8 +103,8 @@ export class StandbyStackFileEditor {
       if (isSameJsonValue(old, value)) continue;
       const pair = this.#findPair(map, name);
       if (value === undefined) {
-        // The comment above a removed first key is removed separately, because the YAML library attaches that comment
-        // to the map.
+        // If the removed key is the map's first, the comment above it must be cleared on the map, because the YAML
+        // library attaches that comment to the map and not to the key.
         if (pair === map.items[0]) map.commentBefore = null;
         map.items = map.items.filter((item) => item !== pair);
       } else if (pair === undefined) map.add(this.#document.createPair(name, this.#createNode(value)));

@@ -52,8 +52,8 @@ export interface InitStandbyOptions extends InitOptions {
 }
 
 /**
- * Runs `init --standby-of` in the project's `folder`, and returns the exit code. It throws `ExpectedError` or
- * `ConfigError` before it writes anything.
+ * Runs `init --standby-of` in the project's `folder`, and returns the exit code. If it throws `ExpectedError` or
+ * `ConfigError`, it has left no file behind.
  */
 export async function runInitStandbyCommand(options: InitStandbyOptions, folder: string): Promise<number> {
   const { environment, standbyOf } = options;
@@ -228,8 +228,8 @@ function readPalisadeSettings({ values, secretKeys }: StackFile): StackFileSetti
 }
 
 /**
- * Throws `ExpectedError` if values inherited from Pulumi.yaml keep the standby's settings from being as `wanted`. A
- * stack file can override a value of Pulumi.yaml, but can't remove it.
+ * Throws `ExpectedError` if the standby's stack file doesn't yield the `wanted` settings because it inherits values
+ * from Pulumi.yaml. That can happen because a stack file can override an inherited value, but can't remove it.
  */
 function rejectInherited(stackFile: StackFile, wanted: StackFileSettings): void {
   const sections = Object.entries(readPalisadeSettings(stackFile)).filter(

@@ -1,6 +1,6 @@
 /**
- * Finds and removes marks: the `# unverified` comments after the values of a stack file that haven't been looked up in
- * AWS. Edits leave every other byte of the file unchanged.
+ * Finds the stack file values that are marked with the comment `# unverified`, because they haven't been looked up in
+ * AWS yet, and replaces them with verified values. The edits leave every other byte of the file unchanged.
  */
 import { isMap, isNode, isSeq, parseDocument } from "yaml";
 

@@ -55,8 +55,9 @@ export interface StackFileDraft {
 }
 
 /**
- * Looks up the VPC, and returns the stack file's text with the VPC's ID, subnets and ranges, plus notes for the user.
- * Throws `ExpectedError` or `ConfigError` with all the problems that can be found at once.
+ * Looks up the VPC, and returns the stack file's text with the VPC's ID, subnets and CIDR blocks, plus notes for the
+ * user. Throws `ExpectedError` or `ConfigError` if the VPC can't be used, and lists as many problems as possible in one
+ * error.
  */
 export async function addExistingVpcSettings(
   draft: StackFileDraft,
@@ -165,8 +166,8 @@ function readTiers(subnets: unknown): SubnetIdsByTier {
 }
 
 /**
- * Returns the network settings that can be compared with the VPC even though the stack file is invalid. Pod and service
- * ranges that aren't CIDR blocks are left out.
+ * Returns the network settings of a stack file that has failed validation, so that they can still be compared with the
+ * VPC. Pod and service ranges that aren't CIDR blocks are left out.
  */
 function readSettings(
   account: StackFileDraft["account"],
@@ -177,8 +178,8 @@ function readSettings(
 }
 
 /**
- * Returns the VPC's CIDR block that contains most of the subnets. The stack file's validation reports subnets outside
- * it.
+ * Returns the VPC's CIDR block that contains the most subnets. Subnets outside that block are not rejected here,
+ * because the stack file's validation reports them later.
  */
 function chooseVpcCidrBlock(blocks: readonly string[], subnets: readonly ExistingSubnet[]): string | undefined {
   const count = (block: string): number => subnets.filter(({ cidr }) => cidrContains(block, cidr)).length;
@@ -192,8 +193,9 @@ function listRoutedRanges(described: DescribedVpc, subnets: readonly ExistingSub
 }
 
 /**
- * Returns the stack file's text with zones that have subnets of every required tier, if `account.zones` is still marked
- * as unverified. If too few zones qualify, others are added, and the stack file's validation reports what they lack.
+ * Sets `account.zones` to zones that have a subnet of every required tier, and returns the stack file's new text. It
+ * does so only while that key is marked as unverified. If too few zones qualify, others fill the list, so that the
+ * later validation reports their missing subnets.
  */
 function chooseZones({ text, project }: StackFileDraft, subnets: readonly ExistingSubnet[]): string {
   const marked = findUnverifiedValues(text).find(({ key }) => key === "account.zones")?.value;

@@ -1,6 +1,7 @@
 /**
- * The `policy` command makes sure that the Pulumi engine can load the policy pack. In a checkout of Palisade it
- * compiles the pack, while the installed package has a compiled one.
+ * The `policy` command makes sure that the Pulumi engine can load the policy pack. In a Git checkout of Palisade, it
+ * compiles the pack. With the installed npm package, which is already compiled, it validates the project's `policy`
+ * folder.
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -26,8 +27,9 @@ interface PackOptions {
 }
 
 /**
- * Compiles the policy pack in a checkout of Palisade, or else validates the project's pack, and returns the exit code.
- * Throws ExpectedError if a file of the pack is missing, or if its suppressions or enforcement levels are invalid.
+ * Compiles the policy pack in a Git checkout of Palisade, or else validates the project's pack, and returns the exit
+ * code. The validation throws ExpectedError if a file of the pack is missing, or if its suppressions or enforcement
+ * levels are invalid.
  */
 export function preparePolicyPack({ silent = false, allowsExpired = false }: PackOptions = {}): number {
   if (existsSync(PACK_TSCONFIG)) return compilePolicyPack({ silent });
@@ -73,8 +75,8 @@ function digestPackSources(): string {
 }
 
 /**
- * Compiles the pack into a new folder and then swaps that for the old one, because a Pulumi engine may be loading the
- * old one.
+ * Compiles the pack into a new folder, which then replaces the old folder. The pack isn't compiled in place, because a
+ * Pulumi engine may be loading it.
  */
 function compile(sources: string): void {
   const workFolder = join(PALISADE_ROOT, ".palisade", `policy-${process.pid}`);

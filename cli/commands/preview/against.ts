@@ -121,7 +121,8 @@ async function installEarlierPackages(folder: string, earlierFolder: string, ref
 }
 
 /**
- * Returns the start file of the Palisade CLI in the earlier checkout, or that of the running CLI if it has none.
+ * Returns the path of start.mjs of the Palisade CLI in the earlier commit's checkout. If that checkout has no CLI,
+ * returns the start.mjs of the running CLI.
  *
  * @param locate Maps a path of the working tree to the same path in the earlier checkout.
  */
@@ -160,8 +161,8 @@ function runChildProcess(
     child.once("error", ({ message }) => resolve({ code: null, errors: message }));
     child.once("close", (code) => resolve({ code, errors }));
   });
-  // On a signal, wait for the child to end, because the temporary folder can be removed only when it has stopped
-  // writing.
+  // On a signal, stop the child process and wait for it to end, because the temporary checkout can be removed only
+  // after the child has stopped writing to it.
   const forget = cleanUpOnSignal(async () => {
     child.kill();
     await ended;

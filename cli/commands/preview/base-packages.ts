@@ -15,8 +15,9 @@ export function findChangedLockfile(folder: string, earlier: string): string | u
 }
 
 /**
- * Links the packages in the folder `installed` into the earlier checkout `tree`. A package that is a folder of the
- * repository `top`, as in a workspace, is linked to its earlier version in `tree`.
+ * Creates symbolic links in `tree`, the checkout of an earlier commit, to the packages in the node_modules folder
+ * `installed`. A package whose source is in the repository at `top`, such as a workspace package, is linked to its
+ * earlier version in `tree` instead.
  */
 export function linkPackagesIntoBaseCheckout(installed: string, top: string, tree: string): void {
   const target = join(tree, relative(top, installed));

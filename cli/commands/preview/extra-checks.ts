@@ -1,6 +1,6 @@
 /**
- * Completes the result of the policies with what only the stack file and the program's source show. Both the preview
- * and the gate use it.
+ * Adds warnings and type errors to a policy evaluation. The policies can't find these problems, because only the stack
+ * file and the program's source code show them. Both the `preview` and `gate` commands use this file.
  */
 import { addDeploymentWarnings } from "../../evaluate/deployment-warnings";
 import type { StackEvaluation } from "../../evaluate/evaluation";

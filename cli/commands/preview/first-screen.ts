@@ -1,4 +1,7 @@
-/** Renders the summary of a preview in under 40 lines. `--full` prints the rest. */
+/**
+ * Renders the short summary that the `preview` command prints by default, which is meant to fit into 40 lines. `--full`
+ * prints the details instead.
+ */
 
 import { getMockFileName } from "../../../config/read/mock-file";
 import { groupByKey } from "../../../model/grouping";
@@ -89,8 +92,8 @@ export function renderPreviewSummary(screen: PreviewSummaryInput): string {
 }
 
 /**
- * Renders the PASSED or FAILED line with the policy counts. Advice, lowered policies and suppressions have their own
- * rows.
+ * Renders the PASSED or FAILED line with the policy counts. It doesn't count advisory, lowered or suppressed results,
+ * because the summary shows those in their own rows.
  */
 function renderHeadline({ environment, facts }: Plan, { passed, counts }: StackEvaluation): string {
   const word = passed ? terminalColors.green("PASSED") : terminalColors.red("FAILED");
@@ -166,7 +169,10 @@ function listAccessMethods({ access, facts, network: { vpcId } }: Plan): readonl
   return methods.length === 0 ? ["none: only from inside the VPC"] : methods;
 }
 
-/** The names that flows use for the cluster's own parts. */
+/**
+ * The names of the cluster's own nodes, Lambda functions and load balancers in a `ReachableFlow`. The summary doesn't
+ * list them as sources of incoming connections.
+ */
 const CLUSTER_PART_NAMES = new Set([
   "control-plane",
   "worker",
@@ -210,8 +216,8 @@ function summarizeReachability({
       ({ from }) => from,
     ),
   ];
-  // Public AWS resources are taken from the findings, including suppressed ones, because the flows don't cover what AWS
-  // services expose themselves.
+  // Publicly exposed AWS resources are taken from the failed findings of checklist item INF-23, including suppressed
+  // ones, because the network flows don't show what an AWS service exposes by itself.
   const exposed = verdict.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
   const names = [...new Set(exposed.map(({ urn }) => getResourceNameFromUrn(urn)))];
   const isPublic = names.length > 0 || callers.some(([from]) => ["internet", "web-public-client"].includes(from));
@@ -255,7 +261,10 @@ function nameService({ to, ports, protocol }: ReachableFlow): string {
   return SERVICE_NAME_BY_PORT[ports] ?? `${ports}/${protocol}`;
 }
 
-/** The advisory policies that only `--full` shows, because every new project gets their advice. */
+/**
+ * The advisory policies that the short summary leaves out, because they have findings in every new project. `preview
+ * --full` shows them.
+ */
 const OPTIONAL_HARDENING_POLICIES = [
   "volume-keys-must-not-follow-from-the-node",
   "images-must-be-signed-by-somebody-known",
@@ -272,8 +281,8 @@ function listAdvice({ rules, findings }: StackEvaluation): readonly string[] {
 }
 
 /**
- * Describes the lowered and disabled policies. It names the file that lowers them, because nothing else in the output
- * explains it.
+ * Describes the policies that this environment lowers to advisory or disables. The text names the file that sets their
+ * levels, because nothing else in the output says why they aren't enforced.
  */
 function describeLoweredPolicies(environment: string, { rules }: StackEvaluation): readonly string[] {
   const file = `${ENFORCEMENT_LEVELS_FOLDER}/${environment}.json`;

@@ -55,8 +55,8 @@ interface PreviewResult extends LoadedEnvironment {
 }
 
 /**
- * Runs the offline preview and returns the exit code. `selection.keys` is for the simulated tls provider: the caller
- * starts to generate the keys before it loads this module.
+ * Runs the offline preview and returns the exit code. `selection.keys` are the private keys for the mock `tls`
+ * provider. They are passed in, so that the caller can start to generate them before it loads this module.
  */
 export async function runPreviewCommand(
   selection: EnvironmentSelection & {

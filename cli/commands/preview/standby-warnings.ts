@@ -1,6 +1,6 @@
 /**
- * Warns of what would be missing after a failover to a standby. The warnings name keys and resources, and never quote
- * an input, which may be a secret.
+ * Warns of what would be missing after a failover to a standby environment. The warnings name stack file keys,
+ * resources and images, but don't quote other input values, which may be secrets.
  */
 import { parseConfigValue } from "../../../config/read/json-text";
 import { CONFIG_NAMESPACE } from "../../../config/read/namespace";
@@ -47,7 +47,10 @@ interface StandbyContext {
   readonly images: readonly EcrImageSource[];
   /** The ECR sources that `applications.images` allows, including the primary's until the failover. */
   readonly sources: readonly EcrImageSource[];
-  /** The image prefixes that the standby's admission policy redirects. */
+  /**
+   * The prefixes of image references that the standby's admission policy rewrites, so that pods pull from the standby's
+   * ECR registry instead of the primary's.
+   */
   readonly redirected: readonly string[];
 }
 
@@ -83,8 +86,8 @@ export function addStandbyWarnings(
   const objects = collectKubernetesObjects(getPolicyStackViewFromState(state)).objects.filter(
     ({ resource }) => !isFromStackFile(resource.urn),
   );
-  // Until the failover, the primary's image sources count too, because manifests in Git and in backups name them and
-  // the standby may not allow them.
+  // Until the failover, the image sources that the primary allows are checked too. Manifests in Git and in backups
+  // refer to those sources, and the standby's own `applications.images` may lack them.
   const primarySources = stage === "active" ? [] : (primary?.config.applications.images ?? []);
   const references = objects
     .flatMap((object) => findPodSpec(object)?.containers ?? [])
@@ -203,8 +206,9 @@ function checkRegionNames(standby: StandbyContext): readonly string[] {
 type ValuePath = readonly PropertyKey[];
 
 /**
- * Returns the paths of the strings in a value that contain `region`. With `mayBeImage`, it skips images that the
- * standby redirects, and the images of containers, which `checkImageRegions` reports.
+ * Returns the paths of the strings in a value that contain `region`. If `mayBeImage` is true, it skips two kinds of
+ * image references: those that the standby's admission policy rewrites, and those of containers, because
+ * `checkImageRegions` reports them.
  */
 function findPathsNamingRegion(
   standby: StandbyContext,
@@ -316,12 +320,15 @@ const RESTORE_SOURCE_INPUTS = [
   "snapshotIdentifier",
   "snapshotName",
 ];
-/** The data store types that may start empty: nothing reads old logs, and the program gives a parameter its value. */
+/**
+ * The data store types that get no warning for being empty in a standby: nothing reads the old logs of a log group, and
+ * the program itself sets the value of an SSM parameter.
+ */
 const STORES_THAT_MAY_START_EMPTY = ["cloudwatch:LogGroup", "ssm:Parameter"];
 
 /**
- * Warns of data stores that would be new and empty. Only AWS resources count, because a failover restores what is in
- * Kubernetes.
+ * Warns of the team's data stores that the standby would create new and empty. Only AWS resources are checked, because
+ * a failover restores the data that is in Kubernetes.
  */
 function checkEmptyStores({ resources }: StandbyContext): readonly string[] {
   const empty = resources.filter(

@@ -62,8 +62,8 @@ Exit codes:
 }
 
 /**
- * Throws ExpectedError with the corrected command if the first word isn't an environment. The user has then probably
- * left it out, and begun with `from`.
+ * Throws `ExpectedError` with a corrected command if the project has environments and the first argument isn't one of
+ * them. The user has then probably left out the environment, and begun with the connection's source.
  */
 function rejectMissingEnvironment(words: readonly string[]): void {
   const [environment = ""] = words;

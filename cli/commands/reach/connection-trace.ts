@@ -1,4 +1,7 @@
-/** Finds out whether one part of the network reaches another, and why. */
+/**
+ * Finds out whether a source in the network, such as the workers, can reach a destination, and which routes and rules
+ * allow or block the traffic.
+ */
 
 import {
   findReachableHostPairs,
@@ -29,22 +32,25 @@ type EndMatcher = (end: NetworkHost) => boolean;
 /** The result of tracing traffic from one part of the network to another. */
 export interface ConnectionTrace {
   /**
-   * Whether the traffic gets through. "assumed" means that it does if the routes and network ACLs that others manage
-   * allow it.
+   * Whether the traffic gets through. "assumed" means that it gets through if the routes and network ACLs that another
+   * team manages allow it.
    */
   readonly state: "reachable" | "assumed" | "blocked" | "undecided";
-  /** The part of the requested traffic that is possible, or may be. */
+  /** The requested protocols and ports that get through, or that may get through if `state` is "undecided". */
   readonly traffic: TrafficSet;
   /** The steps of one connection that demonstrates the result. Empty if there is no route at all. */
   readonly steps: readonly NetworkPathStep[];
-  /** The example traffic that `steps` traces. Set only if other ports may take other steps. */
+  /**
+   * The single example port that `steps` traces. It is set only if the traffic has other ports too, which may take
+   * other steps.
+   */
   readonly packet?: TrafficSet;
   readonly pair: HostPair | undefined;
 }
 
 /**
- * Returns a test for the connection ends that `name` refers to. Users can name an end by its destination in the stack
- * file, its name, its role, or one of its resources.
+ * Returns a function that tests whether a source or destination is the one that the user means by `name`. The name can
+ * be that of a destination in the stack file, or a host's display name, its role, or one of its resources.
  */
 function createEndMatcher({ network, matrix }: ReachabilityAnalysis, name: string): EndMatcher {
   const peer = matrix?.destinations?.find((destination) => destination.name === name)?.peer;
@@ -62,7 +68,10 @@ export function findPortsOfNamedDestination({ matrix }: ReachabilityAnalysis, na
   return destination && destinationPortsToTrafficSet(destination);
 }
 
-/** Returns the sorted names of all sources or destinations if `name` matches none of them, and otherwise undefined. */
+/**
+ * Returns the sorted names that are valid for this `side` of a connection, to suggest them if `name` is unknown.
+ * Returns undefined if `name` is known.
+ */
 export function suggestHostNamesIfNoMatch(
   proof: ReachabilityAnalysis,
   side: "source" | "destination",
@@ -75,8 +84,8 @@ export function suggestHostNamesIfNoMatch(
 }
 
 /**
- * Traces traffic between two named parts of the network. The result is "reachable" if any of the traffic gets from any
- * end with the first name to any end with the second.
+ * Traces traffic from the hosts named `from` to the hosts named `to`. The traffic counts as getting through if any of
+ * its ports is open between any pair of these hosts.
  */
 export function traceConnection(
   proof: ReachabilityAnalysis,
@@ -117,8 +126,9 @@ function tracePair(
 }
 
 /**
- * Explains what blocks the traffic, by the connection that gets furthest. Connections through a load balancer are the
- * last choice, because they show nothing about ports that it doesn't forward.
+ * Explains what blocks the traffic, by tracing the connection that gets furthest. Connections through a load balancer
+ * are used only if there is no direct one, because they show nothing about the ports that the load balancer doesn't
+ * forward.
  */
 function explainBlockedTraffic(
   network: ReachabilityAnalysis["network"],
@@ -148,7 +158,8 @@ function explainBlockedTraffic(
 function pickExamplePort(traffic: TrafficSet): TrafficSet {
   const [first, end] = traffic;
   if (first === undefined || end === undefined) return NO_TRAFFIC;
-  // The two bounds in `ALL_TCP_TRAFFIC` are port 0 of TCP and port 0 of UDP, so this tests for port 0 of either protocol.
+  // A `TrafficSet` numbers the UDP ports right after the TCP ports. So the two bounds of `ALL_TCP_TRAFFIC` are TCP port
+  // 0 and UDP port 0, and `includes` tests for port 0 of either protocol.
   const port = ALL_TCP_TRAFFIC.includes(first) && end > first + 1 ? first + 1 : first;
   return [port, port + 1];
 }

@@ -12,8 +12,9 @@ import { withProgress } from "../../lib/terminal";
 import { invokeEnvironmentLambda, readDeployedClusterTarget } from "../access/deployed";
 
 /**
- * Asks the reconcile Lambda function to pause automatic healing, and prints the result. Zero minutes end every pause.
- * The command never writes the pause itself, because the Lambda function of an earlier release would end it too soon.
+ * Asks the reconcile Lambda function to pause automatic healing, and prints the result. If `minutes` is 0, it ends
+ * every pause. The command doesn't store the pause itself, because a Lambda function from an earlier Palisade release
+ * would end a pause that was stored this way too soon.
  */
 export async function requestAutoHealPause(selection: EnvironmentSelection, minutes: number): Promise<void> {
   const { plan } = loadEnvironmentLeniently(selection);

@@ -58,7 +58,8 @@ export async function runReconcileCommand(
 
 /**
  * Invokes the reconcile Lambda function until the cluster is as planned or the time is over. Throws if the Lambda
- * function can't see the cluster. It is tried first because only it reaches nodes in maintenance mode.
+ * function can't see the cluster. The command tries the Lambda function before it runs the same code locally, because
+ * only the Lambda function can reach nodes in maintenance mode.
  */
 async function reconcileThroughLambda(plan: Plan, seconds: number | undefined): Promise<ClusterStatus> {
   const end = Date.now() + (seconds ?? 0) * 1000;

@@ -56,8 +56,8 @@ function exportFromBackend(stack: string): Promise<ExportedState> {
 }
 
 /**
- * Lists the URNs of all resources, including pending ones. All are checked, because a state that was merged by hand may
- * have resources of another stack anywhere.
+ * Lists the URNs of all resources, including pending ones. The caller checks the stack name in every URN, because a
+ * state that was merged by hand may have resources of another stack anywhere.
  */
 function listAllUrns({ deployment }: ExportedState): readonly string[] {
   const pending = (deployment.pending_operations ?? []).map(({ resource }) => resource);

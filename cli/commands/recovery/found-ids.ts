@@ -1,6 +1,6 @@
 /**
- * Validates the resource IDs that the user copied from AWS CLI output into `--found`. A value in the wrong form belongs
- * to another type of resource, or is not an ID.
+ * Validates the resource IDs that the user copied from AWS CLI output into `--found`. A value that doesn't have the ID
+ * format of the resource's type is rejected, because it belongs to another type or is not an ID.
  */
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";

@@ -109,8 +109,8 @@ function isSecret(value: PropertyValue): boolean {
 }
 
 /**
- * The error for an input that a lookup needs, but that is missing or secret. Either another program wrote the state, or
- * the lookup command can't be printed without revealing a secret.
+ * The error for a resource input that a lookup command needs, but that is missing or secret. A missing input means that
+ * another program wrote the state. A secret input can't be used, because the printed command would reveal it.
  */
 export class MissingInputError extends Error {
   override readonly name = "MissingInput";

@@ -38,7 +38,8 @@ export interface PendingOperation {
   readonly account?: string;
   /**
    * The IDs that the state already has for resources with the same identifying inputs, such as the resource being
-   * replaced. The lookup may print them too, but they are not the ID of the pending resource.
+   * replaced. The lookup command may print these IDs too, so the user is told not to take them for the pending
+   * resource's ID.
    */
   readonly known: readonly string[];
 }
@@ -114,8 +115,8 @@ export function findProviderRegionAndAccount(
 }
 
 /**
- * Lists the IDs of the resources in the state that have the same type and identifying inputs as a pending resource. A
- * predecessor that is already deleted doesn't count, because the new resource may have its name.
+ * Lists the IDs of the resources in the state that have the same type and identifying inputs as a pending resource. An
+ * old resource that was already deleted for its replacement is left out if the new resource will have the same ID.
  */
 function listIdsWithSameIdentity(
   { deployment }: ExportedState,

@@ -30,9 +30,9 @@ export interface RepairedState {
 }
 
 /**
- * Returns the state with the found resources adopted and without pending operations. Throws `ExpectedError` if an
- * answer is missing, is superfluous, or names another resource, because a guess could create or delete one resource too
- * many.
+ * Returns the state with the found resources adopted and without pending operations. Throws `ExpectedError` if a
+ * `--found` or `--absent` option is missing, names no pending creation, or gives the ID of another resource. The
+ * function doesn't guess, because a wrong guess could duplicate or delete a resource.
  */
 export function repairState(
   state: ExportedState,
@@ -113,8 +113,9 @@ function rejectUnknownNames(
 }
 
 /**
- * Returns the resources to adopt, by URN: those with an ID in `ids`, and the pending components that they refer to and
- * that the state lacks too. Components have no ID.
+ * Returns the resources to add to the state, by URN. These are the pending resources with an ID in `ids`, and the
+ * pending components that they refer to, which have no ID. Throws `ExpectedError` if one of them depends on a resource
+ * that is neither in the state nor adopted.
  */
 function collectAdoptedResources(state: ExportedState, ids: ReadonlyMap<string, string>): Map<string, StateResource> {
   const creations = new Map(

@@ -1,6 +1,6 @@
 /**
- * Renders the output of the `recover` command: a stack's pending operations and the steps of the repair. The text is
- * written for a tired reader in the middle of an incident.
+ * Renders the output of the `recover` command: a stack's pending operations, and the steps that repair its state. The
+ * output must stay easy to follow, because users read it during an incident.
  */
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import {

@@ -16,8 +16,8 @@ const EXPORTED_STATE_FILE = "../before.json";
 const REPAIRED_STATE_FILE = "../repaired.json";
 
 /**
- * Lists the steps that resolve the pending operations. A refresh is enough if no operation can have left a resource
- * behind.
+ * Lists the steps that resolve the pending operations. If no operation can have left a resource behind, the state is
+ * repaired with `pulumi refresh`. Otherwise, the user looks up the resources and imports a repaired state.
  */
 export function listRecoverySteps(environment: string, pending: readonly PendingOperation[]): readonly RecoveryStep[] {
   if (pending.length === 0) return [];

@@ -29,7 +29,8 @@ export function rejectIdAlreadyInUse(
     knownId !== "" &&
     isSameId(knownId, id) &&
     (region === undefined || (findRegion(state, candidate) ?? region) === region);
-  // A predecessor that is already deleted doesn't own its ID any more, because the new resource may reuse its name.
+  // An old resource that was already deleted for its replacement doesn't count as the ID's owner, because the new
+  // resource may get the same name, and so the same ID.
   const isDeletedPredecessor = (candidate: StateResource) =>
     candidate.pendingReplacement && candidate.urn === operation.urn && operation.id === id;
   const owner =

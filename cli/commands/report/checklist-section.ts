@@ -51,8 +51,8 @@ function renderItemDetails({ rules, evidence, unsupported }: ReportedChecklistIt
 /**
  * Renders one policy with its references, findings and assumptions.
  *
- * @param showsOwnResult Adds the policy's own result unless it passed, for an item that has other policies or evidence
- * too.
+ * @param showsOwnResult Whether to show a badge with the policy's result if it didn't pass. This is needed if the
+ * checklist item's result also depends on other policies or on evidence.
  */
 function renderPolicy(
   { policy, checked, result, findings, references, assumptions }: ReportedPolicy,

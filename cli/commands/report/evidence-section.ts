@@ -1,6 +1,6 @@
 /**
- * Renders the section of the HTML report about what users still have to prove: assumptions about the network, evidence
- * with its age limit, suppressed findings, and undecided items.
+ * Renders the section of the HTML report that lists what users must still verify themselves: assumptions about the
+ * network, required evidence with its maximum age, suppressed findings, and undecided checklist items.
  */
 import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import type { EvidenceRequirement } from "../../../policy/checklist/evidence";

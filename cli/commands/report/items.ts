@@ -18,7 +18,10 @@ import { formatCliCommand } from "../../../policy/spelling";
 import type { FindingSuppression, PolicySummary } from "../../evaluate/evaluation";
 import type { GateReport, ReportedFinding } from "../gate/report";
 
-/** The possible results of a checklist item, from worst to best. An item gets the worst result of its policies. */
+/**
+ * The possible results of a checklist item, from worst to best. An item that Palisade supports gets the worst result
+ * among its policies and its required evidence.
+ */
 export const CHECKLIST_RESULTS_WORST_FIRST = [
   "failed",
   "undecided",
@@ -51,7 +54,8 @@ export interface ReportedChecklistItem extends ChecklistItem {
   readonly result: ChecklistItemResult;
   readonly rules: readonly ReportedPolicy[];
   /**
-   * The evidence that the user must provide for this item. Its command, if any, is complete and names the environment.
+   * The evidence that the user must provide for this item. If a command collects the evidence, `command` is the full
+   * command line for this environment.
    */
   readonly evidence?: EvidenceRequirement;
   /** The reason why no environment can meet this item, if Palisade doesn't support it. */
@@ -108,8 +112,8 @@ function buildItemResult(
   const unsupported = UNSUPPORTED_CHECKLIST_ITEMS[item.id];
   if (unsupported !== undefined) return { ...item, result: "unsupported", rules, unsupported };
   const allResults = [...rules.map(({ result }) => result), ...(evidence === undefined ? [] : ["evidence" as const])];
-  // A policy that applies to no resource doesn't affect the item's result if there are other results, unless the policy
-  // is essential.
+  // A policy that applies to no resource is ignored if the checklist item has other results. The exception is a policy
+  // in `POLICIES_REQUIRED_BY_CHECKLIST`, which then keeps the item from passing.
   const isEssentialNotApplicable = rules.some(
     ({ policy, result }) => result === "no-subject" && POLICIES_REQUIRED_BY_CHECKLIST.has(policy),
   );

@@ -7,8 +7,8 @@ import { type EscapedHtml, html } from "./markup";
 import type { NetworkDiagramRow } from "./network-rows";
 
 /**
- * A vertical line in the network diagram. It shows flows of the port matrix, or an access method for users, which needs
- * no open port in the environment.
+ * A vertical line in the network diagram. It shows either a group of flows from the port matrix, or how users connect:
+ * through Session Manager or Client VPN.
  */
 export interface DiagramLane {
   readonly title: readonly string[];

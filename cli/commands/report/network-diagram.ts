@@ -177,7 +177,10 @@ function drawVpcBorder({ network }: Plan, rows: readonly PositionedDiagramRow[],
 <text class="vpc-name" x="12" y="${top + 13}">${network.vpcId ?? "VPC"} ${network.vpcCidr}</text>`;
 }
 
-/** Draws the background of a whole subnet tier if the row is the tier's first, and otherwise a line above the row. */
+/**
+ * Draws the background of a whole subnet tier if the row is the first of that tier. For any other row, it draws a
+ * separator line above the row.
+ */
 function drawRowBackground(
   row: PositionedDiagramRow,
   above: PositionedDiagramRow | undefined,

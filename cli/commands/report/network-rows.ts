@@ -9,7 +9,10 @@ import type { PortMatrixPeer } from "./lanes";
 
 /** A horizontal row of the network diagram, which stands for a source or destination of traffic. */
 export interface NetworkDiagramRow {
-  /** Identifies the row: a peer of the port matrix, "people" for users, or a subnet tier that contains no peer. */
+  /**
+   * Identifies the row: a source or destination of the port matrix, "people" for the users, or a subnet tier that
+   * contains no source or destination.
+   */
   readonly key: PortMatrixPeer | "people" | SubnetTier;
   readonly title: string;
   readonly note: string;
@@ -59,8 +62,8 @@ export function listNetworkDiagramRows(plan: Plan): readonly NetworkDiagramRow[]
 }
 
 /**
- * Lists a row for each of the stack file's destinations in a subnet tier, or outside the VPC if the tier is undefined.
- * Destinations that are host names get no row, because they belong to the internet's row.
+ * Lists a row for each of the stack file's destinations in a subnet tier, or outside the VPC if `tier` is undefined.
+ * Destinations that are given as host names are left out, because the "internet" row covers them.
  */
 function listDestinationRows({ flows }: Plan, tier: SubnetTier | undefined): readonly NetworkDiagramRow[] {
   return [...new Map(flows.map(({ to, destination }) => [to, destination]))].flatMap(([key, destination]) =>

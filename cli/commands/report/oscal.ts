@@ -27,8 +27,9 @@ const OSCAL_VERSION = "1.1.3";
 const UUID_NAMESPACE = "6f0d4c52-3b0e-4c38-9a55-0f6f4f9c6a1e";
 
 /**
- * Builds the OSCAL assessment results for a stack. UUIDs are derived from the names of the stack, item and policy, so
- * that later runs use the same UUIDs. Those of the result and its observations also depend on the time.
+ * Builds the OSCAL assessment results for a stack. UUIDs are derived from the names of the stack, checklist item and
+ * policy, so that later runs use the same UUIDs. The UUIDs of the `results` entry and of its observations also depend
+ * on the report's time, so they differ between runs.
  *
  * @param version Palisade's version.
  */

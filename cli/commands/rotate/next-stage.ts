@@ -20,8 +20,9 @@ export interface RotateOptions extends ConfigFileOption {
 }
 
 /**
- * The lifetime of a pod's service account token, for IRSA too. `rotate` waits this long, because pods on control plane
- * nodes started while old API servers still signed tokens with the old key.
+ * The lifetime of a pod's service account token, including a token for IRSA. `rotate` waits this long before it drops
+ * the old signing key, because pods on control plane nodes may have got their tokens from an API server that still
+ * signed with that key.
  */
 const TOKEN_LIFETIME_MILLISECONDS = 3_600_000;
 
@@ -59,9 +60,10 @@ export function listRotationBlockers(
 }
 
 /**
- * Returns `backups.signers` for the next stage, or undefined if that stage doesn't change the signers. The signer is
- * derived from the secretbox key, and the bucket's first signer can't vouch for its successor, so both are pinned. The
- * old signer gets an expiry, because whoever has its key could forge a newer backup.
+ * Returns the value of `backups.signers` (the trusted signing keys of backups) for the rotation's next stage, or
+ * undefined if it stays the same. A rotation changes the signer, because the signer is derived from the secretbox key.
+ * Without this setting, only the signer of the bucket's oldest backup is trusted, so both the old and the new signer
+ * are listed. In the last stage, the old signer gets an expiry, because whoever has its key could forge a newer backup.
  */
 export function chooseBackupSigners(
   { keys, backups }: StackConfig,

@@ -50,7 +50,10 @@ const STAGE_NOTICES: Readonly<Record<KeyRotationStage, readonly string[]>> = {
   ],
 };
 
-/** Writes the next stage of a key rotation, its revert or a renewal to the stack file. Returns the exit code. */
+/**
+ * Writes the next stage of a key rotation to the stack file, and returns the exit code. With `--revert` it writes the
+ * previous stage, and with `--renew` the date on which the CAs are renewed.
+ */
 export async function runRotateCommand(environment: string, options: RotateOptions): Promise<number> {
   const loaded = loadEnvironment(toEnvironmentSelection(environment, options));
   const file = options.config
@@ -102,7 +105,10 @@ export async function runRotateCommand(environment: string, options: RotateOptio
   return ExitCode.passed;
 }
 
-/** Asks the reconcile Lambda function for the cluster's state, and returns the reasons not to write `keys` yet. */
+/**
+ * Asks the reconcile Lambda function for the cluster's state, and returns the problems that prevent writing the new
+ * `keys` settings to the stack file.
+ */
 async function checkCluster(
   { config, plan }: StackFileWithText,
   keys: KeyRotationSettings,
@@ -113,7 +119,8 @@ async function checkCluster(
   const status = parseClusterStatus(
     JSON.stringify(await invokeEnvironmentLambda(plan, plan.reconcile.name, { request: "look" })),
   );
-  // A revert repairs a stage that has failed, so it is checked only against what `up` itself requires.
+  // `--revert` skips the checks of the cluster's health, because it is used to repair a stage that has failed. The
+  // cluster only has to be at the stack file's stage, and to meet what `up` itself requires.
   if (options.revert) {
     if (status.rotation?.stored !== formatRotationStage(config.keys))
       return {

@@ -61,8 +61,8 @@ export async function readAgeIdentities(
 ): Promise<{ readonly identities: string; readonly warnings: readonly string[] }> {
   const read = pipedIdentities.get(file) ?? (await readSecretFileOrStdin(file));
   if (file === STANDARD_INPUT_ARGUMENT || /^\/(?:dev|proc)\//.test(file)) pipedIdentities.set(file, read);
-  // An encrypted identity file isn't UTF-8 text. It is passed on as Latin-1, so that the later error can report that it
-  // is encrypted.
+  // An encrypted identity file may not be valid UTF-8. It is decoded as Latin-1, which can't fail, so that the later
+  // error can say that the file is encrypted.
   const identities = isAgeFile(read.bytes) ? read.bytes.toString("latin1") : decodeUtf8(file, read.bytes);
   return { identities, warnings: listFilePermissionWarnings(file, read) };
 }

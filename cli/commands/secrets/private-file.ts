@@ -47,8 +47,8 @@ export function rejectExistingFile(file: string): void {
 /**
  * Writes a new file that only its owner can read, completely or not at all. The text goes to a temporary file in the
  * same folder, which is then renamed. Everything is synchronous, so that no signal handler can end the process in
- * between. If the disk stores no file permissions, only encrypted text is written. Throws ExpectedError if the
- * operating system reports an error.
+ * between. Throws `ExpectedError` if the operating system reports an error, or if the text is unencrypted and the disk
+ * stores no file permissions.
  */
 export function writeNewPrivateFile(file: string, text: string, { encrypted }: { readonly encrypted: boolean }): void {
   const target = resolveFromUserFolder(file);
@@ -110,8 +110,8 @@ export async function streamToNewPrivateFile(file: string, content: ByteStream):
 }
 
 /**
- * Flushes a folder, so that a new file's name is on the disk before the user is asked to delete the plain file. Throws
- * on systems that cannot flush folders.
+ * Flushes a folder to the disk, so that the entry of a new encrypted file survives a crash before the user is asked to
+ * delete the unencrypted original. Throws on systems that cannot flush folders.
  */
 function flushFolder(folder: string): void {
   const handle = openSync(folder, constants.O_RDONLY);

@@ -84,9 +84,9 @@ function readRegularFile(file: string, handle: number, status: Stats): SecretInp
 }
 
 /**
- * Reads what is in a pipe now, and returns whether the pipe has ended, which it has if no process has it open for
- * writing. A later writer isn't awaited, because it may never come. If there is a writer, the caller waits for the rest
- * in the event loop, where Ctrl-C can end the wait.
+ * Reads the data that is in a pipe now, without waiting. `ended` is true if no process has the pipe open for writing
+ * any more. Otherwise, the caller waits for the rest in the event loop, where Ctrl-C can end the wait. Throws if the
+ * pipe is empty and has no writer, because a writer may never come.
  */
 function readAvailableParts(file: string, handle: number): { readonly parts: Buffer[]; readonly ended: boolean } {
   const parts: Buffer[] = [];
@@ -120,8 +120,8 @@ async function readToEnd(file: string, parts: Buffer[], rest: AsyncIterable<Buff
 }
 
 /**
- * Rejects the paths /dev/fd/3 to /dev/fd/15. Node closes the descriptors 3 to 15 that it inherits, and npm runs on
- * Node, so such a number now refers to another file or to none.
+ * Rejects the paths /dev/fd/3 to /dev/fd/15. Node closes these descriptors when it inherits them, and npm, which starts
+ * this command, runs on Node. So the path no longer refers to the file that the user meant.
  */
 function rejectClosedDescriptor(file: string): void {
   const [, number] = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(file) ?? [];

@@ -40,8 +40,8 @@ export async function showStatus(environment: string, options: StatusOptions): P
         const { store, all, trust } = await openBackupCatalog(config, { region });
         return (await checkBackupSignatures(store, all, trust, 4)).filter(isBackupAccepted);
       },
-      // The users' roles cannot read the backups' replica buckets, because the permissions boundary has no room for
-      // them.
+      // With `--role`, the backups' replica buckets aren't checked. The users' IAM roles may not read them, because the
+      // permissions boundary has no room for those permissions.
       readsReplicas: role === undefined,
       volumes: (region) => listVolumeSources(config, { region }),
       restoreTest: () => createBackupStore(config, {}).readTestRecord(),
@@ -61,9 +61,9 @@ export async function showStatus(environment: string, options: StatusOptions): P
 }
 
 /**
- * Checks the AWS account, and with `--role` signs the user in. The account is checked first, because another account
- * may have a healthy environment of the same name. If STS fails in the home region, it is called in the backup regions,
- * whose status matters most then.
+ * Checks that the caller is in the environment's AWS account, because another account may have a healthy environment of
+ * the same name. With `--role`, it also signs the user in. If STS fails in the environment's own region, the backup
+ * regions are tried, so that their backups can still be shown during an outage.
  */
 async function signIn(loaded: LoadedEnvironment, options: StatusOptions): Promise<void> {
   const { config } = loaded;

@@ -44,7 +44,8 @@ export async function runTalosconfigCommand(environment: string, options: Talosc
   const request = parseCredentialRequest(loaded, options);
   const { exec, output, secrets } = options;
   if (output !== undefined) rejectExistingFile(output);
-  // The environment is copied before the sign-in, so that the user's command doesn't get the role's AWS credentials.
+  // The environment variables are copied before the sign-in, so that the user's `--exec` command doesn't get the role's
+  // AWS credentials.
   const variables = { ...process.env };
   const credentials =
     secrets === undefined
@@ -60,7 +61,10 @@ export async function runTalosconfigCommand(environment: string, options: Talosc
   return ExitCode.passed;
 }
 
-/** Validates the options, and returns the credentials that they ask for. Throws ExpectedError with every problem. */
+/**
+ * Validates the options, and returns the Talos role, lifetime and node address that they ask for. Throws
+ * `ExpectedError` with every problem.
+ */
 function parseCredentialRequest({ plan }: LoadedEnvironment, options: TalosconfigOptions): CredentialRequest {
   const role = options.role.slice("os:".length) as TalosRole;
   const { mostHours } = TALOS_ROLES[role];

@@ -1,6 +1,6 @@
 /**
- * Defines the options and help of the `type-check` command. The preview and the gate run this command in a second
- * process while they evaluate the policies (cli/evaluate/type-check.ts).
+ * Defines the options and help of the `type-check` command. The `preview` and `gate` commands run it in a second
+ * process while they run the Pulumi program offline (cli/evaluate/type-check.ts).
  */
 import type { Command } from "commander";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";

@@ -36,8 +36,8 @@ export interface ProgramToTypeCheck {
 }
 
 /**
- * The "ts-node" section of tsconfig.json. Only a project's own ts-node reads it, because the one in Pulumi's SDK is
- * older.
+ * The "ts-node" section of tsconfig.json. It applies only if the project has installed its own ts-node, because the
+ * older version in Pulumi's SDK doesn't read this section.
  */
 interface TsNodeSettings {
   readonly transpileOnly?: boolean;
@@ -85,7 +85,8 @@ export function checkProgramTypes({ project, entry, tsconfig, isModule }: Progra
         message: `TS${code}: ${firstLine?.replace(/\.$/, "")}`,
       };
     });
-  // A library is represented by its package.json, because some have thousands of files.
+  // For a library, only its package.json is hashed instead of its source files, because some libraries have thousands
+  // of files.
   const sources = program
     .getSourceFiles()
     .map(({ fileName }) => fileName.replace(/^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\/.*/, "$1/package.json"));
@@ -115,8 +116,9 @@ function followImports(
   const paths = new Set(entries);
   let program = ts.createProgram([...paths, ...ambient], options);
   for (const path of paths) {
-    // Create the program again with this file as a root if needed, because the compiler doesn't follow `require`, and
-    // emits nothing for a workspace package that isn't a root.
+    // If the compiler hasn't loaded this file, or treats it as a library, the `ts.Program` is created again with the
+    // file as a root. The compiler doesn't follow `require` calls, and it emits no code for a workspace package that
+    // isn't a root.
     const known = program.getSourceFile(path);
     if (known === undefined || program.isSourceFileFromExternalLibrary(known))
       program = ts.createProgram([...paths, ...ambient], options, undefined, program);

@@ -69,8 +69,8 @@ export async function startCredentialServer({
       response.writeHead(403).end();
       return;
     }
-    // The timer normally renews the session ahead of requests, because clients wait only a second or two. This renewal
-    // is for a machine that has slept past the timer.
+    // This call renews the session only if the timer has missed it, such as after the machine has slept. Normally the
+    // timer renews it in advance, because AWS clients wait only a second or two for a response.
     void renewIfDue(60_000).then(() => {
       const { accessKeyId, secretAccessKey, sessionToken, expiration } = current;
       const body = {

@@ -8,9 +8,10 @@ import { ExpectedError } from "../../lib/exit";
 import { describeUnfinishedBootstrap } from "../bootstrap/backend";
 
 /**
- * Throws if the deploy role is outdated. It tries the newest permission that every environment needs, which is to read
- * its CloudWatch dashboard. A preview doesn't call AWS for a new resource, so the denial would otherwise come in the
- * middle of the update. Errors other than a denial, such as a dashboard that doesn't exist yet, are left to Pulumi.
+ * Throws if the deploy role's permissions are outdated, so that `up` doesn't fail in the middle of the update. Pulumi's
+ * preview wouldn't notice, because it doesn't call AWS for a new resource. The test reads the environment's CloudWatch
+ * dashboard, which is the newest permission that the role needs. Errors other than a denial, such as a dashboard that
+ * doesn't exist yet, are ignored.
  */
 export async function requireUpToDateDeployRole(
   { account, environment, prefix }: Pick<Plan, "account" | "environment" | "prefix">,

@@ -1,7 +1,8 @@
 /**
- * Lets `up` deploy although a suppression has expired, because a repair must not wait for a review. In `up`, an expired
- * suppression still covers the findings that the deployed stack has, and no others. Pulumi's engine doesn't show the
- * state to a policy pack, so `up` evaluates the state itself and passes the findings to the pack in a file.
+ * Lets `up` deploy although a suppression has expired, because an urgent repair must not wait for a review of the
+ * suppression. In `up`, an expired suppression still covers the findings that the deployed stack already has, but no
+ * new ones. Pulumi's engine doesn't show the state to a policy pack, so `up` evaluates the state itself and passes the
+ * findings to the pack in a file.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -32,8 +33,8 @@ interface PulumiRunContext {
 }
 
 /**
- * Writes the deployed stack's findings to a file, and returns the environment variable that gives the policy pack its
- * path. It reads the state only if a suppression has expired, or may expire during the run.
+ * Writes the deployed stack's findings to a file, and returns the environment variable that gives the policy pack the
+ * file's path. If no suppression has expired or expires today, it writes nothing and returns the variable as unset.
  */
 export async function saveFindingsIfSuppressionsExpire(
   run: PulumiRunContext,
@@ -62,8 +63,9 @@ export async function saveFindingsIfSuppressionsExpire(
 /** Lists the policy findings of a deployed state, and the URNs of control plane instances that are missing from it. */
 export function listFindingsOfDeployedState(state: PulumiStateForPolicies): readonly FindingInDeployedStack[] {
   const urns = state.deployment.resources.map(({ urn }) => urn);
-  // A refresh removes a lost node's instance from the state, together with its findings. The node's network interface
-  // stays, so the instance's URN is derived from that of the interface.
+  // When a control plane node is lost, `pulumi refresh` removes its instance from the state, so the instance has no
+  // findings to list. The node's network interface stays in the state, so the missing instance's URN is derived from
+  // the interface's URN.
   const lostNodes = urns
     .filter((urn) => urn.includes(NODE_INTERFACE_URN_PART))
     .map((urn) => urn.split(NODE_INTERFACE_URN_PART).join(NODE_INSTANCE_URN_PART))

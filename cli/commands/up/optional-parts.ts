@@ -14,9 +14,9 @@ import { formatShellCommand, printNotice } from "../../lib/terminal";
 import type { S3StateBackend } from "../bootstrap/backend";
 
 /**
- * Returns whether `pulumi up` may run with `--continue-on-error`, which is only while there is no node to replace. If
- * the deletion before a replacement fails, Pulumi 3.259 never answers the program (executeChain in
- * pkg/resource/deploy/step_executor.go). A rolling replacement must also stop at its first failure.
+ * Returns whether `pulumi up` may run with `--continue-on-error`, which is only while there is no node that it could
+ * replace. With that option, Pulumi 3.259 hangs if the deletion before a replacement fails (executeChain in
+ * pkg/resource/deploy/step_executor.go). Also, a rolling replacement of nodes must stop at its first failure.
  */
 export function isContinueOnErrorFlagSafe(state: readonly StateResource[]): boolean {
   return (
@@ -26,16 +26,16 @@ export function isContinueOnErrorFlagSafe(state: readonly StateResource[]): bool
 }
 
 /**
- * Returns whether `up` has succeeded at least once, which the destroy guard in the state shows. The guard depends on
- * every resource, so a run that fails skips it.
+ * Returns whether `up` has succeeded at least once, by looking for the `DestroyGuard` in the state. The guard depends
+ * on the whole environment, so Pulumi doesn't create it in a run that fails.
  */
 function hasUpSucceeded(state: readonly StateResource[]): boolean {
   return state.some(({ type }) => type === "palisade:index:DestroyGuard");
 }
 
 /**
- * Prints the optional parts that failed in this run, and how to turn each off. A part that has been in use is left out,
- * because turning it off would delete its data.
+ * Prints the optional parts of the environment that failed to deploy in this run, and how to turn each off. A part that
+ * existed after an earlier successful `up` is left out, because turning it off would delete its data.
  *
  * @param before The resources in the state before this run.
  */

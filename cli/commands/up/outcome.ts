@@ -36,8 +36,9 @@ export async function reportUpOutcome(
   before?: readonly StateResource[],
 ): Promise<void> {
   const { environment } = loaded.config;
-  // Only a run with error events is diagnosed, which excludes a declined prompt. Pulumi's own output already explains a
-  // policy violation, and a failure before the preview.
+  // A failure is diagnosed only if Pulumi logged error events and no policy was violated. A declined prompt or a
+  // failure before the preview logs no such events. Pulumi's own output already explains those failures and policy
+  // violations.
   const hasFailed = code !== 0 && errors.length > 0 && !violatesPolicy;
   const hasUpdated = code === 0 && !isPreview;
   if (isCancelled || !(hasUpdated || hasFailed)) return;
@@ -53,8 +54,8 @@ export async function reportUpOutcome(
   const { results, needsStateRecovery } = await runDiagnosis(loaded, run);
   process.stderr.write(`${renderDiagnosis(results)}\n`);
   printNotice(`For a bug report: ${formatCliCommand("diagnose", environment, "--out")} diagnosis.json`);
-  // Turning an optional part off leads to another `up`, which needs a complete state. So that advice is left out if the
-  // state was unreadable or must be recovered first.
+  // The advice to turn off failed optional parts is left out if the state was unreadable or must be recovered first.
+  // Following that advice means running `up` again, which needs a complete state.
   if (before === undefined || needsStateRecovery) return;
   await reportFailedOptionalParts(environment, errors, before, new S3StateBackend(loaded.config));
 }

@@ -48,8 +48,9 @@ export function describeUntestedPulumiVersion(version: string): string | undefin
  * Builds the environment variables for a short Pulumi command, which uses the backend's credentials without renewal.
  */
 export async function buildPulumiEnvVariables(backend: S3StateBackend): Promise<NodeJS.ProcessEnv> {
-  // Pulumi gets exactly the credentials whose account was checked. Its AWS SDK for Go could otherwise pick others,
-  // because it chooses between a profile and variables in another order.
+  // Pulumi is given the same credentials whose AWS account Palisade has checked. Otherwise, Pulumi's AWS SDK for Go
+  // could pick other credentials, because it ranks profiles and environment variables differently from the SDK for
+  // JavaScript.
   const { accessKeyId, secretAccessKey, sessionToken } = await backend.s3.config.credentials();
   return {
     ...process.env,
@@ -62,8 +63,8 @@ export async function buildPulumiEnvVariables(backend: S3StateBackend): Promise<
 }
 
 /**
- * Creates the environment's stack with `pulumi stack init`. It must run as the administrator, because Pulumi then
- * writes the bucket's layout file, which the deploy role may only read.
+ * Creates the environment's stack with `pulumi stack init`. This needs an administrator's credentials, because Pulumi
+ * also writes the file that records the state bucket's layout, which the deploy role may only read.
  */
 export async function createPulumiStack(
   { environment }: StackConfig,

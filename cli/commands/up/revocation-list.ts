@@ -103,9 +103,9 @@ export const VPN_HAS_NEWER_CRL_MESSAGE =
   "the endpoint has a newer list, and keeps it; put your CA's latest into the stack file";
 
 /**
- * Imports the revocation list into each Client VPN endpoint whose list is outdated. An unchanged list is skipped,
- * because an import resets every connection. An endpoint keeps a newer list, because an older list would undo
- * revocations.
+ * Imports the revocation list into each Client VPN endpoint whose list is outdated. An endpoint that already has this
+ * list is skipped, because an import resets every connection. An endpoint with a newer list is skipped too, because
+ * importing an older list would undo revocations.
  */
 export async function importRevocationList(
   config: StackConfig,

@@ -17,8 +17,8 @@ export interface DeployRoleProcessOptions {
   /** The deploy role's session. It is undefined if the caller's own credentials are already the deploy role's. */
   readonly session: DeployRoleSession | undefined;
   /**
-   * The region for the program, unless an environment variable names one. The program needs it because it doesn't see
-   * the region of the user's AWS profile.
+   * The AWS region for the program, unless an environment variable already names one. It is passed because the user's
+   * AWS profile, which would provide the region, is hidden from the program.
    */
   readonly region: string;
   readonly variables: NodeJS.ProcessEnv;
@@ -29,15 +29,15 @@ export interface DeployRoleProcessOptions {
 }
 
 /**
- * Runs a program as the deploy role, and returns its exit code. Pulumi finishes its operations and saves the state
- * after one signal, and abandons them after a second. So the program must get each signal exactly once, and this
- * process must outlive it.
+ * Runs a program as the deploy role, and returns its exit code. On a signal, this process tells the program to stop,
+ * and waits for it to end. The program must not get a signal twice, because Pulumi finishes its operations and saves
+ * the state after the first signal, but abandons them after the second.
  */
 export async function runAsDeployRole(options: DeployRoleProcessOptions): Promise<number> {
   const { command, session, region, variables, cwd, stopSignal = "SIGINT", onSignal } = options;
   const hasTerminal = process.stdin.isTTY === true;
-  // Pulumi runs the `node` on PATH, so this process's Node is put first if PATH lacks its folder. That happens when
-  // cli/start.mjs has found the Node on PATH too old.
+  // The folder of this process's Node is put at the front of PATH if PATH lacks it, because Pulumi runs the `node` on
+  // PATH. The folder is missing if cli/start.mjs switched to another Node because the one on PATH was too old.
   const folders = (process.env["PATH"] ?? "").split(delimiter);
   const ownNodeFolder = dirname(process.execPath);
   const PATH = (folders.includes(ownNodeFolder) ? folders : [ownNodeFolder, ...folders]).join(delimiter);
@@ -68,8 +68,9 @@ export async function runAsDeployRole(options: DeployRoleProcessOptions): Promis
     );
   } finally {
     server?.close();
-    // The earlier signal listeners are restored, so that a signal ends what the caller does next. After a signal they
-    // are not restored, because a late repetition of that signal must not replace the program's exit code.
+    // The earlier signal listeners are restored, so that a signal can stop the caller's next steps. They aren't
+    // restored if a signal has already arrived, because a late duplicate of that signal would then end this process
+    // with another exit code than the program's.
     if (!isSignalled) {
       for (const [signal, listeners] of formerListeners) {
         process.removeAllListeners(signal);

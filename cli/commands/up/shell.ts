@@ -1,6 +1,6 @@
 /**
- * The `shell` command starts a shell or runs one command as the deploy role, so that kubectl, Pulumi and Palisade's
- * cluster commands have the same kind of session as `up`.
+ * The `shell` command starts a shell or runs one command as the deploy role, so that kubectl, Pulumi and Palisade's own
+ * commands get automatically renewed credentials, as Pulumi does in `up`.
  */
 import { existsSync } from "node:fs";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
@@ -47,8 +47,9 @@ export async function runShellCommand(
       KUBECONFIG,
       ...new S3StateBackend(config).variables,
       PULUMI_STACK: environment,
-      // These two variables of npm are removed. nvm doesn't load if `npm_config_prefix` is set, and cli/start.mjs would
-      // keep the current `INIT_CWD` if `npm_package_json` were set.
+      // Two variables that npm sets are removed. With `npm_config_prefix`, nvm doesn't load in the shell. With
+      // `npm_package_json`, Palisade commands in the shell could resolve paths from the folder in which `shell` was
+      // started (`INIT_CWD`, see cli/start.mjs).
       npm_config_prefix: undefined,
       npm_package_json: undefined,
     },

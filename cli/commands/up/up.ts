@@ -39,8 +39,8 @@ export interface UpOptions extends MfaOptions {
   readonly yes?: true;
   readonly wait?: boolean;
   /**
-   * Marks a run of `up` as one step of another command, which checks the cluster itself. `variables` are additional
-   * environment variables for Pulumi.
+   * Set if `up` runs as one step of another command, such as `failover`. That command checks the cluster itself, so
+   * `up` skips its check of the add-ons. `variables` are additional environment variables for Pulumi.
    */
   readonly asStep?: { readonly variables?: NodeJS.ProcessEnv };
 }
@@ -136,8 +136,8 @@ export async function runUpCommand(
   if (isInterrupted && options.asStep) throw new ExpectedError("up was interrupted");
   if (isInterrupted) return code || ExitCode.failed;
   if (uncachedDownloads.length > 0) {
-    // The Pulumi program has now downloaded the files that the state bucket lacks. The session is renewed before they
-    // are uploaded, because the first session may have expired.
+    // The Pulumi program has now downloaded the files, such as Helm charts, that aren't cached in the state bucket yet.
+    // The deploy role's session is renewed before they are uploaded, because it may have expired during the update.
     const credentials = await session?.renew().catch(() => session.first);
     await withProgress(cachePinnedFilesInStateBucket(new S3StateBackend(config, credentials), uncachedDownloads));
   }
@@ -160,11 +160,13 @@ export async function runUpCommand(
       `The environment was not checked: ${formatErrorMessage(error)}. Run ${formatCliCommand("diagnose", environment)}.`,
     );
   }
-  // `reportUpOutcome` has put the deploy role's credentials into the environment variables. The original variables are
-  // restored, so that the SDK finds the source of the caller's own credentials again when they expire.
+  // The original environment variables are restored, because `reportUpOutcome` may have put the deploy role's
+  // credentials into them. The AWS SDK needs the original variables to renew the caller's own credentials when they
+  // expire.
   process.env = ownVariables;
-  // The revocation list is imported after the checks, because the import resets the caller's own VPN connection. It is
-  // also imported after a failed update, which may have replaced the endpoint.
+  // Client VPN's revocation list is imported after the cluster has been checked, because the import resets the caller's
+  // own VPN connection. The list is imported after a failed update too, because that update may have replaced the VPN
+  // endpoint.
   const revocationList = config.access.clientVpn?.revocationList;
   if (revocationList !== undefined && hasDeployed) {
     await withProgress(importRevocationList(config, revocationList, await session?.renew().catch(() => session.first)));
@@ -186,8 +188,8 @@ function rejectUnsafePulumiOptions(pulumiArgs: readonly string[]): void {
       `up: needs the preview, or stack policies run only after the change, got ${formatRedactedValue(skip)}; leave it out`,
     );
   }
-  // `--exclude` is rejected, because Pulumi checks for dependencies on a skipped creation only with `--target`
-  // (validateSteps in step_generator.go).
+  // `--exclude` is rejected, because it can leave an invalid state. Pulumi checks whether a resource depends on a
+  // skipped creation only with `--target`, and not with `--exclude` (validateSteps in step_generator.go).
   const exclusion = findOption(pulumiArgs, "--exclude", ["PULUMI_OPTION_EXCLUDE"]);
   if (exclusion !== undefined) {
     throw new ExpectedError(
@@ -217,7 +219,10 @@ async function requireStackInBackend(backend: S3StateBackend, environment: strin
   }
 }
 
-/** Returns whether the run's only error is the expected one with which the Pulumi program of a standby ends. */
+/**
+ * Returns whether the run failed only with the error that a standby's Pulumi program throws on purpose, to hold back
+ * the team's own resources until the failover.
+ */
 function isExpectedStandbyError(environment: string, { errors, violatesPolicy }: PulumiRunSummary): boolean {
   const expected = formatStandbyAwaitsFailover(environment);
   return !violatesPolicy && errors.length > 0 && errors.every(({ message }) => message.includes(expected));
@@ -228,8 +233,8 @@ function isVariableOn(variable: string): boolean {
 }
 
 /**
- * Returns the name of a Pulumi option if the arguments turn it on, or else the name of an environment variable that
- * does.
+ * Checks whether a Pulumi option is turned on, and returns the name of what turns it on: `option` itself if it is among
+ * the arguments, or else one of the environment `variables`. Returns undefined if the option is off.
  */
 function findOption(args: readonly string[], option: string, variables: readonly string[]): string | undefined {
   const isOn = args.some((arg) => arg.split("=")[0] === option && arg !== `${option}=false`);
@@ -237,8 +242,9 @@ function findOption(args: readonly string[], option: string, variables: readonly
 }
 
 /**
- * Returns the arguments that turn off the user's `--continue-on-error`, and warns about it. They must come last,
- * because the last value of an option overrides earlier values and environment variables.
+ * Returns `--continue-on-error=false` and prints a warning if the user has turned that option on, or else returns no
+ * arguments. The result must come last on Pulumi's command line, because the last value of an option overrides earlier
+ * values and environment variables.
  */
 export function buildArgsToDisableContinueOnError(args: readonly string[]): readonly string[] {
   const variables = ["PULUMI_OPTION_CONTINUE_ON_ERROR", "PULUMI_CONTINUE_ON_ERROR"];

@@ -49,8 +49,9 @@ export async function observeRunningCluster(plan: Plan): Promise<ClusterObservat
     const status = parseClusterStatus(
       JSON.stringify(await invokeEnvironmentLambda(plan, plan.reconcile.name, { request: "look" })),
     );
-    // Without etcd the result is a copy of `UNDEPLOYED_CLUSTER_OBSERVATION`, so the environment doesn't count as new. Its nodes
-    // may exist, and `up` still compares the stack file with them.
+    // If etcd isn't running yet, a copy of `UNDEPLOYED_CLUSTER_OBSERVATION` is returned, because the caller treats only
+    // the constant itself as a new environment. This one isn't new: its nodes may exist, and `up` compares the stack
+    // file with them.
     if (status.cluster === "none") return { ...UNDEPLOYED_CLUSTER_OBSERVATION, reason: "etcd does not exist yet" };
     return { isSignedIn: true, status, refreshes: await listInstanceRefreshes(plan) };
   } catch (error) {

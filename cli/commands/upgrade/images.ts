@@ -45,14 +45,14 @@ export function listConfiguredAmis({ talos, workers }: StackConfig): readonly Co
 }
 
 /**
- * Finds the AMIs whose names differ from that of the current AMI only in the Talos release. Without an EC2 client, the
- * family has no AMIs, and only the naming that the stack file shows.
+ * Finds the AMIs whose names differ from the current AMI's name only in the Talos release. If `ec2` is undefined, no
+ * AMIs are looked up, and the result has a `naming` only if the stack file gives the AMI by name.
  */
 export async function findAmiFamily(ec2: EC2 | undefined, use: ConfiguredAmi, release: string): Promise<AmiFamily> {
   const ami = ec2 !== undefined && "id" in use.image ? await findNewestAmi(ec2, use.image) : undefined;
   const { owner, name = "" } = "id" in use.image ? { owner: ami?.OwnerId, name: ami?.Name } : use.image;
-  // The current release is searched for first, because a name may contain other versions too, such as a driver's. The
-  // second pattern is for an AMI that was left behind at another release.
+  // The AMI's name is first searched for the current Talos release, because a name may contain other versions too, such
+  // as a driver's. The second pattern matches a name that has another Talos release than the stack file.
   const match =
     new RegExp(`^(.*(?<!\\d))${release.slice(1).replaceAll(".", "\\.")}(?!\\d)(.*)$`).exec(name) ??
     /^(.*talos-v?)1\.\d+\.\d+(.*)$/i.exec(name);
@@ -66,15 +66,18 @@ export async function findAmiFamily(ec2: EC2 | undefined, use: ConfiguredAmi, re
   return { ...use, naming: { owner, prefix, suffix }, amis: new Map(amis) };
 }
 
-/** Lists the Talos releases for which every family has an AMI. Families with an unknown naming are ignored. */
+/**
+ * Lists the Talos releases for which every AMI of the stack file has a counterpart. An AMI whose naming scheme is
+ * unknown is ignored.
+ */
 export function listTalosReleasesInAllAmiFamilies(families: readonly AmiFamily[]): readonly string[] {
   const known = families.filter(({ naming }) => naming !== undefined);
   return [...(known[0]?.amis.keys() ?? [])].filter((release) => known.every(({ amis }) => amis.has(release)));
 }
 
 /**
- * Chooses a family's AMI for a Talos release. Returns the edits to the stack file, or a message that describes the
- * problem.
+ * Chooses the AMI that replaces one of the stack file's AMIs for another Talos release. Returns the edits to the stack
+ * file, or a message that describes the problem.
  *
  * @param given The AMI's ID or name from `--image`.
  */
@@ -118,7 +121,8 @@ export async function chooseAmiForRelease(
   const problems = listAmiProblems(ami, family, release, encryption.diskKey === "tpm");
   if (problems.length > 0) return `${key}: ${ami.ImageId} ${problems.join(", and ")}; name another AMI with ${option}`;
   if (field === "name") return [{ path: [...path, field], value: String(ami.Name) }];
-  // The old AMI's `contents` are replaced, or removed if the new AMI has no record of its contents.
+  // The stack file's `contents` key describes the old AMI, so it is replaced with what the new AMI's tags record. If
+  // the new AMI has no such tags, the key is removed.
   return [
     { path: [...path, field], value: String(ami.ImageId) },
     ...((contents ?? pinned) === undefined ? [] : [{ path: [...path, "contents"] as const, value: contents }]),

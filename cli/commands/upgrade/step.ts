@@ -27,7 +27,10 @@ import {
 export interface StackFileWithText extends LoadedEnvironment {
   readonly name: string;
   readonly text: string;
-  /** Whether nothing is deployed yet, in which case every valid change is possible. */
+  /**
+   * Whether the environment hasn't been deployed yet. Changes that `up` would reject for a running cluster are then
+   * allowed.
+   */
   readonly isNew?: boolean;
 }
 
@@ -39,7 +42,10 @@ export interface PreparedStackEdit extends EditedStackText {
   readonly warnings: readonly string[];
 }
 
-/** The resource types that launch instances. The deploy role's permissions for these types name AMIs. */
+/**
+ * The resource types that launch instances. The deploy role's permissions for these types name the allowed AMIs, so the
+ * types are needed to detect that a new AMI changes those permissions.
+ */
 const INSTANCE_LAUNCHING_TYPES = ["aws:ec2/instance:Instance", "aws:autoscaling/group:Group"];
 
 function toComparableConfiguration({ config, plan }: LoadedEnvironment): ConfigSnapshot {

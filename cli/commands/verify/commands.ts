@@ -35,7 +35,10 @@ Exit codes:
     });
 }
 
-/** Parses `--seconds`. The limit is 400, because the certificates of `verify` last 15 minutes, and it waits twice. */
+/**
+ * Parses `--seconds`. The limit is 400, because `verify` may wait this long twice, and its client certificates are
+ * valid for only 15 minutes.
+ */
 function parseSeconds(text: string): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= 400) return Number(text);
   throw new InvalidArgumentError("Must be a whole number from 1 to 400.");

@@ -57,7 +57,10 @@ export async function runVerifyCommand(environment: string, options: VerifyOptio
   return rows.every(({ result }) => result === "pass") ? ExitCode.passed : ExitCode.noResult;
 }
 
-/** Runs the checks with certificates that are issued to the user, instead of those signed with the secrets bundle. */
+/**
+ * Runs the checks with client certificates that were issued to the signed-in user, instead of certificates that are
+ * signed with the CA keys of the secrets bundle.
+ */
 async function verifyAsUser(
   { config, plan }: LoadedEnvironment,
   user: SignedInUser,

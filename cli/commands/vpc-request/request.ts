@@ -25,8 +25,8 @@ import { printNotice } from "../../lib/terminal";
 import { renderVpcRequest } from "./request-text";
 
 /**
- * The stack file keys, by section, that apply only to a VPC which Palisade creates. The owner of an existing VPC
- * provides what they configure.
+ * The stack file keys, by section, that apply only to a VPC which Palisade creates. They are left out when subnets are
+ * proposed for an existing VPC, whose owner provides what these keys configure.
  */
 const MANAGED_VPC_ONLY_KEYS = {
   network: ["nat", "provisioningCidr", "databaseZones"],
@@ -66,7 +66,8 @@ export function planWithProposedSubnets(stackFile: StackFile, given: string | un
   const applications = readRawStackFileSection(stackFile, "applications");
   const range = given ?? network["vpcCidr"];
   const zones = account["zones"];
-  // A stack file without a range or zones is invalid, so validating it throws an error with the file's own problems.
+  // If the CIDR range or the zones are missing, the stack file is invalid. It is validated here only to throw the error
+  // that lists its problems.
   if (typeof range !== "string" || !Array.isArray(zones) || zones.length === 0)
     return validateAndPlanEnvironment(stackFile);
   const source = given === undefined ? "palisade:network.vpcCidr" : "--cidr";
@@ -123,8 +124,9 @@ export function planWithProposedSubnets(stackFile: StackFile, given: string | un
     return validateAndPlanEnvironment({ ...stackFile, values: { ...stackFile.values, ...Object.fromEntries(values) } });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    // Problems with the proposed subnets aren't shown, because the user can't see those entries. The only possible
-    // problem with them is that the worker subnets are too small.
+    // Validation problems of the proposed subnets are hidden, because those subnets aren't in the user's stack file.
+    // Their only possible problem is that the worker subnets are too small, which is reported as a range that is too
+    // small.
     const own = error.problems.filter(({ path }) => !path.startsWith(`${CONFIG_NAMESPACE}:network.subnets[`));
     throw own.length > 0 ? new ConfigError(error.subject, own) : tooSmall("the max of the worker pools");
   }

@@ -1,4 +1,4 @@
-/** Creates AWS clients for the commands that set up an account. Their calls reject with `AwsError`. */
+/** Creates AWS clients for CLI commands such as `bootstrap`, `doctor` and `up`. Their calls reject with `AwsError`. */
 import {
   type AwsRegionAndCredentials,
   type AwsSdkClient,

@@ -87,7 +87,8 @@ function listMonthlyFees(
     case "aws:dynamodb/table:Table":
       return inputs["billingMode"] === "PAY_PER_REQUEST" ? [] : [{ what: type, count: 1, each: undefined }];
     default:
-      // Components, the other resources that Palisade creates, and the types known to be free have no fixed fee.
+      // No fixed fee is assumed for components, for Palisade's own resources that have no price above, or for the types
+      // that are known to be free.
       if (custom !== true || isFromStackFile(urn) || TYPES_WITHOUT_FIXED_FEE.some((types) => types.test(type)))
         return [];
       return [{ what: type, count: 1, each: undefined }];
@@ -108,9 +109,9 @@ const TYPES_WITHOUT_FIXED_FEE: readonly RegExp[] = [
 ];
 
 /**
- * Matches the instance sizes up to `large`. These sizes can sustain only 3600 IOPS and 650 Mbit/s (81 MB/s) on their
- * disks, and more for half an hour a day (AWS' table of EBS-optimized instances, m7i.large). Every gp3 volume provides
- * about as much without an extra fee.
+ * Matches the instance sizes up to `large`, for which extra gp3 IOPS or throughput is wasted money. These sizes can
+ * sustain only 3600 IOPS and 650 Mbit/s (81 MB/s) on their disks, and more for half an hour a day (AWS' table of
+ * EBS-optimized instances, m7i.large). Every gp3 volume provides about as much without an extra fee.
  */
 const SMALL_INSTANCE_SIZES = /\.(?:small|medium|large)$/;
 

@@ -99,8 +99,8 @@ function renderBlock(title: string, texts: readonly string[], wrap = (text: stri
 }
 
 /**
- * Formats the advice of an advisory or not yet enforced policy once for all its resources. preview.json has each single
- * finding.
+ * Formats the findings of an advisory or not yet enforced policy as one block, which shows the advice once for all
+ * resources. The individual findings are in preview.json.
  */
 function renderAdvice({ id, policy, deferred }: PolicySummary, findings: readonly EvaluationFinding[]): string {
   const about = findings.filter((finding) => finding.policy === policy);

@@ -11,11 +11,11 @@ export interface FindingGroup<GroupedFinding extends EvaluationFinding = Evaluat
   /** The first finding of the group. All findings in the group have its policy, outcome and remediation. */
   readonly first: GroupedFinding;
   readonly findings: readonly GroupedFinding[];
-  /** The shared message, without the prefix that may name a part of the resource. */
+  /** The message that the findings share, without a leading location such as "control-plane-a: ". */
   readonly what: string;
   /**
-   * The distinct names of the affected resources, each with the part that the finding is about, or a name for the
-   * affected nodes, such as "pool general".
+   * The distinct display names of the affected resources. A name includes the location from the finding's message, if
+   * there is one. A machine configuration is named after its nodes instead, such as "pool general".
    */
   readonly names: readonly string[];
 }
@@ -37,9 +37,9 @@ export function groupIdenticalFindings<GroupedFinding extends EvaluationFinding>
 }
 
 /**
- * Returns the display name of the resource that a finding is about. A machine configuration is stored in a secret or a
- * launch template for each zone, but users know it by its nodes, so it is named "control plane nodes" or "pool
- * general".
+ * Returns the display name of the resource that a finding is about. A resource that holds a machine configuration is
+ * named after its nodes, such as "control plane nodes" or "pool general", because users don't know the secrets and
+ * launch templates in which the configurations are stored.
  */
 function nameAffectedResource(urn: string, part: string | undefined): string {
   const resourceName = getResourceNameFromUrn(urn);
@@ -69,7 +69,8 @@ const SEVERITY_RANKS: Readonly<Record<EvaluationFinding["severity"], number>> = 
 
 /**
  * Sorts findings with the most severe first, because long lists are truncated. Problems with the suppressions file
- * (CMP-04) come before all others, because if that file can't be read, every finding that it suppresses appears too.
+ * (checklist item CMP-04) come first of all, because an unreadable file suppresses nothing, and so may be the cause of
+ * the other findings.
  */
 export function sortFindingsBySeverity<GroupedFinding extends EvaluationFinding>(
   findings: readonly GroupedFinding[],

@@ -84,7 +84,8 @@ export function describeDefaultRoute({ routeTables, vpcId }: NetworkPlan, tier: 
   const target = routed?.routes.find((route) => route.cidr === "0.0.0.0/0")?.target;
   if (target !== undefined)
     return target.kind === "nat-gateway" ? `NAT ${target.zoneKey}` : ROUTE_TARGET_NAMES[target.kind];
-  // In an existing VPC the plan needs no default route here, but the VPC's owner may have added one anyway.
+  // In an existing VPC the label is "none needed" instead of "none", because the VPC's owner may have added a default
+  // route that the plan doesn't need.
   return vpcId === undefined ? "none" : "none needed";
 }
 

@@ -4,8 +4,8 @@ import type { StackEvaluation } from "../../evaluate/evaluation";
 import { formatCountWithNoun, formatTruncatedNameList } from "./findings";
 
 /**
- * Returns one sentence that says which policies and findings the newest requirements pin would enforce. Returns an
- * empty list if the stack already has the newest pin.
+ * Returns one sentence that says how many more policies and findings would be enforced if the stack raised its
+ * `requirements.version` to the newest one. Returns an empty list if the stack already has the newest version.
  */
 export function describeNewerRequirements({
   requirements: pin,
