@@ -33,7 +33,7 @@ it("exits with 1, names the rule, the resource and what to do, and shows no valu
         const resources = recorded.withSecrets.deployment.resources.map(openedTalosApi);
         return {
           ...recorded,
-          judged: { ...recorded.withSecrets, deployment: { ...recorded.withSecrets.deployment, resources } },
+          withSecrets: { ...recorded.withSecrets, deployment: { ...recorded.withSecrets.deployment, resources } },
         };
       },
     };
