@@ -583,9 +583,9 @@ function findProblem(
   if (answer === "no-function")
     return {
       about: "function",
-      text: `the function does not exist; run ${formatCliCommand("up", environment, "--refresh")}`,
+      text: `the Lambda function does not exist; run ${formatCliCommand("up", environment, "--refresh")}`,
     };
-  if (!isStatus(answer)) return { about: "function", text: `the function does not answer: ${answer.failure}` };
+  if (!isStatus(answer)) return { about: "function", text: `the Lambda function does not answer: ${answer.failure}` };
   const { problem } = answer;
   if (problem !== undefined) return { about: `${problem.node} ${problem.step}`, text: formatClusterProblem(problem) };
   const alreadyDown = listNodesStillDown(initialStatus, answer);
@@ -600,7 +600,7 @@ function findProblem(
 }
 
 function describeProgress(answer: ClusterStatusResponse): string {
-  if (!isStatus(answer)) return "the function does not answer yet";
+  if (!isStatus(answer)) return "the Lambda function does not answer yet";
   const { apiReady, controlPlanes, extraMembers } = answer;
   return [
     ...controlPlanes.map(

@@ -193,7 +193,7 @@ export class SoleControlPlaneNodeUpdater {
       const report = soleControlPlaneNodeStatusSchema.safeParse(JSON.parse(result));
       if (report.success) return report.data;
       const { problem } = parseClusterStatus(result);
-      return problem === undefined ? "the function did not report on the node" : formatClusterProblem(problem);
+      return problem === undefined ? "the Lambda function did not report on the node" : formatClusterProblem(problem);
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       if (message.includes("Resource monitor is terminating")) throw error;

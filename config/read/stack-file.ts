@@ -277,7 +277,7 @@ function findDuplicateKeyForms(names: readonly string[], project: string): reado
       : [
           createProblem(
             formatNestedConfigKeyPath(key, []),
-            "is given twice, in two spellings",
+            "is given twice, in two forms",
             `keep one of ${formatRedactedName(other)} and ${formatRedactedName(name)}`,
           ),
         ];

@@ -9,7 +9,7 @@ const checkAccessMethodExists: ValidationRule = ({ access }) =>
   violationIf(
     access !== undefined && !("bastion" in access) && !("clientVpn" in access),
     ["access"],
-    "must have at least one way in",
+    "must have at least one access method",
     "add access.bastion or access.clientVpn",
   );
 

@@ -102,7 +102,7 @@ const checkIsolatedEndpoints: ValidationRule = ({ network }) =>
     network?.mode === "isolated" && network.endpoints === "s3",
     ["network", "endpoints"],
     "must be all when network.mode is isolated",
-    "use all: there is no other way to AWS",
+    "use all: there is no other route to AWS",
   );
 
 /**

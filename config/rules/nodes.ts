@@ -91,7 +91,7 @@ const checkDurableControlPlane: ValidationRule = ({ controlPlane, protection }) 
       controlPlane?.count === 1,
       ["controlPlane", "count"],
       "must be 3 or 5",
-      "a single control plane needs protection.disposable, because losing it means losing etcd",
+      "a single control plane node needs protection.disposable, because losing it means losing etcd",
     ),
     ...violationIf(
       type !== undefined && isBurstableInstanceType(type),
@@ -133,7 +133,7 @@ const checkPlacement: ValidationRule = ({ account, controlPlane, protection }) =
       count !== undefined && placed.length !== count,
       path,
       `must name ${count} zones`,
-      "name one for each control plane",
+      "name one for each control plane node",
     ),
     ...outside,
     ...violationIf(
@@ -145,7 +145,7 @@ const checkPlacement: ValidationRule = ({ account, controlPlane, protection }) =
     ...violationIf(
       complete && zones.length === 2 && placed.length > 1 && only !== undefined && protection?.disposable === false,
       path,
-      `puts every control plane into ${only}`,
+      `puts every control plane node into ${only}`,
       "use both zones, so that the loss of one does not take every member of etcd",
     ),
   ];

@@ -177,7 +177,7 @@ const backupSettingsSchema = z.strictObject({
     createIntegerRangeSchema(NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB, 10_240, "MiB").default(ONE_VCPU_MEMORY_MIB),
     {
       meaning:
-        "Memory of the backup and restore test functions, which sets [their speed](../guides/backups.md#performance). A new AWS account may allow only 512.",
+        "Memory of the Lambda functions for backups and restore tests, which sets [their speed](../guides/backups.md#performance). A new AWS account may allow only 512.",
       limits: "512 to 10240",
       example: NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB,
       onChange: UPDATES_IN_PLACE,

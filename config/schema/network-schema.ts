@@ -169,7 +169,7 @@ export const networkSchema = z.strictObject({
   }),
   endpoints: defineKey(z.enum(["all", "s3"]).default("all"), {
     meaning:
-      "Private connections to AWS. `all`: an interface endpoint for each service that nodes, the bastion and functions call. Each costs money by the hour in every zone, and limits calls to this account. `s3`: only the endpoint of S3, which is free. Calls to other services go through the NAT gateways. With `vpcId` it says what the VPC has, and creates nothing.",
+      "Private connections to AWS. `all`: an interface endpoint for each service that nodes, the bastion and Lambda functions call. Each costs money by the hour in every zone, and limits calls to this account. `s3`: only the endpoint of S3, which is free. Calls to other services go through the NAT gateways. With `vpcId` it says what the VPC has, and creates nothing.",
     limits: "`all`, `s3`; an isolated environment needs `all`, and so does `access.clientVpn`",
     example: "s3",
     onChange: [
@@ -186,7 +186,7 @@ export const networkSchema = z.strictObject({
   }),
   podCidr: defineKey(createCidrSchema(POD_CIDR_LIMITS).default("10.244.0.0/16"), {
     meaning: "Addresses of pods in the overlay network. Each node gets a /24.",
-    limits: `${describeCidrLimits(POD_CIDR_LIMITS)}; large enough for a /24 for each control plane and each worker, with every pool at its \`max\``,
+    limits: `${describeCidrLimits(POD_CIDR_LIMITS)}; large enough for a /24 for each control plane node and each worker, with every pool at its \`max\``,
     example: "10.244.0.0/16",
     onChange: defineImmutableKeyEffects(
       "leaves existing nodes outside the pod network, which stops the controller manager",

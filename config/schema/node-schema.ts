@@ -199,9 +199,9 @@ export const controlPlaneSchema = z.strictObject({
   }),
   placement: defineKey(z.array(z.string()).optional(), {
     meaning:
-      "Zone of each control plane, in the order of their identities a, b, c. Set it to keep them in their zones when you add a zone.",
+      "Zone of each control plane node, in the order of their identities a, b, c. Set it to keep them in their zones when you add a zone.",
     limits:
-      "one of `account.zones` for each control plane; with 3 or more zones, none may have the majority; with 2, none may have all of them unless `protection.disposable`",
+      "one of `account.zones` for each control plane node; with 3 or more zones, none may have the majority; with 2, none may have all of them unless `protection.disposable`",
     absent: "round robin over `account.zones`",
     example: ["eu-central-1a", "eu-central-1b", "eu-central-1c"],
     onChange: [REPLACES_CONTROL_PLANE],

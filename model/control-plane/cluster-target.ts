@@ -302,7 +302,7 @@ export function parseClusterTarget(text: string | undefined): ClusterTarget {
  * status, such as the error report of a crashed Lambda function.
  */
 export function parseClusterStatus(text: string | undefined): ClusterStatus {
-  return parseWithSchema(clusterStatusSchema, text, "the answer of the function", "read the function's log");
+  return parseWithSchema(clusterStatusSchema, text, "the answer of the Lambda function", "read the function's log");
 }
 
 function parseWithSchema<T>(schema: z.ZodType<T>, text: string | undefined, subject: string, next: string): T {

@@ -75,7 +75,7 @@ export function planRollingUpdateAtStart(
     return planUpdateWithoutNodeChanges(planned, `${UNMANAGED_NODES_REASON}. ${again}`);
   if (response === "no-function" || "failure" in response) {
     const cause = response === "no-function" ? "does not exist" : `does not answer: ${response.failure}`;
-    const reason = `The state of the cluster is unknown, because the function ${plan.reconcile.name} ${cause}. ${again}`;
+    const reason = `The state of the cluster is unknown, because the Lambda function ${plan.reconcile.name} ${cause}. ${again}`;
     return planUpdateWithoutNodeChanges(planned, reason);
   }
   const roll = planRollingUpdate(response, planned);

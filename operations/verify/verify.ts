@@ -114,7 +114,10 @@ function runVerifyChecks(
     toResultRow(
       "CRT-07",
       `${WARNING_DAYS} days left, CAs a year`,
-      summarizeInspection("expiry", (all) => `the first ends in ${Math.min(...all.map(({ days = 0 }) => days))} days`),
+      summarizeInspection(
+        "expiry",
+        (all) => `the first expires in ${Math.min(...all.map(({ days = 0 }) => days))} days`,
+      ),
     ),
     toResultRow(
       "CRT-08",

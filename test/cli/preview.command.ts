@@ -58,7 +58,7 @@ it("a relative path of a stack file starts at the person's folder", () => {
   );
   expect(ended.stderr).toBe("");
   expect(ended.status).toBe(0);
-  expect(ended.stdout).toContain("as stack.yaml says");
+  expect(ended.stdout).toContain(", from stack.yaml");
 });
 
 it.each([

@@ -16,7 +16,7 @@ const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], tol
   [
     "no way in",
     [["access", {}]],
-    ["palisade:access: must have at least one way in, got {}; add access.bastion or access.clientVpn"],
+    ["palisade:access: must have at least one access method, got {}; add access.bastion or access.clientVpn"],
   ],
   [
     "an admin network that is everything",

@@ -59,7 +59,7 @@ test("problems of types, of values and between keys are reported at once, each o
     'palisade:workers[0].sise: is not a known key; did you mean "size"?',
     'palisade:network.serviceCidr: overlaps palisade:network.vpcCidr (10.96.0.0/16), got "10.96.0.0/12"; choose networks that do not overlap',
     'palisade:access.adminCidrs[1]: overlaps palisade:network.serviceCidr (10.96.0.0/12), got "10.97.0.0/24"; choose networks that do not overlap',
-    'palisade:access: must have at least one way in, got {"adminCidrs":["0.0.0.0/0","10.97.0.0/24"]}; add access.bastion or access.clientVpn',
+    'palisade:access: must have at least one access method, got {"adminCidrs":["0.0.0.0/0","10.97.0.0/24"]}; add access.bastion or access.clientVpn',
     'palisade:access.adminCidrs: need a transit gateway, got ["0.0.0.0/0","10.97.0.0/24"]; set access.transitGatewayId, or remove them',
     'palisade:workers[0].instanceType: is arm64, but talos.architecture is amd64, got "m7g.large"; use an x86 type, for example "m7i.large", or set workers[0].architecture to arm64 and workers[0].image to an arm64 AMI',
   ]);

@@ -9,7 +9,7 @@ const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], tol
     ],
     [
       "palisade:registryMirrors: must cover docker.io, ghcr.io, registry.k8s.io, factory.talos.dev, quay.io when network.mode is isolated, got []; add a mirror for each: nodes cannot reach public registries",
-      'palisade:network.endpoints: must be all when network.mode is isolated, got "s3"; use all: there is no other way to AWS',
+      'palisade:network.endpoints: must be all when network.mode is isolated, got "s3"; use all: there is no other route to AWS',
     ],
   ],
   [

@@ -24,7 +24,7 @@ const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], tol
     "one control plane",
     [["controlPlane.count", 1]],
     [
-      "palisade:controlPlane.count: must be 3 or 5, got 1; a single control plane needs protection.disposable, because losing it means losing etcd",
+      "palisade:controlPlane.count: must be 3 or 5, got 1; a single control plane node needs protection.disposable, because losing it means losing etcd",
     ],
   ],
   [
@@ -79,7 +79,7 @@ const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], tol
     "a placement that is too short",
     [["controlPlane.placement", ["eu-central-1a", "eu-central-1b"]]],
     [
-      'palisade:controlPlane.placement: must name 3 zones, got ["eu-central-1a","eu-central-1b"]; name one for each control plane',
+      'palisade:controlPlane.placement: must name 3 zones, got ["eu-central-1a","eu-central-1b"]; name one for each control plane node',
     ],
   ],
   [

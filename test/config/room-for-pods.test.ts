@@ -45,7 +45,7 @@ const placed = (letters: string): ConfigEdit => [
 
 test("with two zones no zone holds every control plane", () => {
   expect(listMessagesAfterEdits(TWO_ZONES, placed("aaa"))).toEqual([
-    'palisade:controlPlane.placement: puts every control plane into eu-central-1a, got ["eu-central-1a","eu-central-1a","eu-central-1a"]; use both zones, so that the loss of one does not take every member of etcd',
+    'palisade:controlPlane.placement: puts every control plane node into eu-central-1a, got ["eu-central-1a","eu-central-1a","eu-central-1a"]; use both zones, so that the loss of one does not take every member of etcd',
   ]);
   expect(listMessagesAfterEdits(TWO_ZONES, placed("aab"))).toEqual([]);
   expect(listMessagesAfterEdits(TWO_ZONES, placed("aaa"), ["protection.disposable", true])).toEqual([]);

@@ -30,7 +30,7 @@ function listProblemMessages(settings: string, rest = ""): readonly string[] {
 describe("a webhook", () => {
   const NO_CIPHERTEXT =
     ": has a text below secure that is not encrypted; run pulumi config set --secret palisade:alarmWebhook, and replace the secret if the file was shared";
-  const TWICE = "palisade:alarmWebhook: is given twice, in two spellings; keep one of ";
+  const TWICE = "palisade:alarmWebhook: is given twice, in two forms; keep one of ";
 
   test("may be a ciphertext", () => {
     expect(listProblemMessages(`  palisade:alarmWebhook: {secure: "${CIPHERTEXT}"}\n`)).toEqual([]);
@@ -153,7 +153,7 @@ describe("one key twice", () => {
       "aws:b": "2",
     });
     expect(listProblemMessages("  network: {vpcCidr: 10.0.0.0/16}\n")).toEqual([
-      "palisade:network: is given twice, in two spellings; keep one of palisade:network and network",
+      "palisade:network: is given twice, in two forms; keep one of palisade:network and network",
     ]);
   });
 

@@ -75,6 +75,6 @@ test("two control planes never share an identity, an address or a configuration"
 
 test("the report of a crashed function is not a status", () => {
   expect(() => parseClusterStatus('{"errorType":"Error","errorMessage":"x"}')).toThrow(
-    "the answer of the function cannot be used",
+    "the answer of the Lambda function cannot be used",
   );
 });

@@ -117,7 +117,7 @@ test("isolated has no gateway, no public segment and no default route", () => {
   expect(network.routeTables.filter(({ s3Gateway }) => s3Gateway).map(({ segment }) => segment)).toContain(
     "management",
   );
-  expect(() => getTierPlan(network, "public")).toThrow("the isolated network has no public segment");
+  expect(() => getTierPlan(network, "public")).toThrow("the isolated network has no public tier");
 });
 
 test("every subnet is in its segment, every segment is in the VPC, and none overlap", () => {

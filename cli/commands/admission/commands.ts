@@ -52,7 +52,7 @@ Exit codes:
     .addHelpText(
       "after",
       `
-Says what the cluster would deny or warn of. It needs no project, cluster or
+Shows what the cluster would deny or warn of. It needs no project, cluster or
 network. A folder with a kustomization is built with kustomize or kubectl
 (${ADMISSION_GUIDE}).
 

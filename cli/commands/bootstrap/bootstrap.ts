@@ -52,7 +52,7 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   const file = new StackFileText(environment);
   const caller = await withProgress(requireCallerInAccount(initialConfig.account));
   printNotice(
-    `Looking at ${environment} (account ${caller.account}, ${initialConfig.account.region}) as ${caller.name}`,
+    `Inspecting ${environment} (account ${caller.account}, ${initialConfig.account.region}) as ${caller.name}`,
   );
   const { values, problems } = await withProgress(
     lookUpUnverifiedValuesInAws(file.text, initialConfig, options.alarmEmail),

@@ -124,7 +124,7 @@ export function checkNameCollisions(plan: Plan, getManaged: ManagedNamesReader):
         compare("bucket", [name], listBucketNameIfTaken(name, region)),
       ),
     ],
-    "no collision of roles, keys, buckets, log groups, functions or Auto Scaling groups",
+    "no collision of roles, keys, buckets, log groups, Lambda functions or Auto Scaling groups",
   );
 }
 

@@ -63,7 +63,7 @@ export async function runFailoverCommand(environment: string, options: FailoverO
   const unfinished = new StackFileText(environment).findProblem();
   if (unfinished !== undefined) throw new ExpectedError(unfinished);
   await requirePulumiCli();
-  printNotice(`Looking at ${environment} (account ${config.account.id}, ${config.account.region})`);
+  printNotice(`Inspecting ${environment} (account ${config.account.id}, ${config.account.region})`);
   const caller = await withProgress(requireCallerInAccount(config.account));
   if (isCallerDeployRole(config, caller)) {
     throw new ExpectedError(

@@ -37,7 +37,7 @@ export function addGateCommand(program: Command): void {
 Runs the offline preview, so it needs no AWS credentials or Pulumi plugins.
 policy/config/<environment>.json sets the enforcement levels. A finding that
 policy/suppressions.yaml suppresses is reported as open, and does not fail the
-gate until the suppression expires. With a baseline, the report also says what
+gate until the suppression expires. With a baseline, the report also shows what
 the change does to data, access, nodes, ports and cost, and a change that cannot
 be deployed fails the gate.
 

@@ -70,7 +70,7 @@ function toTestStatus({ outcome, level, lowered, deferred }: PolicySummary): "fa
 }
 
 function explainAdvisoryLevel({ deferred }: PolicySummary): string {
-  return deferred ? `enforced from requirements.version ${deferred}` : "lowered to advice in this environment";
+  return deferred ? `enforced from requirements.version ${deferred}` : "lowered to advisory in this environment";
 }
 
 function formatFindingLines(findings: readonly ReportedFinding[]): readonly string[] {

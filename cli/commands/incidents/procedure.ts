@@ -38,7 +38,7 @@ export async function runIncidentProcedure(
 ): Promise<number> {
   const loaded = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
   const { id, region } = loaded.config.account;
-  printNotice(`Looking at ${environment} (account ${id}, ${region})`);
+  printNotice(`Inspecting ${environment} (account ${id}, ${region})`);
   return await withDeployedEnvironment(loaded, createDeduplicatingLog(), async (deployed) => {
     const procedure = await withProgress(
       prepare(deployed).then((planned) => addPulumiLockChecks(loaded.config, planned)),

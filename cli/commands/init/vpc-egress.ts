@@ -85,7 +85,7 @@ export function chooseEgressSettings(config: StackConfig, described: DescribedVp
   if (described.endpoints === undefined || isVpcOwnedByOtherAccount(described, account.id)) {
     return choose(
       { endpoints: "all" },
-      "network.endpoints is all, because there is no other way to AWS. This account can't see the VPC's endpoints: ask its owner whether they are in the endpoints subnets, and otherwise set network.endpointCidrs.",
+      "network.endpoints is all, because there is no other route to AWS. This account can't see the VPC's endpoints: ask its owner whether they are in the endpoints subnets, and otherwise set network.endpointCidrs.",
     );
   }
   problems.push({

@@ -57,7 +57,7 @@ export function renderPreviewSummary(screen: PreviewSummaryInput): string {
       "Cluster",
       `Talos ${versions.talos}, Kubernetes ${versions.kubernetes}${vcpus === undefined ? "" : `, ${vcpus} vCPUs`}`,
     ],
-    ["Account", `${account.id}, ${account.region}, as ${source} says`],
+    ["Account", `${account.id}, ${account.region}, from ${source}`],
     ["Nodes", ...summarizeNodes(plan)],
     ["Network", summarizeNetwork(plan)],
     ["Access", ...listAccessMethods(plan)],
@@ -289,8 +289,8 @@ function describeLoweredPolicies(environment: string, { rules }: StackEvaluation
   const advisory = rules.filter((policyResult) => policyResult.lowered === true).map(({ policy }) => policy);
   const disabled = rules.filter(({ outcome }) => outcome === "disabled").map(({ policy }) => policy);
   return [
-    ...(advisory.length === 0 ? [] : [`${formatTruncatedNameList(advisory)}: advice only, as ${file} says`]),
-    ...(disabled.length === 0 ? [] : [`${formatTruncatedNameList(disabled)}: switched off, as ${file} says`]),
+    ...(advisory.length === 0 ? [] : [`${formatTruncatedNameList(advisory)}: advisory, set in ${file}`]),
+    ...(disabled.length === 0 ? [] : [`${formatTruncatedNameList(disabled)}: disabled, set in ${file}`]),
   ];
 }
 
@@ -299,7 +299,7 @@ function summarizeSuppressions({ findings }: StackEvaluation): readonly string[]
   if (open.length === 0) return [];
   const first = open.toSorted()[0];
   const duration = first === undefined ? "permanently" : `the first until ${first}`;
-  return [`${formatCountWithNoun(open.length, "finding")}, ${duration}, as policy/suppressions.yaml says`];
+  return [`${formatCountWithNoun(open.length, "finding")}, ${duration}, from policy/suppressions.yaml`];
 }
 
 /** Renders as many failures as fit, the worst first. */

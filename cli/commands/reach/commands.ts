@@ -42,7 +42,7 @@ Examples:
 
 Exit codes:
   0  reachable, also with assumed steps, or everything was printed
-  1  not reachable: the last step says what blocks it
+  1  not reachable: the last step shows what blocks it
   2  no answer: it depends on unknown values, or the name or usage is wrong`,
     )
     .action(async (words: readonly string[], options: StackSourceOptions & { readonly json?: true }) => {

@@ -28,7 +28,7 @@ export async function requestAutoHealPause(selection: EnvironmentSelection, minu
   if (controlPlanes.length === 0) {
     const next =
       problem?.step === "request"
-        ? `run ${formatCliCommand("up", plan.environment)} to update the function`
+        ? `run ${formatCliCommand("up", plan.environment)} to update the Lambda function`
         : problem?.next;
     throw new ExpectedError(`${name} did not confirm the change: ${problem?.message}; ${next}`);
   }

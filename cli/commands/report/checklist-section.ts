@@ -20,7 +20,7 @@ export function buildChecklistSection(groups: readonly ReportedChecklistGroup[])
     title: "Checklist",
     content: groups.map(
       ({ id, title, items }) => html`<div class="group" id="${id}">
-${renderHtmlTable("checklist", title, ["Item", "What must hold, and what was looked at", "Result"], [["", items.map(renderItemRow)]])}
+${renderHtmlTable("checklist", title, ["Item", "What is required, and what was inspected", "Result"], [["", items.map(renderItemRow)]])}
 </div>
 `,
     ),

@@ -64,7 +64,7 @@ function renderSuppressionsTable(items: readonly ReportedChecklistItem[]): HtmlC
 function renderUndecidedItems(items: readonly ReportedChecklistItem[]): HtmlContent {
   const undecided = items.filter(({ result }) => result === "undecided" || result === "no-rule");
   if (undecided.length === 0) return [];
-  return html`<p>Undecided, or without a rule yet. Check these yourself: ${undecided.map(({ id }) => id).join(", ")}.</p>`;
+  return html`<p>Undecided, or without a policy yet. Check these yourself: ${undecided.map(({ id }) => id).join(", ")}.</p>`;
 }
 
 /**

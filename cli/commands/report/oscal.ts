@@ -190,7 +190,7 @@ function explainItemResult({ result, rules, evidence, unsupported }: ReportedChe
     ...policyResults,
     ...describeNetworkAssumptions(rules.flatMap(({ assumptions }) => assumptions)).map((text) => `Assumed: ${text}.`),
     ...(evidence === undefined ? [] : [describeRequiredEvidence(evidence)]),
-    ...(result === "no-rule" ? ["There is no rule for it yet."] : []),
+    ...(result === "no-rule" ? ["There is no policy for it yet."] : []),
   ].join(" ");
 }
 

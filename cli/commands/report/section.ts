@@ -39,7 +39,7 @@ export const CHECKLIST_RESULT_LABELS: Readonly<Record<ChecklistItemResult, strin
   deferred: "not enforced",
   advice: "advice",
   unsupported: "not supported",
-  "no-rule": "no rule yet",
+  "no-rule": "no policy yet",
   "no-subject": "not applicable",
   assumed: "assumed",
   evidence: "needs evidence",
@@ -52,7 +52,7 @@ export const CHECKLIST_RESULT_COUNT_LABELS: Readonly<Record<ChecklistItemResult,
   lowered: "lowered in this environment",
   deferred: "newer than the pin",
   advice: "with advice",
-  "no-rule": "without a rule yet",
+  "no-rule": "without a policy yet",
   evidence: "waiting for evidence",
 };
 

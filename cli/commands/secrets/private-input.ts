@@ -25,7 +25,7 @@ const MAX_INPUT_BYTES = 2 * 1024 * 1024;
 export async function readSecretFileOrStdin(file: string): Promise<SecretInputContent> {
   if (containsAgeIdentity(file)) {
     throw new ExpectedError(
-      "a file's name: is an identity, a secret that is now in your shell's history; name the file that holds it, and consider making a new identity",
+      "a file's name: is an identity, a secret that is now in your shell's history; name the file that holds it, and consider creating a new identity",
     );
   }
   try {

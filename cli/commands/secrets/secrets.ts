@@ -45,7 +45,7 @@ export async function runSecretsNewCommand(options: BundleWriteOptions): Promise
   }
   if (!plainText) withRecipientErrors(() => validateAgeRecipients(recipients));
   if (output !== STANDARD_OUTPUT) rejectExistingFile(output);
-  showProgressLine("making keys ...");
+  showProgressLine("creating keys ...");
   const text = renderBundle(await generateSecretsBundle(new Date()).finally(clearProgressLine));
   writeBundle(output, plainText ? text : await encryptTextWithAge(text, recipients), recipients);
   if (plainText) {

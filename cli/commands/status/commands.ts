@@ -15,8 +15,8 @@ export function addStatusCommand(program: Command): void {
     .addHelpText(
       "after",
       `
-Runs the health check, which also admits waiting nodes, but repairs no node.
-Needs --role or the deploy role, but no connection to the cluster.
+Runs the health check, which also admits nodes in maintenance mode, but repairs
+no node. Needs --role or the deploy role, but no connection to the cluster.
 If the region is down, it still shows the backups in the backup regions.
 
 Example:

@@ -48,12 +48,12 @@ export async function saveFindingsIfSuppressionsExpire(
     if (deployed !== undefined)
       printWarningWithCiAnnotation(`The suppression of ${id} (line ${line}, ${owner}) expired on ${expires}`);
   }
-  printNotice("Evaluating the deployed stack: an expired suppression accepts only the findings that it has.");
+  printNotice("Evaluating the deployed stack: an expired suppression covers only the findings that it has.");
   // The state is exported with its secrets, because the engine gives them to the policy pack too. The secrets stay in
   // memory, and no finding quotes a value.
   const request = { stack: run.environment, cwd: run.project ?? PROJECT_FOLDER, env: run.env, showSecrets: true };
   const state = await exportState(request).then(selectResourcesForPolicies, () => {
-    printWarningWithCiAnnotation("pulumi stack export --show-secrets failed, so expired suppressions accept nothing");
+    printWarningWithCiAnnotation("pulumi stack export --show-secrets failed, so expired suppressions cover nothing");
   });
   const file = join(run.folder, "deployed-findings.json");
   writeFileSync(file, JSON.stringify(state === undefined ? [] : listFindingsOfDeployedState(state)));

@@ -102,9 +102,7 @@ function joinTierNames(tiers: readonly SubnetTier[]): string {
 
 function describeTarget({ cidr, target }: RoutePlan): string {
   if (target.kind === "internet-gateway") return "an internet gateway";
-  return cidr === ANY_CIDR
-    ? "your way to the internet: NAT or transit gateway"
-    : "your gateway to it, and a route back";
+  return cidr === ANY_CIDR ? "your internet egress: NAT or transit gateway" : "your gateway to it, and a route back";
 }
 
 function describeRoutes(config: StackConfig, { network }: Plan): Lines {
@@ -118,7 +116,7 @@ function describeRoutes(config: StackConfig, { network }: Plan): Lines {
   });
   const internetNote =
     config.network.mode === "isolated"
-      ? "The cluster needs no way to the internet."
+      ? "The cluster needs no internet access."
       : `Nodes can't use an HTTP proxy. For a firewall that filters by name, "${formatCliCommand("images", config.environment)}" lists the hosts.`;
   return [...groups, "", ...wrap(`A wider route that leads to the same place will do. ${internetNote}`)];
 }

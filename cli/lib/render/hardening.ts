@@ -28,7 +28,7 @@ export interface HardeningMeasureValue extends Pick<HardeningMeasure, "section" 
 /** Returns every hardening measure with its value in the first control plane node's machine configuration. */
 export function listHardeningMeasureValues({ cluster, controlPlanes }: MachinePlan): readonly HardeningMeasureValue[] {
   const [node] = controlPlanes;
-  if (node === undefined) throw new Error("the plan has no control plane");
+  if (node === undefined) throw new Error("the plan has no control plane node");
   const documents = buildMachineConfigDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE);
   return HARDENING_MEASURES.map((row) => {
     const { section, measure, items } = row;

@@ -37,11 +37,11 @@ export function renderNetworkTable(plan: Plan): string {
   );
   return renderTerminalTable(
     [
-      { title: "SEGMENT", width: 15 },
+      { title: "TIER", width: 15 },
       isExisting ? { title: "ID", width: 26 } : { title: "BLOCK", width: 19 },
       { title: "ZONE", width: isExisting ? 6 : 17 },
       { title: "SUBNET", width: 19 },
-      { title: "WAY OUT", width: isExisting ? 14 : 10 },
+      { title: "EGRESS", width: isExisting ? 14 : 10 },
     ],
     rows,
   );

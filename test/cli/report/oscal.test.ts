@@ -34,7 +34,7 @@ it("is satisfied only if an item has passed, and otherwise says why not", () => 
     expect(statuses.get(id)).toEqual({ state: "not-satisfied", reason: "other", remarks });
   }
   expect(statuses.get("BCK-09")?.remarks).toMatch(/^Needs evidence, at most 180 days old: /);
-  expect(statuses.get("BCK-02")?.remarks).toBe("There is no rule for it yet.");
+  expect(statuses.get("BCK-02")?.remarks).toBe("There is no policy for it yet.");
 });
 
 it("does not attest that environments share no account, whatever the policies of one stack say", () => {
