@@ -36,7 +36,7 @@ export interface Suppression {
   readonly owner: string;
   /**
    * The day on which the suppression was created, in UTC, such as "2026-11-25". `expires` has the same format, and is
-   * the last day on which the suppression applies.
+   * the last day on which the suppression applies, except to the findings in `deployed`.
    */
   readonly created: string;
   readonly expires?: string | undefined;

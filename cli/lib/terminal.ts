@@ -9,7 +9,7 @@ export const MIN_OUTPUT_COLUMNS = 80;
 
 /**
  * The maximum width of an output line, in columns. It is the terminal's width, but at least the 80 columns that tables
- * need.
+ * need. Without a terminal, it is 80.
  */
 export const OUTPUT_COLUMNS =
   process.stdout.isTTY === true

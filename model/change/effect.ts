@@ -29,8 +29,8 @@ export interface ChangeEffect {
   /** The advice on how to make the change in a way that works, if the effect is a rejection. */
   readonly fix?: string;
   /**
-   * When `bootstrap` must run, if the effect changes the deploy role's permissions. It is unset if the role both gains
-   * and loses permissions. The JSON report leaves this field out.
+   * When `bootstrap` must run, if the effect changes the deploy role's permissions. It is `before-up` if the role both
+   * gains and loses permissions. The JSON report leaves this field out.
    */
   readonly timing?: "before-up" | "after-up";
   /**

@@ -110,8 +110,8 @@ const THREATS = {
 
 /**
  * Returns an event pattern for attempts to read the secrets that contain the cluster's CAs, by any caller other than
- * the roles that may read them. These attempts raise an alarm because the caller has either changed a secret's resource
- * policy, or is trying to get around it. A call for several secrets creates one event for each.
+ * the roles that may read them. The secrets' resource policies deny these reads, so one that succeeds means that a
+ * policy was changed. A call for several secrets creates one event for each.
  */
 function matchUnauthorizedSecretReads(config: StackConfig): EventRulePlan["pattern"] {
   const matchReadByOthers = (name: string, readers: readonly string[]) => ({

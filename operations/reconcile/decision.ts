@@ -32,7 +32,7 @@ export type ReconcileAction =
    * Removes the etcd member of an instance that is gone. `waiting` is the node in maintenance mode that replaces it.
    */
   | { readonly do: "remove-member"; readonly member: EtcdMember; readonly waiting?: NodeObservation }
-  /** Removes a node from etcd that is still running, but is no longer in the plan. */
+  /** Removes the etcd member of a node that is still running, but is no longer in the plan. */
   | { readonly do: "leave"; readonly extra: UnplannedEtcdMember };
 
 /**

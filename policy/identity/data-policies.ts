@@ -89,8 +89,8 @@ const UNKNOWN_RESOURCE_POLICY = undecided(
 
 /**
  * Checks the resource policy of a bucket or secret. If the bucket or secret serves the cluster, its policy must deny
- * requests without TLS and from other accounts. If it is a team's own, its policy merely must not admit the public or
- * other accounts.
+ * requests without TLS and, except for an OIDC issuer's bucket, requests from other accounts. If it is a team's own,
+ * its policy merely must not admit the public or other accounts, apart from an OIDC issuer's discovery files.
  */
 function checkStore(stack: StackView, store: ResourceView): readonly CheckResult[] {
   const statements = readResourcePolicyStatements(stack, store);
