@@ -76,8 +76,9 @@ function findPrice(row: string, region: string, rates: readonly Rate[]): number 
 }
 
 const HEADER = `/**
- * AWS' list prices in USD, for Linux on demand, without taxes and discounts. \`npm run refresh -- prices\` writes the
- * regional ones from the AWS Price List. A price is null if the region lacks the product.
+ * The month of the prices in this file. They are AWS' list prices in USD, for Linux on demand, without taxes and
+ * discounts. \`npm run refresh -- prices\` writes the regional ones from the AWS Price List. A price is null if the
+ * region lacks the product.
  */`;
 
 export async function refreshPrices(source: string, origin: string): Promise<TableRefreshResult> {

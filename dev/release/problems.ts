@@ -122,7 +122,8 @@ export const STORED_FORMATS = {
 function checkFormats({ read }: Release): readonly string[] {
   const rows = read("CHANGELOG.md").split("\n");
   return Object.entries(STORED_FORMATS).flatMap(([name, file]) => {
-    const numbers = [...new Set(read(file).match(/(?<=\bversion: (?:z\.literal\()?|_VERSION = )\d+/g))].toSorted();
+    const code = read(file).replaceAll(/^\s*(?:\/\/|\/?\*).*/gm, "");
+    const numbers = [...new Set(code.match(/(?<=\bversion: (?:z\.literal\()?|_VERSION = )\d+/g))].toSorted();
     if (numbers.length === 0) return `${file}: has no format number; correct STORED_FORMATS in dev/release/problems.ts`;
     const row = `| ${name} | ${numbers.join(", ")} |`;
     return problemIf(

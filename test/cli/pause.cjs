@@ -7,7 +7,7 @@ Module._load = function loadAndPause(request, ...rest) {
   if (!request.endsWith("/recorder")) return loaded;
   return {
     ...loaded,
-    record: async () => {
+    recordResources: async () => {
       process.stderr.write("recording\n");
       return await new Promise((resolve) => setTimeout(resolve, 60_000));
     },

@@ -50,5 +50,5 @@ it("says how to get the stack trace of a bug, and shows it", () => {
 
 it("ends at once on a signal while it judges, when the event loop has no turn", () => {
   const busy = 'process.kill(process.pid, "SIGINT"); for (const end = Date.now() + 60_000; Date.now() < end; );';
-  expect(runScript(`require(${MODULE}).interruptible(() => { ${busy} });`)).toEqual({ status: null, stderr: "" });
+  expect(runScript(`require(${MODULE}).runInterruptibly(() => { ${busy} });`)).toEqual({ status: null, stderr: "" });
 });

@@ -33,7 +33,7 @@ describe("secrets new", () => {
     const load = Module._load;
     Module._load = function (request, ...rest) {
       if (!request.endsWith("/new-bundle")) return load.call(this, request, ...rest);
-      return { newBundle: () => { process.stderr.write("making"); return new Promise((end) => setTimeout(end, 60_000)); } };
+      return { generateSecretsBundle: () => { process.stderr.write("making"); return new Promise((end) => setTimeout(end, 60_000)); } };
     };`;
 
   it("checks the file's name before it makes keys", () => {

@@ -17,7 +17,7 @@ export async function prepareBundle(): Promise<SecretsBundle> {
 }
 
 export function bundle(): SecretsBundle {
-  if (cachedBundle === undefined) throw new Error("makeBundle has not been awaited");
+  if (cachedBundle === undefined) throw new Error("prepareBundle has not been awaited");
   return cachedBundle;
 }
 

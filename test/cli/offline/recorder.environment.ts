@@ -199,7 +199,7 @@ it("a value that fails is one error of the program, together with everything tha
   const script = `
     const pulumi = require("@pulumi/pulumi");
     const aws = require("@pulumi/aws");
-    const { record } = require(${recorder});
+    const { recordResources } = require(${recorder});
     const program = () => {
       const bad = pulumi.output(1).apply(() => { throw new Error("thrown by an apply"); });
       for (const name of ["a", "b", "c"]) {
@@ -208,7 +208,7 @@ it("a value that fails is one error of the program, together with everything tha
       }
       return { bad };
     };
-    const told = (program) => record({ project: "palisade", stack: "test" }, program)
+    const told = (program) => recordResources({ project: "palisade", stack: "test" }, program)
       .catch((error) => console.log(error.message.split(": ").at(-1), process.listenerCount("unhandledRejection")));
     const unawaited = () => { Promise.reject(new Error("awaited by nobody")); };
     told(program).then(() => told(unawaited)).then(() => told(() => ({ a: 1 })));`;

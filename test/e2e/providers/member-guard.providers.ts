@@ -8,12 +8,12 @@ import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 const PROGRAM = `import { Provider } from "@pulumi/aws/provider";
 import { Bucket } from "@pulumi/aws/s3";
 import { ComponentResource } from "@pulumi/pulumi";
-import { MemberGuard } from "./components/nodes/member-guard";
+import { EtcdMemberRemovalHook } from "./components/nodes/member-guard";
 const reconcile = new Provider("aws", { region: "us-east-1", s3UsePathStyle: true });
 const parent = new ComponentResource("test:index:Nodes", "nodes", {}, { providers: [reconcile] });
 const { id } = new Bucket("a", { bucket: "first" }, { parent, deleteBeforeReplace: true });
 const controlPlane = Object.assign(parent, { instanceIds: { a: id } }) as never;
-new MemberGuard("guard", { controlPlane, reconcile, functionName: "reconcile" }, { providers: [reconcile] });`;
+new EtcdMemberRemovalHook("guard", { controlPlane, reconcile, functionName: "reconcile" }, { providers: [reconcile] });`;
 
 afterAll(removeStacks);
 

@@ -5,7 +5,7 @@ import {
   scanForPrivateKey,
 } from "../../support/policy/private-keys";
 
-describe("findPrivateKey survives", () => {
+describe("scanForPrivateKey survives", () => {
   test.each<[string, string]>([
     ["zeros", "\0"],
     ["letters of base64", "A"],

@@ -114,9 +114,7 @@ describe("prices", () => {
     const expected = { m7i: 0.25, "m7i-flex": 0.2, m5: null, natGateway: 0.07, loadBalancer: 0.03, throughput: 0.05 };
     for (const [name, price] of Object.entries(expected)) expect(readRow(name)).toEqual(Array(12).fill(price));
     expect(text).toContain('PRICES_FROM = "March 2027"');
-    expect(text.split("/** The same in every region. */")[1]).toBe(
-      read("prices").split("/** The same in every region. */")[1],
-    );
+    expect(text.split("const HOURS_PER_MONTH")[1]).toBe(read("prices").split("const HOURS_PER_MONTH")[1]);
   });
 
   it.each([
