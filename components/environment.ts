@@ -47,8 +47,8 @@ export interface EnvironmentArgs {
   /** The bundled code of the Lambda functions. The default is Palisade's own code. */
   readonly functionCode?: pulumi.asset.Asset;
   /**
-   * The `ClusterWatch` that provides the status that the cluster had before this run. If it is omitted, the environment
-   * queries the status itself, and changes no resource until the status is known.
+   * The `ClusterWatch` that reports the cluster's status from before this Pulumi run. If it is omitted, the
+   * `Environment` component queries the status itself, and changes no resource until the status is known.
    */
   readonly watch?: ClusterWatch | Promise<ClusterWatch>;
   /** The time against which the validity of certificates is checked. */
@@ -120,8 +120,9 @@ export class Environment extends Component {
 
   constructor(name: string, givenArgs: EnvironmentArgs, opts?: pulumi.ComponentResourceOptions) {
     const args = addDefaultEnvironmentArgs(givenArgs, () => ({ parent: this }));
-    // The environment depends on the check of the running cluster's status, and Pulumi registers children only after
-    // their parent. So if that check rejects an upgrade, none of the environment's resources change.
+    // `args.watch` checks the running cluster's status, and this component waits for that check through `dependsOn`.
+    // Pulumi registers children only after their parent. So if the check rejects an upgrade, none of the environment's
+    // resources change.
     const dependsOn = whenResolved(args.watch, (): pulumi.Resource[] => []);
     super("palisade:index:Environment", name, pulumi.mergeOptions(opts, { dependsOn }));
     const { plan, functionCode, watch } = args;
@@ -144,8 +145,9 @@ export class Environment extends Component {
     const web = createWebLoadBalancers(base, child);
     const machines = createMachineConfigsAndSecrets(base, args, child);
     if (!plan.disabledParts.includes("irsa")) createTokenIssuer(plan, storage, machines, child);
-    // `this.backups` is read in a promise, after the constructor has finished. It isn't set yet, because the backups
-    // are created after the nodes, which their schedule waits for.
+    // The nodes need the backup Lambda function, but `this.backups` isn't set yet: the backups are created after the
+    // nodes, because the backup schedule waits for the nodes. So `this.backups` is read in a promise callback, which
+    // runs after the constructor has finished.
     const backupFunction = Promise.resolve().then(() => this.backups?.function);
     const nodes = createNodesAfterClusterCheck(base, { machines, web, watch, backupFunction }, child);
     const clusterReady = Promise.resolve(nodes).then(async ({ ready }) => void (await ready));

@@ -33,7 +33,8 @@ export function loadConfig(
 
 /**
  * Returns whether Pulumi stores a configuration key as a secret. The SDK exports `isConfigSecret`, but its types don't
- * declare it. If an SDK version lacks the function, no value counts as a secret, and secret keys are rejected.
+ * declare it. If an SDK version lacks that function, the result is always false, so validation rejects any key that
+ * must be stored as a secret.
  */
 function isConfigSecret(key: string): boolean {
   const runtime: object = pulumi.runtime;

@@ -34,9 +34,9 @@ export interface ControlPlanePlan {
   readonly volume: NodeVolumeConfig;
   readonly terminationProtection: boolean;
   /**
-   * Whether the AWS provider may turn off EC2 termination protection to replace an instance (`forceDestroy`). This is
-   * true only in environments that aren't disposable, where the protected `DestroyGuard` resource still makes `pulumi
-   * destroy` fail.
+   * Whether the AWS provider may turn off EC2 termination protection in order to replace an instance (`forceDestroy`).
+   * It is true if deletion protection is on and the environment isn't disposable. Such an environment is still safe
+   * from `pulumi destroy`, which fails on the protected `DestroyGuard` resource.
    */
   readonly liftsProtection?: boolean;
 }
@@ -84,8 +84,8 @@ export function planControlPlaneNodes(config: StackConfig, network: NetworkPlan)
       name: getPhysicalName(config, "control-plane", identity),
       zone,
       zoneKey,
-      // The address depends on the node's identity, not on its position in the subnet, so that a node that moves to
-      // another zone never finds its address in use.
+      // Each node has the same address offset in any zone's subnet: 10 for node "a", 11 for "b", and so on. A node that
+      // moves to another zone therefore never finds its address taken by another control plane node.
       address: getAddressAtOffset(cidr, FIRST_ADDRESS_OFFSET + index),
       ...(zone === config.account.unavailableZone ? { isUnavailable: true } : {}),
     };

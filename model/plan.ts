@@ -122,8 +122,9 @@ export interface Plan {
   readonly access: AccessPlan;
   readonly addOns: AddOnsPlan;
   /**
-   * The add-ons for the previous minor version of Kubernetes. They are needed while a Kubernetes upgrade is held back,
-   * because the control plane may then still run that version.
+   * The add-ons in their versions for the previous minor version of Kubernetes. They are installed instead of `addOns`
+   * while the stack file already names a newer Kubernetes version, but the upgrade of the control plane is still
+   * postponed.
    */
   readonly addOnsBeforeUpgrade: AddOnsPlan;
   /**

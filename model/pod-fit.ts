@@ -32,12 +32,17 @@ export const STATIC_POD_REQUESTS: CpuAndMemory = { cpu: 200 + 50 + 10, memory: 5
  * and the suggested instance type.
  */
 const MEMORY_OVERHEAD = 0.075;
-/** The share of a node's allocatable resources above which the extra pod of a rollout may evict other pods. */
+/**
+ * If pods request more than this fraction of a node's allocatable CPU or memory, the user gets a warning, because the
+ * additional pod of a rolling update may then evict other pods.
+ */
 const TIGHT_FIT_SHARE = 0.9;
 
 /**
- * The two patterns below match customizations that make the fit of pods uncertain, so that a lack of room is only a
- * warning: Helm values that may move pods, and Talos patches that may change what Talos requests and reserves.
+ * The next two patterns detect customizations whose effect on a node's free resources Palisade can't compute. If one
+ * matches, an instance type that seems too small causes a warning instead of an error. The first matches Helm values
+ * that may move or remove pods. The second matches Talos patches that may change Talos' resource requests and
+ * reservations.
  */
 const POD_MOVING_VALUES = /"(?:nodeSelector|tolerations|affinity)"|"(?:enabled|create)":false/;
 const RESOURCE_CHANGING_PATCH = /resources|system-?reserved|eviction-?hard/i;

@@ -30,8 +30,9 @@ export function listEcrRepositories({ applications, registryMirrors }: StackConf
 }
 
 /**
- * Warns of worker pools that pull from ECR with a custom AMI whose extensions aren't recorded. The kubelet does not
- * start if its credential provider is missing, and only recorded extensions show whether a custom AMI has the provider.
+ * Warns about worker pools that pull from ECR and use a custom AMI whose Talos extensions the stack file doesn't list.
+ * Their kubelet doesn't start unless the AMI has the extension siderolabs/ecr-credential-provider. This is only a
+ * warning, because without the list Palisade can't tell whether the AMI has it.
  */
 export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
   const { applications, talos, workers } = config;
@@ -71,9 +72,13 @@ const DOCKER_HUB_NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the reference under which nodes pull an add-on's image, with `pins.images` applied. An image in
- * `DOCKER_HUB_NAMES` gets its Docker Hub name if the stack file has a mirror or a signature rule for Docker Hub. The
- * mirror may be the nodes' only source, and the signature rule wouldn't match the image's other name.
+ * Returns the reference under which nodes pull an add-on's image, with the overrides of `pins.images` applied.
+ *
+ * Some images are published both on Docker Hub and in another registry (`DOCKER_HUB_NAMES`). They get their Docker Hub
+ * name in two cases:
+ *
+ * - The stack file has a mirror for Docker Hub, which may be the only source that nodes can reach.
+ * - The stack file has a signature rule for Docker Hub, which wouldn't match the image's other name.
  */
 export function chooseImageReferenceToPull(config: StackConfig, pinned: string): string {
   const { registryMirrors, talos } = config;

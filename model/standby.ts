@@ -21,8 +21,11 @@ export interface StandbyPodValueRewrites {
 }
 
 /**
- * Returns the error message with which the program of a standby ends before a failover. The `up` command treats this
- * error as a success. It recognizes the error by this text, because Pulumi's event log carries only messages.
+ * Returns the message of the error that stops a standby environment's Pulumi program after the cluster is deployed,
+ * because the program's own resources are created only in a failover.
+ *
+ * Palisade's `up` command treats this error as a success. It recognizes the error by this text, because Pulumi's event
+ * log carries only messages.
  */
 export function formatStandbyAwaitsFailover(environment: string): string {
   return `${environment} is a standby: its cluster is deployed, and the program's own resources wait for the failover`;
@@ -44,10 +47,12 @@ export function planStandbyPodValueRewrites(config: StackConfig): StandbyPodValu
 }
 
 /**
- * Plans the redirections of pods' images from ECR in the primary's region to its replica in the standby's region. An
- * image is redirected only if `applications.images` lists both, because admission would reject an unlisted replica,
- * while the original image may still work. The replica is looked for in the original's account first, and then in the
+ * Plans the prefix replacements that make a standby's pods pull from an ECR replica in the standby's region, instead of
+ * from ECR in the primary's region. The replica is looked for in the original registry's account first, and then in the
  * standby's account.
+ *
+ * An image is redirected only if `applications.images` lists both the original and the replica. The admission policy
+ * would reject an image from an unlisted replica, whereas pulling the original may still work.
  */
 function planImageRedirections(config: StackConfig, oldRegion: string): readonly PrefixReplacement[] {
   const { account, applications, registryMirrors } = config;

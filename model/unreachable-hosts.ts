@@ -65,8 +65,8 @@ function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: 
   const hop = findConnectionBlocker(planned, role, address);
   if (hop !== undefined) return describe(`port ${address.port} is closed at their ${hop}`);
   const peers = planned.flows.flatMap(({ from, to, toPort }) => (from === role && toPort === address.port ? to : []));
-  // A host name that one of the cluster's gateways serves gets at most a warning from here on, because a more specific
-  // DNS record may lead somewhere else.
+  // The next checks handle a host name in the domain of one of the cluster's own gateways. If that gateway is closed to
+  // the nodes, the result is only a warning, because a more specific DNS record may point the name at another server.
   const gateway = findGatewayForHost(name, listGateways(applications));
   if (gateway?.kind === "internal")
     return peers.includes("web-load-balancer") ? undefined : describe("the internal gateway is closed to them", false);
@@ -80,7 +80,8 @@ function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: 
     network.vpcId !== undefined ||
     network.nat === "transit-gateway" ||
     peers.some((peer) => /^(?:destination:|registry-mirror|siem)/.test(peer));
-  // A host name in a private domain gets only a warning, because it may be an alias of a public address.
+  // A host name in a private domain is probably unreachable if the nodes have no route to a private network. This is
+  // only a warning, because the name may be an alias of a public address.
   return PRIVATE_DOMAIN_PATTERN.test(name) && !hasPrivateRoute
     ? describe("no private network is open to them", false)
     : undefined;

@@ -58,9 +58,11 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
 }
 
 /**
- * Warns of the stack file's host names that won't resolve in the VPC, because they are inside the private DNS zone. The
- * warning has its own advice, unlike the validation error for the same case, because the zone of a deployed environment
- * can't change.
+ * Warns about host names in the stack file that won't resolve in the VPC, because they are inside the private DNS zone
+ * (`network.dnsZone`), which hides their public records.
+ *
+ * Validation can report the same case as an error. This warning gives different advice, because an environment that is
+ * already deployed can't change its zone.
  */
 function warnOfHiddenNames(config: StackConfig): readonly Problem[] {
   const location = { path: "palisade:network.dnsZone", got: JSON.stringify(config.network.dnsZone) };

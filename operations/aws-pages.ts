@@ -43,7 +43,8 @@ export async function readAllPages<Response extends { readonly output: object }>
     if (tokenFields === undefined || lists.some(([, items]) => items.length >= limit)) return response;
     const [responseField, requestField] = tokenFields;
     const token = output[responseField];
-    // A repeated token ends the loop, because the last page of Route 53 and S3 repeats the request's marker.
+    // The loop ends if a response has the same page token as the one before, because on their last page Route 53 and S3
+    // return the request's own marker again.
     if (token === previousToken) return response;
     previousToken = token;
     const next = await send({ ...input, [requestField]: token });

@@ -4,7 +4,10 @@
  */
 import type { OperationStep } from "./step-error";
 
-/** The `what` of the log entry that announces a change. The incident commands don't print such entries. */
+/**
+ * The value of a log entry's `what` field that announces that a change is about to be made. The incident commands, such
+ * as `rebuild`, don't print entries with this value.
+ */
 export const STEP_BEGINS = "begins";
 
 /** One entry of an operation's log: the step, the node that it concerns, what happened, and any further details. */

@@ -77,11 +77,13 @@ export function describeSnapshotCopies(copies: readonly VolumeSource[]): string 
 }
 
 /**
- * Returns the time of the data in a volume's newest snapshot, or in its newest copy if `copies` is given.
+ * Returns the time at which the data in a volume's newest snapshot was captured. If `copies` (the snapshots in a backup
+ * region) is given, it returns that time for the newest copy instead.
  *
- * A copy's StartTime is when the copying began, and Data Lifecycle Manager documents no tag with the original
- * snapshot's time. So a copy is dated by the last snapshot before it. If the copying was delayed past a later snapshot,
- * the copy's data is older than the result.
+ * For a copy, the time is an estimate. A copy's StartTime is when the copying began, and Data Lifecycle Manager
+ * documents no tag with the original snapshot's time. So the original is assumed to be the last snapshot that was taken
+ * before the copying began. If the copying was delayed until after a later snapshot, the copy's data is older than the
+ * returned time.
  */
 function findDataTime(
   { persistentVolume }: VolumeSource,

@@ -115,8 +115,8 @@ export async function listMetricAlarms(plan: Plan): Promise<readonly MetricAlarm
 }
 
 /**
- * The errors to show when the health response has no `errors` field. The reconcile Lambda function of an earlier
- * release rejects the health request, and responds without the health check's fields.
+ * The errors to show when the response to a health request has no `errors` field. That happens if the reconcile Lambda
+ * function was deployed by an earlier Palisade release, which has no health check and rejects the request.
  */
 const OUTDATED_LAMBDA_ERRORS = [`the reconcile function has no health check; run ${formatCliCommand("up")}`];
 

@@ -56,8 +56,10 @@ export class StepError extends Error {
   /** The advice that tells the user what to do next. */
   readonly next: string;
   /**
-   * Whether the error is expected for a while: "early" marks an error that is normal in the first minutes of an
-   * instance, and "always" one that is a problem at any time.
+   * When the error counts as a real problem:
+   *
+   * - "early": the error is normal in the first minutes after an instance's launch, and is a problem only if it lasts.
+   * - "always": the error is a problem at any time.
    */
   readonly when: "early" | "always";
 
@@ -88,8 +90,9 @@ export function getErrorSummaryAndAdvice(error: unknown): {
   readonly summary: string;
   readonly next?: string | undefined;
 } {
-  // The fields are tested instead of the class, because `ClusterTargetError` and the error of `parseCheckpoint` have
-  // them too, without being an `ExpectedError`.
+  // An error with advice is recognized by its fields `summary` and `next`, instead of with `instanceof ExpectedError`.
+  // The reason is that `ClusterTargetError` and the error of `parseCheckpoint` have these fields too, but aren't
+  // instances of that class.
   const fields = (error ?? {}) as { readonly summary?: unknown; readonly next?: unknown };
   if (typeof fields.summary === "string" && typeof fields.next === "string") {
     return { summary: fields.summary, next: fields.next };

@@ -224,7 +224,8 @@ function parseIdentityLines(text: string): readonly { readonly line: number; rea
 function rejectEncryptedIdentityFile(identities: string): void {
   const bytes = Buffer.from(identities, "latin1");
   if (!isAgeFile(bytes)) return;
-  // Errors in reading the armor are ignored here. If the file is also damaged, the user sees that when decrypting it.
+  // The file's header is read only to choose the wording of the message, so an error in reading its ASCII armor is
+  // ignored. If the file is damaged, the user finds out when decrypting it as advised.
   const how = tryOrUndefined(() => needsPassphrase(removeArmor(bytes))) ? "with a passphrase" : "itself";
   throw new AgeError(
     "identity",

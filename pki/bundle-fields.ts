@@ -56,8 +56,9 @@ export function parseBundleFields(text: string): ParsedBundleFields | { readonly
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false, schema: "failsafe" });
   const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
   if (errors.length > 0) return { noBundle: toSyntaxProblems(errors, lineCounter) };
-  // A file that SOPS encrypted gets its own message. Its `sops` block has the data key, so the usual advice to remove
-  // an unknown field would lose the secrets.
+  // A file that is encrypted with SOPS gets its own error message. Otherwise its `sops` block would be reported as an
+  // unknown field, with the advice to remove it. That block contains the file's data key, so the secrets could no
+  // longer be decrypted without it.
   if (isMap(document.get("sops")) && text.includes("ENC[")) {
     return reject("is encrypted with SOPS", "decrypt it with sops -d, and pass the output instead");
   }

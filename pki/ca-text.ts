@@ -20,8 +20,9 @@ export function parseCaCertificateAndKey(text: string): CertificateAndKey | unde
 }
 
 /**
- * Returns the line that records, in a CA's text, during which key generation the `revoke` command replaced the CA, or
- * "" for generation 0. The generation is recorded because a later key rotation supersedes the replacement CA.
+ * Returns the line "generation: N" that is stored with a CA's PEM text when the `revoke` command replaces the CA, or ""
+ * for generation 0. N is the generation of the cluster's keys at that time. It is recorded because a later key rotation
+ * starts a new generation, whose CA is then used instead of this replacement.
  */
 export function formatKeyGenerationNumberLine(generation: number): string {
   return generation === 0 ? "" : `generation: ${generation}\n`;

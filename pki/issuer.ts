@@ -12,9 +12,12 @@ import { loadX509Library } from "./x509-library";
 
 /**
  * Creates the certificate of the intermediate CA, which can sign client certificates, but no server certificates and no
- * other CAs. Its name contains a digest of the root CA, so that client certificates from before a revocation of the
- * root stay invalid under the new root. With an Ed25519 root, which Talos creates by default, the same inputs give the
- * same bytes.
+ * other CAs.
+ *
+ * The intermediate CA's name contains a digest of the root CA. When the root is revoked and replaced, the name
+ * therefore changes, so that client certificates issued under the old name stay invalid.
+ *
+ * The certificate is deterministic if the root's key is Ed25519, which Talos creates by default.
  */
 export async function createIntermediateCaCertificate(root: CertificateAndKey, publicKey: string): Promise<string> {
   const x509 = loadX509Library();

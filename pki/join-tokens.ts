@@ -36,7 +36,10 @@ export function deriveControlPlaneJoinToken({ secretboxEncryptionSecret, bootstr
   return deriveToken(secretboxEncryptionSecret, `control plane ${bootstrapToken}`);
 }
 
-/** Derives new join tokens from the private key of a new Talos CA, so that a resumed rotation gets the same tokens. */
+/**
+ * Derives new join tokens from the private key of a new Talos CA. The tokens are derived instead of random, so that an
+ * interrupted rotation gets the same tokens when it is run again.
+ */
 export function deriveJoinTokens(key: string): JoinTokens {
   return { bootstrapToken: deriveToken(key, "bootstrap"), trustdToken: deriveToken(key, "trustd") };
 }

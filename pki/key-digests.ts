@@ -41,8 +41,9 @@ export function computeSecretDigests(secrets: ImmutableSecrets & CaPrivateKeys):
 }
 
 /**
- * Returns the paths at which the secrets bundle differs from the running cluster. If `isRenewed` is set, CAs are
- * compared by their private keys instead of their certificates.
+ * Returns the paths of the secrets, such as "certs.etcd", whose values in the secrets bundle differ from those of the
+ * running cluster. Set `isRenewed` if the CAs' certificates have been renewed. The CAs are then compared by their
+ * private keys, which a renewal doesn't change.
  */
 export function listChangedSecretPaths(
   bundle: SecretsBundle,

@@ -21,7 +21,8 @@ const AUTHORITY_KEY_IDENTIFIER = "2.5.29.35";
  * otherwise every `pulumi up` would see new certificates and replace the workers.
  */
 export async function renewBundleCas(bundle: SecretsBundle, date: string): Promise<SecretsBundle> {
-  // The validity starts a day before `date`, so that today's date works in every time zone.
+  // The certificates are valid from a day before `date`. Otherwise, if a user in a time zone ahead of UTC entered
+  // today's date, they might not be valid yet.
   const notBefore = new Date(Date.parse(date) - 24 * HOUR_MS);
   const renewed = await Promise.all(
     BUNDLE_CA_NAMES.map(async (name) => [name, await renewCa(bundle.certs[name], notBefore)]),

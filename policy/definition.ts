@@ -29,15 +29,18 @@ export interface PolicyResult {
 }
 
 /**
- * Prefixes a message with the part of the resource that it is about, as in "control-plane-a: ...". The part has no
- * field of its own, because the policy SDK and stored reports carry only the message. `splitMessagePrefix` reads it
- * back, so change the two together.
+ * Prefixes a finding's message with the name of the part of the resource that it is about, such as one node in
+ * "control-plane-a: ...". The name goes into the message instead of a separate field, because the policy SDK and stored
+ * reports carry only the message. `splitMessagePrefix` parses this format, so change both functions together.
  */
 export function prefixMessageWithPart(part: string, message: string): string {
   return `${part}: ${message}`;
 }
 
-/** Splits a message into the part that `prefixMessageWithPart` added, if it has one, and the rest. */
+/**
+ * Splits a finding's message into the prefix that `prefixMessageWithPart` added, if there is one, and the remaining
+ * text. For example, "control-plane-a: ..." has the prefix "control-plane-a".
+ */
 export function splitMessagePrefix(message: string): { readonly part: string | undefined; readonly what: string } {
   const [, part, what = message] = /^([\w.-]+): (.+)$/s.exec(message) ?? [];
   return { part, what };

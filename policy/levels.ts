@@ -51,9 +51,10 @@ export function isLevelLowered(
 }
 
 /**
- * Returns whether a policy only warns because it is newer than the stack file's `requirements.version` (`pin`). The
- * result is false if the environment's levels name the policy or lower it. A stricter level for `all` doesn't change
- * the result.
+ * Returns whether a policy only warns for now, because it was added in a later version than the stack file's
+ * `requirements.version` (`pin`). The result is false if the environment's file of enforcement levels has an entry for
+ * this policy, or if that file's default level (`all`) lowers the policy's level. A default level that is stricter than
+ * the policy's own doesn't change the result.
  */
 export function isDeferredByRequirementsPin(
   definition: PolicyMetadata,
@@ -77,8 +78,8 @@ export function readEnforcementLevels(
   pin = DEFAULT_REQUIREMENTS_PIN,
 ): EnforcementLevelsOrProblems {
   const name = `${environment}.json`;
-  // The name is first looked up in the folder's listing, and not opened as a path, because the environment's name may
-  // come from an exported state and be any text.
+  // The file name is looked up in the folder's listing before it is used in a path. It is built from the environment's
+  // name, which may come from an exported Pulumi state and so can be any text.
   if (!existsSync(folder) || !readdirSync(folder).includes(name)) return DEFAULT_ENFORCEMENT_LEVELS;
   const parsed = parseEnforcementLevels(readFileSync(join(folder, name), "utf8"), definitions, pin);
   return "problems" in parsed

@@ -23,9 +23,9 @@ import { findStackFileAdvice } from "./stack-file-advice";
 import { createSuppressionsFilePolicy, findSuppression, NO_SUPPRESSIONS, type Suppressions } from "./suppressions";
 
 /**
- * The inputs of each resource, by URN, which are saved for the stack policies because the engine gives those only
- * outputs. They are collected from the resource policies, which the engine calls first in the same process. This always
- * works, because some resource policies are critical and can't be disabled.
+ * The inputs of each resource, by URN. The engine gives stack policies only the outputs of resources, so the inputs are
+ * saved when the engine calls the resource policies, which happens earlier in the same process. The engine always calls
+ * at least some resource policies, because the critical ones can't be disabled.
  */
 type InputsByUrn = Map<string, ResourceValidationArgs["props"]>;
 

@@ -53,8 +53,8 @@ function proposeChanges(definition: PolicyDefinition, resource: ResourceView): r
 }
 
 /**
- * Returns whether a value contains an archive of individual assets. A resource with one is not remediated, because the
- * SDK would return the archive as a list of file names.
+ * Returns whether a value contains a Pulumi `AssetArchive`. A resource with such an archive is not remediated, because
+ * the policy SDK would turn the archive into a list of file names when it returns the corrected properties.
  */
 function containsAssetArchive(value: ResourceValue): boolean {
   if (Array.isArray(value)) return (value as readonly ResourceValue[]).some(containsAssetArchive);
@@ -64,9 +64,10 @@ function containsAssetArchive(value: ResourceValue): boolean {
 }
 
 /**
- * Writes changes into the properties object that the policy SDK passes to a remediation. The object is changed in
- * place, because reading one of its unknown values throws, and because it keeps a secret property secret when it is
- * written.
+ * Writes changes into the properties object that the policy SDK passes to a remediation. The object is changed in place
+ * instead of being copied, for two reasons:
+ * - Copying would read every property, and the SDK throws when an unknown value is read.
+ * - The SDK's object keeps a secret property secret when a new value is written to it.
  */
 export function writePropertyChanges(props: Record<string, unknown>, changes: readonly PropertyChange[]): void {
   for (const { path, value } of changes) {

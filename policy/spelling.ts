@@ -12,8 +12,9 @@ declare const PALISADE_IS_PACKAGE: true | undefined;
 const IS_PACKAGE: boolean = typeof PALISADE_IS_PACKAGE !== "undefined";
 
 /**
- * Returns a Palisade command as the user has to type it. For example, `formatCliCommand("up", "prod")` is `npx palisade
- * up prod` or `npm run up -- prod`. A part may have several words.
+ * Returns a Palisade command as the user has to type it. For example, `formatCliCommand("up", "prod")` gives `npx
+ * palisade up prod` with the installed npm package, and `npm run up -- prod` in a checkout of Palisade. Each argument
+ * may contain several words.
  */
 export function formatCliCommand(...parts: readonly string[]): string {
   return formatCommandWith("npm run", parts);

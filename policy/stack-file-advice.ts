@@ -93,9 +93,11 @@ export const STACK_FILE_KEYS_BY_COMPONENT: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns advice on how to fix a finding in the stack file: the policy's entry in `STACK_FILE_ADVICE`. If it has none,
- * the advice is the policy's own remediation text, followed by the stack file keys of the resource's component. Returns
- * undefined if those keys aren't listed either, or if the team's own code created the resource.
+ * Returns advice on how to fix a policy's finding by editing the stack file. The result is:
+ * - undefined, if the team's own code created the resource
+ * - else the policy's entry in `STACK_FILE_ADVICE`, if it has one
+ * - else the policy's general remediation text, followed by the stack file keys that configure the resource's component
+ * - undefined, if `STACK_FILE_KEYS_BY_COMPONENT` lists no keys for that component
  */
 export function findStackFileAdvice(policy: string, urn: string): string | undefined {
   if (!isFromStackFile(urn)) return undefined;

@@ -42,8 +42,8 @@ export function startPolicyPack(folder: string): void {
   const suppressions = addInheritedSuppressions(ownSuppressions, join(folder, ".."));
   // The engine shows a pack's standard error among the stack's diagnostics, so notices are written there.
   const notify = (notice: string): void => void process.stderr.write(`${notice}\n`);
-  // Expiry warnings are printed at the start, because a violation of one resource ends the run before the stack
-  // policies are evaluated.
+  // Warnings about expiring suppressions are printed when the pack starts. A stack policy might never get to print
+  // them, because a violation by a single resource ends the run before the stack policies are evaluated.
   for (const warning of suppressions.expiryWarnings ?? []) notify(`warning: ${warning}`);
   new PolicyPack("palisade", {
     displayName: "Palisade pre-production checklist",
@@ -58,8 +58,9 @@ export function startPolicyPack(folder: string): void {
 }
 
 /**
- * Reads the findings of the deployed stack from the file that the `up` command provides when a suppression expires
- * today or has expired. Returns undefined if there is no such file.
+ * Reads the policy findings that the deployed stack already has. The `up` command passes them in a file if a
+ * suppression expires today or has expired, so that the suppression can still apply to these existing findings. Returns
+ * undefined if there is no such file.
  */
 function readDeployedFindings(): readonly FindingInDeployedStack[] | undefined {
   const file = process.env[DEPLOYED_FINDINGS_ENV_VAR];

@@ -77,8 +77,9 @@ interface SuppressibleFinding extends FindingIdentity {
   readonly digest?: string | undefined;
   readonly severity?: PolicyMetadata["severity"];
   /**
-   * The message of a failure, which an expired suppression compares with the deployed finding's message. It is omitted
-   * for an undecided finding, whose message may differ because a preview knows fewer values than the state.
+   * The finding's message, if the finding is a failure. An expired suppression applies only to findings that the
+   * deployed stack already has, and the message is compared in order to recognize them. It is omitted for an undecided
+   * finding, whose message may differ because a preview knows fewer values than the deployed state.
    */
   readonly message?: string | undefined;
 }
@@ -313,9 +314,9 @@ export function formatUtcDay(moment: Date): string {
 }
 
 /**
- * Returns the suppression that applies to a finding, if any. A critical finding is never suppressed. If `stack` is
- * given, a Helm chart's finding is also matched by an entry without a digest, which was written before chart findings
- * had digests.
+ * Returns the suppression that applies to a finding, if any. A critical finding is never suppressed. A suppression of a
+ * Helm chart's finding normally has to name the chart's digest. If `stack` is given, a suppression without a digest
+ * matches too, because it was written before such findings had digests.
  */
 export function findSuppression(
   suppressions: Suppressions,
@@ -333,7 +334,10 @@ export function findSuppression(
     : listMatchingEntries(suppressions, earlier).find((candidate) => isInForce(candidate, finding));
 }
 
-/** Returns whether an entry still applies to a finding. An expired entry applies only to deployed findings. */
+/**
+ * Returns whether a suppression still applies to a finding. An expired suppression applies only to findings that the
+ * deployed stack already has.
+ */
 function isInForce({ deployed }: Suppression, finding: SuppressibleFinding): boolean {
   if (deployed === undefined) return true;
   return deployed.some(({ urn, policy, message }) => {
@@ -389,9 +393,13 @@ export function listUnusedSuppressions(
 }
 
 /**
- * Returns warnings about suppressions that match nothing, that accept Helm charts without a digest, or that have
- * `public: true` for a resource that may not be public. `findings` must be those of all policies, so only the offline
- * preview and the `gate` command can give these warnings. The Pulumi engine evaluates each policy separately.
+ * Returns warnings about suppressions that:
+ * - match no finding
+ * - accept a Helm chart without naming its digest
+ * - have `public: true` for a resource that is not allowed to be public
+ *
+ * `findings` must have the findings of all policies. Only the offline preview and the `gate` command can therefore give
+ * these warnings, because the Pulumi engine evaluates each policy separately.
  */
 export function listSuppressionWarnings(
   suppressions: Suppressions,
@@ -452,8 +460,9 @@ export function createSuppressionsFilePolicy(suppressions: Suppressions): StackS
 }
 
 /**
- * Returns the line of the suppressions file that a message of `createSuppressionsFilePolicy` names, or undefined for any
- * other message. The message has to be parsed, because a finding in the released report format has no field for it.
+ * Returns the line number in the suppressions file that a message of `createSuppressionsFilePolicy` names, or undefined
+ * for any other message. The number has to be parsed from the message, because the released format of policy reports
+ * has no field for a line number.
  */
 export function findSuppressionProblemLine(message: string): number | undefined {
   const [, file, line] = /^([^:]+):(\d+): /.exec(message) ?? [];

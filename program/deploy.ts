@@ -175,8 +175,9 @@ async function createCluster(): Promise<Cluster> {
   pulumi.runtime.registerStackTransformation(recordOutputsUsedInHelmValues);
 
   const guard = new DestroyGuard("destroy-guard", { protect: plan.storage.protect, guards: environment });
-  // `ReadyCluster` is protected whenever the destroy guard is. Otherwise a `pulumi destroy` that the guard rejects
-  // would still delete it, and the next run would create it again.
+  // `ReadyCluster` gets the same `protect` option as `DestroyGuard`, the protected resource that makes `pulumi destroy`
+  // fail early. Otherwise a `pulumi destroy` that fails at the guard would still delete `ReadyCluster`, and the next
+  // run would create it again.
   new ReadyCluster("cluster", { ready: environment.clusterReady }, { protect: plan.storage.protect });
   await stopIfStandbyAwaitsFailover(config, guard);
 
@@ -213,9 +214,9 @@ async function createCluster(): Promise<Cluster> {
       endpoints: plan.endpoints,
       buckets: collectProgramBuckets(provider, plan.account.region),
       deployPermissions: config.account.deployPermissions,
-      // From `requirements.version` 0.4.0, a `PodRole` permission that the S3 endpoint's policy blocks can be an error
-      // instead of a warning. The version is not passed on for an existing VPC, because there the VPC's owner sets that
-      // policy.
+      // `PodRole` uses `requirements.version` to decide how to report a permission that the policy of the S3 VPC
+      // endpoint blocks: from 0.4.0, this can be an error instead of a warning. The version is left out for an existing
+      // VPC, because there the VPC's owner, and not Palisade, sets the endpoint's policy.
       ...(config.network.vpcId === undefined && { requirements: config.requirements.version }),
       ...selectPodBoundary(config),
     },

@@ -10,9 +10,14 @@ import type { StackEvaluation } from "./evaluation";
 import type { PulumiStateForPolicies } from "./evaluator";
 
 /**
- * Adds warnings about missing permissions of the deploy role, a conflicting Pulumi backend, and backup recipients that
- * are still the sample values. They are only warnings, because the team may deploy with a role of its own, and may not
- * have deployed the environment yet.
+ * Adds a warning to the evaluation for each of these problems, which would stop `up`:
+ *
+ * - The deploy role lacks permissions for a resource type.
+ * - A Pulumi setting selects a backend other than the state bucket.
+ * - The age recipients for backups are still the sample values.
+ *
+ * They are warnings and not failures, because the team may deploy with an IAM role of its own, and may not have
+ * deployed the environment yet.
  */
 export function addDeploymentWarnings(
   evaluation: StackEvaluation,

@@ -21,8 +21,8 @@ export interface EvaluationFinding {
   readonly message: string;
   readonly remediation: string;
   /**
-   * The digest of the content that could not be checked, such as a Helm chart. A suppression applies to the finding
-   * only if it names this digest.
+   * If the finding is about content that the policy could not check, such as a Helm chart, this is the digest of that
+   * content. A suppression then applies to the finding only if it names the same digest.
    */
   readonly digest?: string;
   /** The suppression that applies to the finding. A suppressed finding is still reported, but doesn't fail the gate. */
@@ -72,8 +72,9 @@ export interface PolicySummary {
    */
   readonly deferred?: RequirementsVersion;
   /**
-   * The number of resources that the policy checked. The next four fields count them by outcome, except that `passed`
-   * is 0 if the policy depends on a network that another team manages.
+   * The number of resources that the policy checked. The fields `passed`, `failed`, `inconclusive` and `suppressed`
+   * divide this number by outcome. As an exception, `passed` is 0 if the policy's result depends on a network that
+   * another team manages.
    */
   readonly checked: number;
   readonly passed: number;
@@ -81,8 +82,8 @@ export interface PolicySummary {
   readonly inconclusive: number;
   readonly suppressed: number;
   /**
-   * The URNs of the resources that a deployment would correct before it creates them (level `remediate`). They are
-   * evaluated with the corrections applied.
+   * The URNs of the resources whose inputs this policy would correct during a deployment, because its enforcement level
+   * is `remediate`. The evaluation uses the corrected inputs.
    */
   readonly remedied?: readonly string[];
 }
@@ -90,8 +91,10 @@ export interface PolicySummary {
 /** The result of evaluating all policies on a stack. */
 export interface StackEvaluation {
   /**
-   * True if every failed or undecided finding of a mandatory policy is suppressed, and at least one policy found
-   * resources to check.
+   * True if both of these conditions are met:
+   *
+   * - The mandatory policies have no failed or undecided findings, apart from suppressed ones.
+   * - At least one policy found resources to check.
    */
   readonly passed: boolean;
   /** The version of Palisade's requirements that the stack enforces (`requirements.version`). */
@@ -110,8 +113,8 @@ export interface StackEvaluation {
 }
 
 /**
- * Adds a failure to an evaluation for a problem that no policy of the pack can detect. These findings cannot be
- * suppressed or lowered.
+ * Marks an evaluation as failed, and adds a finding for each of the `problems`. It is used for problems that the policy
+ * pack can't detect, such as type errors in the program. These findings can't be suppressed or lowered to advisory.
  */
 export function addMandatoryFailure(
   evaluation: StackEvaluation,

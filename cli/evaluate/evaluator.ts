@@ -262,7 +262,8 @@ function summarizePolicy(
   findings: readonly EvaluationFinding[],
   isAssumed: boolean,
 ): PolicySummary {
-  // A resource's outcome is that of its worst finding. A suppressed finding ranks below an undecided or failed one.
+  // If a resource has several findings, the worst one decides its outcome. A suppressed finding counts as less severe
+  // than an undecided or failed one.
   const byUrn = new Map<string, keyof typeof OUTCOME_RANK>(policyResults.map(({ urn }) => [urn, "pass"]));
   for (const { urn, outcome, suppression } of findings) {
     const effectiveOutcome = suppression === undefined ? outcome : "suppressed";

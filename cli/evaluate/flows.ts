@@ -118,7 +118,10 @@ function findOutsideEnd({ from, to }: HostPair): ExternalHost | undefined {
   return "place" in end || end.far.service !== undefined ? undefined : end;
 }
 
-/** Returns the combined CIDR blocks outside the VPC for a group of flows that differ only in their outside address. */
+/**
+ * Takes a group of connections that differ only in the address of their end outside the VPC, and returns these
+ * addresses as a short list of CIDR blocks.
+ */
 function describeOutsideAddresses(
   { outside, addresses }: NetworkModel,
   flows: readonly Pick<FlowEnds, "outsider">[],
@@ -168,9 +171,11 @@ function compare(a: string, b: string): number {
 }
 
 /**
- * Describes the `selected` CIDR blocks with as few entries as possible, such as ["0.0.0.0/0", "not 203.0.113.0/24"]. If
- * several entries contain an address, the narrowest one applies. `all` has both the selected and the unselected blocks,
- * and must be in ascending order.
+ * Describes the `selected` CIDR blocks with as few entries as possible. For example, ["0.0.0.0/0", "not
+ * 203.0.113.0/24"] means every address except those in 203.0.113.0/24. If an address is in several entries, the
+ * narrowest entry decides whether it is included.
+ *
+ * @param all Both the selected and the unselected blocks, in ascending order.
  */
 export function summarizeCidrBlocks(
   addresses: IpAddressPartition,

@@ -12,7 +12,10 @@ import type { StackView } from "../../policy/stack/stack";
 import { estimateMonthlyCost, type PricedResource } from "../lib/cost/cost";
 
 export interface PolicyAndCostCoverageGaps extends TypesWithoutPolicies {
-  /** The items that may have a fixed fee which the cost estimate leaves out. */
+  /**
+   * The resource types and other billable items that the cost estimate leaves out because it has no price for them,
+   * although they may have an hourly or monthly fee.
+   */
   readonly costs: readonly string[];
   /**
    * The names of the values that the program reads from outside its stack, which an offline preview can't read.

@@ -61,8 +61,9 @@ export function readProgramLoadSettings(project: string): ProgramLoadSettings {
       `Pulumi.yaml: runtime.options.tsconfig names no file, got ${runtime.tsconfig}; correct or remove it`,
     );
   }
-  // This function reads `noCheck` only from a tsconfig that is plain JSON. If the file has comments, the type check is
-  // started anyway, and reads `noCheck` with TypeScript's own parser.
+  // Pulumi skips the type check if PULUMI_NODEJS_TRANSPILE_ONLY is "true" or, without that variable, if the tsconfig
+  // sets `noCheck`. The code here can read `noCheck` only if the tsconfig is plain JSON. If the file has comments,
+  // Palisade's type check is started anyway, and then reads `noCheck` with TypeScript's own parser.
   const variable = process.env["PULUMI_NODEJS_TRANSPILE_ONLY"];
   const onlyCompiles = variable
     ? variable === "true"

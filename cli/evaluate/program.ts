@@ -58,8 +58,9 @@ export async function recordProgramResourcesOffline(
 const recordingsWithoutIds = new WeakMap<StackFile, Promise<RecordedStack>>();
 
 /**
- * Records the program with unknown resource IDs, without generating private keys. The recording is cached for each
- * stack file, because a process can run the program only once.
+ * Runs the Pulumi program offline and returns its resources. Their IDs stay unknown, as in the preview of a new stack,
+ * and no private keys are generated. The result is cached for each stack file, because a process can run the program
+ * only once.
  */
 export function recordResourcesWithUnknownIds(stackFile: StackFile): Promise<RecordedStack> {
   const recording = recordingsWithoutIds.get(stackFile) ?? recordProgramResourcesOffline(stackFile, "unknown");

@@ -11,8 +11,8 @@ export interface UntypedStateResource extends Omit<ExportedResource, "inputs" | 
 }
 
 /**
- * Returns the view of a resource for resource policies: its inputs, without dependencies, because the engine passes
- * those policies none.
+ * Returns a resource in the form in which a policy for single resources gets it: with its inputs as properties.
+ * `propertyDependencies` is empty, because Pulumi's engine doesn't pass dependencies to such policies either.
  */
 export function toResourceInputsView(resource: UntypedStateResource): ResourceView {
   return { ...toResourceView(resource, toResourceProperties(resource.inputs)), propertyDependencies: {} };

@@ -14,8 +14,9 @@ export function formatStandbyWarning(text: string): string {
 }
 
 /**
- * Separates a standby's warnings, without their prefix, so that they can be shown as one block. The prefix has to be
- * parsed, because the JSON reports' released format has all warnings in one list of texts.
+ * Splits the warnings into those about a standby environment and the others, so that the standby warnings can be shown
+ * as one block. Standby warnings are recognized by the prefix "Standby: ", which is removed. They have no field of
+ * their own, because the JSON reports' released format has all warnings in one list of strings.
  */
 export function separateStandbyWarnings(
   warnings: readonly string[],

@@ -83,8 +83,8 @@ export function validateAndPlanEnvironment(written: StackFile, folder: string = 
 }
 
 /**
- * Prefixes a problem's path with "Pulumi.yaml" if the value is inherited from the project file, because the user would
- * otherwise look for the value in the stack file.
+ * Adds "Pulumi.yaml" in front of the key that a validation error names, if the key's value is inherited from
+ * Pulumi.yaml. The user would otherwise look for the value in the stack file.
  */
 function prefixInheritedPath(problem: Problem, inherited: readonly string[]): Problem {
   const { path } = problem;

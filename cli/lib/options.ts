@@ -27,9 +27,9 @@ export const REQUIRED_ENVIRONMENT_ARGUMENT = ["<environment>", ENVIRONMENT_HELP]
 /** The parameters for commander's `argument` that declare an optional environment with a default. */
 export const OPTIONAL_ENVIRONMENT_ARGUMENT = ["[environment]", ENVIRONMENT_HELP, DEFAULT_ENVIRONMENT] as const;
 /**
- * The parameters for commander's `argument` that declare the optional environment of a command that also takes
- * `--state`. Commander must not fill in the default, because these commands reject an environment together with
- * `--state`.
+ * The parameters for commander's `argument` method that declare the optional environment argument of a command that
+ * also takes `--state`. The default environment appears only in the help text. If commander filled it in, the command
+ * would reject every use of `--state`, because an environment and `--state` can't be given together.
  */
 export const ENVIRONMENT_OR_STATE_ARGUMENT = [
   "[environment]",

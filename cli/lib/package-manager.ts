@@ -5,9 +5,11 @@ import { tryOrUndefined } from "../../pki/attempt";
 import { ExpectedError } from "./exit";
 
 /**
- * The packages that pnpm must hoist into the project's own node_modules, because Pulumi looks for its SDK there, and
- * the program for the providers' SDKs. They aren't listed in the project's package.json instead, because an upgrade of
- * Palisade to newer versions of them would then install second copies.
+ * The packages that pnpm must hoist into the project's own node_modules. Pulumi looks for its SDK there, and the
+ * project's program looks for the providers' SDKs there.
+ *
+ * The alternative would be to list these packages in the project's package.json. But if a later Palisade release needed
+ * newer versions of them, the project would then have two copies of each.
  */
 export const PNPM_HOISTED_PACKAGES = ["@pulumi/*", "@types/node", "typescript"];
 export const PNPM_SETTINGS_FILE = "pnpm-workspace.yaml";
@@ -37,8 +39,8 @@ export function findPnpmInstall(project: string): PnpmInstall | undefined {
 
 /**
  * Returns the project's pnpm installation if `@pulumi/pulumi` isn't hoisted to where Pulumi looks for it, and otherwise
- * undefined. The check looks at the folders directly, because a command that is started by pnpm's wrapper script finds
- * the package anyway.
+ * undefined. The check looks for the package's folder instead of asking Node to resolve it. In a command that pnpm's
+ * wrapper script has started, Node finds the package even if it isn't hoisted.
  */
 export function findPnpmInstallWithoutPulumiSdk(project: string): PnpmInstall | undefined {
   const isVisible = listFolderAndAncestors(project).some((folder) =>

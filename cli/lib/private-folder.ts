@@ -74,8 +74,9 @@ function checkTarget(folder: string, target: string): void {
   if (isSameFile(status, statSync(resolveFromUserFolder("."), { throwIfNoEntry: false }))) {
     throw createFolderError(folder, "is your current folder, which would be replaced", NEW_FOLDER_FIX);
   }
-  // A mount point is rejected before anything is written, because the files are first written to a temporary folder on
-  // the parent's disk. A user who has mounted a memory file system doesn't want keys on that disk.
+  // The target folder must not be a mount point. The secret files are first written to a temporary folder beside the
+  // target, so they would land on the parent folder's disk. That would defeat the purpose of mounting a memory file
+  // system at the target, which is to keep the keys off the disk.
   if (parentStatus !== undefined && parentStatus.dev !== status.dev)
     throw createFolderError(folder, "is a mount point", MOUNT_POINT_FIX);
 }

@@ -13,8 +13,8 @@ const UNFINISHED_MESSAGE =
 
 /**
  * Runs a command that sets `process.exitCode` itself, and reports its errors. If the process exits before the command
- * is done, the exit code is at least 2. Otherwise, a command that waits for a promise that never settles would look
- * successful, because Node then exits with code 0.
+ * has finished, the exit code is set to at least 2. This covers a command that waits for a promise that never settles:
+ * Node would then exit with code 0, which looks like success.
  */
 export function runCommand(command: () => Promise<unknown>): void {
   process.exitCode = ExitCode.noResult;
@@ -74,8 +74,9 @@ export function cleanUpOnSignal(work: () => Promise<void>): () => void {
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
- * Runs long synchronous work in such a way that a signal ends the process at once. A signal listener would only run
- * after the work, so the listeners are removed until then. The work must not write files or leave anything to clean up.
+ * Runs long synchronous work, and lets a signal such as Ctrl-C end the process immediately during that work. Node can't
+ * call a signal listener until synchronous work has finished, so the listeners are removed for its duration. No cleanup
+ * runs after such a signal, so the work must not write files or leave anything else behind.
  */
 export function runInterruptibly<Result>(work: () => Result): Result {
   const listeners = SIGNALS.flatMap((signal) =>
@@ -108,7 +109,8 @@ function exitOnSignals(): void {
       const exit = () => process.exit(128 + constants.signals[signal]);
       if (ending || cleanups.size === 0) exit();
       ending = true;
-      // The newest cleanup runs first, because it may need a resource that an earlier cleanup closes.
+      // The cleanup functions run in reverse order of their registration, because a function that was registered later
+      // may need something that an earlier one closes.
       [...cleanups].reduceRight((before, work) => before.then(work, work), Promise.resolve()).then(exit, exit);
     });
   }
@@ -145,8 +147,8 @@ const written: string[] = [];
 let outputIsOnlyCopy = false;
 
 /**
- * Remembers a file or folder that the command has written, so that the error message can list it if standard output
- * fails. Pass `path` in the form that the user knows.
+ * Records the path of a file or folder that the command has written. If writing to standard output fails later, the
+ * error message lists these paths. `path` is shown unchanged, so pass it in a form that the user recognizes.
  */
 export function rememberWrittenPath(path: string): void {
   written.push(path);

@@ -1,4 +1,7 @@
-/** Reads parts of a stack file that isn't valid yet, for the commands that complete the file. */
+/**
+ * Reads values from a stack file without validating it. This is for commands that fill in the missing settings of a
+ * stack file, and that must therefore work while the file is still invalid.
+ */
 
 import { parseConfigValue } from "../../config/read/json-text";
 import { CONFIG_NAMESPACE } from "../../config/read/namespace";

@@ -65,8 +65,9 @@ function readDeclaredOutputs(file: string): DeclaredOutputs {
 }
 
 /**
- * Matches the names of outputs that hold credentials. These outputs get no mock, because a mock would hide from the
- * policies that the real credential ends up in plain text.
+ * Matches the names of outputs that hold credentials. These outputs get no mock value. If a program passed such an
+ * output on in plain text, the policies would see only a harmless mock value, and would miss that the real credential
+ * is exposed.
  */
 const CREDENTIAL_OUTPUT = /secret|password|token|privateKey/i;
 
@@ -99,8 +100,8 @@ export function mockDeclaredOutputs(type: string, resource: MockResourceOutputCo
 }
 
 /**
- * Builds realistic mock outputs, by AWS resource type, where the format matters to IAM policies, image references and
- * connection strings.
+ * Functions that build mock outputs in the same format as the real ones, by AWS resource type. They cover the outputs
+ * whose format matters because programs put them into IAM policies, image references or connection strings.
  */
 const REALISTIC_OUTPUTS: Readonly<Record<string, (resource: MockResourceOutputContext, name: string) => PropertyMap>> =
   {

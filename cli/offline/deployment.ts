@@ -32,9 +32,9 @@ export const PULUMI_SECRET_SIGNATURE = "1b47061264138c4ac30d75fd1eb44270";
 export const UNKNOWN_VALUE_MARKER = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /**
- * The value that replaces a secret in the recorded state. It has the format of `pulumi stack export --show-secrets`,
- * with a placeholder as its plaintext. A ciphertext would require a secrets provider in the file, without which the
- * Pulumi CLI rejects the file.
+ * The value that replaces a secret in the state that the offline preview records. It has the format of `pulumi stack
+ * export --show-secrets`, with "[secret]" as its plaintext. The encrypted format isn't used, because the Pulumi CLI
+ * rejects a state file that has ciphertext but names no secrets provider.
  */
 export const REDACTED_SECRET: PropertyMap = {
   [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE,

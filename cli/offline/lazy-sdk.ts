@@ -21,8 +21,9 @@ export function loadPulumiSdkLazily(): void {
   );
   let isLoading = true;
   for (const file of files) {
-    // While the SDK is loading, reading an export returns a wrapper function that loads the real module only when it is
-    // called. This works because at that time the SDK only re-exports functions of these modules.
+    // While the Pulumi SDK is loading, reading an export of a deferred module returns a wrapper function, which loads
+    // the real module when it is called. A function is always the right kind of value here, because during its own
+    // loading the SDK reads these exports only to re-export functions.
     const read = (key: string): unknown =>
       isLoading ? (...args: readonly unknown[]) => require(file)[key](...args) : require(file)[key];
     const exports = new Proxy({}, { get: (_, key: string) => key === "__esModule" || read(key) });

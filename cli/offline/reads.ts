@@ -46,9 +46,11 @@ export class ExternalReadMocker {
   }
 
   /**
-   * Returns the outputs of the project's first mock for the read `name` whose arguments all match `readArgs`, or
-   * undefined if there is none. It also records the read for `list`, unless there is no mock and `hasBuiltInResult` is
-   * true.
+   * Looks in the project's mock file for the first mock of the external read `name`, such as a provider function, whose
+   * arguments all match `readArgs`. Returns the mock's outputs, or undefined if no mock matches.
+   *
+   * It also adds the read to the names that `list` returns. This is skipped if no mock matches and `hasBuiltInResult`
+   * is true.
    */
   find(name: string, readArgs: PropertyMap = {}, hasBuiltInResult = false): PropertyMap | undefined {
     const matchesArgument = ([key, value]: [string, unknown]) =>
@@ -62,12 +64,12 @@ export class ExternalReadMocker {
   }
 
   /**
-   * Returns the result of a call of a provider function or a resource method. The outputs from the project's mock file
-   * add to or override `builtIn`, which is Palisade's own mock result.
+   * Returns the mock result of a provider function or a resource method. `builtIn` is Palisade's own mock result, and
+   * the outputs from the project's mock file add to it or override it.
    *
-   * If there is no mock of either kind, each field of the result is unknown, and the result itself has the SDK's marker
-   * for unknown values. The engine's flag for unknown results isn't used, because an awaited call would then return
-   * undefined fields, which policies would mistake for unset inputs.
+   * If neither mock exists, each field of the result is marked as unknown, and so is the result as a whole. Pulumi's
+   * engine has its own flag for an unknown result, but it isn't used here. With that flag, an awaited call would return
+   * undefined fields, and policies would mistake them for inputs that aren't set.
    */
   call(token: string, args: PropertyMap, builtIn?: PropertyMap): PropertyMap {
     if (builtIn !== undefined) return { ...builtIn, ...this.find(token, args, !this.lookups.has(token)) };
@@ -76,8 +78,9 @@ export class ExternalReadMocker {
   }
 
   /**
-   * Returns `inputs` with Pulumi's marker for unknown values in place of each string into which the program has
-   * inserted an unknown value, which shows as text such as "[object Object]".
+   * Returns `inputs` with the strings that were built from an unknown value marked as unknown again. If a program
+   * inserts an unknown value into a string, the value turns into text such as "[object Object]". Each string that
+   * contains such text is replaced by Pulumi's marker for unknown values.
    */
   restoreUnknowns(inputs: PropertyMap): PropertyMap {
     if (this.#names.size === 0) return inputs;

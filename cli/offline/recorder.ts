@@ -186,8 +186,9 @@ class RecordingMonitor {
   private readonly invokeTransforms: Transform[] = [];
   readonly reads: ExternalReadMocker;
   /**
-   * The first error of the recording. The request that caused it still gets a normal response, because a rejected
-   * registration would reject every output of the resource, and the SDK doesn't handle those promises.
+   * The first error that occurred while the program's resources were being recorded. The error is stored here, and the
+   * SDK's request still gets a normal response. An error response would make the SDK reject the promise of each of the
+   * resource's outputs, and nothing would handle those rejections.
    */
   failure: Error | undefined;
 
@@ -347,9 +348,9 @@ class RecordingMonitor {
     const parent = request.getParent();
     if (this.byUrn.has(urn)) this.fail(`duplicate resource URN '${urn}'; give every resource a name of its own`);
     const inputs = this.reads.restoreUnknowns(readProtobufStruct(request.getObject()));
-    // The outputs of a remote component are unknown or mocked, because the plugin that would create its children
-    // doesn't run offline. The Kubernetes provider's components aren't treated this way, because the policies evaluate
-    // them without their children.
+    // A remote component is implemented by a provider plugin, which doesn't run offline. So its outputs come from the
+    // project's mock file, or else are unknown. The Kubernetes provider's components are an exception, because the
+    // policies can evaluate them without the child resources that the plugin would create.
     const isOpaque = request.getRemote() && !type.startsWith("kubernetes:");
     const listManaged = (urns: readonly string[]) => urns.filter((dependency) => !this.external.has(dependency)).sort();
     const custom = request.getCustom();
@@ -508,8 +509,9 @@ class OrderedResults {
   private last: Promise<unknown> = Promise.resolve();
 
   /**
-   * Resolves to `value` after all earlier calls have settled and the program is idle. So the program registers its next
-   * resources in the same order in every recording.
+   * Resolves to the result of `value`, but only after all earlier calls of `take` have settled and the Pulumi program
+   * has had a turn of the event loop to react. This makes the program register its next resources in the same order in
+   * every run.
    */
   take<T>(value: Promise<T>): Promise<T> {
     const turn = this.last.then(async () => {
@@ -526,9 +528,10 @@ class OrderedResults {
 }
 
 /**
- * Awaits `run`, and rejects with its error or with the first unhandled rejection. An unhandled rejection counts as an
- * error of the recorded program, because it comes from a failed registration or an `apply` that throws. The function
- * settles only after the rejections that follow from the first one have been caught too.
+ * Awaits `run`, and rejects if `run` fails or if any promise has an unhandled rejection in the meantime. An unhandled
+ * rejection counts as an error of the Pulumi program, because it comes from a failed resource registration or from an
+ * `apply` callback that throws. One failure can cause further unhandled rejections, so the function catches those too
+ * before it settles.
  */
 async function withRejectionsReported(run: () => Promise<void>): Promise<void> {
   let failed: (error: unknown) => void = () => {};

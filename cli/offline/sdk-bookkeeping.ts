@@ -93,9 +93,11 @@ function watchApplies(onSkip: NonNullable<SdkPatchOptions["onSkip"]>): () => voi
 }
 
 /**
- * Wraps `runtime.invoke` or `runtime.invokeOutput`, so that `onLookup` is called when the team's program, and not a
- * component of Palisade, calls a provider function that model/aws mocks. The call's result isn't changed: fields that
- * the mock lacks stay undefined, because making them unknown would break programs that worked with Palisade 0.3.0.
+ * Wraps `runtime.invoke` or `runtime.invokeOutput`, so that `onLookup` is called when the team's own code calls a
+ * provider function that has a mock in model/aws. Calls from Palisade's components aren't reported.
+ *
+ * The wrapper doesn't change the call's result. Fields that the mock lacks stay undefined, because making them unknown
+ * would break programs that worked with Palisade 0.3.0.
  */
 function watchLookups(name: "invoke" | "invokeOutput", onLookup: NonNullable<SdkPatchOptions["onLookup"]>): () => void {
   const invoke = pulumi.runtime[name];

@@ -7,8 +7,9 @@ import { Component } from "../component";
 /** The number of hours for which a client certificate is valid. */
 const VALID_HOURS = 24;
 /**
- * The length of a renewal period, in hours. The first run in a new period creates a new key and certificate, so that a
- * run never begins with less than half a day of validity left.
+ * How often the client key and certificate are renewed, in hours. Time is divided into periods of this length, and the
+ * first Pulumi run in each period creates a new key and certificate. A certificate is valid for 24 hours, so a run
+ * always begins with at least 12 hours of validity left.
  */
 const PERIOD_HOURS = 12;
 

@@ -23,9 +23,10 @@ const TIMEOUT_SECONDS = 900;
 const MEMORY_MIB = 512;
 
 /**
- * The `reconcile` Lambda function, which joins control plane nodes to the cluster, and its EventBridge triggers. The
- * function isn't limited to one call at a time with reserved concurrency, because a new AWS account has only ten
- * concurrent executions for all of its functions, and because two calls at once do no harm.
+ * The `reconcile` Lambda function, which joins control plane nodes to the cluster, and its EventBridge triggers.
+ *
+ * The function has no reserved concurrency, so several calls may run at once, which does no harm. Reserving concurrency
+ * is avoided because a new AWS account has only ten concurrent executions for all of its functions.
  */
 export class ReconcileFunction extends Component {
   readonly function: lambda.Function;

@@ -77,9 +77,9 @@ export class ScheduledLambdaJob extends Component {
         threshold: 0,
         period: HOUR_SECONDS,
         alarmActions: topics,
-        // Without `overdueHours`, the alarm fires after any failed run. With it, the alarm fires if no run has
-        // succeeded for that many hours. Lambda's `Errors` metric is 0 or 1 for each run, so a minimum above 0, or no
-        // data, means that no run succeeded in an hour.
+        // If `overdueHours` isn't set, the alarm fires after any failed run. If it is set, the alarm fires when no run
+        // has succeeded for that many hours. Lambda's `Errors` metric is 0 for a successful run and 1 for a failed one.
+        // So an hour had no successful run if the metric's minimum is above 0, or if there is no data.
         ...(overdueHours === undefined
           ? { statistic: "Maximum", evaluationPeriods: 1, treatMissingData: "notBreaching" }
           : {

@@ -17,9 +17,10 @@ export interface AddOnsArgs {
   /** The Kubernetes provider for the cluster, which is registered once the API answers. */
   readonly provider: pulumi.ProviderResource;
   /**
-   * The component that contains the nodes, which is the add-ons' `deletedWith` option. When it is deleted, Pulumi drops
-   * the add-ons without a call to the Kubernetes API. It must be a component, because replacing a custom resource that
-   * is named in `deletedWith` would replace the add-ons too.
+   * The component resource that contains the cluster's nodes. The add-ons name it in Pulumi's `deletedWith` option, so
+   * that when the nodes are deleted, Pulumi removes the add-ons from the state without calling the Kubernetes API. It
+   * must be a component and not a custom resource, because Pulumi would replace the add-ons whenever it replaced a
+   * custom resource in `deletedWith`.
    */
   readonly nodes: pulumi.ComponentResource;
 }
@@ -123,10 +124,13 @@ class ClusterObject extends pulumi.CustomResource {
 const MIN_RELEASE_TIMEOUT_SECONDS = 900;
 
 /**
- * Returns a chart's Helm values with `global.palisadeDigest` added, which is a digest of the chart and its values. The
- * digest lets Pulumi notice that a release was restored with other values. `pulumi refresh` merges the cluster's values
- * over those in the state, so it would miss a key that the restored release lacks. The digest goes into `global`,
- * because charts with a strict schema still allow any key there.
+ * Returns a chart's Helm values with `global.palisadeDigest` added, which is a digest of the chart and its values.
+ *
+ * The digest lets Pulumi notice that a Helm release in the cluster was restored with different values. `pulumi refresh`
+ * merges the release's values over those in the state, so it doesn't notice a key that the restored release lacks. It
+ * does notice that the digest differs.
+ *
+ * The digest is put under `global`, because even charts with a strict values schema allow any key there.
  */
 export function addDigestToChartValues({ chart, values }: Pick<HelmReleasePlan, "chart" | "values">): ChartValues {
   const digest = createHash("sha256").update(chart.digest).update(JSON.stringify(values)).digest("hex");
@@ -162,8 +166,8 @@ export interface ClusterWithAddOns extends Pick<NodeComponents, "controlPlane" |
 }
 
 /**
- * Creates the add-ons. Their plan depends on the Kubernetes version that the API servers will run after this `pulumi
- * up`, so the result is a promise if that version isn't known yet.
+ * Creates the add-ons. Which add-on settings are used depends on the Kubernetes version that the API servers will run
+ * after this `pulumi up`. If that version isn't known yet, the function returns a promise.
  */
 export function createAddOns(
   nodes: NodeComponents | Promise<NodeComponents>,

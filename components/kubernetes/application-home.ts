@@ -24,8 +24,9 @@ export interface ApplicationClusterContext {
     /** Returns an IAM trust policy that lets one Kubernetes service account assume a role. */
     readonly trust: (namespace: string, serviceAccount: string) => object;
     /**
-     * Whether the API server adds a service account's IAM role to its pods at admission. Before Kubernetes 1.36, the
-     * pods' manifests must contain the role's settings.
+     * Whether the API server automatically adds the settings for a service account's IAM role to the pods that use the
+     * service account, when it admits them. Before Kubernetes 1.36 it doesn't, so each pod's manifest must contain
+     * these settings.
      */
     readonly addsRoles: boolean;
   };

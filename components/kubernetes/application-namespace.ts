@@ -81,8 +81,9 @@ export class ApplicationNamespace extends Component {
     const options = { name, ...settings, allow: allow.value };
     const problems = validateNamespaceOptions(options, surroundings);
     if (problems !== undefined) throw new PalisadeError(problems);
-    // A rule with `to: "internet"` in an isolated cluster gets a warning instead of an error. Before `to: "aws"`
-    // existed, programs used such a rule to let pods reach the VPC's endpoints.
+    // In a cluster without internet access, an `allow` rule with `to: "internet"` causes only a warning, so that
+    // existing programs keep working. Before `to: "aws"` existed, programs used `to: "internet"` to let pods reach the
+    // VPC endpoints.
     const lacksInternet =
       surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet");
     const warnings = [

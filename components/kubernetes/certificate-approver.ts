@@ -114,8 +114,8 @@ export class CertificateApprover extends Component {
         spec: {
           replicas,
           selector: { matchLabels: labels },
-          // The rollout has no surge, because there may be no spare control plane node for a new pod beside the old
-          // ones.
+          // The rolling update starts no additional pod (`maxSurge: 0`), because there may be no spare control plane
+          // node on which a new pod could run beside the old ones.
           strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
           template: {
             metadata: { labels },
@@ -146,8 +146,9 @@ export class CertificateApprover extends Component {
                     "-metrics-bind-address=0",
                     `-provider-regex=${names}`,
                     `-provider-ip-prefixes=${networks.join(",")}`,
-                    // The approver denies no CSR, so that the CSRs of control plane nodes are left to the `reconcile`
-                    // Lambda function.
+                    // This flag makes the approver leave a CSR pending instead of denying it when the CSR fails its
+                    // checks. The CSRs of control plane nodes must stay pending, because the `reconcile` Lambda
+                    // function handles them.
                     "-skip-deny-step",
                   ],
                   env: [...KUBE_PRISM_ENV_VARIABLES],

@@ -6,9 +6,12 @@ const HELM_TYPES = ["kubernetes:helm.sh/v3:Release", "kubernetes:helm.sh/v4:Char
 type ValuePath = readonly string[];
 
 /**
- * A component that records which values of a team's Helm chart are Pulumi outputs, which includes all secrets. Policies
- * need this list to leave those values out of the chart's digest (policy/kubernetes/helm-render.ts). They can't find
- * out themselves, because the engine gives them only the resolved values.
+ * A component that records which values of a team's Helm chart are Pulumi outputs. Every secret value is such an
+ * output.
+ *
+ * The CrossGuard policies need this list to leave those values out when they compute the chart's digest
+ * (policy/kubernetes/helm-render.ts). A policy can't tell by itself which values were outputs, because the Pulumi
+ * engine gives it only the resolved values.
  */
 class ChartOutputs extends Component {
   constructor(name: string, paths: readonly ValuePath[], opts: pulumi.ComponentResourceOptions) {
@@ -28,8 +31,9 @@ export function recordOutputsUsedInHelmValues({
   opts,
 }: pulumi.ResourceTransformationArgs): undefined {
   if (!HELM_TYPES.includes(type) || opts.id !== undefined || opts.urn !== undefined) return;
-  // If one of the `valueYamlFiles` is an output, all values count as outputs, which is recorded as the empty path. The
-  // provider merges these files into the values, so any value may then be a secret.
+  // If one of the `valueYamlFiles` is a Pulumi output, any Helm value may be a secret, because the provider merges
+  // these files into the values. In that case the empty path is recorded, which marks the whole `values` object as an
+  // output.
   const hasOutputFile = [props["valueYamlFiles"]].flat().some(isOutput);
   const paths = hasOutputFile ? [[]] : listOutputPaths(props["values"], []);
   const { parent } = opts;

@@ -21,9 +21,11 @@ export interface KubernetesProviderArgs {
   /** PEM certificate of the cluster's CA. */
   readonly authority: pulumi.Output<string>;
   /**
-   * ID of the VPC, which shows whether the cluster can exist yet. While the ID is unknown, as in the first preview, the
-   * provider gets a kubeconfig that reaches no cluster. Without this, an imported CA would already give a complete
-   * kubeconfig, and the provider would run its credential command for every object, and fail each time.
+   * ID of the VPC. If the ID is still unknown, as in the first preview, the cluster can't exist yet, so the provider
+   * gets a placeholder kubeconfig that reaches no cluster.
+   *
+   * An unknown CA certificate would not be enough to detect this case, because an imported CA is known from the start.
+   * The provider would then get the real kubeconfig, run its credential plugin for every object, and fail each time.
    */
   readonly vpcId?: pulumi.Output<string>;
   /**
@@ -38,12 +40,13 @@ export interface KubernetesProviderArgs {
 }
 
 /**
- * The Pulumi provider for all Kubernetes objects. It is registered only once the Kubernetes API answers, because it
- * looks for the cluster only at registration, and otherwise treats the cluster as unreachable for the whole run.
+ * The Pulumi provider for all Kubernetes objects. In an update, the provider is registered only once the Kubernetes API
+ * answers. The reason is that the provider tries to reach the cluster just once, at registration. If that fails, it
+ * treats the cluster as unreachable for the whole run.
  *
  * The settings `deleteUnreachable`, `skipUpdateUnreachable` and `upsertExistingObjects` are left unset instead of
- * false, so that their environment variables can turn them on for one run. They are for a cluster that is gone, and for
- * objects that already exist.
+ * false, so that a user can turn them on for one run with their environment variables. The first two help if the
+ * cluster is gone, and the third if objects already exist.
  */
 export class KubernetesProvider extends Component {
   readonly provider: Provider;
@@ -79,8 +82,9 @@ export class KubernetesProvider extends Component {
 }
 
 /**
- * Waits until an output has a value, without recording a dependency in the state. A preview can't wait for the output,
- * so a dependency here would make an update's dependencies differ from its preview's.
+ * Waits until an output has a value, without recording a dependency in the Pulumi state. The wait happens only in an
+ * update, because a preview can't wait for the output. If the wait recorded a dependency, the update would therefore
+ * have other dependencies than its preview.
  */
 function waitForOutput(output: pulumi.Output<unknown>): Promise<void> {
   return new Promise((resolve) => {
@@ -109,8 +113,8 @@ export function createKubernetesProvider(
       access: plan.access.kubernetes,
       authority: machines.kubernetesAuthority,
       vpcId: network.vpcId,
-      // The provider depends on the bastion. Replacing the bastion ends every session, so the new bastion has to exist
-      // first.
+      // The Kubernetes provider depends on the bastion, because it reaches the API through SSM sessions on the bastion.
+      // Replacing the bastion ends those sessions, so the new bastion has to exist before the provider is used.
       through: bastion === undefined ? [] : [bastion],
       ready: bastion === undefined ? [] : [bastion.instanceId, bastion.standbyInstanceId ?? []].flat(),
       ...omitUndefined({ commands, reach: reachKubernetes && (() => clusterReady.then(reachKubernetes)) }),

@@ -121,8 +121,9 @@ export class PodRole extends Component {
     // The service account's API token isn't mounted, because pods get a separate token for AWS. Only programs that call
     // the Kubernetes API need the API token.
     const account = { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false };
-    // The service account is created after the ConfigMap that names its IAM role. Pending pods are admitted as soon as
-    // the service account exists, and a pod gets its role only at admission.
+    // The service account is created after the ConfigMap that names its IAM role, because a pod gets its IAM role from
+    // that ConfigMap only at admission. Kubernetes admits waiting pods as soon as their service account exists, so with
+    // the opposite order they could start without the role.
     createKubernetesObjects(name, [account], pulumi.mergeOptions(kubernetesOptions, { dependsOn: [...settings] }));
     const warnings = document.apply(async (resolvedPolicy) => {
       const messages = findPodRoleWarnings(

@@ -27,8 +27,9 @@ type AlarmDescription = Pick<HealthAlarm, "key" | "text" | "runbook">;
 type AlarmCondition = Omit<cloudwatch.MetricAlarmArgs, "name" | "alarmDescription" | "alarmActions" | "tags">;
 
 /**
- * The settings of the `FailedChecks` alarm, which also fires when the health check stops reporting. It has only two
- * evaluation periods, because CloudWatch looks back over a few additional periods before it treats data as missing.
+ * The settings of the `FailedChecks` alarm, which also fires when the cluster's health check stops reporting. The alarm
+ * has only two evaluation periods, because CloudWatch itself adds a delay: it looks back over a few additional periods
+ * before it treats data as missing.
  */
 const HEARTBEAT_CONDITION = { evaluationPeriods: 2, ...buildMissingDataAlarmArgs(10) } as const;
 

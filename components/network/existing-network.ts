@@ -41,8 +41,9 @@ export class ExistingNetwork extends Component implements ClusterNetwork {
     );
     this.provisioningSubnetIds = network.provisioning.subnets.map(getExistingSubnetId);
     this.s3PrefixListId = ec2.getPrefixListOutput({ name: endpoints.s3.serviceName }, { parent: this }).id;
-    // The VPC's ID, CIDR block and subnets are registered as outputs, so that a later `up` can compare them with the
-    // stack file. No resource in the Pulumi state records them.
+    // The VPC's ID, CIDR block and subnets are registered as outputs of this component, because no other resource in
+    // the Pulumi state records them. A later `up` reads these outputs to detect whether the values in the stack file
+    // have changed.
     const declared = { account, vpcId, vpcCidr: network.vpcCidr, subnets: network.declaredSubnets };
     this.registerOutputs({ ...declared, s3PrefixListId: this.s3PrefixListId });
   }

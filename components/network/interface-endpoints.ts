@@ -54,8 +54,8 @@ export class InterfaceEndpoints extends Component {
 }
 
 /**
- * Creates the VPC interface endpoints, and returns the resources through which the VPC reaches AWS APIs: the endpoints,
- * or the network itself if the plan has no endpoints.
+ * Creates the VPC interface endpoints. Returns the resources that must exist before anything in the VPC can call AWS
+ * APIs: the interface endpoints, or the network component if the plan has no interface endpoints.
  */
 export function createInterfaceEndpoints(
   { plan, network, securityGroups }: BaseInfrastructure,

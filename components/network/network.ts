@@ -43,8 +43,9 @@ export class Network extends Component {
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: Readonly<Record<string, pulumi.Output<string>>>;
   /**
-   * IDs of the provisioning subnets, which only the `reconcile` Lambda function uses. They need the network ACL of the
-   * management tier.
+   * IDs of the provisioning subnets, which are small subnets reserved for the `reconcile` Lambda function that
+   * configures new control plane nodes. The IDs are exposed so that these subnets can be associated with the network
+   * ACL of the management tier.
    */
   readonly provisioningSubnetIds: readonly pulumi.Output<string>[];
   /**

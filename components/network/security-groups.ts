@@ -33,8 +33,9 @@ export interface SecurityGroupsArgs {
 const NODE_ROLES: readonly SecurityGroupOwner[] = ["control-plane", "worker"];
 
 /**
- * Creates one security group for each role, such as `worker`, and a separate resource for each of its rules. No rule is
- * inline, because inline rules and rule resources overwrite each other.
+ * Creates one security group for each kind of resource in the network (its "role", such as `worker`), and a separate
+ * Pulumi resource for each security group rule. No rule is inline, because inline rules and rule resources overwrite
+ * each other.
  */
 export class SecurityGroups extends Component {
   private readonly groups: ReadonlyMap<SecurityGroupOwner, ec2.SecurityGroup>;

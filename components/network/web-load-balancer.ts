@@ -53,9 +53,9 @@ export class WebLoadBalancer extends Component {
         healthCheck: { ...GATEWAY_TARGET_GROUP_SETTINGS.healthCheck, port: String(applications.gatewayPort) },
         tags,
       },
-      // The target group depends on the load balancer, because a change of the gateway's exposure renames both, and the
-      // provider deletes each before it replaces it. The load balancer must be replaced first, because AWS doesn't
-      // delete a target group that a listener still uses.
+      // The target group depends on the load balancer, so that the load balancer is replaced first. A change of the
+      // gateway's exposure (internal or public) renames both resources, so the AWS provider deletes each one and
+      // creates it again. AWS doesn't delete the target group while a listener of the old load balancer still uses it.
       this.child({ dependsOn: [balancer] }),
     );
     createTcpListener(name, { balancer, port: plan.port, targets, tags }, this.child());
@@ -70,8 +70,9 @@ export class WebLoadBalancer extends Component {
   }
 
   /**
-   * Creates the Route 53 alias records of the gateway's DNS names. Simple and weighted records use the same Pulumi
-   * resource, because the AWS provider changes one kind to the other in a single transaction.
+   * Creates a Route 53 alias record for each of the gateway's DNS names that has a hosted zone. A record keeps its
+   * Pulumi resource name whether it is simple or weighted, so that the AWS provider can change it from one kind to the
+   * other in a single Route 53 transaction.
    */
   private createRecords(
     { names, dnsRecord, recordSetId, overwritesRecords }: GatewayPlan,

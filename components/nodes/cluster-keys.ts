@@ -38,8 +38,8 @@ export interface TalosCaInputs {
    */
   readonly runningKeys?: Promise<SecretDigestsByPath | undefined>;
   /**
-   * Whether the running cluster's CA certificates may have been renewed, so that they can differ from the stack's
-   * certificates although the keys are the same.
+   * Whether the running cluster's CA certificates may have been renewed. A renewal changes the certificates but not
+   * their private keys, so the cluster's certificates may then differ from the stack's without being an error.
    */
   readonly wasRenewed?: Promise<boolean>;
 }
@@ -58,9 +58,9 @@ interface ClusterKeys {
 }
 
 /**
- * Creates or imports one secrets bundle for each generation of a key rotation, and returns the keys that nodes get in
- * this run. Every generation stays in the Pulumi state, so new keys never pass through a stack file or the machine that
- * runs `rotate`.
+ * Creates or imports the cluster's Talos secrets bundles, and returns the keys that nodes get in this run. There is one
+ * bundle for the original keys (generation 0), and one more for each key rotation. All bundles stay in the Pulumi
+ * state, so new keys never pass through a stack file or the machine that runs the `rotate` command.
  */
 export function createClusterKeys(
   cluster: Pick<ClusterPlan, "keys" | "kubeSpan">,
@@ -72,7 +72,8 @@ export function createClusterKeys(
   const generations = Array.from({ length: newest + 1 }, (_, generation) => {
     if (generation === 0 && imported !== undefined)
       return readImportedSecretsBundle({ ...imported, now }, hasKeySettings);
-    // The newest keys aren't protected during the rotation stage `accept`, because reverting that stage deletes them.
+    // During `accept`, the first stage of a key rotation, the new keys don't get Pulumi's `protect` option. A user may
+    // still revert that stage, and Pulumi must then be able to delete the new keys.
     const isRevertible = isUnused && generation === newest;
     const args = { generation, protect: protect && !isRevertible, mayExpire: hasKeySettings };
     return new TalosSecrets(generation === 0 ? "talos-secrets" : `talos-secrets-${generation}`, args, opts).bundle;
@@ -90,8 +91,9 @@ export function createClusterKeys(
       return selected;
     });
   const trusted = bundle.apply((keys) => joinTrustedCaCertificates(keys, "k8s"));
-  // A preview of the rotation stage `accept` must connect to the cluster, but the new CA is still unknown. So the
-  // preview trusts only the CA that currently issues certificates.
+  // `accept`, the first stage of a key rotation, creates a new CA, whose certificate is still unknown in the preview.
+  // The preview needs a known CA certificate to connect to the cluster, so it falls back to the old CA, which still
+  // issues the cluster's certificates.
   const previewableCa =
     pulumi.runtime.isDryRun() && isUnused
       ? withFallbackIfUnknown(trusted, planned(generations[issuing], "issuing keys").certs.k8s.crt)
@@ -100,9 +102,14 @@ export function createClusterKeys(
 }
 
 /**
- * Builds the secrets bundle that nodes get. The rotation stage selects which generations of keys issue certificates and
- * which are trusted, and the renewal date and the last `revoke` command are then applied to them. `revoked` is the
- * value of the `talosAuthority` setting, or an empty string.
+ * Builds the Talos secrets bundle that nodes get, from `generations`, which has the original bundle and one bundle for
+ * each key rotation.
+ *
+ * - `keys.rotation` selects the bundle whose keys issue certificates and, during a rotation, a second bundle whose keys
+ *   are also trusted.
+ * - `revoked` is the value of the `talosAuthority` setting, or an empty string. It has the Talos CA and join tokens
+ *   from the last `revoke` command, which replace those of the same generation.
+ * - If `keys.renewedOn` is set, the CA certificates are renewed as of that date.
  */
 export async function buildActiveSecretsBundle(
   { keys, kubeSpan }: Pick<ClusterPlan, "keys" | "kubeSpan">,
@@ -136,8 +143,8 @@ export async function buildActiveSecretsBundle(
 const REVOKED_PATHS = ["trustdinfo.token", "certs.os.key"];
 
 /**
- * Throws an error unless the keys that the running cluster uses are among the keys that this bundle trusts. Otherwise
- * new nodes would trust a revoked CA again, or could not join the cluster.
+ * Throws an error unless the keys that the running cluster uses are among the keys that `bundle` trusts. Without this
+ * check, a run could give new nodes a CA that has been revoked, or keys with which they can't join the cluster.
  */
 export function assertKeysMatchRunningCluster(
   bundle: SecretsBundle,

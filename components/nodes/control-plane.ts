@@ -26,17 +26,22 @@ export interface ControlPlaneArgs {
   /** ARN of the KMS key that encrypts EBS volumes. */
   readonly volumesKeyArn: pulumi.Input<string>;
   /**
-   * The resource that stores each node's machine configuration, by identity. It must exist before the node's instance.
-   * A value can also be a function, which stores the configuration after the previous node's update and returns the
-   * resources that the instance must wait for.
+   * The resource that stores each node's machine configuration, by node identity. The node's instance is created after
+   * this resource.
+   *
+   * Instead of a resource, a value can be a function that stores the configuration when it is called. The function
+   * receives the dependencies that stand for the previous node's update, and returns the resources that the instance
+   * must wait for.
    */
   readonly configs: Readonly<
     Record<string, pulumi.Resource | ((after: readonly NodeUpdateDependency[]) => readonly NodeUpdateDependency[])>
   >;
   /**
-   * Digests of the machine configurations, by identity. A changed digest replaces the instance, because Talos is
-   * configured only when it starts. The exceptions are a node that is held back, and a single node that is changed in
-   * place.
+   * Digests of the machine configurations, by node identity. A changed digest replaces the EC2 instance, because a node
+   * is configured only when it starts. There are two exceptions:
+   *
+   * - a node that this run must not disrupt keeps its instance and its old configuration
+   * - the only control plane node of a cluster gets the new configuration in place
    */
   readonly digests?: Readonly<Record<string, string>>;
   /** Tags for every resource: `plan.tags`. */
@@ -82,8 +87,8 @@ const DIGEST_TAG_PATH = `tags["${CONFIGURATION_DIGEST_TAG}"]`;
 const UNGUARDED_UPDATE: RollingUpdateControls = { held: new Set(), after: (_, instance) => instance };
 
 /**
- * The instance inputs that are still applied to a node that must be neither replaced nor stopped. Changes to all other
- * inputs are treated as disruptive.
+ * The inputs of an EC2 instance that can change without stopping or replacing it. If this run must not disrupt a node,
+ * changes to these inputs are still applied, and changes to all other inputs are ignored.
  */
 const CHANGED_IN_PLACE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
 
@@ -249,12 +254,15 @@ function selectChangeOptions(
   const running = args.turns?.running?.(node.identity);
   return {
     ...(isHeld(node, args) ? { ignoreChanges: [...disruptive, DIGEST_TAG_PATH] } : {}),
-    // A changed digest tag also replaces the instance, as a fallback for `replacementTrigger`. A run that gets no
-    // answer from the `reconcile` Lambda function removes the trigger from the state, but keeps the tag.
+    // A change of the instance's tag with the machine configuration's digest also replaces the instance. This is a
+    // fallback for `replacementTrigger`, which can be missing: a run that gets no answer from the `reconcile` Lambda
+    // function removes the trigger from the Pulumi state, but keeps the tag.
     ...(running === undefined ? {} : { replaceOnChanges: [DIGEST_TAG_PATH] }),
-    // A changed digest of the machine configuration replaces the instance, so a node that is held back keeps the digest
-    // that it runs. The Pulumi engine replaces nothing when a `replacementTrigger` appears or disappears, so stacks of
-    // older releases, which had no trigger, keep their instances.
+    // The `replacementTrigger` is the digest of the planned machine configuration, so a new configuration replaces the
+    // instance. A node that this run must not replace gets the digest of its current configuration instead.
+    //
+    // Stacks of older Palisade releases have no trigger yet. They keep their instances, because the Pulumi engine
+    // replaces nothing when a `replacementTrigger` appears or disappears.
     ...omitUndefined({ replacementTrigger: isHeld(node, args) ? running : args.digests?.[node.identity] }),
   };
 }

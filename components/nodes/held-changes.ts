@@ -21,11 +21,13 @@ export function pairDeployedAndPlannedVolume(
 }
 
 /**
- * Describes the properties of a resource that differ from the plan because this run holds their changes back. Returns a
- * list with one sentence, or an empty list if nothing differs.
+ * Describes the planned changes that this run has deferred for a resource, by comparing the deployed and the planned
+ * value of each property. Returns a list with one sentence, such as "... keeps its earlier instance type", or an empty
+ * list if nothing differs.
  *
- * The deployed values are the resource's outputs, which `ignoreChanges` leaves as they are. The exported state can't be
- * used instead, because its secrets, such as the user data of workers, are encrypted.
+ * Callers pass the resource's outputs as the deployed values, because `ignoreChanges` leaves the outputs at their old
+ * values. The exported Pulumi state can't be used instead, because its secrets, such as the user data of workers, are
+ * encrypted.
  */
 export function describeDeferredPropertyChanges(
   resourceLabel: string,

@@ -32,18 +32,22 @@ export class EtcdMemberRemovalHook extends Component {
           functionName: args.functionName,
           input: JSON.stringify({ request: "member", identity }),
           lifecycleScope: "CRUD",
-          // The trigger depends on the instance's ID, so that the Pulumi engine deletes this guard before it replaces
-          // the instance. The trigger's value is the constant identity and not the ID, so that recreating a lost
-          // instance doesn't replace the guard, which would remove the new etcd member.
+          // The trigger is derived from the instance's ID, which makes this Lambda invocation depend on the instance.
+          // The Pulumi engine therefore deletes the invocation, and so removes the etcd member, before it replaces the
+          // instance.
+          //
+          // The trigger's value is nevertheless the node's identity, which never changes. If it were the ID, recreating
+          // a lost instance would replace the invocation, and that would remove the new etcd member.
           triggers: { instance: instanceId.apply(() => identity) },
         },
         this.child({
           replaceOnChanges: ["triggers"],
           deleteBeforeReplace: true,
-          // `pulumi destroy` need not remove etcd members one by one. With `deletedWith`, Pulumi doesn't invoke the
-          // Lambda function for a guard if the whole control plane is deleted too.
+          // `pulumi destroy` need not remove etcd members one by one. With `deletedWith`, Pulumi skips the Lambda call
+          // that removes a member if the whole control plane is being deleted too.
           deletedWith: args.controlPlane,
-          // Each guard depends on the previous guard, so that they are deleted one at a time.
+          // Each node's Lambda invocation depends on that of the previous node. Pulumi therefore deletes the
+          // invocations one at a time, so etcd members are removed one at a time.
           dependsOn: [previous],
         }),
       );

@@ -54,7 +54,10 @@ export interface NodeComponents {
    * `ClusterWatch` it resolves at once.
    */
   readonly ready: Promise<ClusterStatus | undefined>;
-  /** The plan of the add-ons, chosen to fit the Kubernetes version that the API servers have at the end of this run. */
+  /**
+   * The plan of the add-ons, chosen to fit the Kubernetes version that the API servers have at the end of this run.
+   * That version can be older than the planned one if the run has to defer changes to control plane nodes.
+   */
   readonly addOns: AddOnsPlan | Promise<AddOnsPlan>;
 }
 
@@ -150,9 +153,10 @@ function buildRollingUpdateControls(
     isAbsent: (identity) => watch.before(identity)?.state === "absent",
     running: (identity) => {
       const tag = watch.before(identity)?.configuration;
-      // The digest in the state's `replacementTrigger` takes precedence over the digest in the instance's tag, because
-      // the tag can be wrong. A lost instance that was created again while its node was held back has the planned tag,
-      // but runs the earlier machine configuration.
+      // The digest of a node's current machine configuration is taken from the `replacementTrigger` in the Pulumi
+      // state, and from the instance's tag only if the state has no trigger. The tag can be wrong: if a run recreates a
+      // lost instance while it defers that node's changes, the new instance is tagged with the planned digest, but runs
+      // the earlier configuration.
       return tag && (watch.deployed?.triggers?.[`control-plane-${identity}`] ?? tag);
     },
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),

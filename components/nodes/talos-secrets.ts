@@ -16,13 +16,15 @@ export interface TalosSecretsArgs {
    */
   readonly protect: boolean;
   /**
-   * The generation of these keys in a key rotation. It becomes part of the CAs' subjects, because TLS libraries find a
-   * CA by its subject.
+   * The number of the key rotation that these keys are created for, or 0 for the cluster's original keys. A number
+   * above 0 is added to the CAs' subjects, so that old and new CAs have different subjects. This matters because TLS
+   * libraries find a CA by its subject.
    */
   readonly generation?: number;
   /**
-   * If true, the CA certificates don't get Pulumi's `protect` option. The TLS provider replaces an expired certificate
-   * even if a renewal or rotation has superseded it, and `protect` would block that replacement.
+   * If true, the CA certificates don't get Pulumi's `protect` option. This is for clusters whose CAs are renewed or
+   * rotated, so that these certificates may go out of use and expire. The TLS provider replaces an expired certificate
+   * even if it is no longer used, and `protect` would block that replacement.
    */
   readonly mayExpire?: boolean;
 }

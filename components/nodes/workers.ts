@@ -40,14 +40,14 @@ export interface WorkersArgs {
    */
   readonly after: readonly pulumi.Input<pulumi.Resource>[];
   /**
-   * Whether this run holds back changes to existing launch templates, apart from their own tags, for example because a
-   * control plane node is down.
+   * Whether this run defers changes to existing launch templates, for example because a control plane node is down.
+   * Changes to the tags of the launch template resource itself are still applied.
    */
   readonly held?: boolean;
   /**
-   * What the Pulumi state records about each Auto Scaling group and its launch template, by the group's name. If `held`
-   * is true, a group keeps the recorded template version, even if a failed run of an earlier release has created a
-   * newer version.
+   * What the Pulumi state records about each Auto Scaling group and its launch template, by the group's name. While
+   * changes to workers are deferred (`held`), a group stays on the template version that is recorded here. The latest
+   * version can't be used for that, because a failed run of an earlier Palisade release may have created a newer one.
    */
   readonly deployed?: Readonly<Record<string, DeployedWorkerGroup>>;
   /** Whether a new node goes into service only after the `reconcile` Lambda function has seen it become Ready. */
@@ -98,8 +98,8 @@ export class Workers extends Component {
       new autoscaling.LifecycleHook(
         `${name}-${plan.key}`,
         {
-          // The termination hook has the name of its Auto Scaling group, because that is the only name that the
-          // `reconcile` Lambda function knows.
+          // The termination lifecycle hook is named after its Auto Scaling group, because the `reconcile` Lambda
+          // function knows only the group's name, and uses it as the hook's name too.
           name: plan.name,
           autoscalingGroupName: group.name,
           lifecycleTransition: "autoscaling:EC2_INSTANCE_TERMINATING",
@@ -209,9 +209,10 @@ export class Workers extends Component {
       })),
       tags,
     };
-    // If the Pulumi state doesn't show the deployed `tagSpecifications`, changes to them are ignored, because a new
-    // template version would replace every worker. A new launch template still gets its tags in spite of
-    // `ignoreChanges`.
+    // If the deployed `tagSpecifications` can't be read from the Pulumi state, that input is added to `ignoreChanges`.
+    // Otherwise a difference in the tags would create a new launch template version, which would replace every worker.
+    // A launch template that is created for the first time still gets its tags, because `ignoreChanges` applies only to
+    // updates.
     const { launchTags, hasNoGroup } = args.deployed?.[plan.name] ?? {};
     const kept = launchTags !== undefined || hasNoGroup === true ? [] : ["tagSpecifications"];
     const ignoreChanges = args.held === true ? Object.keys(inputs).filter((name) => name !== "tags") : kept;
@@ -223,10 +224,12 @@ export class Workers extends Component {
   }
 
   /**
-   * Returns the tags that a launch template puts on volumes and network interfaces. Changing these tags creates a new
-   * template version, which replaces every worker. So the deployed tags stay until a new AMI or instance type replaces
-   * the workers anyway. New user data also replaces them, but can't be detected here, because it is encrypted in the
-   * state.
+   * Returns the tags that a launch template puts on volumes and network interfaces.
+   *
+   * Changing these tags creates a new template version, which replaces every worker. So this method returns the tags
+   * that are already deployed, and switches to the planned tags only when a new AMI or instance type replaces the
+   * workers anyway. New user data also replaces the workers, but that change can't be detected here, because user data
+   * is encrypted in the Pulumi state.
    */
   private selectLaunchTags(plan: WorkerGroupPlan, image: pulumi.Input<string>): pulumi.Input<Tags> {
     // The environment's `palisade:` and `kubernetes.io/` tags are not copied to the root volumes and network

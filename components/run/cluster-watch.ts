@@ -84,13 +84,13 @@ const PAUSE_HEALING_REQUEST: ReconcileRequest = {
 const PROBLEM_TIMEOUT_MINUTES = 4;
 /**
  * How long the run keeps polling after the `reconcile` Lambda function reports that a replacement node failed to boot.
- * The wait is short, because the function has already given the node time to boot, so only a lost probe has to be ruled
- * out.
+ * The wait is short, because the function has already given the node time to boot. The run only needs to rule out that
+ * the report came from a single probe that got no answer.
  */
 const FAILED_BOOT_TIMEOUT_MINUTES = 0.5;
 /**
- * How long the run waits for a node that isn't Ready to recover. This is longer than a controller takes to be Ready
- * again after it has lost its leader election.
+ * How long the run waits for a node that isn't Ready to recover. A Kubernetes controller that has lost its leader
+ * election is briefly not Ready, and this period is longer than it needs to become Ready again.
  */
 const UNREADY_GRACE_MINUTES = 1.5;
 /**
@@ -126,9 +126,11 @@ interface WatchOptions {
 /** Polls the cluster during `pulumi up`, and provides the dependencies that make nodes change one at a time. */
 export class ClusterWatch {
   /**
-   * The status of the running cluster, whose keys the stack's secrets must match. It is undefined if no cluster exists
-   * or the run doesn't check it, as in a preview. If nodes exist but `begin` got no status, this is a promise that
-   * resolves when `recheck` passes.
+   * The status of the running cluster, which is used to check that the stack's secrets match the cluster's keys.
+   *
+   * - It is undefined if no cluster exists, or if the run doesn't check the cluster, as in a preview.
+   * - It is a promise if nodes exist but their status could not be read at the start of the run. The promise resolves
+   *   once `recheck` has read and accepted the status.
    */
   readonly running: ClusterStatus | undefined | Promise<ClusterStatus | undefined>;
   private resolveRunning: ((status: ClusterStatus | undefined) => void) | undefined;
@@ -174,8 +176,8 @@ export class ClusterWatch {
   }
 
   /**
-   * Reads the cluster's status before anything changes, and plans the rolling update. A preview doesn't call the
-   * cluster, so it holds no node back and waits for nothing.
+   * Reads the cluster's status before anything changes, plans the rolling update, and returns the `ClusterWatch` of
+   * this run. A preview doesn't call the cluster, so it defers no node's changes and waits for nothing.
    */
   static async begin(
     plan: Plan,
@@ -209,10 +211,14 @@ export class ClusterWatch {
   }
 
   /**
-   * Checks the running cluster if `begin` got no status from the `reconcile` Lambda function. The check runs once this
-   * run has repaired that function. Resources that use the cluster's secrets can wait for the check, because the
-   * function doesn't depend on their values. Returns the dependencies of the first control plane node, or an empty list
-   * if no check is needed.
+   * Makes up for the check of the running cluster if the `reconcile` Lambda function returned no status at the start of
+   * the run. The check runs after this run has updated, and so repaired, that function.
+   *
+   * Resources that use the cluster's secrets can wait for the check without a deadlock, because the Lambda function
+   * doesn't depend on the secrets' values.
+   *
+   * Returns the dependencies that make the first control plane node wait for the check, or an empty list if no check is
+   * needed.
    */
   recheck(reconcile: pulumi.Resource): readonly NodeUpdateDependency[] {
     const { plan, resolveRunning } = this;
@@ -267,9 +273,9 @@ export class ClusterWatch {
   }
 
   /**
-   * Returns a dependency for the workers. In a healthy running cluster, it waits for the control plane nodes to be
-   * updated, and then throws a RunError if the workers' kubelets would be newer than an API server, which Kubernetes
-   * doesn't support.
+   * Returns a resource that the workers depend on, so that they aren't upgraded ahead of the control plane. In a
+   * healthy running cluster, this method first waits for the control plane nodes to be updated. It then throws a
+   * RunError if the workers' kubelets would be newer than an API server, which Kubernetes doesn't support.
    */
   async turnOfWorkers(
     controlPlanes: readonly NodeUpdateDependency[],
@@ -312,9 +318,11 @@ export class ClusterWatch {
   }
 
   /**
-   * Fails the run at its end if a control plane node that was down at the start is still down. Otherwise, if a change
-   * broke the last node of a rolling update, a retry would have nothing left to change and would succeed. A node in an
-   * unavailable zone only causes a warning.
+   * Fails the run at its end if a control plane node that was down at the start is still down. If the node's
+   * availability zone is marked as unavailable, this only logs a warning.
+   *
+   * Without this check, a broken cluster could get a successful run: after a change has broken the last node of a
+   * rolling update, a retry has nothing left to change, and so would succeed.
    */
   private async failIfDown(last: ClusterStatus): Promise<void> {
     const listDown = (status: ClusterStatus) => listNodesStillDown(this.initialStatus ?? this.rechecked, status);
@@ -339,8 +347,9 @@ export class ClusterWatch {
   }
 
   /**
-   * Fails the run at its end if changes to nodes were held back, for example because a control plane node is down. The
-   * run first deploys everything else, and then fails so that no pipeline continues.
+   * Fails the run at its end if planned changes to nodes had to be deferred, for example because a control plane node
+   * is down. The run first deploys everything else. It then fails, so that a CI pipeline doesn't continue as if the
+   * whole change had been deployed.
    */
   failIfHeld(changes: pulumi.Output<string[]>[]): void {
     if (this.roll.reason === undefined) return;
@@ -353,9 +362,11 @@ export class ClusterWatch {
   }
 
   /**
-   * Returns the plan of the add-ons. If this run holds back changes to nodes, the add-ons are chosen to fit the oldest
-   * API server instead of the planned Kubernetes version. `ready` is the result of `asPlanned`, which is awaited only
-   * if no API server has reported its version yet.
+   * Returns the plan of the add-ons. If this run defers changes to nodes, the API servers may stay older than the
+   * planned Kubernetes version, so the add-ons are chosen to fit the oldest API server.
+   *
+   * `ready` is the promise that `asPlanned` returns. It is awaited only if no API server reported its version at the
+   * start of the run.
    */
   selectAddOns(ready: Promise<ClusterStatus | undefined>): AddOnsPlan | Promise<AddOnsPlan> {
     const { deployed, initialStatus, plan, roll } = this;
@@ -393,8 +404,9 @@ export class ClusterWatch {
       PAUSE_HEALING_REQUEST,
       PAUSE_HEALING_REQUEST,
     );
-    // A new instance type stops the next node without deleting it, so no `EtcdMemberRemovalHook` protects the quorum.
-    // The run therefore fails here if that node was down but has rejoined etcd, and the cluster now needs its vote.
+    // A change of the instance type stops the next node's instance without deleting it. `EtcdMemberRemovalHook` runs
+    // only on deletion, so it can't protect etcd's quorum here. This check does so instead: it fails the run if the
+    // next node, which was down at the start, has rejoined etcd and the cluster now needs its vote.
     if (
       roll.reason !== undefined &&
       hasNodeRejoinedBeforeRepair(next, now, listPlannedControlPlaneNodes(plan, this.deployed))
@@ -547,8 +559,13 @@ function selectIfClusterExists(status: ClusterStatus, plan: Plan): ClusterStatus
 }
 
 /**
- * Asks EC2 whether the environment has nodes, and whether they have the cluster's tag. Workers count too, because they
- * outlive a lost control plane.
+ * Asks EC2 which nodes the environment has, and returns:
+ *
+ * - "managed" if an instance has the tag `kubernetes.io/cluster/<name>`
+ * - "unmanaged" if instances exist, but none has that tag
+ * - "none" if there are no instances
+ *
+ * Workers count too, because they keep running after the control plane is lost.
  */
 async function findExistingNodesKind(
   { target }: ReconcileLambdaPlan,
@@ -590,9 +607,11 @@ function findProblem(
   if (problem !== undefined) return { about: `${problem.node} ${problem.step}`, text: formatClusterProblem(problem) };
   const alreadyDown = listNodesStillDown(initialStatus, answer);
   const others = answer.controlPlanes.filter((node) => !alreadyDown.includes(node));
-  // A node that isn't Ready counts as a problem only when all nodes vote in etcd and serve the API, apart from those
-  // that were already down. Until then it may be temporary: a node may still be joining, or a key rotation may lock out
-  // the kubelets of nodes that are not updated yet.
+  // A node that isn't Ready is reported as a problem only once every control plane node votes in etcd and serves the
+  // API. Nodes that were already down at the start of the run are ignored.
+  //
+  // Before that point, it can be normal for a node not to be Ready: the node may still be joining, or a key rotation
+  // may lock out the kubelets of nodes that are not updated yet.
   const [about] =
     initialStatus !== undefined && others.every(isVotingAndServingApi) ? others.flatMap(describeUnreadyNode) : [];
   const next = `check it with kubectl -n kube-system get pods -o wide, and fix or revert the change. If a pod is missing, check whether an admission webhook rejects mirror pods (${formatDocsPath("docs/guides/troubleshooting.md#if-an-upgrade-fails")})`;

@@ -86,8 +86,9 @@ export async function warnAboutOutages({ configuration }: DeployedEnvironment, p
 }
 
 /**
- * Returns the message that rejects a run whose cluster exists although the Pulumi state is empty, because the run would
- * create every resource a second time. The list is empty if `PALISADE_ACCEPT_CHANGES` lists `account.stateBucket`.
+ * Returns the error message for a run that finds an existing cluster although the Pulumi state is empty. The run must
+ * be rejected, because it would create every resource a second time. The result is a list with that one message, or an
+ * empty list if the user has overridden the check by listing `account.stateBucket` in `PALISADE_ACCEPT_CHANGES`.
  */
 export function listClusterWithoutStateErrors(): readonly string[] {
   if (readAcceptedKeys().includes("account.stateBucket")) return [];

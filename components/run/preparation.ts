@@ -44,16 +44,17 @@ export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment
   if (hasEngine) rejectSampleBackupRecipients(plan);
   if (hasEngine) await warnWithoutPolicyPack(plan.environment);
   if (hasEngine && plan.network.vpcId !== undefined) {
-    // The configuration is loaded again, because the VPC check's messages name stack file keys that the plan doesn't
-    // have. The empty callback skips the validation of the plan, which has already run.
+    // The configuration is loaded again, because the messages of the VPC check name stack file keys, which the plan
+    // doesn't contain. The callback `() => []` takes the place of the plan's validation, which has already run and need
+    // not be repeated.
     await checkExistingVpc(loadConfig(pulumiConfigSource(), () => []).config, plan);
   }
   if (hasEngine) await checkUnknownInstanceTypes(plan);
   if (missingCharts.length > 0) await downloadHelmCharts(missingCharts);
   const deployed = hasEngine ? await readDeployedState() : undefined;
   if (deployed?.hasCluster) {
-    // A change of the account or region is rejected before the AWS provider is registered, because the new value would
-    // already replace the provider in the state.
+    // A change of the AWS account or region is rejected here, before the AWS provider is registered. A later check
+    // would be too late, because registering the provider with the new value already replaces it in the Pulumi state.
     const accountSettings = Object.entries(deployed.configuration.settings).filter(([key]) =>
       /^account\.(id|region)$/.test(key),
     );

@@ -7,8 +7,10 @@ export interface ReadyClusterArgs {
 
 /**
  * A component that finishes initializing only when the cluster is ready, so that resources in the cluster can depend on
- * it. It also keeps the program running until then. The Pulumi engine deletes removed resources only after the program
- * ends, so members leave etcd before their instances are deleted.
+ * it.
+ *
+ * It also keeps the Pulumi program running until the cluster is ready. This matters when control plane nodes are
+ * removed: the Pulumi engine deletes their instances only after the program ends, so the nodes have left etcd by then.
  */
 export class ReadyCluster extends pulumi.ComponentResource<void> {
   constructor(name: string, args: ReadyClusterArgs, opts?: pulumi.ComponentResourceOptions) {

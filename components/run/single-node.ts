@@ -1,7 +1,7 @@
 /**
  * Changes a cluster's only control plane node in place: it takes a backup, applies the machine configuration, and then
- * lets Pulumi update the EC2 instance. This order ensures that the instance's digest tag never names a machine
- * configuration that the node doesn't run yet.
+ * lets Pulumi update the EC2 instance. The instance is updated last, because one of its tags has the digest of the
+ * machine configuration, and must not show the new digest before the node runs that configuration.
  */
 import * as ec2 from "@pulumi/aws/ec2";
 import * as lambda from "@pulumi/aws/lambda";
@@ -63,8 +63,9 @@ export class SoleControlPlaneNodeUpdater {
   }
 
   /**
-   * Returns an updater if the cluster has one configured control plane node and the plan keeps one, and otherwise
-   * undefined. Throws a RunError for changes that can't be made in place.
+   * Returns an updater if the running cluster has exactly one control plane node, that node is already configured, and
+   * the plan also has just one control plane node. Otherwise returns undefined. Throws a RunError for changes that
+   * can't be made in place.
    */
   static async open(
     plan: Plan,
@@ -107,8 +108,11 @@ export class SoleControlPlaneNodeUpdater {
   }
 
   /**
-   * Backs up etcd and applies the new machine configuration, where the change needs them, and returns the resource that
-   * the instance must depend on. `configs` are the resources that store the new machine configuration.
+   * Prepares the update of the node's EC2 instance. Backs up etcd if the change will restart the node, unless the user
+   * skips the backup. Then applies the machine configuration if it has changed, and waits for the node to come back.
+   *
+   * `configs` are the resources that store the new machine configuration. Returns the resource that the instance must
+   * depend on.
    */
   async change(reconcile: pulumi.Resource, configs: readonly pulumi.Resource[]): Promise<pulumi.Resource> {
     await Promise.all([reconcile, ...configs].map(({ urn }) => new Promise((resolve) => urn.apply(resolve))));
@@ -161,8 +165,9 @@ export class SoleControlPlaneNodeUpdater {
   }
 
   /**
-   * Repeats a step until it succeeds and `findProblem` finds no problem. After `minutes`, throws an error that starts
-   * with `outcome`.
+   * Repeats one request to the `reconcile` Lambda function (`step`, such as "backup" or "apply") until it succeeds and
+   * the callback `findProblem` accepts its result. After `minutes`, throws an error whose message starts with
+   * `outcome`.
    */
   private async retryStep(
     step: SingleNodeStep,
@@ -182,8 +187,8 @@ export class SoleControlPlaneNodeUpdater {
   }
 
   /**
-   * Runs one step in the `reconcile` Lambda function. Returns its report on the node, or a string with the reason for a
-   * failure.
+   * Asks the `reconcile` Lambda function to perform one step of the in-place update, such as "inspect", "backup" or
+   * "apply". Returns the node's status, or a string with the reason for a failure.
    */
   private async invokeStep(step: SingleNodeStep): Promise<SoleControlPlaneNodeStatus | string> {
     const { plan, opts } = this.start;

@@ -6,11 +6,13 @@ import { formatStandbyAwaitsFailover } from "../../model/standby";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 
 /**
- * Stops the update of a standby environment that waits for its failover, so that the program's workloads are not
- * deployed. It throws an error as soon as the resource `last` is registered, which must depend on the whole cluster.
+ * Stops the update of a standby environment whose failover hasn't begun, so that the cluster is deployed but the
+ * program's workloads are not. It throws an error as soon as the resource `last` is registered. `last` must therefore
+ * depend on the whole cluster.
  *
- * The program has to fail, because after a successful run the Pulumi engine would delete the existing resources that
- * were left out. A preview continues, so that the policies evaluate everything that a failover would create.
+ * The program has to fail instead of just skipping the workloads, because after a successful run the Pulumi engine
+ * deletes existing resources that the program didn't register. A preview isn't stopped, so that the CrossGuard policies
+ * evaluate everything that a failover would create.
  */
 export async function stopIfStandbyAwaitsFailover(config: StackConfig, last: pulumi.Resource): Promise<void> {
   if (getStandbyStage(config) !== "waiting" || pulumi.runtime.isDryRun()) return;

@@ -1,7 +1,8 @@
 /**
- * Runs `work`, and makes the process fail if it is about to exit before `work` has settled. Node.js exits successfully
- * when only promises are left that nothing will settle, and after a successful program the Pulumi engine deletes every
- * resource that the program didn't register.
+ * Runs `work`, and makes the process fail if it is about to exit before `work` has settled.
+ *
+ * This guards against a promise that never settles. Node.js then runs out of work and exits with code 0. The Pulumi
+ * engine would take that for a successful program, and delete every resource that the program had not yet registered.
  */
 export async function failIfUnfinished<T>(work: () => Promise<T>): Promise<T> {
   // The handler sets a failing exit code. Without one, the Pulumi SDK would report the program as successful when the

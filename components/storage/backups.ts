@@ -47,8 +47,9 @@ export class Backups extends Component {
     });
     this.registerOutputs({});
     const executionRoleArn = args.roles.arns["volume-snapshots"];
-    // The plan has no `volume-snapshots` role if volume snapshots are turned off. The KMS keys above are created even
-    // then, so that earlier snapshot copies stay readable.
+    // If volume snapshots are turned off, the plan has no `volume-snapshots` IAM role, and the method returns here
+    // without scheduling snapshots. The KMS keys above are created even then, so that existing copies of snapshots stay
+    // readable.
     if (executionRoleArn === undefined) return;
     const hasCopies = crossRegionCopyRules.length > 0;
     const schedule = new dlm.LifecyclePolicy(

@@ -70,9 +70,9 @@ const VALIDATION_RULES: readonly ValidationRule[] = [
 ];
 const SECTION_NAMES: readonly string[] = [...getObjectShape(stackConfigSchema).keys()];
 /**
- * The names that an environment can't have, because a preview replaces the folder `.palisade/<environment>/`, and these
- * folders have other uses. `tools/` has the programs built from `dev/tools/`, and `rehearsals/` has the files that
- * lifecycle tests have kept.
+ * The names that an environment can't have. A preview overwrites the folder `.palisade/<environment>/`, and the folders
+ * with these names are already in use: `.palisade/tools/` has the programs built from `dev/tools/`, and
+ * `.palisade/rehearsals/` has the files that lifecycle tests have kept.
  */
 const RESERVED_FOLDER_NAMES: readonly string[] = ["tools", "rehearsals"];
 
@@ -252,7 +252,8 @@ function checkAwsRegionKey({ values, isSecret }: ConfigValues, region: string | 
 }
 
 /**
- * Removes duplicate problems. If a path has a secret in plain text, the other problems of that path are dropped too.
+ * Removes duplicate problems. If a configuration path is reported for containing a secret in plain text, only that
+ * problem is kept for the path, and its other problems are dropped.
  */
 function removeDuplicateProblems(
   problems: readonly Problem[],

@@ -27,8 +27,11 @@ export function getMockFileName(environment: string): string {
 }
 
 /**
- * Returns the name under which an evaluation lists a read that a mock answered. Released gate reports store this name,
- * and the gate looks it up in a baseline, so its wording must not change.
+ * Returns the label for a lookup that an offline command answered from the mock file, such as a stack reference or a
+ * `.get()` call. The label is the lookup's name followed by "(mocked)".
+ *
+ * The wording must not change, because gate reports from earlier releases contain this label, and the `gate` command
+ * searches for it when it compares with such a report.
  */
 export function formatMockedReadName(read: string): string {
   return `${read} (mocked)`;

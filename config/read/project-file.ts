@@ -34,7 +34,7 @@ export interface ProjectSetting {
   readonly value: unknown;
   /**
    * The problems of the value, such as YAML that the Pulumi CLI may parse differently than Palisade does. They are
-   * reported only for a stack that inherits the value.
+   * reported only for a stack that uses this default, and not for a stack that sets its own value.
    */
   readonly problems: readonly Problem[];
 }

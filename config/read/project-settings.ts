@@ -43,8 +43,8 @@ export function mergeProjectSettings(
     const root = namespace + name;
     if (values.has(root) && hasPath(values.get(root), path)) continue;
     problems.push(...ambiguities);
-    // If the stack's value for this key is neither a map nor a list, it is discarded before the path is set, as the
-    // Pulumi CLI does.
+    // This setting is about to be written at a path below the configuration key. If the stack's existing value for the
+    // key is neither a map nor a list, it can't contain a path, so it is discarded. The Pulumi CLI does the same.
     const before = typeof values.get(root) === "object" ? values.get(root) : undefined;
     const after = setPath(before, path, path.length === 0 ? value : coerce(value));
     if (after === undefined) reject("does not fit the value that the stack has there", "correct the path");

@@ -5,14 +5,14 @@ import { escapeControlCharacters } from "./visible-text";
 type Path = readonly PropertyKey[];
 
 /**
- * The smallest number that counts as a secret under a name such as `password` or `tokens`. Smaller numbers are taken
- * for counts.
+ * The smallest number that is treated as a secret when it is the value of a key with a name such as `password` or
+ * `tokens`. A smaller number is assumed to be a count, as in `tokens: 500`.
  */
 const MIN_SECRET_NUMBER = 100_000;
 
 /**
- * Returns whether a value under a name such as `password` is really a secret. A list is a secret if any of its items
- * is.
+ * Returns whether the value of a key with a secret-like name, such as `password`, should be treated as a secret.
+ * Harmless values such as `true`, "none" or a small number are not. A list is a secret if any of its items is.
  */
 function isNamedSecret(value: unknown): boolean {
   if (Array.isArray(value)) return value.some(isNamedSecret);

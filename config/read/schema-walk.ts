@@ -42,9 +42,12 @@ export function listChildSchemas(schema: z.ZodType): ReadonlyMap<string, z.ZodTy
 }
 
 /**
- * Returns the option of a zod union that a value was probably meant to match: the option whose literal key, such as a
- * discriminator, matches the value, or else the option with most of the value's keys. Returns undefined if no option
- * has any of the value's keys.
+ * Returns the option of a zod union that a value was probably meant to match.
+ *
+ * - An option is preferred if one of its literal fields, such as a discriminator, equals that field of the value.
+ * - Otherwise, the option that declares most of the value's keys is chosen.
+ *
+ * Returns undefined if no option declares any of the value's keys.
  */
 export function findClosestUnionOption(union: z.ZodUnion, value: unknown): z.ZodObject | undefined {
   if (!isObject(value)) return undefined;

@@ -64,7 +64,8 @@ const SECRET_ASSIGNMENT = new RegExp(
   "gi",
 );
 /**
- * Matches the values that are not secrets even after a name such as "password": switches, references and placeholders.
+ * Matches the values that are not secrets even after a name such as "password": words such as "true" or "disabled",
+ * references such as an ARN or `$NAME`, placeholders such as `<token>`, and the empty string.
  */
 const HARMLESS_VALUE =
   /^(?:true|false|yes|no|none|null|on|off|enabled?|disabled?|required|optional|managed|rotated|external|vault|sso|oidc|n\/a|-|\[secret\]|arn:.*|[<$*].*)?$/is;
@@ -158,8 +159,8 @@ export function nameImpliesSecret(name: string): boolean {
 }
 
 /**
- * Returns whether a value is harmless even under a name such as `password`, because it is a switch, a reference or
- * empty.
+ * Returns whether a value is not a secret even if its key has a name such as `password`. Examples are "true",
+ * "disabled", an ARN, a placeholder such as `<token>`, and the empty string.
  */
 export function isNonSecretValue(value: string): boolean {
   return HARMLESS_VALUE.test(value.trim());

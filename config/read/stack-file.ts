@@ -189,9 +189,9 @@ export function parseStackFile(
 }
 
 /**
- * Reports a `palisade:` setting in `Pulumi.yaml` that has an encrypted value, by returning the setting with an added
- * problem. The Pulumi CLI would decrypt the value with each stack's own key, and pass it to the program without marking
- * it as a secret.
+ * Returns a setting of `Pulumi.yaml` with a problem added if it is a `palisade:` setting that has an encrypted
+ * (`secure:`) value. Other settings are returned unchanged. Encrypted values are rejected there, because the Pulumi CLI
+ * would decrypt the value with each stack's own key, and pass it to the program without marking it as a secret.
  */
 function rejectSecure(setting: ProjectSetting): ProjectSetting {
   const { key, value, problems } = setting;
@@ -244,8 +244,9 @@ function checkTopLevelKeys(name: string, root: Readonly<Record<string, unknown>>
       ];
     if (!FILE_KEYS.some((known) => known === key))
       return [createProblem(path, "is not a key of a stack file", suggestFixForUnknownKey(key, FILE_KEYS))];
-    // `encryptionsalt` and `encryptedkey` are base64 that may look like a secret, so only a known secret format is
-    // reported here.
+    // These top-level values are checked only for known secret formats, such as a private key or a service's token. The
+    // broader check for anything that looks like a secret would wrongly report `encryptionsalt` and `encryptedkey`,
+    // which are random base64.
     if (typeof value === "string" && !containsKnownSecretFormat(value)) return [];
     return typeof value === "string"
       ? [

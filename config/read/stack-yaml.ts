@@ -200,8 +200,9 @@ function findSecretsInComments(text: string, name: string): readonly Problem[] {
 }
 
 /**
- * Returns the text that follows the advice "put it in quotes" for an ambiguous YAML number, such as ", or write 1000".
- * It is empty for digits with a leading zero, because those are an identifier and only need quotes.
+ * Returns the end of the advice for an ambiguous YAML number. The advice starts with "put it in quotes", and this
+ * function adds an alternative such as ", or write 1000". It returns an empty string for digits with a leading zero,
+ * because they are probably an identifier, for which quotes are the right fix.
  */
 function suggestOtherNotation(value: number, source: string): string {
   if (/^[-+]?0\d/.test(source)) return "";

@@ -12,8 +12,9 @@ import { readStackFile, type StackFile } from "./stack-file";
 const CLUSTER_SECRETS: readonly SecretConfigKey[] = ["secretsBundle", "secretsBundleIdentity", "talosAuthority"];
 
 /**
- * Returns whether a configuration key, with its namespace, stores the cluster's own keys, such as the secrets bundle. A
- * standby doesn't share these with its primary, but creates its own.
+ * Returns whether a configuration key, given with its namespace, is a secret that belongs to one cluster, such as
+ * `palisade:secretsBundle`. A standby environment doesn't copy these secrets from its primary environment, but creates
+ * its own.
  */
 export function isClusterSpecificSecret(key: string): boolean {
   return CLUSTER_SECRETS.some((name) => key === `${CONFIG_NAMESPACE}:${name}`);
@@ -35,8 +36,9 @@ export function readPrimaryStackFile({ values }: StackFile, directory: string): 
 }
 
 /**
- * Returns the keys of the primary's secrets that the standby needs, but has not set. A placeholder from
- * `addPrimarySecretPlaceholders` has no digest, so it counts as not set.
+ * Returns the configuration keys of the secrets that the primary environment has and that its standby needs, but has
+ * not set. A secret counts as set only if the standby's stack file has an encrypted value for it, so a placeholder from
+ * `addPrimarySecretPlaceholders` doesn't count.
  */
 export function listMissingSecrets(standby: StackFile, primary: StackFile): readonly string[] {
   return primary.secretKeys.filter((key) => !isClusterSpecificSecret(key) && standby.digests?.[key] === undefined);

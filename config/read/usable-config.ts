@@ -12,10 +12,16 @@ import { getChildSchema, getOwnProperty, listChildSchemas, unwrapSchema } from "
 type Path = readonly PropertyKey[];
 
 /**
- * Returns a configuration that has failed validation, in which the well-formed keys can still be read. Reading a
- * malformed key throws a `ConfigError`. Reading an unset key also throws if its map has an unknown key, which may be a
- * misspelling of it. Outside `account`, a value that passes the schema but fails a validation rule is returned as
- * written, because a cluster may be running with it.
+ * Returns a configuration that has failed validation, as an object whose valid keys can still be read. Reading a key
+ * throws a `ConfigError` in these cases:
+ *
+ * - The key's value doesn't match the schema.
+ * - The key is not set, and its map has an unknown key, which may be a misspelling of the key that is read.
+ * - The key is in the `account` section, and fails a validation rule.
+ *
+ * In other sections, a value that matches the schema but fails a validation rule is returned as written, because a
+ * cluster may be running with that value.
+ *
  * @param error The error that `checkConfig` threw.
  */
 export function readConfigDespiteProblems(source: ConfigValues, error: ConfigError): StackConfig {
@@ -30,7 +36,8 @@ export function readConfigDespiteProblems(source: ConfigValues, error: ConfigErr
   };
   const read = (schema: z.ZodType, value: unknown, path: Path): unknown => {
     const issuesBelow = issues.filter((issue) => path.every((part, index) => issue.path[index] === part));
-    // The `account` section decides where a command acts, so it must pass its validation rules as well as the schema.
+    // The `account` section decides in which AWS account and region a command acts. So unlike other sections, it can be
+    // read only if it passes its validation rules as well as the schema.
     const hasAccountProblem = path[0] === "account" && listProblems(path).length > 0;
     if (issuesBelow.length === 0 && !hasAccountProblem && path.length > 0) return schema.parse(value);
     const inner = unwrapSchema(schema);

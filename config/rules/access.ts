@@ -14,8 +14,9 @@ const checkAccessMethodExists: ValidationRule = ({ access }) =>
   );
 
 /**
- * Checks that `access.podRoleVpcArns` has an STS endpoint to go with it, and names only VPCs in the environment's
- * region. Either mistake would deny every pod its IAM role.
+ * Checks `access.podRoleVpcArns`, the VPCs from which pods may assume IAM roles. The environment must have a VPC
+ * endpoint for STS, and each listed VPC must be in the environment's region. Otherwise every pod would be denied its
+ * IAM role.
  */
 const checkPodRoleVpcs: ValidationRule = ({ access, account, network }) => [
   ...violationIf(
@@ -77,8 +78,8 @@ const checkIsolatedApi: ValidationRule = ({ access, network }) =>
   );
 
 /**
- * The prefix length of the smallest VPC that can have a Client VPN. In a /20, the subnets for the VPN's associations
- * are only /27.
+ * The prefix length of the smallest VPC that can have a Client VPN. A /20 is too small, because the subnets that the
+ * VPN is associated with would be only /27, and an association needs 20 free addresses in its subnet at all times.
  */
 const MAX_VPC_PREFIX_WITH_VPN = 19;
 

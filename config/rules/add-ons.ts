@@ -4,8 +4,8 @@ import { getInstanceArchitecture, getInstanceSizeName } from "../schema/instance
 import { type RuleViolation, type ValidationRule, violationIf } from "./validation-rule";
 
 /**
- * Rejects settings for add-ons that are not installed, and checks that cert-manager has the IAM roles for service
- * accounts that it needs.
+ * Rejects settings for add-ons that are not installed. Also rejects `irsa` in `disabledParts` if cert-manager is
+ * installed, because cert-manager needs an IAM role for its service account (IRSA) to use Route 53.
  */
 const checkInstalled: ValidationRule = ({ addOns, applications, disabledParts, gitOps, workers }) => {
   const requireKey = (name: AddOnName, isAbsent: boolean, fix: string): readonly RuleViolation[] =>

@@ -39,7 +39,10 @@ const checkRequiredKeys: ValidationRule = ({ applications }) => {
   });
 };
 
-/** Checks that the client networks in `applications.cidrs` have an internal gateway and a route. */
+/**
+ * Checks that the client networks in `applications.cidrs` can reach the applications. The environment must have an
+ * internal gateway, and a route to those networks, through a transit gateway or from the owner of an existing VPC.
+ */
 const checkClientNetworks: ValidationRule = (sections) => {
   const { exposure, cidrs } = sections.applications ?? {};
   if (exposure === undefined || cidrs === undefined || cidrs.length === 0) return [];

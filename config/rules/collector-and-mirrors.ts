@@ -138,8 +138,8 @@ const checkIpAddressHosts: ValidationRule = ({ logs, network, registryMirrors })
         `add "${address.text}" to them, or correct the address`,
       ),
       ...violationIf(
-        // An isolated network is left out here, because `checkMirrorEndpoints` already requires every mirror there to
-        // list its networks.
+        // This violation is reported only if `network.mode` is `public-egress`. In an isolated network,
+        // `checkMirrorEndpoints` already reports a mirror without `cidrs`.
         blocks.length === 0 && hasOnlyPrivateAddresses(address) && network?.mode === "public-egress",
         cidrsPath,
         `must name the network of ${formatIpv4Address(address.first)}`,

@@ -56,7 +56,8 @@ function parseBlock(path: Path, text: string | undefined): readonly Block[] {
 }
 
 function parseBlocks(path: Path, texts: readonly (string | undefined)[] = []): readonly Block[] {
-  // The list is truncated, because the schema rejects a longer list, and comparing all of its pairs would be slow.
+  // Only the first `MAX_DESTINATION_RULES` CIDR blocks are parsed, because the later overlap checks compare each block
+  // with the others, which would be slow for a huge list. The schema already rejects a longer list.
   return texts.slice(0, MAX_DESTINATION_RULES).flatMap((text, index) => parseBlock([...path, index], text));
 }
 
@@ -117,8 +118,9 @@ const checkKinds: ValidationRule = (sections) =>
   });
 
 /**
- * The ports of etcd, the Kubernetes API, the kubelet and Talos. A destination inside the VPC can't use them, because
- * the CrossGuard policies reject any security group that opens them to others than the cluster's own clients.
+ * The ports of etcd, the Kubernetes API, the kubelet and Talos. A destination inside the VPC can't use these ports,
+ * because its security group would open them, and the CrossGuard policies allow these ports to be open only to the
+ * cluster's own clients.
  */
 const RESERVED_PORTS: readonly number[] = [2379, 2380, 6443, 10250, 50000, 50001];
 
@@ -189,7 +191,12 @@ function checkRoute(
 }
 
 /**
- * Checks that the CIDR blocks of each destination have a route, and overlap no network that they would conflict with.
+ * Checks that each CIDR block of a destination has a route, and overlaps none of these:
+ *
+ * - the VPC, or in an existing VPC the subnets in `network.subnets`
+ * - the pod, service and VPN client networks
+ * - another block of the same destination
+ * - for a destination behind VPC peering, a network that is routed to the transit gateway
  */
 const checkNetworks: ValidationRule = (sections) => {
   const { access, applications, logs, network, registryMirrors = [] } = sections;
@@ -215,8 +222,10 @@ const checkNetworks: ValidationRule = (sections) => {
     const isPeered = "peeringConnectionId" in destination;
     return blocks.flatMap((own, index) => {
       const earlier = blocks.slice(0, index).filter(({ block }) => block.text !== own.block.text);
-      // A block of `applications.cidrs` that is wider than a peered destination's block doesn't conflict with it,
-      // because only the load balancer's subnets have routes to those client networks.
+      // A destination behind VPC peering must not overlap the networks in `routed`, which are routed to the transit
+      // gateway. A client network in `applications.cidrs` is left out if it is wider than the destination's block. Its
+      // route doesn't conflict with the peering route, because only the load balancer's subnets have routes to client
+      // networks.
       const routed = [...transit, ...clients.filter(({ block }) => block.prefix >= own.block.prefix)];
       const violations = [
         ...findOverlaps(own, vpc, "for resources in this VPC, use subnets instead of cidrs"),
@@ -261,8 +270,8 @@ const checkPairs: ValidationRule = (sections) =>
 
 /**
  * Checks that the destinations don't need too many security group rules or CIDR blocks. The plan has the exact counts,
- * but it exists only for a valid stack file. Checking here reports these limits together with the stack file's other
- * problems.
+ * but a plan is built only for a valid stack file. The limits are checked here too, so that the user sees them in the
+ * same run as the stack file's other problems.
  */
 const checkQuotas: ValidationRule = (sections) => {
   const entries = listEntries(sections);

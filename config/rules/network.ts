@@ -33,8 +33,9 @@ const checkOverlaps: ValidationRule = (sections) => {
     own
       .slice(0, index)
       .filter((left) => parsedCidrsOverlap(left.block, right.block))
-      // A block of `applications.cidrs` may contain a whole network of the cluster. This is harmless, because the load
-      // balancer hides its clients' addresses from nodes, and the VPC's own route is more specific.
+      // An overlap is allowed if a client network in `applications.cidrs` is wider than the cluster's network and
+      // contains it, as 10.0.0.0/8 contains a VPC of 10.1.0.0/16. This is harmless, because the load balancer hides its
+      // clients' addresses from nodes, and the VPC's own route is more specific.
       .filter((left) => right.path[0] !== "applications" || right.block.prefix >= left.block.prefix)
       .map((left) => ({
         path: right.path,
@@ -106,8 +107,9 @@ const checkIsolatedEndpoints: ValidationRule = ({ network }) =>
   );
 
 /**
- * Requires `network.endpoints: all` if there is a Client VPN. VPN clients share the bastion's security group, which
- * would otherwise be opened to the internet to reach AWS.
+ * Requires `network.endpoints: all` if there is a Client VPN. Without interface endpoints, the bastion's security group
+ * has to allow traffic to the internet, so that the bastion can reach AWS APIs. VPN clients share that security group,
+ * so they would get the same access.
  */
 const checkVpnEndpoints: ValidationRule = ({ access, network }) =>
   violationIf(

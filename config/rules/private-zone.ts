@@ -22,8 +22,9 @@ interface Domain {
 }
 
 /**
- * The domains that the private hosted zone must not overlap, as a parent, a subdomain or the same name. Even a
- * subdomain could hide a service's endpoint, or the host that a registry uses for logins or image layers.
+ * The domains that the cluster needs to resolve, and that the private hosted zone could therefore hide. The zone's name
+ * must not equal one of these domains, or be a parent or a subdomain of one. Even a subdomain could hide a service's
+ * endpoint, or the host that a registry uses for logins or image layers.
  */
 const RESERVED_DOMAINS: readonly Domain[] = [
   ...REGISTRIES_REQUIRING_MIRRORS.map((name) => ({ name, role: "which nodes pull from" })),

@@ -48,7 +48,8 @@ export function lacksRouteToPrivateNetworks(sections: ValidConfigSections): bool
 }
 
 function listSubnetEntries({ network }: ValidConfigSections): readonly SubnetEntry[] {
-  // The list is truncated, because the schema rejects a longer list, and comparing all of its pairs would be slow.
+  // Only the first `MAX_SUBNETS` subnets are returned, because later checks compare each subnet with the others, which
+  // would be slow for a huge list. The schema already rejects a longer list.
   return (network?.subnets ?? []).slice(0, MAX_SUBNETS).map((subnet, index) => ({
     path: [...SUBNETS_PATH, index],
     tier: subnet?.tier,
@@ -183,8 +184,9 @@ const checkTiers: ValidationRule = (sections) => {
     const fix = `list a subnet for each tier and zone; ${formatCliCommand("init --vpc")} looks them up`;
     return [{ path: SUBNETS_PATH, wrong: "is needed with network.vpcId", fix }];
   }
-  // A subnet entry with an invalid tier or zone counts as a match, because it may be the subnet that seems to be
-  // missing.
+  // Checks whether `network.subnets` has a subnet for this tier and zone. An entry's invalid tier or zone is treated as
+  // matching, because the user may have meant that entry to be this subnet. A typo then isn't also reported as a
+  // missing subnet.
   const covers = (tier: ExistingVpcTier, zone: string): boolean =>
     entries.some((entry) => (entry.tier ?? tier) === tier && (entry.zone ?? zone) === zone);
   const needed: readonly ExistingVpcTier[] =

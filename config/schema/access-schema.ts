@@ -58,9 +58,10 @@ const API_CLIENT_CIDR_LIMITS: CidrLimits = {
 };
 
 /**
- * How many CIDR blocks from the stack file always fit into the network ACL of the control plane nodes. `sources` is the
- * limit for the networks that connect to these nodes. `all` is the limit for those together with the networks that the
- * nodes connect to.
+ * How many CIDR blocks from the stack file are guaranteed to fit into the network ACL of the control plane nodes.
+ *
+ * - `sources` limits the networks that connect to these nodes: `access.adminCidrs` and `access.api.cidrs` together.
+ * - `all` limits the total of those networks and the networks that the nodes connect to, such as `logs.siem.cidrs`.
  */
 export const NETWORK_ACL_CIDR_CAPACITY = { sources: 8, all: 12 } as const;
 

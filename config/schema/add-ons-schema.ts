@@ -98,8 +98,13 @@ interface PartSwitches {
 }
 
 /**
- * Returns whether neither `disabledParts` nor `addOns.NAME.enabled` turns off an add-on or optional part, or any part
- * that it depends on. An enabled part may still not be deployed if no other setting needs it.
+ * Returns whether an add-on or optional part is enabled. It is enabled unless one of these applies:
+ *
+ * - `disabledParts` lists it.
+ * - Its `addOns.NAME.enabled` is false.
+ * - A part that it depends on is turned off.
+ *
+ * Enabled doesn't always mean deployed, because some parts are deployed only if another setting needs them.
  */
 export function isAddOnOrOptionalPartEnabled(config: PartSwitches, name: string): boolean {
   if (config.disabledParts?.includes(name) || getAtDottedPath(config.addOns, `${name}.enabled`) === false) return false;

@@ -122,7 +122,10 @@ function prefixFaultPaths(
   return faults.map((fault) => ({ ...fault, at: [...path, ...(fault.at ?? [])] }));
 }
 
-/** Checks that the name of an `allow` entry gives valid and unique names of network policies. */
+/**
+ * Checks that the network policies for an `allow` entry get valid and unique names. Their names are derived from the
+ * entry's name, as in `allow-NAME` and `allow-NAME-out`.
+ */
 function checkName(
   name: string,
   allow: Entry,
@@ -131,8 +134,9 @@ function checkName(
   if (!SUBDOMAIN.test(`allow-${name}-out`) || !SUBDOMAIN.test(`allow-${name}`)) {
     return [{ wrong: "has a name that no network policy can have", fix: "use lower-case letters, digits and dashes" }];
   }
-  // An entry for traffic within the namespace creates a second network policy, whose name ends in "-out". So an entry
-  // named "api-out" would collide with the second policy of such an entry named "api".
+  // An `allow` entry for traffic within the namespace creates two network policies: an entry named "api" creates
+  // `allow-api` and `allow-api-out`. Another entry named "api-out" would also create `allow-api-out`, so its name is
+  // rejected.
   const other = name.endsWith("-out") ? allow[name.slice(0, -"-out".length)] : undefined;
   const collides = isObject(other) && isLocal(other["from"], namespace) && isLocal(other["to"], namespace);
   return collides ? [{ wrong: 'has the name of a policy of the entry without "-out"', fix: "use another name" }] : [];
@@ -261,8 +265,8 @@ function checkPorts(
     return isImplied ? [] : [{ wrong: "is missing", fix: "list the container ports, for example [8080]" }];
   }
   // An empty port list is accepted only if `to` is a keyword such as "aws", or if the traffic stays within the
-  // namespace. Elsewhere it would be ambiguous: a NetworkPolicy reads an empty list as every port, but Cilium's own
-  // network policies read it as no port.
+  // namespace. In other entries an empty list would be ambiguous, because it means every port in a Kubernetes
+  // NetworkPolicy, but no port in Cilium's own network policies.
   const mayBeEmpty = typeof to === "string" || (isLocal(from, namespace) && isLocal(to, namespace));
   if (!Array.isArray(ports) || (ports.length === 0 && !mayBeEmpty)) {
     return [{ wrong: "must be a list of at least one port", fix: "write for example [8080]" }];

@@ -138,7 +138,10 @@ const scraperSchema = z.strictObject({
   }),
 });
 
-/** Restricts a condition to environments that expose applications after the change. */
+/**
+ * Narrows the condition of a change effect, so that the effect is reported only if the new configuration exposes
+ * applications (`applications.exposure` is not `none`).
+ */
 const restrictToExposedApplications = (condition: ChangeCondition): ChangeCondition =>
   narrowChangeCondition(condition, (after) => after["applications.exposure"] !== "none");
 

@@ -1,4 +1,8 @@
-/** Defines a change of a stack file key's value, and the conditions under which a change has an effect. */
+/**
+ * Defines the types that describe a changed value in the stack file, and conditions on such changes, such as "if
+ * removed". A condition decides whether an effect of changing a key, such as replacing nodes, applies to a specific
+ * change.
+ */
 import { isDeepStrictEqual } from "node:util";
 
 /** The value of a stack file key in a comparison of two configurations. `null` means that the key is not set. */
@@ -23,7 +27,10 @@ export interface SettingChange {
   readonly after: SettingValue;
 }
 
-/** A condition that a change of a key must meet to have an effect. */
+/**
+ * A condition, such as "if removed", that decides whether a change of a stack file key causes a given effect on the
+ * running environment.
+ */
 export interface ChangeCondition {
   /** The wording of the condition in the configuration reference, such as "if removed". It may be empty. */
   readonly label: string;

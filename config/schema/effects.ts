@@ -18,8 +18,8 @@ export const EFFECT_KIND_LABELS = {
 export type EffectKind = keyof typeof EFFECT_KIND_LABELS;
 
 /**
- * A part of the environment that depends on several stack file keys, such as the workers. Its changes are detected by
- * comparing the old and the new plan, and not by looking at one key.
+ * A part of the environment, such as the workers, that several stack file keys influence. To find out whether the part
+ * changes, Palisade compares the old and the new plan, because no single key shows it.
  */
 export type AffectedEnvironmentPart =
   | "control-plane"
@@ -35,8 +35,8 @@ export interface KeyChangeEffect {
   /** The short description of the effect in the configuration reference. */
   readonly summary: string;
   /**
-   * The part of the plan that the key influences. If both that part and the key have changed, reports name the key as a
-   * cause.
+   * The part of the environment that the stack file key influences, such as the workers. If both the key and the plan
+   * of that part have changed, the description of the change names the key as a cause.
    */
   readonly subject?: AffectedEnvironmentPart;
   /** Describes the effect of one specific change, or returns undefined if that change doesn't have the effect. */
@@ -69,8 +69,11 @@ export const defineCapacityLossEffect = (text: string, condition = ON_ANY_CHANGE
 const IMMUTABLE_KEY_ADVICE = "restore the value, or create a new environment";
 
 /**
- * Creates the effects of a stack file key that cannot be changed after the environment is deployed.
- * @param subjects The parts of the plan that the change affects if the user overrides the rejection.
+ * Creates the `onChange` effects for a stack file key that must not change after the environment is deployed. The
+ * effects reject any change of the key, with `text` as the message.
+ *
+ * @param subjects The parts of the environment, such as the workers, that the change affects if the user overrides the
+ * rejection.
  */
 export function defineImmutableKeyEffects(
   text: string,
@@ -118,8 +121,9 @@ export const REJECTED_ON_SINGLE_NODE: KeyChangeEffect = {
   summary: "cannot be deployed to a single node",
 };
 /**
- * The effect of a change that may delete protected data. Like `MAY_DELETE_LOAD_BALANCER`, it only documents a key.
- * Actual deletions are detected by comparing the resource names of the old and the new plan.
+ * The effect for a stack file key whose change may delete protected data. Like `MAY_DELETE_LOAD_BALANCER`, this effect
+ * only adds a note to the key's documentation, and reports nothing for a specific change. Actual deletions are detected
+ * by comparing the resource names of the old and the new plan.
  */
 export const MAY_DELETE_PROTECTED_DATA: KeyChangeEffect = { kind: "data", summary: "may delete protected data" };
 export const MAY_DELETE_LOAD_BALANCER: KeyChangeEffect = {

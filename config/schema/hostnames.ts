@@ -56,8 +56,9 @@ export function validateRouteHostnames({ hostnames, reachable }: NamespaceRoutin
 }
 
 /**
- * Returns the gateways that `reachable` lists. If `reachable` is not a list, even if it is false, returns the first
- * gateway.
+ * Returns the gateways that a namespace's `reachable` setting selects. A list selects the gateways of the listed kinds
+ * (internal or public). Any other value selects the first gateway. That includes `false`, so the result doesn't show
+ * whether the namespace is reachable at all.
  */
 export function selectNamespaceGateways(
   { reachable }: NamespaceRouting,

@@ -20,9 +20,15 @@ export interface KeyDocumentation {
 /** The documentation of a stack file key, together with the effects of changing it. */
 export interface KeyDeclaration extends KeyDocumentation {
   /**
-   * The effects of changing the key, or `UPDATES_IN_PLACE` if there are none. For a map or list whose child keys
-   * declare their own effects, list only the effects of adding or removing it or one of its entries. Omit `onChange`
-   * for a map that always exists, and for the children of a key that is compared as a whole.
+   * The effects of changing the stack file key, or `UPDATES_IN_PLACE` if there are none.
+   *
+   * If the key is a map or list whose child keys declare their own effects, list only the effects of adding or removing
+   * the whole map or list, or one of its entries.
+   *
+   * Omit `onChange` in two cases:
+   *
+   * - The key is a map that always exists.
+   * - The key's parent is compared as one value, so that the parent's effects apply.
    */
   readonly onChange?: readonly KeyChangeEffect[] | undefined;
 }

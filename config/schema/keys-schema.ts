@@ -30,19 +30,24 @@ export const ROTATION_STAGE_DESCRIPTIONS: Readonly<Record<KeyRotationStage, stri
 
 /** The state of a key rotation, parsed from `keys.rotation`. */
 export interface KeyRotationState {
-  /** The generation of the new keys. The cluster's first keys are generation 0. */
+  /**
+   * The number of the current or most recent key rotation, which also numbers the keys that it creates. It is 0 if the
+   * cluster still has only its original keys.
+   */
   readonly generation: number;
   readonly stage: KeyRotationStage;
-  /** The generation of keys that signs and encrypts. */
+  /** The generation (rotation number) of the keys that the cluster currently uses to sign and encrypt. */
   readonly issuing: number;
   /**
-   * The other generation of keys that nodes trust during a rotation, but don't sign or encrypt with. It is absent in
-   * the `drop` stage.
+   * The generation (rotation number) of the keys that nodes also trust during a rotation, but don't sign or encrypt
+   * with: the new keys in the `accept` stage, and the old keys in the `issue` stage. It is absent in the last stage,
+   * `drop`.
    */
   readonly accepted?: number;
   /**
-   * How far the cluster's key rotations have advanced, counted in stages: 0 before the first rotation, 1 for
-   * "1-accept", 4 for "2-accept".
+   * The number of rotation stages that the cluster has reached, over all its key rotations. Each rotation has three
+   * stages (`accept`, `issue`, `drop`), so the number is 0 before the first rotation, 1 for "1-accept", and 4 for
+   * "2-accept".
    */
   readonly position: number;
   /** Whether the new keys have not encrypted anything yet, so that they may be deleted. */
@@ -52,8 +57,9 @@ export interface KeyRotationState {
 const ROTATION_PATTERN = /^([1-9]\d?)-(accept|issue|drop|reverted)\b/;
 
 /**
- * Parses a value of `keys.rotation`, such as "2-issue". "2-reverted" is the `accept` stage, reached by going back from
- * `issue`. A value of any other form means that the cluster has only its first keys.
+ * Parses a value of `keys.rotation`, which is a rotation's number and stage, such as "2-issue". The special value
+ * "2-reverted" means that rotation 2 went back from the `issue` stage to the `accept` stage. A value of any other form
+ * means that the cluster has only its original keys.
  */
 export function parseKeyRotation(value: unknown): KeyRotationState {
   const [, number = 0, name] = ROTATION_PATTERN.exec(String(value)) ?? [];
@@ -82,8 +88,13 @@ export function formatKeyRotation(position: number): string | undefined {
 }
 
 /**
- * Returns the value of `keys.rotation` that reverts the current stage, or undefined if the stage can't be reverted. A
- * stage can't be reverted if that would delete keys that have been used, or return to keys that have been dropped.
+ * Returns the value of `keys.rotation` that undoes the current stage of a key rotation, or undefined if the stage can't
+ * be undone.
+ *
+ * - "2-issue" is undone by "2-reverted".
+ * - "2-accept" is undone by the value before it, "1-drop".
+ * - "2-reverted" can't be undone, because that would delete new keys that have already been used.
+ * - "2-drop" can't be undone, because the old keys have been dropped.
  */
 export function findRevertingRotationValue(from: unknown): { readonly rotation: string | undefined } | undefined {
   const { generation, stage, position, isUnused } = parseKeyRotation(from);

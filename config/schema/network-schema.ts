@@ -70,8 +70,9 @@ export const bucketNameSchema = createPatternSchema(
 );
 
 /**
- * Restricts a condition to environments in which Palisade creates the VPC. In an existing VPC, the owner sets the
- * endpoint policies.
+ * Narrows the condition of a change effect, so that the effect is reported only if Palisade creates the VPC. In an
+ * existing VPC, the VPC's owner sets the policies of the VPC endpoints, so a change in the stack file doesn't affect
+ * them.
  */
 const restrictToOwnVpc = (condition: ChangeCondition): ChangeCondition =>
   narrowChangeCondition(condition, (after) => !after["network.vpcId"]);

@@ -141,8 +141,9 @@ const NODE_TYPE_LIMITS =
   "an EC2 instance type with the architecture of the image; a Nitro family, with a warning if it is unknown; not nano or micro";
 
 /**
- * The size of etcd's quota if `etcdQuotaGiB` is not set. It is not the schema's default, because the quota would then
- * appear in the machine configuration, and that change would replace the control plane nodes.
+ * The size of etcd's quota if `etcdQuotaGiB` is not set. This value is deliberately not declared as the default in the
+ * Zod schema. With a schema default, the quota would be written into the machine configuration of existing clusters,
+ * and that change would replace their control plane nodes.
  */
 export const DEFAULT_ETCD_QUOTA_GIB = 2;
 

@@ -1,7 +1,10 @@
 /**
- * Lists the optional parts of an environment, such as alarms and add-ons, without which nodes still become Ready. These
- * tables determine the settings that turn parts off, the advice that `up` prints after a failure, and the configuration
- * reference.
+ * Lists the optional parts of an environment, such as alarms and add-ons. A part is optional if nodes become Ready
+ * without it. The tables in this file are the source for:
+ *
+ * - the stack file settings that turn parts off
+ * - the advice that the `up` command prints after a failure
+ * - the configuration reference
  */
 
 /** A part of the environment that can be turned off, and the patterns that identify its resources. */
@@ -10,13 +13,13 @@ export interface OptionalPart {
   readonly what: string;
   /** Matches the URNs of the part's resources. A resource belongs to the first part that matches. */
   readonly urns?: RegExp;
-  /** Matches the plan's keys for the part's IAM roles and log groups, such as "volume-snapshots". */
+  /** Matches the names under which the plan lists this part's IAM roles and log groups, such as "volume-snapshots". */
   readonly keys?: RegExp;
   /** The names of the parts that this part depends on. It is turned off if any of them is. */
   readonly needs?: readonly string[];
   /**
-   * Set if no CrossGuard policy would notice that the part's resources are missing. For such a part, a policy reports
-   * the setting that turns it off instead.
+   * True if no CrossGuard policy checks that this part's resources exist. Turning the part off would then go unnoticed,
+   * so a policy reports the stack file setting that turns it off.
    */
   readonly hasNoPolicy?: true;
 }
@@ -147,8 +150,9 @@ export function listDependentParts(name: OptionalPartName): readonly OptionalPar
  */
 export function findOptionalPartByUrn(urn: string): OptionalPartName | undefined {
   if (!urn.includes("palisade:index:Environment$")) return undefined;
-  // Extracts the plan's key of an IAM role or log group from the URN, where it is the end of the resource name. In the
-  // name of an inline IAM policy, the role's key is followed by the policy's own name.
+  // The URN of an IAM role or log group ends with the name under which the plan lists it, such as "volume-snapshots" in
+  // `...:Role::roles-volume-snapshots`. This pattern extracts that name. For an inline IAM policy it extracts the
+  // role's name, which in the URN is followed by the policy's own name.
   const match = /(?::Role::roles|:LogGroup::log-groups)-(.*)|:RolePolicy::roles-(.*)-/.exec(urn);
   const key = match?.[1] ?? match?.[2] ?? "";
   return OPTIONAL_PART_NAMES.find(

@@ -66,8 +66,8 @@ export function suggestRegion(region: string): string | undefined {
 }
 
 /**
- * Validates the name of an AWS region. A region that is missing from Palisade's table is accepted, if AWS could give
- * that name to a region of a supported partition.
+ * Validates the name of an AWS region, and rejects regions in partitions that Palisade doesn't support, such as China.
+ * A region that is missing from Palisade's table is accepted if its name has the usual form, as in "eu-central-1".
  */
 export function validateRegionName(region: string): ValidationFault | undefined {
   if (isOfUnsupportedPartition(region))

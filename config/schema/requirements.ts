@@ -1,13 +1,16 @@
 /**
- * Defines `requirements.version`, the pin that selects which version of Palisade's requirements an environment
- * enforces. Newer requirements only cause warnings.
+ * Defines `requirements.version`, which selects the version of Palisade's requirements that an environment enforces. A
+ * requirement that was added in a later version only causes a warning.
  */
 import { z } from "zod";
 import type { ChangeCondition, SettingValue } from "./change-conditions";
 import { defineCapacityLossEffect, defineProtectionLossEffect } from "./effects";
 import { defineKey, withConstraint } from "./key-declaration";
 
-/** The versions of Palisade's requirements, oldest first. A released version never gets another requirement. */
+/**
+ * The versions of Palisade's requirements, oldest first. Once a version is released, no requirement is added to it: new
+ * requirements go into a new version.
+ */
 export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as const;
 export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 

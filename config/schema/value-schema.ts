@@ -62,8 +62,9 @@ function checkCidrAddresses(
   block: ParsedCidr,
   { addresses, widest, alternative = "adminCidrs" }: CidrLimits,
 ): ValidationFault | undefined {
-  // A block that is too wide counts as private if it has any private address, because the user may only need to narrow
-  // it. Its size is reported separately.
+  // A block normally counts as private only if all its addresses are private. For a block that is wider than allowed,
+  // one private address is enough, because narrowing the block may be the only fix that it needs. A separate check
+  // reports that the block is too wide.
   const fits = block.prefix < widest ? hasPrivateAddresses(block) : hasOnlyPrivateAddresses(block);
   if (addresses === "private" && !fits) {
     return {

@@ -42,9 +42,9 @@ export const REQUIRED_SUBNET_TIERS: readonly ExistingVpcTier[] = [
 ];
 
 /**
- * The tiers that may share one subnet in an existing VPC. Other tiers can't, because the nodes' host firewalls
- * distinguish tiers only by address. Sharing is safe for these two, because the load balancers in `endpoints` may
- * connect to nothing that the bastion in `management` may not.
+ * The tiers that may share one subnet in an existing VPC. Other tiers can't share a subnet, because the nodes' host
+ * firewalls distinguish tiers only by address. Sharing is safe for `endpoints` and `management`: whatever the load
+ * balancers in `endpoints` may connect to, the bastion in `management` may connect to as well.
  */
 export const TIERS_THAT_MAY_SHARE_A_SUBNET: readonly ExistingVpcTier[] = ["management", "endpoints"];
 

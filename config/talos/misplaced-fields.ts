@@ -62,15 +62,18 @@ const MOVED_IN_1_14: Readonly<Record<string, string>> = {
 };
 
 /**
- * Matches the Talos documents and fields that Palisade manages itself. Error messages don't advise patching these,
- * because model/machine/managed-settings.ts would reject that patch too.
+ * Matches the Talos documents and fields that Palisade manages itself. If a patch sets an outdated field, the error
+ * normally advises patching the newer document instead. For the documents matched here it advises removing the field,
+ * because model/machine/managed-settings.ts would reject a patch of the newer document too.
  */
 const MANAGED_DOCUMENT =
   /^(?:Discovery|Hostname|TimeSync|Volume|Kube(?:Cluster|EtcdEncryption|Network|Prism|Proxy|ServiceAccount|Span))|CAConfig|nameservers|nodeIP|FQDN/;
 
 /**
- * Reports the fields of a patch step that this Talos version has moved to another document, and control plane settings
- * in a patch that applies to workers.
+ * Checks one merge or deletion (`step`) from a user's Talos patch, and reports:
+ *
+ * - v1alpha1 fields that the Talos version `minor` has moved to another document
+ * - control plane settings, if the patch also applies to workers
  */
 export function findMisplacedFields(step: TalosPatchStep, minor: string, reachesWorkers: boolean): readonly Problem[] {
   const isTouched = (field: string): boolean =>

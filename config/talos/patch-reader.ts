@@ -28,7 +28,7 @@ export type TalosDocumentFields = Readonly<Record<string, unknown>>;
 export type TalosPatchStep = {
   readonly kind: string;
   readonly name?: string;
-  /** The location of the step in the stack file or patch file, for messages. */
+  /** The place in the stack file or patch file where this merge or deletion is written, for error messages. */
   readonly where: string;
 } & (
   | { readonly merge: TalosDocumentFields }
@@ -57,7 +57,10 @@ export const DOUBLE_DOLLAR_PATCH_MISTAKE = {
 } as const;
 
 /**
- * Parses a patch into its steps, and validates them against Talos' types. A document with a problem yields no step.
+ * Parses a Talos patch into a list of steps, each of which is one merge into a document or one deletion, and validates
+ * the steps against Talos' types. A YAML document of the patch that has a problem is reported, and contributes no
+ * steps.
+ *
  * @param minor A supported Talos version, such as "1.14".
  */
 export function parseTalosPatch(
@@ -114,7 +117,9 @@ function getText(node: MapNode, key: string): string | undefined {
   return value?.is === "scalar" && !isYamlNull(value) ? value.text : undefined;
 }
 
-/** Reads one YAML document of a patch, and collects its steps and problems. */
+/**
+ * Reads one YAML document of a Talos patch, and collects the merges and deletions that it describes, and its problems.
+ */
 class DocumentReader {
   readonly steps: TalosPatchStep[] = [];
   readonly problems: Problem[] = [];
@@ -246,8 +251,11 @@ class DocumentReader {
   }
 
   /**
-   * Narrows a Talos type that accepts several shapes to the shape of the YAML node. Such types are untyped values, and
-   * command-line arguments, which can be a string or a list.
+   * Returns the specific type to validate a YAML node against, if its Talos type accepts several shapes. There are two
+   * such cases:
+   *
+   * - An untyped value becomes a map or list type if the node is a map or a list.
+   * - A command-line argument, which can be a string or a list, becomes a list of strings if the node is a list.
    */
   #refine(type: TalosType, node: PatchYamlNode): TalosType {
     if (type.is === "any" && node.is !== "scalar") return { is: node.is, of: ANY_TALOS_TYPE };

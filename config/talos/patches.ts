@@ -15,10 +15,17 @@ import {
 } from "./patch-reader";
 import type { PatchLocationFormatter } from "./patch-yaml";
 
-/** The patch steps for the control plane and for each worker pool, in the order in which they are applied. */
+/**
+ * The changes that the stack file's Talos patches make to the machine configurations of the control plane and of each
+ * worker pool, in the order in which they are applied. Each change (`TalosPatchStep`) is one merge into, or one
+ * deletion from, a Talos document.
+ */
 export interface NodePatches {
   readonly controlPlane: readonly TalosPatchStep[];
-  /** The patch steps of each worker pool, in the order of `workers` in the stack file. */
+  /**
+   * The merges and deletions that Talos patches apply to each worker pool. There is one list for each pool, in the
+   * order of `workers` in the stack file.
+   */
   readonly pools: readonly (readonly TalosPatchStep[])[];
   /**
    * Warnings about patches that are valid, but don't do what their author expects. The property is absent if there are
@@ -53,8 +60,9 @@ const MAX_PATCH_LENGTH = 256 * 1024;
 const EXPOSED_SECRET_FIX = "remove it, and replace the secret: patches appear in previews and in user data";
 
 /**
- * Reads and validates all Talos patches of a stack file. The result has no `patches` if there are neither steps nor
- * warnings.
+ * Reads and validates all Talos patches of a stack file. The result has no `patches` property if the patches yield no
+ * merge, no deletion and no warning.
+ *
  * @param directory The folder that the paths of patch files are relative to. The default is the working directory.
  */
 export function readTalosPatches(
@@ -162,8 +170,9 @@ function parseText(text: string, minor: string, locate: PatchLocationFormatter):
 function warnOfIneffectiveSteps(steps: readonly TalosPatchStep[], locate: PatchLocationFormatter): readonly Problem[] {
   if (steps.every((step) => "merge" in step && Object.keys(step.merge).length === 0))
     return [{ path: locate(), message: "has no settings", fix: "restore its contents, or remove it from the list" }];
-  // Warn about a key named `$$patch` (with two dollar signs), which deletes nothing. `parseTalosPatch` doesn't reject
-  // it in a map that allows any key.
+  // Warn about a key named `$$patch` (with two dollar signs). Unlike Talos' `$patch` directive, it deletes nothing, and
+  // is added as an ordinary key. The check is needed here because `parseTalosPatch` accepts that key in maps that allow
+  // arbitrary keys.
   return steps
     .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${DOUBLE_DOLLAR_PATCH_MISTAKE.key}":`))
     .map(({ where }) => ({
@@ -174,8 +183,11 @@ function warnOfIneffectiveSteps(steps: readonly TalosPatchStep[], locate: PatchL
 }
 
 /**
- * Returns an error message if an inline patch has something that the Pulumi CLI may alter before the program sees it: a
- * null value, or a `$patch` list entry whose key order matters. Otherwise returns undefined.
+ * Checks a Talos patch that is written inline in the stack file for values that the Pulumi CLI may alter before the
+ * program sees them. Returns an error message for either of these, and otherwise undefined:
+ * - a null value, which the CLI may turn into an empty string
+ * - a list entry with `$patch` and several other keys, because Talos selects the entry to delete by the first key, and
+ *   the CLI reorders keys
  */
 function findUnsafeValue(value: unknown, isElement = false): string | undefined {
   if (value === null) return "has a key without a value, which the Pulumi CLI may turn into an empty string";

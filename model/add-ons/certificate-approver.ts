@@ -25,7 +25,8 @@ export const CERTIFICATE_APPROVER_ADD_ON = {
   workloads: [
     { ...CONTROLLER_DEPLOYMENT_DEFAULTS, name: NAME, containers: [{ defaults: APPROVER_RESOURCE_REQUESTS }] },
   ],
-  // The approver has a component of its own, which gets the result of `planCertificateApprover`.
+  // This function plans nothing, because a separate Pulumi component creates the approver's Kubernetes objects, from
+  // the result of `planCertificateApprover`.
   plan: () => [],
 } as const satisfies AddOn;
 

@@ -83,8 +83,8 @@ function planCloudController(config: StackConfig): HelmReleasePlan {
         "--controllers=*,-service-lb-controller",
         "--bind-address=127.0.0.1",
       ],
-      // The pods use the host network, because the instance metadata service doesn't respond to a client that is one
-      // hop away.
+      // The pods use the host network so that they can reach the EC2 instance metadata service. Its responses don't
+      // reach the pod network, which is one more network hop away.
       hostNetworking: true,
       env: KUBE_PRISM_ENV_VARIABLES,
       nodeSelector: CONTROL_PLANE_NODE_SELECTOR,

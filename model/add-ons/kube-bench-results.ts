@@ -209,8 +209,12 @@ export const EXPECTED_KUBE_BENCH_RESULTS: readonly ExpectedKubeBenchResult[] = [
 ];
 
 /**
- * Returns the expected kube-bench results, in the order of the benchmark. They depend on the benchmark version, the
- * Talos minor version (`contract`), and the components whose metrics are scraped.
+ * Returns the failures and warnings that kube-bench is expected to report for a correct Talos node, in the order of the
+ * benchmark.
+ *
+ * @param benchmark The version of the CIS Kubernetes Benchmark.
+ * @param contract The Talos minor version of the machine configuration, such as "1.14".
+ * @param scraped The cluster components whose metrics are scraped.
  */
 export function listExpectedKubeBenchResults(
   benchmark: KubeBenchBenchmarkVersion,

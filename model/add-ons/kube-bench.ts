@@ -78,8 +78,9 @@ function buildCronJob(
     serviceAccountName: ACCOUNT.name,
     automountServiceAccountToken: false,
     restartPolicy: "Never",
-    // kube-bench needs the host's PID namespace to read the arguments of the node's processes. It reads none of the
-    // node's files, and it can't inspect the processes further, because it runs as a user that no other pod has.
+    // kube-bench needs the host's PID namespace to read the command-line arguments of the node's processes. The access
+    // goes no further: kube-bench reads none of the node's files, and it runs with a user ID that no other pod has, so
+    // Linux doesn't let it inspect other processes in more detail.
     hostPID: true,
     securityContext: { ...RESTRICTED_POD_SECURITY_CONTEXT, runAsUser: 64_123 },
     tolerations: [{ operator: "Exists", effect: "NoSchedule" }],

@@ -181,8 +181,9 @@ function buildFluentBitConfig(config: StackConfig, { hasAuditLog }: Forwarder): 
         }),
         tailPodLogs("falco"),
         tailPodLogs("kube-bench"),
-        // The gateway's log has a tag outside node.*, so that a flood of requests can't push security events out of the
-        // SIEM's buffer.
+        // The gateway's access log gets the Fluent Bit tag "gateway". The SIEM output takes the tags that match node.*,
+        // so it leaves this log out. Otherwise a flood of requests could fill that output's buffer and push out
+        // security events.
         ...onWorkers(tailPodLogs("cilium-envoy", "gateway")),
       ],
       filters: [

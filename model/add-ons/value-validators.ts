@@ -57,7 +57,10 @@ export const validateInteger = createPatternValidator(
   "must be a whole number",
   "write it without a unit or a fraction",
 );
-/** Rejects a string. Charts with a values.schema.json need this validator, because Helm enforces the schema's types. */
+/**
+ * Rejects a Helm value that is a string, such as "2" instead of 2. It is used for charts with a values.schema.json,
+ * because Helm rejects a quoted value where that schema requires a number or a boolean.
+ */
 export const rejectStringValue: HelmValueValidator = (value) =>
   typeof value === "string" ? { message: "must not be a string", fix: "remove the quotes" } : undefined;
 export const validateUnquotedWholeNumber = combineValidators(validateNonNegativeInteger, rejectStringValue);

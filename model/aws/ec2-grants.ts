@@ -241,18 +241,22 @@ export function buildEc2Grants(config: StackConfig): readonly DeployRoleGrant[] 
     ...(vpcId === undefined
       ? [grantNew("EmptyDefaultAcl", ["DeleteNetworkAclEntry"], arnOfType("network-acl"), UNTAGGED)]
       : []),
-    // The role may delete untagged network interfaces, because those that Lambda leaves behind have no tags. This is
-    // safe because EC2 doesn't delete an interface that is in use. The ARN matches any resource type, because deleting
-    // a subnet and deleting a security group both try to delete the same interface, and for the second call it is gone
-    // and has no type.
+    // The deploy role may delete untagged network interfaces, because those that Lambda leaves behind have no tags.
+    // This is safe because EC2 doesn't delete an interface that is in use.
+    //
+    // The ARN matches any resource type because the provider may try to delete the same interface twice: once when it
+    // deletes the subnet, and once when it deletes the security group. At the second call the interface no longer
+    // exists, so EC2 has no resource type to authorize the call against.
     grantNew("DeleteLeft", ["DeleteNetworkInterface"], anyType, {
       ...UNTAGGED,
       ...limitSubnets(config, ["management", "provisioning"]),
     }),
-    // This statement allows detaching or disassociating something that no longer exists, because the provider has
-    // already deleted its NAT gateway, instance or subnet. EC2 then finds no tag, and would deny the call instead of
-    // answering "not found". The statement matches no existing resource, because every address, interface, instance,
-    // subnet, route table and internet gateway has one of the condition keys below.
+    // This statement lets detach and disassociate calls fail with "not found" instead of "access denied" when their
+    // target no longer exists. That happens when the provider has already deleted the NAT gateway, instance or subnet:
+    // EC2 then finds no environment tag to check, and would deny the call.
+    //
+    // The statement grants nothing on existing resources. It requires all condition keys below to be absent, and every
+    // address, interface, instance, subnet, route table and internet gateway has at least one of them.
     grantNew("DisassociateGone", ["DetachNetworkInterface", "DisassociateAddress", "DisassociateRouteTable"], anyType, {
       Null: {
         ...UNTAGGED.Null,

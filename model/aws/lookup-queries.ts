@@ -32,7 +32,10 @@ export function buildIdQueryForListMatch(
   return buildJmesPathFieldQuery(list, quoteJmesPathString(id), ...conditions);
 }
 
-/** Builds a query that prints `id` if the response contains `part`. */
+/**
+ * Builds a JMESPath query that prints `id` if the AWS CLI's response has a value at the JMESPath expression `part`, and
+ * otherwise prints nothing.
+ */
 export function buildIdQueryIfFieldPresent(part: string, id: string): string {
   return `[${part}] | [?@].[${quoteJmesPathString(id)}]`;
 }

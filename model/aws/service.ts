@@ -73,8 +73,8 @@ export interface ResourceInputReader {
   /** Builds an ARN in the resource's partition. The region and the account default to those of the resource. */
   readonly arn: (service: string, resource: string, region?: string, account?: string) => string;
   /**
-   * Reads an input as text. If the input is missing or secret, the offline preview uses `mock`, and `recover` prints no
-   * command.
+   * Returns the resource's input at `path` as text. If that input is missing or secret, the offline preview uses the
+   * value `mock` instead, while the `recover` command prints no AWS CLI command for the resource.
    */
   readonly input: (path: string, mock?: string) => string;
   /**

@@ -98,8 +98,9 @@ function buildBucketSettings(config: StackConfig, keyArn: object): object {
           Status,
           Prefix,
           ExpirationInDays: days,
-          // A noncurrent version is kept for the full period, because a replicated overwrite makes the real backup
-          // noncurrent, and must not shorten its life.
+          // A noncurrent object version is kept for the full retention period. If a backup is overwritten in the source
+          // bucket, replication turns the original copy here into a noncurrent version, and that must not make it
+          // expire earlier.
           NoncurrentVersionExpiration: { NoncurrentDays: days },
         })),
         {
@@ -113,8 +114,9 @@ function buildBucketSettings(config: StackConfig, keyArn: object): object {
 }
 
 /**
- * Grants a statement to the first account's replication role. The role is named in a condition, because AWS rejects a
- * principal that doesn't exist yet.
+ * Returns the statement with its principal set so that it applies to the backup replication role of the environment's
+ * own account. The principal is that account's root, and an `aws:PrincipalArn` condition narrows it to the role. The
+ * role can't be the principal itself, because it may not exist yet, and AWS rejects a policy with an unknown principal.
  */
 function grantReplication(config: StackConfig, statement: IamPolicyStatement): IamPolicyStatement {
   const Condition = {
@@ -142,8 +144,9 @@ function buildBucketPolicy(config: StackConfig, bucket: string): PolicyDocument 
   const objects = `${bucket}/*`;
   return buildPolicyDocument(
     denyAllPrincipals("TlsOnly", "s3:*", [bucket, objects], { Bool: { "aws:SecureTransport": "false" } }),
-    // Nobody may delete a version, because a replica follows its source's retention, which the first account can
-    // shorten. Lifecycle rules still expire versions, because they ignore the bucket policy.
+    // Nobody may delete an object version. Object Lock alone isn't enough, because a replica takes over the retention
+    // period of its source object, and the source account can shorten that period. Lifecycle rules still expire
+    // versions, because the bucket policy doesn't apply to them.
     denyAllPrincipals("KeepVersions", ["s3:BypassGovernanceRetention", "s3:DeleteObjectVersion"], objects),
     denyAllPrincipals("NamedWritersOnly", ["s3:PutObject", "s3:ReplicateObject"], objects, {
       ArnNotEquals: { "aws:PrincipalArn": getRoleArn(config, "backup-replication") },

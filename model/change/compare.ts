@@ -59,8 +59,8 @@ export function listRejectedChanges(
 }
 
 /**
- * Returns a message for each changed key that removes serving capacity, for the `up` command. Only the keys whose
- * deployed value can be read from the state are compared.
+ * Returns the warnings that the `up` command shows for changed stack file keys whose change removes capacity for
+ * serving requests. A key is compared only if its deployed value can be read from the Pulumi state.
  */
 export function listOutageWarnings(deployed: ConfigSnapshot, planned: ConfigSnapshot): readonly string[] {
   return listDeclaredEffects(createConfigComparison(deployed, planned)).flatMap(({ kind, causes, text }) =>
@@ -139,8 +139,9 @@ const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
 function compareStores({ before, after, findChange }: ConfigComparison): readonly ChangeEffect[] {
   if (before.stores === undefined || after.stores === undefined) return [];
   const lost = before.stores.filter(({ name }) => !after.stores?.some((other) => other.name === name));
-  // A store that `STORE_KEYS` doesn't match and that belongs to no optional part is a log group of a backup Lambda
-  // function, or the KMS key of copied volume snapshots. Its deletion is attributed to this key.
+  // Each deleted data store is reported with the stack file key that causes its deletion. `otherKey` is the fallback
+  // for stores that match neither `STORE_KEYS` nor an optional part. These are the log groups of the backup Lambda
+  // functions, and the KMS keys of copied volume snapshots.
   const otherKey = after.settings["backups"] === null ? "backups" : "account.backupRegions";
   const parts: readonly OptionalPart[] = Object.values(OPTIONAL_AWS_PARTS);
   const isOptional = (name: string): boolean => parts.some(({ keys }) => keys?.test(name.replace(/.*\//, "")));

@@ -68,24 +68,31 @@ export const configSnapshotSchema = z.object({
 export type ConfigSnapshot = z.infer<typeof configSnapshotSchema>;
 
 /**
- * The name under which a snapshot lists the CAs and tokens that Pulumi generates if the stack has no `secretsBundle`.
+ * The label under which a `ConfigSnapshot` lists the CAs and tokens that Pulumi generates if the stack has no
+ * `secretsBundle`.
  */
 export const GENERATED_CLUSTER_KEYS_LABEL = "the generated keys of the cluster";
-/** The name under which a snapshot lists the KMS key that signs users' certificates. */
+/** The label under which a `ConfigSnapshot` lists the KMS key that signs users' certificates. */
 export const SIGNING_KEY_LABEL = "the KMS key that signs users' certificates";
 
 /** The kind of data that is copied to another region. */
 export type ReplicatedDataKind = "backups" | "volume snapshots";
 
-/** Returns the name under which a snapshot lists the KMS key that encrypts the copies in another region. */
+/**
+ * Returns the label under which a `ConfigSnapshot` lists the KMS key that encrypts the copies of backups or volume
+ * snapshots in another region.
+ */
 export function formatRegionalKmsKeyLabel(copies: ReplicatedDataKind, region: string): string {
   return `the KMS key of the ${copies} in ${region}`;
 }
 
 /**
- * Returns the stack file key that decides whether a store with one of the labels above exists. Returns undefined for
- * other names, and for the KMS keys of volume snapshots, which depend on two keys. Released reports identify these
- * stores only by their labels, so the labels have to be parsed, and their wording must not change.
+ * Returns the stack file key that decides whether a data store exists, for stores that are named by a label such as
+ * `SIGNING_KEY_LABEL`. Returns undefined for other names, and for the KMS keys of volume snapshots, which depend on two
+ * stack file keys.
+ *
+ * The `gate` reports of earlier Palisade releases identify these stores only by their labels. So the labels have to be
+ * parsed, and their wording must not change.
  */
 export function findKeyOfLabeledStore(name: string): string | undefined {
   if (name === GENERATED_CLUSTER_KEYS_LABEL) return "secretsBundle";
@@ -93,7 +100,7 @@ export function findKeyOfLabeledStore(name: string): string | undefined {
   return name.startsWith(formatRegionalKmsKeyLabel("backups", "")) ? "account.backupRegions" : undefined;
 }
 
-/** What a snapshot needs besides the configuration and the plan. */
+/** The data that `buildConfigSnapshot` needs besides the stack's configuration and its plan. */
 export interface ConfigSnapshotInputs {
   /** A digest of the ciphertext of each secret value in the stack file, by the name of its key. */
   readonly secrets: Readonly<Record<string, string>>;
@@ -117,8 +124,8 @@ export function buildConfigSnapshot(
 }
 
 /**
- * Builds the part of a snapshot that `up` compares with the state. It uses only the plan, because a program may have a
- * plan without the configuration.
+ * Builds a partial `ConfigSnapshot` with the properties that `up` compares with the deployed Pulumi state. It takes the
+ * plan instead of the stack's configuration, because a Pulumi program may have only the plan.
  */
 export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolean): ConfigSnapshot {
   const { account, audit, controlPlane, machines, storage } = plan;
@@ -173,8 +180,9 @@ export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolea
 }
 
 /**
- * Returns a snapshot whose control plane image is the AMI ID that a lookup found. If there is no such ID and the stack
- * file has only the image's name, the image becomes unknown.
+ * Returns a copy of a `ConfigSnapshot` in which the control plane's image is `ami`, the AMI ID that an image lookup
+ * found. If `ami` is undefined, the AMI ID from the stack file is used. If the stack file gives only an image name, the
+ * image is left undefined, which comparisons treat as unknown.
  */
 export function withResolvedControlPlaneAmi(planned: ConfigSnapshot, ami: string | undefined): ConfigSnapshot {
   const { "talos.image": named, ...settings } = planned.settings;
@@ -197,9 +205,10 @@ function listBastions({ access: { bastion } }: Plan): InstanceConfigSnapshot[] {
 }
 
 function listGroups({ machines, workers }: Plan): WorkerGroupConfigSnapshot[] {
-  // Registry passwords are replaced by a constant (the registry's name) before the digest is computed. This way, a new
-  // revision of a login alone doesn't count as a change, because a worker's user data contains only the password and
-  // not its revision.
+  // Each registry password is replaced by a constant (the registry's name) before the workers' machine configuration is
+  // digested. Otherwise the digest would depend on the login's revision, and a new revision alone would be reported as
+  // a change of the workers. That would be wrong, because a worker's user data contains only the password, and not its
+  // revision.
   const logins = machines.cluster.logins?.map((login) => ({ ...login, password: login.registry }));
   const cluster = { ...machines.cluster, ...(logins && { logins }) };
   const userData = new Map(machines.workers.map((node) => [node.pool, computeMachineConfigDigest(cluster, node)]));

@@ -49,8 +49,9 @@ export interface DeployedWorkerGroup {
 export interface DeployedEnvironment {
   readonly configuration: ConfigSnapshot;
   /**
-   * The nodes' AMIs and the Talos version of the last run. The version isn't part of `configuration`, where a lower
-   * planned version would be rejected as a downgrade, because a user may revert an unfinished upgrade.
+   * The nodes' AMIs and the Talos version of the last `up`. The version is deliberately kept out of `configuration`. If
+   * it were there, the comparison would reject any lower planned version as a downgrade, although users may go back to
+   * the old version while an upgrade is unfinished.
    */
   readonly images: NodeImages;
   /** Whether the state has no resource of the environment. */
@@ -86,9 +87,10 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
       ? readOwnVpc(select("Network$aws:ec2/vpc:Vpc")[0], select("aws:ec2/subnet:Subnet"))
       : readExistingVpc(existing);
   const recordName = readString(select("Dns$aws:route53/record:Record")[0]?.inputs, "name");
-  // Termination protection is treated as an obstacle only if the state has `EtcdMemberRemovalHook` resources. With an
-  // older state that lacks them, the next run replaces no node, and first sets the option that lets the provider lift
-  // the protection.
+  // An instance's termination protection is reported as blocking its replacement only if the state has
+  // `EtcdMemberRemovalHook` resources (of the type MemberGuard). A state without them comes from an older Palisade
+  // release. There the protection blocks nothing, because the next `up` replaces no node, and sets the option that lets
+  // the AWS provider turn the protection off.
   const hasMemberGuards = select("palisade:aws:MemberGuard").length > 0;
   const instances = select("ControlPlane$aws:ec2/instance:Instance");
   const templates = select("Workers$aws:ec2/launchTemplate:LaunchTemplate");
@@ -213,8 +215,9 @@ function describeGroups(
   templates: readonly DeployedResource[],
   groups: readonly DeployedResource[],
 ): DeployedEnvironment["workerGroups"] {
-  // The entries come from the launch templates, because a run can fail before the group exists, as when the AWS
-  // organization requires another tag.
+  // The worker groups are listed from their launch templates instead of their Auto Scaling groups, because the state
+  // may have a template without its group. That happens if `up` fails between the two, for example because the AWS
+  // organization requires an additional tag.
   const entries = templates.map(({ inputs }) => {
     const name = readString(inputs, "name") ?? "";
     const group = groups.find((candidate) => readString(candidate.inputs, "name") === name);

@@ -109,8 +109,8 @@ export function compareControlPlane(comparison: ConfigComparison): readonly Chan
     text: "terminates a control plane node that has termination protection",
     fix: "first set protection.deletionProtection to false, and deploy that",
   };
-  // A node whose image is unknown doesn't count as keeping its disk, because it may be replaced, and a new node's
-  // volume can have any size.
+  // `staying` lists the nodes that are known to keep their disk, and whose volume therefore can't shrink. A node whose
+  // planned image is unknown is left out, because it may be replaced, and a new node's volume can have any size.
   const staying = pairs.filter(({ now }) => now.image !== undefined && !steps.some(isNewDisk(now.name)));
   const sizes = staying.length > 0 || steps.length === 0 ? [] : comparison.findChange("controlPlane.volume.sizeGiB");
   return [
@@ -139,8 +139,10 @@ function rejectSmallerVolume(
 }
 
 /**
- * Returns the rejections for a control plane with a single node: one for each change that would replace the node, which
- * would delete etcd's data, and one for a smaller volume.
+ * Rejects the changes that would need a new disk for a cluster's only control plane node, which holds the only copy of
+ * etcd's data. The result has one rejection for each change that would replace the node, and one if the volume would
+ * shrink.
+ *
  * @param fix The advice for a change that would be possible with several control plane nodes.
  */
 function rejectNewDisk(comparison: ConfigComparison, pair: InstancePair, fix: string): readonly ChangeEffect[] {

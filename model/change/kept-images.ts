@@ -10,8 +10,8 @@ import { joinWithAnd } from "./effect";
 export interface NodeImages {
   readonly talos: string | undefined;
   /**
-   * The image of each node or worker group. An entry without `pool` is a control plane node. Both sides of a comparison
-   * must name an image in the same way.
+   * The image of each node or worker group. An entry without `pool` is a control plane node. Two `NodeImages` can be
+   * compared only if they identify images in the same way, for example both by AMI ID.
    */
   readonly nodes: readonly { readonly pool?: string | undefined; readonly image?: string | undefined }[];
 }

@@ -22,9 +22,10 @@ export const iamStatementSummarySchema = z.object({
    */
   scope: z.string(),
   /**
-   * A digest like `scope`, but without the condition's values, except those of negated operators. It finds statements
-   * whose conditions differ only in their values, so that one with more values can cover one with fewer. Reports of the
-   * `gate` command from Palisade 0.4.0 and earlier lack this property.
+   * A digest of the statement's effect, where it applies, and its condition's operators and keys. Unlike `scope`, it
+   * leaves out the condition's values, except those of negated operators such as StringNotEquals. Two statements with
+   * the same `shape` can therefore be compared by their values, to see whether the one with more values covers the
+   * other. Reports of the `gate` command from Palisade 0.4.0 and earlier lack this property.
    */
   shape: z.string().optional(),
   /**
@@ -90,8 +91,11 @@ function describeCondition(owner: unknown, condition: object = {}): Pick<IamStat
 }
 
 /**
- * Returns when `bootstrap` must run, relative to `up`: "first" if the role only gains permissions, "afterwards" if it
- * only loses some, and "both" if one `bootstrap` would do both. Returns undefined if the permissions stay the same.
+ * Returns when the `bootstrap` command must update the deploy role, relative to `up`:
+ * - "first" if the role only gains permissions
+ * - "afterwards" if it only loses permissions
+ * - "both" if it gains some and loses others
+ * - undefined if its permissions stay the same
  */
 export function decideWhenToRunBootstrap(
   before: readonly IamStatementSummary[],

@@ -33,14 +33,17 @@ export function computeJsonDigest(value: unknown): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
 }
 
-/** Returns the setting that stands for a secret key, from the digest of the key's ciphertext. */
+/**
+ * Returns the placeholder that represents a secret stack file value in comparisons: "secret <digest>", where the digest
+ * is that of the value's ciphertext.
+ */
 function toSecretSettingValue(digest: string): string {
   return `secret ${digest}`;
 }
 
 /**
- * Checks whether `toSecretSettingValue` wrote a setting. Released reports store secrets in that form, so it has to be
- * parsed.
+ * Returns whether a value is the placeholder for a secret, "secret <digest>", that `toSecretSettingValue` creates. The
+ * text has to be parsed, because the `gate` reports of earlier Palisade releases store secrets in that form.
  */
 export function isSecretSettingValue(value: SettingValue): boolean {
   return String(value).startsWith("secret ");
@@ -52,8 +55,8 @@ function addDigestToLabel(name: string, digest: string): string {
 }
 
 /**
- * Returns the name in a label that `addDigestToLabel` wrote, and any other text unchanged. Released reports store these
- * labels, so they have to be parsed.
+ * Removes the digest from a label such as "@patches/sysctls.yaml (0a1b2c3d)", and returns any other text unchanged. The
+ * text has to be parsed, because the `gate` reports of earlier Palisade releases store labels in that form.
  */
 export function removeDigestFromLabel(label: string): string {
   return label.replace(/ \([0-9a-f]{8,16}\)$/, "");
@@ -154,8 +157,8 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
         path: repository.path.replace(/(?<=[^./])\/+$/, ""),
       })),
     },
-    // The defaults of these `applications` keys aren't in the schema, because validation rules and warnings check
-    // whether the keys are set.
+    // The defaults of these `applications` keys are filled in here, because the schema doesn't do it. The schema leaves
+    // them undefined so that validation rules and warnings can tell whether the user has set them.
     applications: {
       ...resolveGateway(applications),
       secondGateway: applications.secondGateway && resolveGateway(applications.secondGateway),
@@ -181,7 +184,8 @@ function labelPatches(
   steps: readonly TalosPatchStep[],
 ): readonly string[] {
   return entries.map((entry, index) => {
-    // The set removes duplicates, because every pool repeats the steps of the shared patches.
+    // `own` holds the merges and deletions that come from this one patch. The Set removes duplicates, because a patch
+    // that applies to several worker pools appears in `steps` once for each pool.
     const own = [...new Set(steps.filter(({ where }) => where.startsWith(`palisade:${key}[${index}]`)))];
     const isFile = typeof entry === "string" && !/[\n ]|^[[{]/.test(entry);
     const name = isFile ? entry : [...new Set(own.map(({ kind }) => kind || "v1alpha1"))].join(", ");
@@ -209,13 +213,15 @@ function sortKeys(value: unknown): SettingValue {
 }
 
 /**
- * Returns the changes of the keys that both sides know. A section or list entry that appears or disappears is a single
- * change.
+ * Returns the stack file keys whose values differ between `before` and `after`. A key whose value is unknown on either
+ * side is skipped. If a whole section or list entry is added or removed, it is reported as one change, instead of one
+ * for each of its keys.
  */
 export function listSettingChanges(before: SettingsByKey, after: SettingsByKey): readonly SettingChange[] {
   const read = (side: SettingsByKey, key: string): SettingValue | undefined => {
     if (key in side) return side[key];
-    // A missing list entry is absent (null) if its list has a marker, and otherwise unknown (undefined).
+    // For a missing list entry such as "workers[general]", the marker key "workers[]" shows whether the list was read
+    // at all. If it was, the entry doesn't exist (null). Otherwise the entry's value is unknown (undefined).
     const listMarker = side[key.replace(/\[[^\]]+\]$/, "[]")];
     return listMarker && null;
   };

@@ -42,9 +42,13 @@ export function findNewestPatchRelease(
 }
 
 /**
- * Returns the versions of the next upgrade step, or the current versions if nothing is newer. Talos goes first if its
- * next minor version supports the current Kubernetes. Patch releases come last, because a new minor version replaces
- * the same nodes anyway.
+ * Returns the Talos and Kubernetes versions to upgrade to next, or the current versions if nothing is newer. It chooses
+ * the first of these that is available and compatible:
+ * - the next minor version of Talos
+ * - the next minor version of Kubernetes
+ * - the newest patch releases of the current minor versions
+ *
+ * Patch releases come last, because a minor upgrade replaces the same nodes anyway.
  */
 export function chooseNextUpgradeVersions(
   current: TalosAndKubernetesVersions,

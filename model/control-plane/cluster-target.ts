@@ -162,8 +162,8 @@ export interface ClusterStatus {
   /** The SHA-256 digest of the Talos CA's certificate in the stored machine configurations. */
   readonly authority?: string;
   /**
-   * The digests of the secrets in the stored machine configurations that must not change, apart from the Talos CA in
-   * `authority` (pki/key-digests.ts).
+   * The digests of the cluster's keys and other secrets that must not change, as found in the machine configurations in
+   * Secrets Manager (pki/key-digests.ts). The Talos CA isn't included, because its digest is in `authority`.
    */
   readonly keys?: Readonly<Record<string, string>>;
   /**

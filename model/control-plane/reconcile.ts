@@ -14,9 +14,12 @@ import type { ClusterTarget, ClusterVersions, DesiredControlPlaneNode } from "./
 
 /**
  * The heartbeat timeout of the lifecycle hook that delays a worker's termination while the worker is drained. It also
- * limits a drain, because AWS keeps an instance waiting for at most 100 timeouts, and at most 48 hours. It is shorter
- * in disposable environments, because a destroy waits for one timeout if it deletes the drain's EventBridge rule before
- * the Auto Scaling groups.
+ * determines the longest possible drain, because AWS keeps an instance waiting for at most 100 times this timeout, and
+ * at most 48 hours.
+ *
+ * Disposable environments have a shorter timeout, so that `destroy` is faster. If `destroy` deletes the EventBridge
+ * rule that triggers drains before it deletes the Auto Scaling groups, nothing completes the hook, and the workers
+ * terminate only after the timeout.
  */
 export const DRAIN_HOOK_TIMEOUT_SECONDS = { protected: 1800, disposable: 420 } as const;
 /** How long a new worker may take to become Ready. In a new cluster, this includes waiting for the add-ons. */

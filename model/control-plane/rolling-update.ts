@@ -118,9 +118,13 @@ function holdNodes(
   reason: string,
   status: ClusterStatus | undefined,
 ): RollingUpdatePlan {
-  // A held node keeps its stored machine configuration only if the planned digest differs from its own. With the same
-  // digest, an update is safe and may be needed, because the digest leaves out secrets and other nodes' addresses. A
-  // single control plane node always gets the update, because its AMI never changes.
+  // This selects the held nodes (those that this run doesn't replace) whose machine configuration in Secrets Manager
+  // must not be updated either. That is the case if the planned configuration's digest differs from the one that the
+  // node runs.
+  //
+  // If the digests are equal, an update is safe. It may also be needed, because the digest leaves out secrets and other
+  // nodes' addresses, which may have changed. A cluster's only control plane node always gets the update, because its
+  // AMI never changes.
   const outdated = held.filter(
     ({ identity, digest }) => planned.length > 1 && findNodeStatus(status, identity)?.configuration !== digest,
   );
@@ -144,8 +148,9 @@ function findReasonToHoldNodes(
     return `${unavailable.identity} is in account.unavailableZone. Remove that key when the zone has returned`;
   if (!status.settled || !existing.every(({ identity }) => isHealthy(findNodeStatus(status, identity))))
     return `${describeOutage(status)}. ${RETRY_ADVICE}`;
-  // Growing from or shrinking to one control plane node takes a run of its own, because a single node can't be
-  // replaced: the Lambda function reaches etcd only through planned nodes. A single node is changed in place instead.
+  // A run of `up` that changes the number of control plane nodes from or to one makes no other node changes. A
+  // cluster's only control plane node can't be replaced, because the `reconcile` Lambda function reaches etcd only
+  // through planned nodes, and there would be no other. That node is changed in place instead.
   const resizesSingleNode = existing.length === 1 && added + countLeavingMembers(status, existing) > 0;
   return resizesSingleNode
     ? `controlPlane.count changes to or from 1, which takes a run of its own. Run ${formatCliCommand("up")} again for other changes`
@@ -175,8 +180,9 @@ function isRepairable(identity: string, status: ClusterStatus, existing: readonl
   // The remaining checks infer whether etcd can do without the node, because the Lambda function of Palisade 0.2.0
   // doesn't report `dispensable`.
   if (voters === 0) return false;
-  // If every etcd member votes, replacing this node is safe. It is either not a member, or is moving to a new address
-  // and still votes at its previous one.
+  // `settled` means that every etcd member votes, although this node isn't reported as voting. So the node is either
+  // not a member, or is moving to a new address and still votes at its previous one. In both cases it is safe to
+  // replace.
   if (status.settled) return true;
   // Members that the new plan removes still count toward the size of the quorum, because they stay in etcd until this
   // node votes. Those that aren't in the deployed plan either (`extraMembers`) aren't counted as voters, because it
@@ -202,8 +208,9 @@ export function canStartNextNodeUpdate(before: ClusterStatus, now: ClusterStatus
   return (
     now.controlPlanes.length > 0 &&
     (now.settled || !before.settled) &&
-    // One node may have stopped voting for each etcd member outside the plan, because a node that is moving to another
-    // address votes as such a member until it is updated.
+    // `lost` lists the nodes that voted in etcd at the start of the run, and no longer seem to. One such node is
+    // tolerated for each etcd member that isn't in the plan. The reason is that a node whose planned address has
+    // changed still votes at its old address until it is updated, and is reported as an unplanned member meanwhile.
     lost.length <= now.extraMembers.length &&
     now.controlPlanes.every(
       (candidate) => candidate.apiDown !== true || wasDown(before, candidate, isVotingAndServingApi),

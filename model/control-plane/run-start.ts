@@ -131,9 +131,10 @@ function getDeployedMinorVersion(deployed: DeployedEnvironment | undefined, vers
 /**
  * Returns the oldest Kubernetes version that an API server may run, which is usually the version in `status`.
  *
- * During an upgrade, a held node that is down reports no version, and may come back with the previous minor version.
- * That version is then read from the deployed cloud controller's image tag, which is upgraded last, unless the stack
- * file pins its image.
+ * The exception is a control plane node that is down during an upgrade, and that this run doesn't replace. It reports
+ * no version, and may come back with the previous minor version. That minor version is then taken from the image tag of
+ * the deployed AWS cloud controller manager, which is upgraded after the API servers. This doesn't apply if the stack
+ * file pins the controller's image.
  */
 export function findOldestApiServerVersion(
   { addOns, versions }: Plan,
@@ -156,9 +157,11 @@ export function findOldestApiServerVersion(
 }
 
 /**
- * Returns an error for each worker pool change that a repair-only run can neither make nor postpone: a new group whose
- * kubelets would be newer than the API servers, or a new CPU architecture. Postponing isn't possible, because Pulumi
- * can only keep the inputs that a launch template already has.
+ * Returns an error for each worker pool change that isn't possible while a run of `up` only repairs an unhealthy
+ * control plane. Such a run normally postpones worker changes by keeping the launch templates' existing inputs, which
+ * is all that Pulumi can do. That doesn't work for:
+ * - a new Auto Scaling group whose kubelets would be newer than the API servers
+ * - an instance type with another CPU architecture, which needs another AMI
  */
 function listUnpostponablePoolChanges(
   { workers, versions }: Plan,

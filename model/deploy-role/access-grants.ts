@@ -31,7 +31,8 @@ export function buildClusterAccessGrants(config: StackConfig): readonly DeployRo
     // Secrets must be listed because the secrets bundle's name ends with a suffix that AWS chooses. The call returns
     // names, not values.
     grantAccess("SecretNames", "secretsmanager", ["ListSecrets"], "*", limitToRegions([config.account.region])),
-    // Lambda's concurrency limit shows whether the account is new, which explains some failures of `up`.
+    // The deploy role may read the account's Lambda concurrency limit. A low limit indicates a new AWS account, which
+    // helps to explain some failures of `up`.
     grantAccess("AccountLimits", "lambda", ["GetAccountSettings"], "*", limitToRegions([config.account.region])),
     ...buildClusterMarkerGrants(config),
     grantAccess(

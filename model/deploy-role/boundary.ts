@@ -18,12 +18,13 @@ import { requireEnvironmentResourceTag } from "./grant";
 import { MANAGED_POLICY_LIMITS } from "./policies";
 
 /**
- * Builds the permissions boundary: one document with everything that the plan's roles are allowed, compacted if it
- * exceeds IAM's size limit.
+ * Builds the permissions boundary that the environment's IAM roles share. It allows everything that any of those roles
+ * is allowed, and is compacted if it exceeds IAM's size limit.
  *
- * The plan's roles share one boundary, so that the deploy role can be required to set it. It has none of the roles'
- * Deny statements, because one role needs what another is denied. Its name is "palisade-<environment>-boundary", even
- * if the stack file names another boundary, and must differ from the names of the deploy role's own policies.
+ * There is one shared boundary, so that the deploy role can be required to set it on every role. The boundary has none
+ * of the roles' Deny statements, because one role needs what another is denied. Its name is
+ * "palisade-<environment>-boundary", even if the stack file names another boundary. That name must differ from the
+ * names of the deploy role's own policies.
  */
 export function buildPermissionsBoundary(config: StackConfig): NamedIamPolicy {
   const exact = buildUncompactedBoundary(config);

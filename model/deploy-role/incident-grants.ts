@@ -74,8 +74,9 @@ export function buildIncidentGrants(config: StackConfig): readonly DeployRoleGra
       arnOfType("instance"),
       requireEnvironmentResourceTag(config),
     ),
-    // The next two statements have no tag condition, because workers' volumes lack the environment's tag. AWS also
-    // authorizes both calls against the instance.
+    // The next two statements don't require the environment's tag, because the workers' volumes don't have it. They are
+    // still limited, because AWS also authorizes each of these calls against the instance that the volume is attached
+    // to.
     grant("TheirVolumes", "ec2", ["CreateSnapshots"], arnOfType("volume")),
     grant(
       "NewDisks",

@@ -24,9 +24,9 @@ export function buildPodPermissionsBoundary(config: StackConfig): NamedIamPolicy
 export interface PodBoundary {
   readonly permissionsBoundary?: string;
   /**
-   * The boundary's name and document, and whether the environment's other roles share it. It is absent if the
-   * configured ARN doesn't end with the name of Palisade's boundary, because the policy is then the user's own, and its
-   * document isn't known.
+   * The boundary's name and policy document, if Palisade generates that policy. `isShared` is true if the environment's
+   * other IAM roles use the same boundary. This property is absent if the configured ARN doesn't end with the name of
+   * Palisade's boundary: the policy is then the user's own, and its document isn't known.
    */
   readonly knownBoundary?: NamedIamPolicy & { readonly isShared: boolean };
 }
@@ -43,9 +43,12 @@ export function selectPodBoundary(config: StackConfig): PodBoundary {
 }
 
 /**
- * Lists the pairs of action and resource that an IAM policy allows and the boundary doesn't. Conditions, NotAction and
- * NotResource are not compared. A statement may pair actions with resources that they don't apply to (s3:ListBucket
- * with objects), so each action and each resource needs only one covered pair.
+ * Lists the pairs of action and resource that an IAM policy allows and the permissions boundary doesn't. Conditions,
+ * NotAction and NotResource are not compared.
+ *
+ * A statement may list actions together with resources that they don't apply to, such as s3:ListBucket with object
+ * ARNs. So the boundary doesn't have to allow every combination. It is enough if it allows each action on one of the
+ * statement's resources, and one of the statement's actions on each resource.
  */
 export function findPermissionsOutsideBoundary(
   iamPolicy: unknown,

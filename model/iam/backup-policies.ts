@@ -45,8 +45,10 @@ export function allowBackupCatalogReads(config: StackConfig): readonly IamPolicy
 }
 
 /**
- * Builds the statements for listing backups, for `actions` on the backups that match `files`, and for `keyActions` on
- * the bucket's KMS key.
+ * Builds the IAM statements for access to the backups bucket. They allow:
+ * - listing the backups
+ * - the S3 `actions` on the backup objects that match the pattern `files`
+ * - the KMS `keyActions` on the key that encrypts the bucket
  */
 function allowBackupObjects(
   config: StackConfig,

@@ -28,8 +28,10 @@ export const OIDC_ISSUER_FILE_PATHS = {
 export const RESTORE_TEST_RESULT_S3_KEY = `${BACKUPS_S3_PREFIX}restore-test.json`;
 
 /**
- * Builds the Deny statements that every bucket policy starts with. `ownOnly` lists the ARNs that other accounts are
- * always denied.
+ * Builds the Deny statements that every bucket policy starts with, such as the one that requires TLS.
+ *
+ * @param ownOnly The ARNs to which principals of other AWS accounts are denied all access. The default is the bucket
+ * and all of its objects.
  */
 function buildBaselineStatements(
   config: StackConfig,
@@ -92,7 +94,9 @@ export function buildBackupsBucketPolicy(config: StackConfig, bucket: string): P
     ...restrictBackupWriters(config, bucket),
     denyAllPrincipals("DefaultEncryptionOnly", "s3:PutObject", objects, {
       Null: { "s3:x-amz-server-side-encryption": "false" },
-      // The replication role is exempt, because replication names the replica's key. That role may use no other key.
+      // The replication role is exempt from this denial, because S3 replication specifies the replica's KMS key
+      // explicitly when it writes an object. The exemption is safe, because that role isn't allowed to encrypt with any
+      // other key.
       ArnNotEquals: { "aws:PrincipalArn": getRoleArn(config, "backup-replication") },
     }),
     denyAllPrincipals("NoCustomerProvidedKeys", "s3:PutObject", objects, {

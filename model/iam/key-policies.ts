@@ -78,7 +78,8 @@ function getAccountAndDeployRoles(config: StackConfig): NonNullable<IamPolicySta
 }
 
 /**
- * Builds a statement that allows the account and also names the deploy roles. It is meant for uses that `up` itself
+ * Builds a key policy statement whose principals are the account root and the deploy roles. Naming the roles lets them
+ * use a new key at once, before its tag takes effect in their IAM policies. It is meant for uses that `up` itself
  * needs, such as creating volumes or secrets with a new key.
  */
 function allowAccountAndDeployRoles(

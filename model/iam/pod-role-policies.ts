@@ -37,8 +37,9 @@ export function buildEbsDriverPolicy(config: StackConfig): PolicyDocument {
       "*",
     ),
     allowActions("Make", ["ec2:CreateSnapshot", "ec2:CreateVolume"], [volumes, snapshots], requested),
-    // The driver reads a volume type's IOPS limit from the error of a dry run. If the dry run is denied, the driver
-    // silently caps gp3 at 16,000 IOPS.
+    // This statement allows the dry run of CreateVolume with which the EBS driver finds a volume type's IOPS limit: the
+    // driver reads the limit from EC2's error message. If the dry run were denied, the driver would silently cap gp3
+    // volumes at 16,000 IOPS.
     allowActions("ReadIopsLimit", ["ec2:CreateVolume"], volumes, {
       StringEquals: { "aws:RequestTag/CSIVolumeName": "IopsLimitDryRun" },
       "ForAllValues:StringEquals": { "aws:TagKeys": ["CSIVolumeName"] },

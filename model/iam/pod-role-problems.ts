@@ -108,8 +108,9 @@ export function adviseStackFileYamlForPodRole(text: string, limits: PodRoleRestr
   const policy = parsePolicy(text);
   const { knownBoundary: boundary, permissionsBoundary } = limits;
   const uncovered = boundary === undefined ? [] : findPermissionsOutsideBoundary(policy, boundary);
-  // If the role needs more than the environment's shared boundary allows, the advice is to add a pod boundary. That
-  // boundary starts empty, so all of the role's permissions are then missing from it.
+  // If the pod role uses the environment's shared permissions boundary and needs more than it allows, the user is
+  // advised to set up a separate boundary for pod roles. That new boundary starts empty, so the advice must list all of
+  // the role's permissions, not just those that the shared boundary lacks.
   const needsNewBoundary = boundary?.isShared === true && uncovered.length > 0;
   const permissions = listPermissions(policy);
   const missing = permissions.filter(
@@ -130,7 +131,9 @@ export function adviseStackFileYamlForPodRole(text: string, limits: PodRoleRestr
   ]);
   const yaml = nestYaml("config", [...account, ...network]);
   const lacksProvider = permissions.some(({ resource }) => findBucket(resource, limits)?.lacksProvider);
-  // The program may create a bucket that isn't known here, if it is declared after the role or named by an output.
+  // A blocked bucket that isn't in the list of the program's buckets may still be one that the Pulumi program creates.
+  // The list misses buckets that are declared after the role, or whose name is a Pulumi output. So the advice below
+  // mentions that possibility.
   const hasUnknown = blocked.some((arn) => BUCKET_ARN_PATTERN.test(arn) && !findBucket(arn, limits));
   return [
     ...(hasUnknown ? ["If the program creates the bucket, allow s3:* on it in deployPermissions too."] : []),

@@ -40,8 +40,8 @@ export function buildEtcdStartedMarkerPolicy(config: StackConfig): PolicyDocumen
   return buildPolicyDocument(
     allowActions("ReadMarker", ["s3:GetObject"], markers),
     allowActions("MakeMarkerOnce", ["s3:PutObject"], markers, { Null: { "s3:if-none-match": "false" } }),
-    // Without s3:ListBucket, S3 reports a missing marker as forbidden. The operator has "IfExists" because S3 checks
-    // that permission without a prefix.
+    // The role needs s3:ListBucket so that S3 answers 404 instead of 403 when the marker object doesn't exist. S3 makes
+    // that permission check without an `s3:prefix` key, so the condition uses "IfExists".
     allowActions("MissMarker", ["s3:ListBucket"], bucket, {
       StringLikeIfExists: { "s3:prefix": `${ETCD_STARTED_MARKERS_S3_PREFIX}*` },
     }),

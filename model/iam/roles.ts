@@ -237,8 +237,8 @@ function planAddOnRoles(config: StackConfig): readonly RolePlan[] {
       "Pods of the log forwarder: they add to logs, and can neither read nor delete them",
       { write: buildLogForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
     ),
-    // This role has the long name of its DaemonSet, because a shorter, ordinary name might clash with a `PodRole` that
-    // a user's program already has.
+    // This role's name contains the full name of its DaemonSet, "log-forwarder-worker". A shorter, more common name
+    // might clash with a `PodRole` that a user's Pulumi program already defines.
     podRole(
       "pod-log-forwarder-worker",
       WORKER_LOG_FORWARDER_ACCOUNT,

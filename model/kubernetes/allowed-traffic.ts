@@ -21,8 +21,8 @@ export interface NamespaceContext {
   /** Whether the VPC has no route to the internet. */
   readonly isolated?: boolean;
   /**
-   * The stack file's `requirements.version`. If it is missing, a namespace gets only what every version of the
-   * requirements demands.
+   * The stack file's `requirements.version`, which decides which version of Palisade's security requirements a
+   * namespace must meet. If it is undefined, a namespace gets only the restrictions that apply in every version.
    */
   readonly requirements?: RequirementsVersion;
 }
@@ -151,9 +151,11 @@ function allowDestination(metadata: Metadata, pods: Pods, destination: Destinati
       ports.map((number) => toPolicyPort(number, protocol)),
     );
   }
-  // The pods' DNS lookups need a rule with `rules.dns`, because Cilium learns a host's addresses only from responses
-  // that pass its DNS proxy. A pattern narrower than "*" would deny the pod's other lookups, and with musl also those
-  // of its search list.
+  // This rule sends the pods' DNS lookups through Cilium's DNS proxy (`rules.dns`), because Cilium learns the addresses
+  // of an allowed host only from the responses that pass that proxy.
+  //
+  // The pattern is "*", because a narrower one would deny the pod's lookups of other names. In images that use the musl
+  // C library, it would also deny the lookups in which a DNS search domain is appended to the host's name.
   const lookups = {
     toEndpoints: [
       { matchLabels: { [CILIUM_POD_NAMESPACE_LABEL]: "kube-system", ...DNS_SERVERS.podSelector.matchLabels } },

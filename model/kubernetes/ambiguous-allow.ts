@@ -19,10 +19,12 @@ export interface ValueWithWarnings<Value> {
 }
 
 /**
- * Decides whether the keys in `from` and `to` of each `allow` entry are pod labels, as they were in Palisade 0.1.0. An
- * entry that is valid only if they are is rewritten to use `podLabels`, with a warning. An entry that is valid both
- * ways has the current meaning, and gets a warning if it has a `namespace` key. All other entries are left to
- * `validateTrafficAllowEntries`.
+ * Decides how to read the keys in `from` and `to` of each `allow` entry. In Palisade 0.1.0 every such key was a pod
+ * label, but now some keys, such as `namespace`, have their own meaning.
+ *
+ * - An entry that is valid only in the old meaning is rewritten to use `podLabels`, and gets a warning.
+ * - An entry that is valid in both meanings keeps the current one. It gets a warning if it has a `namespace` key.
+ * - Any other entry is returned unchanged, and `validateTrafficAllowEntries` checks it.
  */
 export function resolveAmbiguousAllowEntries<Allow>(
   allow: Allow,
@@ -60,9 +62,12 @@ function resolveEntry(entry: unknown, context: TrafficAllowValidationContext): V
 }
 
 /**
- * Returns whether an `allow` entry uses a feature that Palisade 0.1.0 didn't have, in which case its keys aren't
- * reinterpreted as that release's pod labels. The key `destination` counts as such a feature if the stack file has
- * destinations, so that a misspelled destination is an error instead of a pod label.
+ * Returns whether an `allow` entry uses a feature that Palisade 0.1.0 didn't have, such as `podLabels`. The entry then
+ * can't have been written for 0.1.0, which read every key of `from` and `to` as a pod label, so its keys keep their
+ * current meaning.
+ *
+ * The key `destination` counts as a newer feature if the stack file has `network.destinations`. A misspelled
+ * destination is then reported as an error, instead of being read as a pod label.
  */
 function usesLaterFeature({ from, to }: Entry, { destinations = [] }: TrafficAllowValidationContext): boolean {
   const isDestination = destinations.length > 0 && [from, to].some((side) => isObject(side) && "destination" in side);

@@ -16,10 +16,12 @@ import {
 } from "./object";
 
 /**
- * The name of the group of Kubernetes objects that patches CoreDNS. Cilium's custom resources wait for this group,
- * because a ready DNS pod proves that Cilium's operator, which creates the CRDs, has run. Waiting for Cilium's Helm
- * release isn't enough: Helm subtracts `maxUnavailable` from the pods that must be ready, so in a cluster of two nodes
- * it waits for no pod.
+ * The name of the group of Kubernetes objects that patches CoreDNS.
+ *
+ * Cilium's custom resources are installed after this group, because they need the CRDs that Cilium's operator creates,
+ * and a ready CoreDNS pod proves that the operator has run. Waiting for Cilium's Helm release isn't enough: Helm
+ * subtracts `maxUnavailable` from the number of pods that must be ready, so in a cluster of two nodes it waits for no
+ * pod.
  */
 export const CLUSTER_DNS_GROUP_NAME = "cluster-dns";
 
@@ -59,8 +61,9 @@ function planClusterDns(): KubernetesObjectGroup {
   };
   return {
     name: CLUSTER_DNS_GROUP_NAME,
-    // The patch waits for the add-ons that make nodes Ready. By the time any pod runs, the CoreDNS Deployment exists,
-    // because Talos creates it together with the objects that let nodes join.
+    // The CoreDNS patch is applied after the add-ons that make nodes Ready. The Deployment that it patches is certain
+    // to exist by then: Talos creates the Deployment together with the objects that let nodes join, so before any pod
+    // of those add-ons can run.
     after: ADD_ONS_NEEDED_FOR_READY_NODES,
     objects: [
       {
@@ -82,12 +85,14 @@ function planClusterDns(): KubernetesObjectGroup {
 }
 
 /**
- * Plans the patches that set CoreDNS' replica count and memory limit, which take those fields over from Talos'
- * manifest.
+ * Plans the server-side apply patches that override the replica count and the memory limit of Talos' CoreDNS
+ * Deployment.
  *
- * Each value has its own patch, which stays in the cluster when it is no longer planned. If the patch were deleted,
- * server-side apply would remove its field, and leave one replica or no memory limit. The patches name no field
- * manager, because the annotation for that would conflict with the same annotation in the patch of `planClusterDns`.
+ * Each value has its own patch. Pulumi doesn't delete a patch that is no longer planned, because server-side apply
+ * would then remove the patched field, and CoreDNS would be left with one replica or without a memory limit.
+ *
+ * These patches have no `pulumi.com/patchFieldManager` annotation, because it would conflict with the one that
+ * `planClusterDns` sets on the same Deployment.
  */
 export function planCoreDnsSizePatches(config: StackConfig): readonly KubernetesObjectGroup[] {
   const { dnsReplicas: replicas = computeReplicas(config), dnsMemoryMiB } = config.kubernetes;
@@ -127,8 +132,11 @@ function computeReplicas(config: StackConfig): number | undefined {
 }
 
 /**
- * Counts the nodes that always exist and whose taints CoreDNS tolerates. This count limits the replicas, because the
- * spread constraint allows only one pod on each of these nodes while any other node has no CoreDNS pod.
+ * Counts the nodes on which CoreDNS can always run: the control plane nodes, and the minimum size of each worker pool
+ * whose taints don't keep CoreDNS away.
+ *
+ * This count is the upper limit for CoreDNS' replicas. The topology spread constraint doesn't put a second CoreDNS pod
+ * on a node as long as another node has none, so further replicas may stay Pending.
  */
 function countPermanentNodes({ controlPlane, workers }: StackConfig): number {
   return workers

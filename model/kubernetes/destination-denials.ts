@@ -18,9 +18,11 @@ const HTTPS = 443;
 const UNRESTRICTED_LABEL = { "palisade/destinations": "unrestricted" };
 
 /**
- * Builds the Cilium policy that denies a namespace the destinations that its `allow` doesn't open. Each namespace has
- * its own policy, because a cluster-wide one would need labels on the namespaces, and would drop allowed traffic until
- * those are set.
+ * Builds the Cilium policy that blocks a namespace's traffic to the entries of `network.destinations`, except those
+ * that the namespace's `allow` setting opens.
+ *
+ * Each namespace gets its own policy. A single cluster-wide policy would have to recognize the exceptions by labels on
+ * the namespaces, and would drop allowed traffic until those labels are set.
  */
 export function buildDestinationDenyPolicy(
   namespace: string,

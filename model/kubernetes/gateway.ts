@@ -15,11 +15,13 @@ export const CLUSTER_ISSUER_NAME = "lets-encrypt";
 const GATEWAY_API_VERSION = "gateway.networking.k8s.io/v1";
 
 /**
- * Returns the port of a gateway's HTTP listener, which exists only because Gateway API needs a port for each protocol.
+ * Returns the port of a gateway's HTTP listener. Nothing connects to this port: it exists only because Gateway API
+ * needs a separate port for each protocol.
  *
- * Nothing connects to this port. The load balancer sends port 80 to the HTTPS port, which works because Cilium's single
- * Envoy listener for a Gateway tells HTTP from TLS on all its ports (desiredEnvoyListenerCombined). The redirect to
- * HTTPS therefore needs no further target group, and no change of the host firewall, which would replace nodes.
+ * The load balancer sends plain HTTP (port 80) to the gateway's HTTPS port instead. That works because Cilium creates
+ * one Envoy listener for a Gateway, which accepts both HTTP and TLS on each of its ports (desiredEnvoyListenerCombined
+ * in Cilium's source). Using the HTTP port would need another target group, and a change of the host firewall, which
+ * would replace nodes.
  */
 function findHttpPort({ isFirst }: GatewayPlan): number {
   return isFirst ? 8480 : 8481;
@@ -88,8 +90,9 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
         listeners: [...teamListeners, health, ...(redirectHttp ? [http] : [])],
       },
     },
-    // The load balancer's health check is answered with a redirect, because that is the only response that needs no
-    // pod. The redirect sets no scheme, because Cilium wouldn't redirect the requests that already use the scheme.
+    // This route answers the load balancer's health check with a redirect, because a redirect is the only response that
+    // the gateway can give without a backend pod. The redirect sets no `scheme`, because with `scheme: https` Cilium
+    // wouldn't redirect a request that already uses HTTPS.
     redirect("health", health.name, { type: "Exact", value: GATEWAY_HEALTH_CHECK_PATH }, { statusCode: 302 }),
     ...(redirectHttp
       ? [redirect("redirect", http.name, { type: "PathPrefix", value: "/" }, { scheme: "https", statusCode: 301 })]

@@ -108,8 +108,9 @@ export function selectFluxSourceRef(repository: GitOpsRepository): Readonly<Reco
 }
 
 /**
- * Returns a kustomize patch that removes the repository's own Namespace object, which Flux wouldn't be allowed to
- * apply. The stack owns the Namespace, because its labels set Pod Security.
+ * Returns a kustomize patch that drops the Namespace object from a repository's manifests, because Flux has no
+ * permission to apply it. Palisade manages the Namespace itself, because the Namespace's labels set the Pod Security
+ * level.
  */
 function dropNamespace(name: string): object {
   const patch = JSON.stringify({ $patch: "delete", apiVersion: "v1", kind: "Namespace", metadata: { name } });

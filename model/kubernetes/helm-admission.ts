@@ -96,8 +96,9 @@ export function planHelmAdmissionPolicies(): readonly KubernetesObject[] {
         ],
       },
     ),
-    // Teams may not create, change or delete a Flux source with the name that the stack uses for its own. The policy
-    // goes by name, so that a team can't prepare a source that the stack would adopt after the repository's `url`
+    // This admission policy keeps teams from creating, changing or deleting a Flux source named "applications", which
+    // is the name of the source that Palisade creates for a repository. The name is reserved even while no such source
+    // exists. Otherwise a team could create one in advance, and Pulumi would adopt it after the repository's `url`
     // changes in the stack file.
     ...buildValidatingAdmissionPolicy(
       "only-the-stack-sets-a-repository",

@@ -107,8 +107,11 @@ export function buildGatewayNamespaceSelector({ kind, isFirst }: ConfiguredGatew
 }
 
 /**
- * Returns the host names for a namespace's `palisade/hostnames` annotation. If the namespace uses the second gateway,
- * names without a dot are expanded here, because the admission policy would append the first gateway's domain to them.
+ * Returns the host names for a namespace's `palisade/hostnames` annotation.
+ *
+ * The admission policy that reads the annotation completes a name without a dot, such as "shop", with the domain of the
+ * stack file's first gateway. That would be wrong for a namespace that uses the second gateway, so its names are
+ * completed here, with the domain of each gateway that it uses.
  */
 function listHostnames(options: NamespaceOptions, { gateways = [] }: NamespaceContext): readonly string[] | undefined {
   const own = selectNamespaceGateways(options, gateways);

@@ -33,8 +33,8 @@ type Condition = readonly [key: string, operator: "In" | "NotIn", value: string]
 export function planPodIsolation(config: StackConfig): KubernetesObjectGroup {
   const { scraper } = config.applications;
   const scraped = listScrapedComponentPorts(config);
-  // The gateway's ports are denied too. The gateway trusts the client address in the PROXY header, so only the load
-  // balancer may connect to it.
+  // Pods may not connect to the gateway's ports on the nodes either. The gateway trusts the client address in the PROXY
+  // protocol header, which a pod could forge, so only the load balancer may connect to those ports.
   const ports = NODE_SERVICE_PORTS.filter((port) => !scraped.includes(port)).concat(listGatewayPorts(config));
   const kubelets = [selectNodePorts([KUBELET_PORT])];
   const systemPods: readonly Condition[] = [
@@ -58,7 +58,10 @@ export function planPodIsolation(config: StackConfig): KubernetesObjectGroup {
   };
 }
 
-/** Plans the objects that let the scraper, and no other pod, reach the node exporter and the scraped components. */
+/**
+ * Plans the policies that let the metrics scraper, and no other pod, reach two kinds of port on the nodes: that of the
+ * node exporter, and those of the components in `applications.scraper.components`, such as etcd.
+ */
 function planScraperAccess(
   scraper: MetricsScraperConfig,
   componentPorts: readonly number[],
@@ -89,8 +92,8 @@ function buildDenyPolicy(
     enableDefaultDeny: { ingress: false, egress: false },
     egressDeny,
   });
-  // Exempting the scraper takes two rules, because a selector has no "or", and a pod isn't the scraper if either its
-  // namespace or its service account differs.
+  // To exempt the metrics scraper, the deny rule must select the pods that are in another namespace or have another
+  // service account. A label selector can't express "or", so there is one rule for each of the two cases.
   const rules =
     exempt === undefined
       ? { spec: deny() }

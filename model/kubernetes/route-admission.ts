@@ -19,9 +19,11 @@ export const IS_SPEC_CHANGED_CEL = "oldObject == null || object.spec != oldObjec
  */
 const MAX_WEIGHT = 10_000;
 /**
- * The limit for a regular expression's length times its largest repetition count. Envoy's RE2 expands counted
- * repetitions, so it can reject a large expression that passes Cilium's syntax check, which uses Go's regular
- * expressions.
+ * The limit for the estimated size of a regular expression in a route. The estimate is the expression's length times
+ * its largest repetition count, such as the 100 in `a{100}`.
+ *
+ * The limit is needed because Cilium checks only the syntax, with Go's regular expressions. Envoy's RE2 expands counted
+ * repetitions, and can reject an expression that then becomes too large.
  */
 const MAX_EXPANDED_LENGTH = 10_000;
 

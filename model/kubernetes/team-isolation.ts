@@ -96,7 +96,8 @@ function restrictPlacement(
           `!variables.pod.?tolerations.orValue([]).exists(t, t.?key.orValue('') in ['', '${CONTROL_PLANE_LABEL}'] && t.?effect.orValue('') in ['', 'NoSchedule'])`,
           "the pod must not tolerate the taint of control plane nodes; name another key in each toleration",
         ),
-        // An update of a Pod is exempt, because a scheduled pod has a `nodeName`, and an update can't set one.
+        // The `nodeName` check skips updates of an existing Pod. Every scheduled pod has a `nodeName`, so its updates
+        // would otherwise be rejected. Skipping them is safe, because an update can't set `nodeName`.
         requireUnlessAgent(
           "(object.kind == 'Pod' && oldObject != null) || variables.pod.?nodeName.orValue('') == ''",
           "the pod must not set nodeName; use a nodeSelector",

@@ -33,9 +33,9 @@ export function planVolumeClasses(config: StackConfig): KubernetesObjectGroup {
           annotations: { "storageclass.kubernetes.io/is-default-class": "true" },
         },
         provisioner: EBS_CSI_DRIVER_NAME,
-        // The KMS key is given as an alias ARN. As a side effect, the EBS driver rejects volume clones, because it
-        // compares this text with the key ARN of the source volume. The alias is kept anyway, because changing a
-        // parameter would replace the StorageClass.
+        // The KMS key is given as the ARN of its alias. This has a drawback: the EBS driver rejects volume clones,
+        // because it compares the alias ARN with the key ARN of the source volume, and finds that they differ. The
+        // alias is kept anyway, because changing a parameter would replace the StorageClass.
         parameters: {
           type: "gp3",
           encrypted: "true",
@@ -55,8 +55,9 @@ export function planVolumeClasses(config: StackConfig): KubernetesObjectGroup {
           annotations: { "snapshot.storage.kubernetes.io/is-default-class": "true" },
         },
         driver: EBS_CSI_DRIVER_NAME,
-        // "Retain" keeps the EBS snapshot when its VolumeSnapshot is deleted. IAM protects volumes from deletion, but
-        // isn't used for snapshots, because a snapshot that can't be deleted would keep its namespace in Terminating.
+        // "Retain" keeps the EBS snapshot when its VolumeSnapshot is deleted. Snapshots are protected this way, and not
+        // through IAM as volumes are. If IAM denied the deletion of a snapshot, a deleted namespace that contains its
+        // VolumeSnapshot would be stuck in Terminating.
         deletionPolicy: config.protection.disposable ? "Delete" : "Retain",
       },
     ].filter(({ kind }) => hasSnapshots || kind === "StorageClass"),

@@ -36,8 +36,9 @@ export function buildApiServerArguments(cluster: ClusterPlan): ComponentExtraArg
     // Clients that can't call the Kubernetes API fetch the token issuer's public keys from this URL. It has the same
     // path as the API server's own JWKS endpoint.
     "service-account-jwks-uri": `${issuer}/openid/v1/jwks`,
-    // Only Talos 1.13 gets the issuer, TLS and OIDC arguments. Talos 1.14 sets these values itself or in a document,
-    // and wouldn't start with the arguments.
+    // The arguments for the token issuer, the TLS version and OIDC are passed only on Talos 1.13. Talos 1.14 either
+    // sets these values itself or reads them from a separate document of the machine configuration, and the API server
+    // wouldn't start if they were passed as arguments.
     ...(contract === "1.13"
       ? {
           "service-account-issuer": listServiceAccountIssuers({ issuer, endpoint }),

@@ -8,9 +8,11 @@ const CREDENTIAL_RESOURCES = [
 ];
 
 /**
- * The shared part of the audit rules that leave out lease renewals. Kubernetes' own components renew leases every few
- * seconds to show that they are alive, which is four fifths of the log on a quiet cluster. There are two such rules,
- * because a rule with both users and groups would match only if both match.
+ * The fields that two audit rules share. Both rules keep the lease renewals of Kubernetes' own components out of the
+ * audit log, because these happen every few seconds, and are four fifths of the log on a quiet cluster.
+ *
+ * One rule selects callers by user, and the other by group. A single rule with both `users` and `userGroups` would
+ * match only the callers that are in both lists.
  */
 const IGNORE_LEASE_RENEWALS = {
   level: "None",

@@ -6,9 +6,12 @@ import type { ClusterPlan, MachineNodePlan, MachinePlan } from "./plan";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "./redaction";
 
 /**
- * Returns the digest of each control plane node's machine configuration, by the node's identity. The static host
- * entries with the control plane's addresses are left out, because a node needs them only to join. Adding control plane
- * nodes therefore replaces no existing node.
+ * Returns the digest of each control plane node's machine configuration, keyed by the node's identity ("a", "b" and so
+ * on).
+ *
+ * The digest leaves out the static host entries that list the addresses of all control plane nodes, because a node
+ * needs them only to join. Adding a control plane node therefore doesn't change the digests of the existing nodes, so
+ * they aren't replaced.
  */
 export function computeControlPlaneConfigDigests({
   cluster,

@@ -43,8 +43,8 @@ export function buildMachineConfigDocuments(
   const base = buildUnpatchedDocuments(cluster, node, secrets);
   if (node.patches === undefined) return base;
   const patched = applyPatchSteps(base, node.patches, cluster.contract);
-  // The documents that patches add are sorted by kind, so that reordering patches replaces no node. The order of
-  // documents matters only within a kind.
+  // The documents that patches add are sorted by kind. Reordering the patches would otherwise change the machine
+  // configuration, which replaces nodes. Sorting is safe, because order matters only among documents of the same kind.
   const getKind = (document: object): string => String(getOwnProperty(document, "kind"));
   const getId = (document: object): string => `${getKind(document)} ${getOwnProperty(document, "name")}`;
   const own = new Set(base.map(getId));

@@ -37,8 +37,11 @@ const SYSTEM_VOLUMES: Readonly<Record<TalosVersionContract, readonly string[]>> 
 };
 
 /**
- * Reports patched documents that lack a required field, or that name an unknown system volume. `documents` are the
- * result of all `steps`. Each problem points to the last step that patches its document.
+ * Reports the machine configuration documents that, after patching, lack a required field or name an unknown system
+ * volume.
+ *
+ * `steps` are the individual merges and deletions that the user's Talos patches consist of, and `documents` is the
+ * configuration after all of them. Each problem names the location of the last patch that changes the document.
  */
 export function findIncompleteDocuments(
   documents: readonly object[],

@@ -74,7 +74,8 @@ const VALUE_CHECKS: Readonly<Record<string, ValueCheck>> = {
   nodeLeaseDurationSeconds: atLeast(1),
   nodeStatusMaxImages: atLeast(-1),
   oomScoreAdj: between(-1000, 1000),
-  // A relative `podLogsDir` needn't be normalized, because the kubelet's loader resolves it, which normalizes it.
+  // The check for `//`, `.` and `..` applies only to an absolute `podLogsDir`. The kubelet converts a relative path to
+  // a normalized absolute one when it loads its configuration.
   podLogsDir: requireValue(
     (text) => /^[ -~]*$/.test(text) && !(text.startsWith("/") && /\/\/|\/\.\.?(?:\/|$)|.\/$/.test(text)),
     "a normalized path in ASCII",
@@ -205,9 +206,11 @@ function checkMaps(settings: KubeletSettings): readonly Problem[] {
 }
 
 /**
- * Reports a conflict between two kubelet settings, located at the setting that was patched last. `complaints` has two
- * phrases, such as "must be less than" and "must be greater than": one for a report about `first`, and one for a report
- * about `second`.
+ * Creates the problem for two kubelet settings that conflict. The message is about the setting that a patch changed
+ * last, and mentions the other one.
+ *
+ * `complaints` has the wording for both cases, such as "must be less than" if the message is about `first`, and "must
+ * be greater than" if it is about `second`.
  */
 function reportPair(
   first: EffectiveKubeletSetting,
@@ -348,8 +351,9 @@ function checkStaticMemory(settings: KubeletSettings): readonly Problem[] {
   const policy = settings.read("memoryManagerPolicy");
   if (policy.value !== "Static" || settings.readFlag("reserved-memory") !== undefined) return [];
   const threshold = settings.readHardThresholds()["memory.available"] ?? "0";
-  // The required amount is NaN if the eviction threshold is a percentage, because the amount then depends on the node.
-  // In that case, any reservation other than 0 is accepted.
+  // Computes the memory that `reservedMemory` must add up to: the system and Kubernetes reservations plus the hard
+  // eviction threshold. If the threshold is a percentage, the sum depends on the node's memory and is NaN here. Any
+  // `reservedMemory` other than 0 is then accepted.
   const requiredBytes =
     sumReservedResource(settings, "memory") + (isEvictionThresholdDisabled(threshold) ? 0 : toAmount(threshold));
   const reservedBytes = [settings.read("reservedMemory").value ?? []]

@@ -27,8 +27,9 @@ export interface EffectiveKubeletSetting {
   /** The origin of the value, for messages: a text such as "Talos' default", or the location in a patch. */
   readonly source: string;
   /**
-   * The index of the last patch step that sets the value, among the steps that patch the kubelet's settings. It is -1
-   * if no patch sets the value.
+   * The position of the patch that last set this value, in the ordered list of the changes that patches make to the
+   * kubelet's settings. It is -1 if no patch sets the value. Of two conflicting settings, the one with the higher
+   * position is reported.
    */
   readonly step: number;
 }
@@ -132,8 +133,8 @@ export class KubeletSettings {
   readonly #type: TalosType;
   readonly #section: unknown;
   /**
-   * The patch steps that merge fields into the kubelet's section of the machine configuration. `section` has those
-   * fields, and `where` is the step's location, for messages.
+   * The changes that the user's patches merge into the kubelet's section of the machine configuration, in order.
+   * `section` has the merged fields, and `where` is their location in the stack file or patch file, for messages.
    */
   readonly #steps: readonly { readonly where: string; readonly section: unknown }[];
 

@@ -7,9 +7,11 @@ import { getOwnProperty } from "../../config/read/schema-walk";
 import type { TalosPatchStep } from "../../config/talos/patch-reader";
 
 /**
- * The kernel parameter values that the kubelet requires, from setupKernelTunables in Kubernetes' pkg/kubelet/cm. Most
- * names are also listed with slashes, because Talos accepts that form too. The first two aren't, because Talos
- * overwrites their slash form with its own defaults.
+ * The kernel parameter values that the kubelet requires, from setupKernelTunables in Kubernetes' pkg/kubelet/cm.
+ *
+ * Talos also accepts a name with slashes, such as `vm/panic_on_oom`, so most parameters are listed in both forms.
+ * `vm.overcommit_memory` and `kernel.panic` need no second form, because Talos overwrites a value that is set with
+ * slashes with its own default.
  */
 const REQUIRED_SYSCTLS: Readonly<Record<string, number>> = {
   "vm.overcommit_memory": 1,
@@ -25,8 +27,10 @@ const REQUIRED_SYSCTLS: Readonly<Record<string, number>> = {
 };
 
 /**
- * Reports kernel parameters that a patch sets to a value with which the kubelet doesn't start. `documents` are the
- * result of all `steps`. Each problem points to the last step that sets the value.
+ * Reports the kernel parameters that a Talos patch sets to a value with which the kubelet doesn't start.
+ *
+ * `steps` are the individual merges and deletions that the user's patches consist of, and `documents` is the machine
+ * configuration after all of them. Each problem names the location of the last patch that sets the value.
  */
 export function findKubeletSysctlProblems(
   documents: readonly object[],

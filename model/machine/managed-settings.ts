@@ -215,8 +215,9 @@ function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
 }
 
 /**
- * Returns a problem for each setting that Palisade manages and that a patch step would change. `before` and `after` are
- * the patched document before and after the step. A step may set a managed field to the value that it already has.
+ * Returns a problem for each Palisade-managed setting that `step` would change. A step is one merge or deletion in a
+ * user's Talos patch, and `before` and `after` are the affected document before and after it. Setting a managed field
+ * to the value that it already has is allowed.
  */
 export function findManagedSettingChanges(
   step: TalosPatchStep,
@@ -230,8 +231,9 @@ export function findManagedSettingChanges(
   const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
     (field) => !isDeepStrictEqual(old.get(field), next.get(field)),
   );
-  // Talos ignores a patch's zero values in a merge, such as `ingress: accept`. They count as changes anyway, so that
-  // the patch is rejected and its author doesn't believe that they apply.
+  // Finds the fields that the patch sets without effect. When Talos merges a patch, it ignores values that are Go's
+  // zero value for their type, such as `ingress: accept`. These fields are checked as if they had changed, so that a
+  // patch of a managed field is rejected instead of silently doing nothing.
   const ignored = [...flatten("merge" in step ? step.merge : undefined)]
     .filter(([field, value]) => !Array.isArray(value) && next.has(field) && next.get(field) !== value)
     .map(([field]) => field);

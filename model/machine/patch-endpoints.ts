@@ -16,8 +16,11 @@ import { type PatchedNode, type PatchFindings, readPatchedField } from "./patche
 const MAIN_DOCUMENT = { kind: MAIN_DOCUMENT_KIND };
 
 /**
- * Reports the proxies and the unreachable endpoints in a node's patches. An endpoint is an error only if it keeps the
- * node from pulling the kubelet's image. The rest are warnings, because a node runs without the other connections.
+ * Checks the servers and proxies that a node's Talos patches name, and reports each proxy, and each server that the
+ * planned network keeps the node from reaching.
+ *
+ * An unreachable address is an error only if the node then can't pull the kubelet's image. Everything else is a
+ * warning, because a node still runs without its other connections.
  */
 export function checkPatchedEndpointsReachable(patched: PatchedNode, planned: PlannedNetwork): PatchFindings {
   const { role } = patched.node;
@@ -42,7 +45,8 @@ export function checkPatchedEndpointsReachable(patched: PatchedNode, planned: Pl
         warnings.push({ path: where, message: `${formatRedactedName(field)} sets a proxy`, fix: use.fix });
       continue;
     }
-    // The message names the node's role only if the role matters, so that a patch for all nodes is reported once.
+    // The message says "nodes" if workers and control plane nodes are blocked in the same way, and otherwise names the
+    // role. A patch for all nodes then gives the same message for both roles, and the duplicate is removed.
     const isForAll = findBlocker(text, "worker") === findBlocker(text, "control-plane");
     const nodesOfRole = role === "worker" ? "workers" : "control plane nodes";
     const nodes = isForAll ? "nodes" : nodesOfRole;
@@ -65,8 +69,8 @@ function describeAddress({ protocol, host, port }: ConnectionTarget): string {
 }
 
 /**
- * Returns the endpoints that patches have set in a node's documents, each with the location of the last step that sets
- * it.
+ * Returns the server and proxy addresses that patches have set in a node's machine configuration. `where` is the
+ * location of the last patch that sets the address, in the stack file or a patch file.
  */
 function listPatchedEndpoints({
   steps,
@@ -81,8 +85,8 @@ function listPatchedEndpoints({
     }
   }
   return documents.flatMap(listConfiguredEndpoints).flatMap((endpoint) => {
-    // If no patch step has exactly this URL, the last step that sets the field is used. That can happen because Talos
-    // merges a URL's scheme, host and path separately.
+    // The final URL may appear in no patch, because Talos merges a URL's scheme, host and path separately. In that
+    // case, the location of the last patch that sets the field is reported.
     const where = locations.get(`${endpoint.field} ${endpoint.text}`) ?? locations.get(endpoint.field);
     return where === undefined ? [] : { ...endpoint, where };
   });

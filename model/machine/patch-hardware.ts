@@ -60,9 +60,12 @@ export function checkPatchedVolumesHaveDisks(patched: PatchedNode): PatchFinding
     const step = lastSteps.get(getDocumentId(document));
     if (step === undefined) continue;
     const isNeeded = step.kind === "VolumeConfig" && step.name === "EPHEMERAL";
-    // A missing disk for EPHEMERAL is an error only on workers, and only if none of their instance types has a second
-    // disk. On a control plane node it is a warning, because the user's program can attach a volume to that node, but
-    // not to the nodes of an Auto Scaling group.
+    // A missing second disk is an error only if all of these are true, and otherwise a warning:
+    //
+    // - The disk is for Talos' EPHEMERAL volume, without which the node doesn't start.
+    // - None of the node's instance types has a second disk.
+    // - The node is a worker. The user's Pulumi program can attach a volume to a control plane node, but not to the
+    //   nodes of an Auto Scaling group.
     const isFatal = isNeeded && node.role === "worker" && types.length === instanceTypes.length;
     (isFatal ? problems : warnings).push(
       report(step.where, formatTalosFieldPath(step, []), isNeeded ? "the node does not start" : "it is never created"),

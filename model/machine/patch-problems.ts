@@ -14,8 +14,8 @@ import { MachineConfigPatcher, PatchError } from "./strategic-merge";
 /** The size in bytes of the largest value that Secrets Manager stores. */
 const MAX_SECRET_BYTES = 65_536;
 /**
- * The bytes reserved for the keys in a control plane node's configuration: five RSA 4096 keys and four certificates, in
- * base64.
+ * The number of bytes to add for keys when estimating the size of a control plane node's machine configuration. It is
+ * enough for five RSA 4096 keys and four certificates, in base64.
  */
 const RESERVED_KEY_BYTES = 32_768;
 
@@ -57,7 +57,8 @@ function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Proble
       const { before, after } = patcher.preview(step);
       const changes = findManagedSettingChanges(step, before, after, cluster, node);
       problems.push(...changes);
-      // A rejected patch step isn't applied, so that it causes no further problems in later steps.
+      // A change that touches a Palisade-managed setting is reported and then skipped, so that it causes no follow-up
+      // errors in the rest of the patches.
       if (changes.length === 0) patcher.apply(step);
     } catch (error) {
       if (!(error instanceof PatchError)) throw error;

@@ -5,7 +5,10 @@ import type { TalosPatchStep } from "../../config/talos/patch-reader";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 import { getDocumentId } from "./strategic-merge";
 
-/** A node with its patch steps, and the machine configuration documents that result from them. */
+/**
+ * A node together with the changes that the user's Talos patches make (`steps`), and its machine configuration after
+ * those changes (`documents`).
+ */
 export interface PatchedNode {
   readonly cluster: ClusterPlan;
   readonly node: MachineNodePlan;

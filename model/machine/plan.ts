@@ -62,7 +62,10 @@ export interface ClusterPlan extends RegistrySettings {
 interface NodePlan {
   /** The name that identifies the machine configuration everywhere: "control-plane-<identity>" or "worker-<pool>". */
   readonly name: string;
-  /** The steps of the node's patches, or undefined if it has no patches. */
+  /**
+   * The individual merges and deletions that the node's Talos patches consist of, in the order in which they are
+   * applied. It is undefined if the node has no patches.
+   */
   readonly patches?: readonly TalosPatchStep[];
 }
 

@@ -23,7 +23,7 @@ import type { TalosVersionContract } from "./contract";
 type Path = readonly string[];
 type Deletion = Extract<TalosPatchStep, { delete: Path }>;
 
-/** Thrown for a patch step that Talos would reject. */
+/** Thrown if Talos would reject a merge or deletion in a machine configuration patch. */
 export class PatchError extends Error {
   override readonly name = "PatchError";
   readonly problem: Problem;
@@ -102,8 +102,9 @@ export class MachineConfigPatcher {
   }
 
   /**
-   * Returns the part of a document that a patch step can change, before and after the step, without applying the step.
-   * A value is undefined if the document doesn't exist at that point.
+   * Shows what one merge or deletion of a patch (`step`) would do, without applying it. Returns the affected document
+   * before and after the change, reduced to the fields that the change can touch. `before` is undefined if the document
+   * doesn't exist yet, and `after` is undefined if the document is deleted.
    */
   preview(step: TalosPatchStep): { readonly before: object | undefined; readonly after: object | undefined } {
     const document = this.#documents[this.#positions.get(getDocumentId(step)) ?? this.#documents.length];
@@ -153,8 +154,9 @@ function narrowToTouchedFields(value: unknown, touched: unknown, declaredType: T
     const childType = field?.type ?? (type.is === "map" ? type.of : ANY_TALOS_TYPE);
     const child = getOwnProperty(value, name);
     const part = getOwnProperty(touched, name);
-    // Scalars and structs are kept even if the step omits them, because a merge resets some omitted scalars
-    // (`ALWAYS_COPIED_TYPES`) unless they are behind a pointer.
+    // Scalar and struct fields are kept in the reduced copy even if the patch doesn't mention them, because the merge
+    // can still change them: Talos resets an omitted scalar whose Go type is in `ALWAYS_COPIED_TYPES`, unless the field
+    // is a pointer.
     if (child === undefined || (part === undefined && childType.is !== "scalar" && childType.is !== "struct"))
       return [];
     return [[name, field?.replaces === true ? child : narrowToTouchedFields(child, part, childType)]];
@@ -262,8 +264,9 @@ class StepMerger {
     const result = [...left];
     for (const entry of right) {
       const getKey = (item: unknown, name: string): unknown => getOwnProperty(item, name) || undefined;
-      // This chooses the field by which the patch's list entry is matched with an existing entry. If the list has only
-      // one such field, two entries that both lack it match. Network devices have two, and an entry with neither
+      // Chooses the identifying field by which the patch's list entry is matched with an existing entry. If the list's
+      // type has only one identifying field, that field is always used, so two entries that both lack it match. Network
+      // devices have two identifying fields. The first one that the entry sets is used, and an entry that sets neither
       // matches nothing.
       const key = keys.find((name) => keys.length === 1 || getKey(entry, name) !== undefined);
       const isSame = (other: unknown): boolean =>

@@ -164,9 +164,11 @@ function matchCallersOtherThan(roles: readonly string[]) {
 }
 
 /**
- * Returns an event pattern for changes of security groups by anyone but the roles that run Pulumi. Those roles are left
- * out, because an `up` makes a call for every group and rule, and some 90 messages at once would hide the one that
- * matters. Their changes are only in the trail, so stolen credentials of those roles raise no alarm here.
+ * Returns an event pattern for changes of security groups by anyone but the deploy roles, which run Pulumi.
+ *
+ * The deploy roles are left out because `pulumi up` makes an API call for every group and rule, and some 90 alarm
+ * messages at once would hide one that matters. The drawback is that a change with stolen credentials of a deploy role
+ * raises no alarm here, and is only recorded in CloudTrail.
  */
 function matchSecurityGroupChanges(config: StackConfig): EventRulePlan["pattern"] {
   return matchApiCalls("ec2", SECURITY_GROUP_CHANGES, {
@@ -232,8 +234,9 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
       matchUnauthorizedSecretReads(config),
       STATE_WITH_READ_CALLS,
     ),
-    // The deploy role's reads of the secrets bundle are reported only if `requirements.version` is 0.4.0 or later.
-    // Before that, a team may still run kubectl as the deploy role, and each of those calls would send a message.
+    // The alarm for the deploy role reading the secrets bundle outside a pipeline exists only if `requirements.version`
+    // is 0.4.0 or later. With an older version, a team may still run kubectl as the deploy role. That reads the bundle,
+    // so each kubectl call would send an alarm message.
     ...(isRequirementEnforced("0.4.0", config.requirements.version) ? [planBundleReads(config)] : []),
     buildRule(config, "threat-finding", "GuardDuty found a threat", THREATS),
     {

@@ -77,13 +77,18 @@ export function computeAclAllowedTrafficByTier(
     if (isSecurityGroupRole(flow.to) && !isSecurityGroupRole(flow.from))
       openGatewayTiers(context, flow, flow.to, flow.from, "enter");
   }
-  // The API's load balancers preserve client addresses, so the target's tier must also allow the clients' addresses. No
-  // other tier needs more openings, because the traffic between a client and its load balancer is the same either way.
+  // The Kubernetes API's load balancers preserve client addresses, so packets reach the API servers with the client's
+  // address as their source. The network ACL of the API servers' subnets must therefore allow the clients' addresses
+  // too. The other ACLs need no more entries, because preservation doesn't affect the packets between a client and the
+  // load balancer.
   for (const flow of listPreservedClientIpFlows(flows)) openTargetTier(context, flow);
   return context.openings;
 }
 
-/** The inputs for computing network ACL openings, and the map that collects the openings of each tier. */
+/**
+ * The inputs for computing the traffic that network ACLs must allow, and the map that collects this traffic for each
+ * subnet tier.
+ */
 interface OpeningContext {
   readonly config: StackConfig;
   readonly network: NetworkPlan;
@@ -126,8 +131,8 @@ function selectReplyPorts(
 function openTargetTier(context: OpeningContext, flow: NetworkFlow): void {
   const tier = isSecurityGroupRole(flow.to) ? SUBNET_TIER_BY_ROLE[flow.to] : flow.destination?.segment;
   if (tier === undefined) return;
-  // The network ACL opens the public gateway to the internet, because only the security group has room for the
-  // gateway's allowlist.
+  // For the public gateway's clients, the network ACL allows the entire internet, because an ACL's quota of entries is
+  // too small for the gateway's allowlist. The security group enforces the allowlist instead.
   const source = flow.from === "web-public-client" ? "internet" : flow.from;
   for (const cidr of listPeerCidrs(context.config, context.network, source)) {
     addOpenings(context, flow, tier, "ingress", cidr);
@@ -135,9 +140,9 @@ function openTargetTier(context: OpeningContext, flow: NetworkFlow): void {
 }
 
 /**
- * Adds the ACL openings for traffic within the subnet tier of an entry of `network.destinations`. Resources with that
- * entry's security group, such as an RDS proxy and its database, may be in different zones, and therefore in different
- * subnets.
+ * Allows traffic between the subnets of one tier in that tier's network ACL, for an entry of `network.destinations`
+ * that is inside the VPC. This is needed because the resources that share the entry's security group, such as an RDS
+ * proxy and its database, may be in different zones, and their traffic then crosses the ACL.
  */
 function openBetweenMembers(context: OpeningContext, flow: NetworkFlow): void {
   const tier = flow.destination?.segment;
@@ -169,8 +174,9 @@ function openGatewayTiers(
     if (gateway === "transit" || (gateway === "nat" && config.network.nat === "transit-gateway")) {
       const transit = network.transitGateway;
       if (transit === undefined) continue;
-      // In the subnet of a transit gateway's attachment, AWS applies only two kinds of ACL entry: ingress by source for
-      // packets from the VPC, and egress by destination for packets into the VPC.
+      // The transit tier's ACL needs only the address inside the VPC. In the subnet of a transit gateway's attachment,
+      // AWS checks packets that leave the VPC only against ingress entries, by their source. It checks packets that
+      // enter the VPC only against egress entries, by their destination.
       addOpenings(context, flow, transit.segment, requests === "leave" ? "ingress" : "egress", insideCidr);
     } else if (gateway === "nat" && network.natZoneKeys.length > 0) {
       addOpenings(context, flow, "public", "ingress", insideCidr);
@@ -195,8 +201,8 @@ function addOpenings(
   const list = openings.get(tier) ?? [];
   openings.set(tier, list);
   list.push({ direction, protocol, cidr, fromPort, toPort, exact: false });
-  // UDP between nodes needs no reply ports. It uses the same ports in both directions (a test checks that), so each
-  // direction has its own flow.
+  // UDP traffic between nodes needs no ACL entries for replies. Both sides send to the same fixed ports (a test checks
+  // that), so the port matrix already has a separate flow for each direction.
   if (flow.protocol === "udp" && flow.destination === undefined) return;
   const back = direction === "ingress" ? "egress" : "ingress";
   for (const [from, to] of replies)

@@ -31,9 +31,11 @@ export function planDns(config: StackConfig): DnsPlan {
 export const DNS_PORT = 53;
 
 /**
- * Returns the names of the entries of `network.destinations` that are DNS servers (port 53, declared by address).
- * Control plane nodes may reach them too, because CoreDNS also runs there. The list is empty if `pin` is older than
- * 0.4.0, because the additional rules could exceed a network ACL's quota.
+ * Returns the names of the entries of `network.destinations` that are DNS servers: those that have port 53 and are
+ * declared by address. Control plane nodes may reach these destinations too, because CoreDNS also runs on them.
+ *
+ * `pin` defaults to the stack file's `requirements.version`. If it is older than 0.4.0, the list is empty, because the
+ * additional rules for control plane nodes could exceed a network ACL's quota.
  */
 export function listDnsDestinationNames(config: StackConfig, pin = config.requirements.version): readonly string[] {
   const destinations = isRequirementEnforced("0.4.0", pin) ? (config.network.destinations ?? []) : [];

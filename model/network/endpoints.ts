@@ -134,10 +134,14 @@ function buildAccountCondition(id: string | readonly string[], ownResources: boo
 }
 
 /**
- * Returns the statement of the STS endpoint's policy that lets outside callers assume roles in this account. They come
- * from another account (such as an identity account), or use SAML or a web identity, which AWS doesn't know before the
- * call. The statement is needed because their calls also reach this endpoint, through the VPN or the VPC resolver. The
- * role's trust policy still decides whether a call succeeds.
+ * Returns the statement of the STS endpoint's policy that lets callers from outside this account assume its roles.
+ * There are two kinds of such callers:
+ *
+ * - principals of another account, such as an identity account
+ * - users of SAML or a web identity, who have no AWS identity before the call
+ *
+ * The statement is needed because their calls also arrive at this VPC endpoint if they use the VPN or the VPC's DNS
+ * resolver. The role's trust policy still decides whether a call succeeds.
  */
 function buildAssumeRoleStatement(config: StackConfig): IamPolicyStatement {
   const actions = ["sts:AssumeRole", "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"];
@@ -188,8 +192,9 @@ function buildS3Statements(config: StackConfig): readonly IamPolicyStatement[] {
     // ECR redirects layer downloads to a bucket that AWS owns. That bucket is allowed in isolated environments too,
     // because they may reach ECR through another network's endpoints.
     publicRead("EcrLayers", [`prod-${region}-starport-layer-bucket`]),
-    // Reads of the public registries' layer buckets have no condition on the caller's account. It wouldn't match,
-    // because the registry signs the URL.
+    // The statements for the public registries' image layer buckets don't require that the caller belongs to this
+    // account. The registry redirects to a URL that it has signed itself, so S3 sees the registry's account as the
+    // caller.
     ...(config.network.mode === "public-egress"
       ? [publicRead("RegistryLayers", Object.values(listRegistryLayerBuckets(region)).flat())]
       : []),

@@ -57,14 +57,16 @@ export function planNetworkAcls(
   const openings = computeAclAllowedTrafficByTier(config, network, flows);
   const acls = network.segments.map(({ name }) => {
     const entries = toNetworkAclEntries(openings.get(name) ?? []);
-    // The transit tier's traffic always leaves the VPC. That can't be seen from its ACL entries, because they name only
-    // the end of a connection that is inside the VPC.
+    // A tier needs the Path MTU Discovery rule if its traffic leaves the VPC, which normally shows as an ACL entry for
+    // an outside address. The transit tier is a special case: its traffic always leaves the VPC, but its entries name
+    // only addresses inside the VPC.
     const leavesVpc = name === "transit" || entries.some(({ cidr }) => !cidrContains(config.network.vpcCidr, cidr));
     return { segment: name, entries, pathMtu: leavesVpc ? findDirectionsWithRoom(entries) : [] };
   });
   const [excess] = findQuotaExcesses(acls);
   if (excess !== undefined) {
-    // Callers that run `findNetworkAclProblems` first never reach this error.
+    // This error is only a safeguard. `findNetworkAclProblems` reports the same exceeded quota to the user, so callers
+    // that run it first never get here.
     throw new Error(
       `network ACL of ${excess.segment} needs ${excess.count} ${excess.direction} entries, AWS allows ${NETWORK_ACL_ENTRY_QUOTA}`,
     );

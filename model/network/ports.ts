@@ -280,8 +280,8 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "web-public-client", to: "web-public-load-balancer", ...http, reason: "Listed networks on the internet are redirected to HTTPS", when: ["gateway-listed", "redirect-public"] },
   { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "applications-internet" },
   { from: "web-public-load-balancer", to: "worker", ...secondGateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "second-public" },
-  // The next rows record that a public gateway without an allowlist is also reachable from every node, bastion and
-  // Lambda function that can reach the internet.
+  // The next four rows let nodes, the bastion and Lambda functions call the load balancer of a public gateway that has
+  // no allowlist. They make explicit what is true anyway: anything that can reach the internet can reach that gateway.
   { from: "control-plane", to: "web-public-load-balancer", ...https, reason: "Pods on control plane nodes call applications by their public names", when: "gateway-open" },
   { from: "worker", to: "web-public-load-balancer", ...https, reason: "Pods call applications by their public names", when: "gateway-open" },
   { from: "admin", to: "web-public-load-balancer", ...https, reason: "Bastion calls applications by their public names", when: ["gateway-open", "bastion-egress"] },

@@ -43,9 +43,12 @@ export function planAclsRequestedFromVpcOwner(
 }
 
 /**
- * Returns the flows, adjusted for an existing VPC whose owner has interface endpoints in the `endpoints` tier. The port
- * matrix knows these endpoints only as outside addresses. Their flows are given that tier as their target, so that its
- * network ACL allows the traffic too.
+ * Returns the flows, adjusted for an existing VPC whose owner has put interface endpoints in the subnets of the
+ * `endpoints` tier.
+ *
+ * The port matrix treats the owner's endpoints as external addresses that belong to no tier, so the network ACL of
+ * those subnets would get no entries for them. This function makes the `endpoints` tier the target of these flows, so
+ * that its ACL allows the traffic too.
  */
 function addEndpointsTierFlows(config: StackConfig, flows: readonly NetworkFlow[]): readonly NetworkFlow[] {
   const tier = listTierCidrs(config, "endpoints");
@@ -71,12 +74,13 @@ function isCompact({ cidr, cidrs }: SubnetTierPlan): boolean {
 }
 
 /**
- * Converts openings into ACL entries, and widens the peers' CIDR blocks step by step until the entries fit AWS' quota:
+ * Converts the traffic that a network ACL must allow into ACL entries that fit AWS' quota. It tries these ways to write
+ * the peers' addresses, from narrowest to widest, and stops at the first that fits:
  *
- * - the block around a tier whose subnets fill most of that block, and otherwise each subnet
- * - the block around each tier
- * - the block around all tiers
- * - entire private ranges, and 0.0.0.0/0 for public addresses
+ * - one CIDR block for a tier whose subnets fill most of that block, and one for each subnet of the other tiers
+ * - one CIDR block for each tier
+ * - one CIDR block for all tiers together
+ * - entire private ranges such as 10.0.0.0/8, and 0.0.0.0/0 for public addresses
  *
  * Security groups and host firewalls aren't widened.
  */

@@ -111,8 +111,9 @@ function planFlowRules(
     return [{ ...rule, peer: { kind: "security-group", role: peer } }];
   }
   if (isDestinationPeer(peer) || flow.destination !== undefined) {
-    // The rule's key leaves out the destination's name. After a rename, Pulumi would otherwise create the same rule
-    // again before it deletes the old one, and AWS rejects duplicate rules.
+    // The key, from which the rule's Pulumi name is built, leaves out the destination's name. Otherwise renaming a
+    // destination would make Pulumi create an identical rule before it deletes the old one, and AWS rejects duplicate
+    // rules.
     return (peer === "internet" ? [ANY_CIDR] : (flow.destination?.cidrs ?? [])).map((cidr) => ({
       ...rule,
       key: `${protocol}-${fromPort}-${toCidrResourceKey(cidr)}`,

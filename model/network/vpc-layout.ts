@@ -79,9 +79,11 @@ const POD_AND_SERVICE_CIDR_CANDIDATES = {
 export const POD_AND_SERVICE_CIDR_KEYS = ["podCidr", "serviceCidr"] as const;
 
 /**
- * Chooses a CIDR block for pods or services that is outside `taken`, and if possible also outside `routed`, because
- * pods can't reach a company host whose address is in the pod or service block. Falls back to the first candidate if
- * all are taken.
+ * Chooses a CIDR block for pods or Services from a fixed list of candidates.
+ *
+ * The block must not overlap `taken`. If possible, it doesn't overlap the company's networks in `routed` either,
+ * because pods can't reach a host whose address is inside the pod or Service block. If every candidate overlaps
+ * `taken`, the first candidate is returned.
  */
 export function choosePodOrServiceCidr(
   key: keyof typeof POD_AND_SERVICE_CIDR_CANDIDATES,

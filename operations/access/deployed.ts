@@ -53,9 +53,12 @@ export async function connectToDeployedEnvironment(
 }
 
 /**
- * Returns a `reach` function that finds the endpoint for a node's port, and a `close` function that ends the tunnels
- * that `reach` opened. If no route works, the node itself may be down. So `reach` doesn't reject, but returns the
- * node's own address, where the caller finds that the node doesn't answer. Each distinct reason is logged at most once.
+ * Returns a `reach` function, which gives the host and port at which this machine can connect to a node's port, and a
+ * `close` function, which ends the tunnels that `reach` opened.
+ *
+ * `reach` doesn't reject if it finds no route, because the cause may simply be that the node is down. It logs the
+ * reason, at most once for each distinct reason, and returns the node's own address. The caller's connection then fails
+ * as it would for any node that is down.
  */
 export function connectToNodes(
   loaded: Pick<RunningEnvironment, "config" | "plan">,
@@ -117,8 +120,9 @@ export async function invokeLambdaFunction(
   payload: object,
   notify: (text: string) => void,
 ): Promise<unknown> {
-  // Lambda responds only when the function ends, after at most 900 s. The requests "look" and "health" get a shorter
-  // timeout, because they only read and take seconds.
+  // Chooses the timeout. Lambda responds only when the function ends, which can take up to 900 s. Payloads whose
+  // `request` is "look" or "health" get a shorter timeout, because they only read the cluster's status, and take
+  // seconds.
   const isQuick = "request" in payload && ["look", "health"].includes(String(payload.request));
   const lambda = createClient(LambdaClient, account, { attempts: 1, idleSeconds: isQuick ? 120 : 930 });
   const command = new InvokeCommand({ FunctionName: name, Payload: JSON.stringify(payload) });

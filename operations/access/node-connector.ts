@@ -47,8 +47,9 @@ export function createNodeConnector({ config, plan }: Pick<RunningEnvironment, "
 
   async function tunnelThroughBastion(host: string, port: number): Promise<TcpEndpoint> {
     const key = `${host}:${port}`;
-    // The session's promise is stored before any await, so that concurrent calls share one session. Otherwise `close`
-    // would miss some sessions.
+    // The promise of the Session Manager session is put into `sessions` before any `await`, so that concurrent calls
+    // for the same address share one session. Otherwise each call would open its own session, only the last would be
+    // stored, and `close` would leave the others open.
     const former = Promise.resolve(sessions.get(key)).catch(() => undefined);
     const session = former.then((formerSession) => (formerSession?.isOpen === true ? formerSession : open(host, port)));
     sessions.set(key, session);

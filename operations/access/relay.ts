@@ -38,8 +38,11 @@ const CALLER_COMMAND = "caller ";
 const END_COMMAND = "end";
 
 /**
- * Registers a process that calls the API through the relay, so that the relay runs until that process has ended. The
- * relay is started when client-go asks for a credential, but client-go asks only once, and then reconnects for hours.
+ * Tells the relay (the local port forwarder to the Kubernetes API) to keep running until the process `pid` has ended,
+ * even while it is idle.
+ *
+ * This is needed because nothing would restart a relay that has stopped. The relay is started when client-go asks for a
+ * credential, and client-go asks only once, but may keep reconnecting for hours.
  */
 export function keepRelayOpenForProcess(port: number, pid: number): Promise<void> {
   return sendRelayCommand(port, `${CALLER_COMMAND}${pid}`);

@@ -122,12 +122,14 @@ function connectThroughBastion(target: BastionTunnelTarget, log: (text: string) 
     async lost(endpoint) {
       const former = current;
       const session = await former;
-      // Nothing is closed if another connection has already opened a new session.
+      // If the broken address isn't that of the current Session Manager session, another connection has already
+      // replaced the broken session, so there is nothing to close.
       if (session?.localEndpoint !== endpoint) return;
       if (current === former) current = undefined;
       await session.close();
     },
-    // A failure to open the session is ignored here, because that session's process has already ended.
+    // If the Session Manager session failed to open, there is nothing to close, because its AWS CLI process has already
+    // ended. That error is therefore ignored.
     close: async () => (await current?.catch(() => undefined))?.close(),
   };
 }

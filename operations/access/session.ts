@@ -93,8 +93,9 @@ export class BastionTunnel {
         ...["ssm", "start-session", "--region", target.region, "--target", bastion],
         ...["--document-name", target.document, "--parameters", JSON.stringify(parameters)],
       ],
-      // The AWS CLI gets its own process group, so that it can be ended together with the plugin that it starts.
-      // `process.env` is passed explicitly, because Jest replaces it.
+      // `detached` gives the AWS CLI its own process group, so that one signal ends both the CLI and the
+      // session-manager-plugin that it starts. `env` is passed explicitly because Jest replaces `process.env` with a
+      // copy, whose changes the child process wouldn't inherit by default.
       { env: process.env, stdio: ["ignore", "pipe", "pipe"], detached: true },
     );
     const ended = once(child, "exit").catch(() => undefined);

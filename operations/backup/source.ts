@@ -32,7 +32,7 @@ export interface BackupBucketOptions {
 export interface BackupSelection {
   /** The ID of the requested backup. */
   readonly backup?: string;
-  /** Backups that were taken after this time are candidates in addition to the requested `backup`. */
+  /** If `backup` requests one backup, a restore may also use the backups that were taken after this time. */
   readonly since?: Date;
   /** Only backups that S3 stored before this time are candidates. */
   readonly before?: Date;

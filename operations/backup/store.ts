@@ -34,7 +34,10 @@ export const BACKUP_FILE_NAMES = {
 } as const;
 type BackupFile = keyof typeof BACKUP_FILE_NAMES;
 
-/** The ID and generation of a backup, which together determine its folder in the bucket. */
+/**
+ * The ID of a backup and its generation ("recent" or "monthly"), which together determine the backup's folder in the
+ * bucket.
+ */
 export interface BackupName {
   /** The time of the backup, and a random suffix in case two start at once, such as "20261224T031500Z-4f2a". */
   readonly id: string;
@@ -142,7 +145,7 @@ export class BackupStore {
       [...folders]
         .flatMap((folder) => parseBackupFolder(folder, files))
         .toSorted((a, b) => b.id.localeCompare(a.id) || a.stored.getTime() - b.stored.getTime())
-        // If an ID is reused in the other generation, only the backup that was stored first is kept.
+        // If a "recent" backup and a "monthly" backup have the same ID, only the backup that S3 stored first is kept.
         .filter(({ id }, index, all) => id !== all[index - 1]?.id)
     );
   }

@@ -30,8 +30,8 @@ export class UntrustedBackupError extends DamagedError {}
 export class BackupSignerMismatchError extends UntrustedBackupError {}
 
 /**
- * How far a backup's own time may be ahead of the time at which S3 stored it. S3 rejects requests from a client whose
- * clock is off by more than this.
+ * How much later the time in a backup's ID may be than the time at which S3 stored the backup. A real backup stays
+ * within this limit, because S3 rejects requests from a client whose clock is off by more than 15 minutes.
  */
 const CLOCK_SKEW_MS = 15 * 60_000;
 
@@ -83,8 +83,9 @@ export async function authenticateBackup(
     );
   }
   if (manifest.id !== id) throw new UntrustedBackupError(`it is a copy of ${manifest.id} under another ID`);
-  // The manifest's environment is checked too, because a valid signature doesn't prove it: after the loss of a region,
-  // two environments have the same signing key.
+  // A valid signature doesn't prove that the backup is from this environment, because after the loss of a region, two
+  // environments have the same signing key. So the environment name in the manifest is checked too, unless the user
+  // asked for this backup by its ID.
   if (manifest.environment !== trust.environment && !isNamed) {
     throw new UntrustedBackupError(`it is from the environment ${manifest.environment}`);
   }
@@ -130,8 +131,9 @@ export function isBackupAccepted({ signature }: SignatureCheckedBackup): boolean
 }
 
 /**
- * Authenticates backups in batches of `count`, newest first, until one is accepted. It stops there, because each check
- * takes up to two S3 requests. Returns all backups, including those that were not checked.
+ * Checks the authenticity of backups in batches of `count`, newest first, and stops after the first batch that contains
+ * an accepted backup. Older backups are left unchecked, because each check takes up to two S3 requests. Returns all
+ * backups, including those that were not checked.
  */
 export async function checkBackupSignatures(
   store: BackupStore,

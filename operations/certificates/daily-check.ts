@@ -11,7 +11,7 @@ import { type ClusterInspectionOptions, type InspectionFinding, inspectClusterCe
 
 /** The settings and dependencies of the daily certificate check. */
 export interface DailyCheckOptions extends Omit<ClusterInspectionOptions, "client"> {
-  /** The fingerprints of the pinned CAs, separated by commas. */
+  /** The fingerprints of the CAs that the cluster is expected to use, separated by commas. */
   readonly fingerprints: string;
   readonly signer: CertificateSigner;
   readonly log: OperationLogger;

@@ -9,9 +9,9 @@ import { findKubernetesObject, type KubernetesApiConnection } from "../kubernete
 
 const DAY_MILLISECONDS = 86_400_000;
 /**
- * The number of days before a CA expires at which the health check reports it. The period is short, because an alarm
- * that fired for a year would hide an expiring gateway certificate, and the daily certificate check already warns a
- * year ahead.
+ * The health check reports a CA that expires within this many days. The period is short, because CAs and gateway
+ * certificates share one alarm: if a CA kept that alarm firing for a year, an expiring gateway certificate would go
+ * unnoticed. The daily certificate check already warns about a CA a year ahead.
  */
 const CA_ALARM_DAYS = 30;
 const GATEWAY_SECRETS_PATH = "/api/v1/namespaces/gateway/secrets";

@@ -25,7 +25,10 @@ export interface ClusterInspectionOptions {
   readonly reach: EndpointResolver;
   readonly warningDays: number;
   readonly controlPlaneCount: number;
-  /** True if `reach` connects to the Kubernetes API through its load balancer, so that any API server may respond. */
+  /**
+   * True if connections to the Kubernetes API go through its load balancer instead of to a particular node. The
+   * response may then come from the API server of any control plane node.
+   */
   readonly isBalanced?: true;
 }
 

@@ -36,7 +36,8 @@ const requestSchema = z.strictObject({
   /** The caller's P-256 public key, whose 91 bytes are 124 characters in base64. */
   publicKey: z.base64().length(124),
   /**
-   * An identity proof signed with the user's own AWS credentials. The proof in `session` can't identify the user,
+   * A signed sts:GetCallerIdentity request that proves who the user is. It is signed with the user's own AWS
+   * credentials. The request's other proof, `session`, is signed with an assumed role and can't identify the user,
    * because the caller can choose any name for a role session.
    */
   person: identityProofSchema,
@@ -57,8 +58,8 @@ export interface IssuedCertificate {
 /** The settings and dependencies with which client certificates are issued. */
 export interface CertificateIssuerContext {
   /**
-   * The prefix that the assumed-role ARNs of the IAM roles for Talos access have in common. In each ARN, it is followed
-   * by the name of a Talos role, such as "admin".
+   * The common beginning of the assumed-role ARNs of the IAM roles that grant access to Talos. In each ARN, this prefix
+   * is followed by the name of a Talos role, such as "admin".
    */
   readonly rolePrefix: string;
   readonly signer: CertificateSigner;
@@ -137,9 +138,11 @@ async function signForTalos(
 /**
  * Signs a Kubernetes client certificate with the cluster's Kubernetes CA.
  *
- * The secrets bundle is read for each request, so that the CA and the certificate's RBAC group are current right after
- * `revoke` and in every stage of a key rotation. This access gives the Lambda function no new power: it can already
- * sign an os:admin certificate for Talos, which can read the same keys.
+ * The CA and the name of the certificate's RBAC group both come from the secrets bundle. The bundle is read again for
+ * each request, so that both are up to date right after the `revoke` command, and in every stage of a key rotation.
+ *
+ * Reading the bundle gives the Lambda function no additional privileges. The function can already sign a Talos
+ * certificate with the role os:admin, and that certificate is enough to read the same keys.
  */
 async function signForKubernetes(
   userArn: string,

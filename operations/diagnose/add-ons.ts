@@ -90,8 +90,8 @@ async function explainWorkload(
   const explained = pods.flatMap((pod) => {
     const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
     const containers = [...initContainerStatuses, ...containerStatuses];
-    // A container that has just restarted also counts, because without a readiness probe it is ready between two
-    // crashes.
+    // If all of the pod's containers are ready, a container that has just restarted is taken as the failing one. A
+    // container without a readiness probe is reported as ready between two crashes.
     const container = containers.find(({ ready }) => !ready) ?? containers.find(hasJustRestarted);
     return container === undefined && containers.length > 0 ? [] : [{ pod, container, ...describePod(pod, container) }];
   });

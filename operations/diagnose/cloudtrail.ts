@@ -38,8 +38,9 @@ const KMS_EVENTS: LookupAttribute = { AttributeKey: "EventSource", AttributeValu
  */
 export async function diagnoseCloudTrailErrors(context: DiagnosisContext): Promise<DiagnosisFindings> {
   const { config, plan } = context;
-  // A lookup that a service control policy denies is skipped, because Control Tower's Region deny can forbid the region
-  // in which CloudTrail records the events of global services.
+  // If a service control policy denies the lookup in a region, that region is skipped instead of failing the check.
+  // CloudTrail records the events of global services in one particular region, and Control Tower's "Region deny"
+  // control can forbid the use of that region.
   const ignoreScp = (error: unknown) =>
     isAwsErrorOfKind(error, "denied") && error.isDeniedByScp ? [] : Promise.reject(error);
   const events = await Promise.all([

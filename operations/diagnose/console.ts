@@ -120,7 +120,9 @@ export function analyzeConsoleOutput(instance: string, text: string): ConsoleAna
   const boot = all.findLastIndex((line) => /\] Linux version \d/.test(line));
   const lines = all.filter((line, index) => index >= boot || line.includes("Kernel panic"));
   const causes = lines.map(findCause);
-  // A failed image pull is resolved once its service starts, and a crash is resolved once the service is healthy.
+  // An error line about the kubelet or etcd counts as resolved if a later line shows that the service has recovered.
+  // After a failed image pull, the service must be running. After any other error, such as a crash, it must have passed
+  // its health check.
   const isResolved = (line: string, index: number): boolean =>
     ["kubelet", "etcd"].some((name) => {
       const recovery = `service[${name}](Running)${IMAGE_PULL_LINE.test(line) ? "" : ": Health check successful"}`;

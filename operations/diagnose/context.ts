@@ -15,8 +15,8 @@ import { formatErrorMessage } from "../step-error";
 import { analyzeConsoleOutput, type ConsoleAnalysis } from "./console";
 
 /**
- * How long an instance or a pod counts as still starting. A node answers within two minutes of its launch, and a pod's
- * image is pulled in less.
+ * For how many minutes after its creation an instance or a pod counts as still starting. This is enough, because a node
+ * responds within two minutes of its launch, and pulling a pod's image takes less time than that.
  */
 const STARTING_MINUTES = 5;
 /**

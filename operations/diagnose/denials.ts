@@ -21,7 +21,10 @@ export interface AwsAccessDenial {
 /** The error of an AWS call, as Pulumi, the AWS CLI or CloudTrail reports it. */
 export interface FailedAwsCall {
   readonly message: string;
-  /** The service and the API operation that were called, if the source reports them apart from the message. */
+  /**
+   * The AWS service and the API operation that were called. This is set only if the error's source reports them as
+   * separate fields, rather than just inside the message text.
+   */
   readonly call?: { readonly service: string; readonly operation: string } | undefined;
 }
 

@@ -59,9 +59,12 @@ export async function diagnoseEnvironment(
 }
 
 /**
- * Moves the warnings about account limits to the front and marks them as pending, if some resource is still pending. A
- * limit is then the likely cause: while the AWS provider retries a call, only CloudTrail's warning shows the limit that
- * blocks it.
+ * Moves the warnings about exceeded AWS account limits to the front of the results, and changes their status to
+ * "pending". It does so only if a check other than that of Pulumi's state is pending, for example because a resource
+ * doesn't exist yet.
+ *
+ * The limit is then the likely cause. The AWS provider may still be retrying the call that exceeds the limit, and until
+ * it gives up, the error is visible only in CloudTrail.
  */
 function promoteLimits(results: readonly DiagnosisCheckResult[]): readonly DiagnosisCheckResult[] {
   if (!results.some(({ check, status }) => check !== "state" && status === "pending")) return results;
@@ -71,8 +74,9 @@ function promoteLimits(results: readonly DiagnosisCheckResult[]): readonly Diagn
 }
 
 /**
- * Adds the advice to run `recover` to the first problem, if the check of Pulumi's state didn't pass. Most fixes end
- * with `up`, which is safe only if the state lists every existing resource.
+ * If the check of Pulumi's state didn't pass, adds the advice to run the `recover` command to the first failed or
+ * pending result. That advice is needed because most fixes end with running `up`, which is safe only if Pulumi's state
+ * lists every existing resource.
  */
 function addRecoveryAdvice(
   environment: string,

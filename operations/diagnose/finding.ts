@@ -29,7 +29,7 @@ export interface DiagnosisFinding {
   readonly summary: string;
   readonly evidence?: readonly DiagnosisEvidence[];
   readonly next?: string;
-  /** Lines of YAML for the stack file, to which `next` refers. */
+  /** Lines of YAML that the user should add to the stack file. The advice in the field `next` refers to these lines. */
   readonly entry?: readonly string[];
   /** Whether the cause is a limit of the AWS account, or a lack of capacity in AWS. */
   readonly isLimit?: true;

@@ -44,8 +44,8 @@ export async function diagnoseNetwork({
     planned: number,
     found: readonly (readonly [string?, string?])[],
   ): DiagnosisFindings => {
-    // Only the number of available resources matters, because AWS lists failed and deleted ones for an hour, beside
-    // their replacements.
+    // The check passes if at least the planned number of resources is available, even if other resources have failed.
+    // AWS keeps listing failed and deleted resources for an hour, together with their replacements.
     const others = found.filter(([state = ""]) => !/^available$/i.test(state));
     const available = found.length - others.length;
     if (available >= planned) return [];

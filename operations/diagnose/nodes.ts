@@ -64,9 +64,10 @@ export async function diagnoseControlPlane(context: DiagnosisContext): Promise<D
       }
       if (node.state === "voting" && node.apiDown !== true) return [];
       if (node.isolated) return { status: "warn", summary: `${name} is isolated` };
-      // A new node doesn't count as starting if the reconcile Lambda function already reports it as stuck, which can
-      // happen because the function reads the clock a little later than this check. The node is still explained here,
-      // because the function's own message lacks the console output.
+      // A recently launched node normally counts as still starting, but not if the reconcile Lambda function already
+      // reports a problem with it. The two can disagree, because the Lambda function reads the clock a little later
+      // than this check does. This check then adds its own finding for the node, because the Lambda function's message
+      // lacks the node's console output.
       const isStarting = context.isStarting(instance.LaunchTime) && status.problem?.node !== node.identity;
       const find = (reading: ConsoleAnalysis): JoinObstacle => findObstacle(context, node, instance, reading);
       return await explainNode(context, name, instance, find, isStarting);

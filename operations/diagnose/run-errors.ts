@@ -69,6 +69,7 @@ export function explainRunErrors(
     else if (type.startsWith("aws:")) rejected.push(failure);
     else symptoms.push(failure);
   }
-  // The errors of one run are independent of each other, so those with a known fix come first.
+  // The causes are ordered so that errors with a known fix come first. Pulumi's order doesn't need to be kept, because
+  // the errors of one run are independent of each other.
   return { causes: [...unsaved, ...explainAccessDenials(config, denied), ...known, ...rejected], symptoms };
 }

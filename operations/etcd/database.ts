@@ -20,7 +20,10 @@ const LEAF_PAGE = 2;
 const MAGIC = 0xed0cdaed;
 const DIGEST_BYTES = 32;
 const CHUNK_BYTES = 64 * 1024;
-/** The length of a revision key in etcd's "key" bucket. The revision key of a deletion is one byte longer. */
+/**
+ * The length in bytes of a key in the bbolt bucket named "key", where etcd stores each change under its revision
+ * number. The key of a change that deletes a value is one byte longer.
+ */
 const REVISION_BYTES = 17;
 
 const KEY_VALUE = parse('syntax = "proto3"; message KeyValue { bytes key = 1; bytes value = 5; }').root.lookupType(

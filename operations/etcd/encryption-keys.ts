@@ -2,8 +2,9 @@
 import { isScalar, parseAllDocuments, visit } from "yaml";
 
 /**
- * Matches the names of the YAML fields that contain etcd encryption keys. A secrets bundle writes these names in lower
- * case, and lists the keys from before a rotation under `retired`.
+ * Matches the names of the YAML fields that contain etcd encryption keys. The match ignores case, because a secrets
+ * bundle writes these names in lower case, unlike a machine configuration. `retired` is the field in which a secrets
+ * bundle lists the keys from before a rotation.
  */
 const KEY_NAME = /^(?:(?:secretbox|aescbc)EncryptionSecret|retired)$/i;
 

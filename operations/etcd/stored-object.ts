@@ -80,7 +80,8 @@ export function decodeStoredObject(
     return { ...envelope.type, ...envelope.content, body: { type: "application/vnd.kubernetes.protobuf", content } };
   } catch {
     if (others.length > 0) return decodeStoredObject(key, value, ...others);
-    // The original error is dropped, because the parsers' messages quote their input.
+    // The original error is not passed on, because the parsers' error messages quote their input, which may be the
+    // content of a Secret.
     throw new ExpectedError(
       `${JSON.stringify(key)}: cannot be decoded with this environment's secrets; use a backup of this cluster`,
     );

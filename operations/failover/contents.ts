@@ -25,8 +25,8 @@ export interface FailoverObjects {
   readonly namespaces: readonly KubernetesObjectIdentity[];
   readonly claims: readonly SavedPvc[];
   /**
-   * The EBS-backed PVCs of pods that a controller will create again. PVCs of Jobs and of bare pods are not listed,
-   * because they may stay unused.
+   * The EBS-backed PVCs that pods are expected to mount after the failover, because a controller will create those pods
+   * again. The PVCs of Jobs and of pods without a controller are not listed, because no pod may ever mount them again.
    */
   readonly mounted: readonly KubernetesObjectIdentity[];
   /** The Secrets to restore. They are created before any workload, because Flux and Helm charts look for them. */
@@ -157,9 +157,11 @@ function buildNamespaceManifest(name: string, stored: StoredObject | undefined):
 }
 
 /**
- * Checks whether an object must exist before pods start in its namespace: Palisade's default-deny network policy, or an
- * object that gives pods an IAM role. Palisade's other objects are not awaited, because the standby environment may not
- * have them, such as the network policy for a destination that it lacks.
+ * Checks whether a failover must wait for this object to exist before it restores workloads in the object's namespace.
+ * This applies to Palisade's default-deny network policy, and to Palisade's objects that give pods an IAM role.
+ *
+ * The failover doesn't wait for Palisade's other objects, because the standby environment may never get them. An
+ * example is a network policy for a destination that the standby environment doesn't have.
  */
 function isNamespaceGuard(object: StoredObject): boolean {
   const { name, labels = {} } = object.metadata;
@@ -189,8 +191,9 @@ function listLongRunningPodPvcs(object: StoredObject): readonly string[] {
 }
 
 /**
- * Checks whether an object belongs to a Helm chart. The labels that most charts set count too, because Helm doesn't
- * annotate the objects of hooks, and a `helm.v4.Chart` has no release.
+ * Checks whether an object belongs to a Helm chart, according to either its Helm release or the labels that most charts
+ * set. The labels are needed because some objects name no release: Helm doesn't annotate the objects of chart hooks,
+ * and Pulumi's `helm.v4.Chart` creates no release.
  */
 function belongsToChart(object: StoredObject): boolean {
   const { labels = {} } = object.metadata;

@@ -29,9 +29,11 @@ export interface FailoverOperations extends Pick<RunningEnvironment, "config" | 
   /** The standby's Kubernetes API. The client connects at its first request, which comes after the first deployment. */
   readonly cluster: KubernetesObjectClient;
   /**
-   * Writes the standby stage into the stack file, and runs `up`. Rejects with a `PulumiUpFailedError` if `up` fails.
-   * With `adopts`, Pulumi takes over declared objects that already exist in the cluster. Pulumi records that setting in
-   * its state, so the next `up` without it shows one extra change.
+   * Writes the given stage of the standby environment into the stack file, and runs `up`. Rejects with a
+   * `PulumiUpFailedError` if `up` fails.
+   *
+   * If `adopts` is true, Pulumi takes over the Kubernetes objects that the program declares and that already exist in
+   * the cluster. Pulumi records this setting in its state, so the next `up` without the setting shows one extra change.
    */
   deploy(stage: StandbyStage, options?: { readonly adopts: boolean }): Promise<void>;
   /** Copies volumes and snapshots into the standby, and returns a map from each source's ID to the ID of its copy. */
@@ -67,8 +69,9 @@ const REPORT_INTERVAL_MILLISECONDS = 30_000;
 const RUNBOOK = formatDocsPath("docs/runbooks/lost-region.md");
 
 /**
- * Checks whether an earlier failover started the workloads, but ended with something missing or not ready. This is
- * detected by the admission policy that rejects empty PVCs, which a failover deletes only when it is complete.
+ * Checks whether an earlier failover started the workloads, but ended with something missing or not ready. A failover
+ * installs an admission policy that rejects new, empty PVCs, and deletes that policy only when it is complete. So the
+ * failover is unfinished if the policy still exists.
  */
 export async function isFailoverUnfinished(cluster: KubernetesObjectClient): Promise<boolean> {
   return (await findInterruptedRestoreRecord(cluster, PVC_GUARD_NAME)) !== undefined;
@@ -168,8 +171,8 @@ function planVolumes(
         for (const restore of missing) {
           await createPvcFromSource(cluster, config.environment, restore, copies.get(restore.source.id));
         }
-        // PVCs that still don't exist are created empty. They had no data, or the user has accepted that they start
-        // empty.
+        // The EBS-backed PVCs that still don't exist at this point are created empty. Either they had no data, or the
+        // user has accepted that they start empty.
         const claims = contents.claims.filter(({ storage }) => storage !== "other").map(({ manifest }) => manifest);
         await requireRestored([...claims, ...contents.secrets]);
       },
@@ -214,8 +217,9 @@ function planWorkloads(
   const { newPvc = [], ignoreUnready, dns } = choices;
   const nonEbsPvcs = contents.claims.filter(({ storage }) => storage === "other").map(({ title }) => title);
   const message = `this PVC would be empty. Run ${formatCliCommand("failover")} again to restore it; if the backup lacks it, correct its name, or add --new-pvc`;
-  // An environment that is already active, after --ignore-unready, stays active, because an earlier stage would delete
-  // its DNS records.
+  // The environment may already be at the stage "active", if an earlier run with --ignore-unready went on despite
+  // unready workloads. It then keeps that stage, because going back to the stage "workloads" would delete its DNS
+  // records.
   const stage = config.standby?.stage === "active" ? "active" : "workloads";
   const outcome = stage === "active" ? "the failover is still unfinished" : "no DNS record was changed";
   const describeStop = (reason: string): string =>
@@ -249,8 +253,9 @@ function planWorkloads(
       ? "List the workloads that are not ready"
       : "Wait until the workloads and the gateways are ready",
     run: async (reportFailure) => {
-      // With --no-dns, the failover doesn't wait for pods to use the restored PVCs. In a move to a new cluster, the
-      // user creates some workloads only after this run, before a second run writes the DNS records.
+      // With --no-dns, the failover doesn't wait for pods to mount the restored PVCs, because those pods may not exist
+      // yet. When users move to a new cluster, they run the failover with --no-dns, then create some workloads
+      // themselves, and then run the failover again to write the DNS records.
       const mounted = dns === false ? [] : contents.mounted;
       const unready = await awaitReadiness(operations, mounted, ignoreUnready ? 0 : READY_TIMEOUT_MINUTES);
       for (const problem of unready) reportFailure(problem);

@@ -29,10 +29,14 @@ export async function restoreMissingObjects(
 }
 
 /**
- * Runs `deploy`, and meanwhile restores the objects of each namespace as soon as it has its network policies and pod
- * roles. This can't wait until `deploy` ends, because Pulumi waits for its workloads, which may need a database that
- * the Helm CLI installed. Returns the errors of a final pass after `deploy`, when the program's CRDs and webhooks
- * exist.
+ * Runs `deploy`, and restores objects from the backup while it runs. The objects of a namespace are restored as soon as
+ * the namespace has its default-deny network policy, and the objects that give its pods their IAM roles.
+ *
+ * The restore can't wait until `deploy` ends, because Pulumi waits for its workloads to become ready, and they may
+ * depend on restored objects, such as a database that was installed with the Helm CLI.
+ *
+ * After `deploy`, when the Pulumi program's CRDs and webhooks exist, the objects that are still missing are tried once
+ * more. Returns the errors of that last attempt.
  */
 export async function restoreObjectsDuringDeploy(
   deploy: () => Promise<void>,

@@ -24,8 +24,10 @@ interface MachineCaSettings {
 
 /**
  * Returns the machine configuration at the given stage of the CA rotation. A configuration that has reached or passed
- * the stage is returned unchanged. The caller must not ask the node for `role`, because a worker could claim to be a
- * control plane node and get the CA's key.
+ * the stage is returned unchanged.
+ *
+ * The caller must determine `role` without relying on what the node reports about itself. Otherwise a compromised
+ * worker could claim to be a control plane node, and would get the CA's private key.
  */
 export function applyCaRotationStage(
   text: string,

@@ -19,9 +19,10 @@ import type { NodeIdentifiers } from "./machines";
 const UUID_TIMEOUT_MILLISECONDS = 15_000;
 
 /**
- * Reads a node's machine UUID from Talos and from Kubernetes, which knows it even for a dead node. With the key type
- * nodeID, Talos derives the disk passphrases from this UUID (internal/pkg/encryption/keys). Returns both answers if
- * they differ, and an empty list if neither can be read.
+ * Reads a node's machine UUID, from which Talos derives the disk passphrases if the disk key type is nodeID
+ * (internal/pkg/encryption/keys in Talos). Both Talos and Kubernetes are asked, because Kubernetes knows the UUID even
+ * if the node is dead. Returns one UUID if the answers agree, both if they differ, and an empty list if neither can be
+ * read.
  */
 export async function readMachineUuids(
   deployed: Pick<RunningEnvironment, "session">,
@@ -49,7 +50,8 @@ export async function readMachineUuids(
 
 /**
  * Returns lines for the user with the machine UUIDs that unlock the nodes' old disks, or no lines if the disks use TPM
- * keys. An instance keeps its UUID when it gets a new root volume, so even a node that hung can report it afterwards.
+ * keys. This can be called after the root volumes were replaced, because an instance keeps its UUID. So the UUID is
+ * available even for a node that didn't respond before it got its new volume.
  */
 export async function describeUuidsThatUnlockOldDisks(
   deployed: RunningEnvironment,

@@ -1,6 +1,6 @@
 /**
- * Preserves the disks of an isolated node as EBS snapshots. A snapshot is encrypted with its volume's KMS key, so each
- * snapshot is copied under the forensics key.
+ * Preserves the disks of an isolated node as EBS snapshots. EBS encrypts a snapshot with the KMS key of its volume. To
+ * encrypt the evidence with the separate KMS key for forensics instead, each snapshot is copied.
  */
 import type { Snapshot } from "@aws-sdk/client-ec2";
 import { getKmsKeyAlias } from "../../model/arns";

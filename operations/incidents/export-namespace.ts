@@ -77,8 +77,8 @@ export async function exportNamespace(
     if (stored.body.type !== "application/json" && !isConvertibleToJson(stored)) return UNSUPPORTED_KIND_REASON;
     const { json, unknownFields } = convertToJson(stored);
     const object = json as KubernetesManifest;
-    // The name and namespace are checked again after the conversion, because Protobuf lets a field occur twice, and the
-    // two decoders need not agree on the result.
+    // The name and namespace are checked again in the converted JSON. In crafted protobuf data a field can occur twice,
+    // so the decoder that read the metadata earlier and the JSON converter could see different values.
     if (object.metadata.namespace !== namespace || object.metadata.name !== stored.metadata.name)
       return UNREADABLE_REASON;
     if (isPvc(object)) {

@@ -66,8 +66,8 @@ const HELM_RELEASE_SECRET_TYPE = "helm.sh/release.v1";
 const MAX_DEPTH = 100;
 const TOKEN_SECRET_TYPES = ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token"];
 /**
- * Matches the annotations that are removed. `last-applied-configuration` repeats the object, including the fields that
- * were removed from it.
+ * Matches the annotations that are removed from an exported object. `last-applied-configuration` is one of them,
+ * because it contains a copy of the object that still has the fields that the export removes.
  */
 const STALE_ANNOTATIONS =
   /^(?:kubectl\.kubernetes\.io\/last-applied-configuration|deployment\.kubernetes\.io\/revision)$/;
@@ -113,8 +113,9 @@ export function findOmissionReason(
  */
 function explainDanger(object: KubernetesManifest): string | undefined {
   const { kind } = object;
-  // A kind with a name such as Cluster... is omitted even if it is an operator's namespaced kind, because a snapshot
-  // cannot prove a kind's scope.
+  // An object whose kind looks cluster-scoped, for example because the kind's name begins with "Cluster", is not
+  // exported. This also excludes some namespaced kinds of operators, but the etcd snapshot can't prove that a kind is
+  // namespaced.
   if (CLUSTER_SCOPED_KINDS.test(kind)) return "Its kind may be cluster-scoped";
   if (kind.endsWith("List") || Object.keys(object).some((key) => key.toLowerCase() === "items"))
     return "kubectl would apply its items as objects of their own";

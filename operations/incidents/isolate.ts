@@ -49,7 +49,8 @@ export async function planNodeIsolation(
 ): Promise<IncidentProcedure> {
   const { environment } = deployed.config;
   const machines = new NodeInstanceManager(deployed.config);
-  // Building the tags throws if they are invalid, so this call rejects invalid tags before the first step.
+  // The result of this call is unused. The call throws if the environment's tags are invalid, so that the command fails
+  // before its first step instead of partway through.
   machines.tags("snapshot", {});
   if (options.end) {
     const isolated = requireNodeByName(
@@ -214,8 +215,9 @@ async function removeMember(deployed: RunningEnvironment, { address }: NodeInsta
 }
 
 /**
- * Cordons a node and deletes its pods. It retries, because the load balancer sends requests to an isolated control
- * plane node until its health checks fail.
+ * Cordons an isolated node and force-deletes its pods. Failed requests are retried, because if the isolated node is a
+ * control plane node, the Kubernetes API's load balancer keeps sending requests to it until the node fails its health
+ * checks.
  */
 async function movePods(deployed: RunningEnvironment, { address }: NodeInstance): Promise<void> {
   const session = await deployed.session();

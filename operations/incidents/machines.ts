@@ -13,7 +13,7 @@ import { waitFor } from "./procedure";
 export interface NodeIdentifiers {
   readonly id: string;
   readonly address: string;
-  /** The identity of a control plane node. It is undefined for a worker. */
+  /** The short name that identifies a control plane node, such as "a" or "b". It is undefined for a worker. */
   readonly identity: string | undefined;
 }
 
@@ -128,8 +128,9 @@ export class NodeInstanceManager {
   }
 
   /**
-   * Restarts an instance with a root volume in its launch state, and keeps the old volume. This works even if Talos
-   * doesn't answer, and the instance keeps the ID that is in Pulumi's state.
+   * Replaces an instance's root volume with a fresh one in the state that it had at launch, which restarts the
+   * instance. The old volume is not deleted. This uses only EC2, so it works even if Talos doesn't respond. The
+   * instance keeps its ID, so Pulumi's state stays correct.
    */
   async renewDisk(id: string): Promise<void> {
     const tasks = async () =>

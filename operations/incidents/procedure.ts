@@ -12,8 +12,8 @@ export interface IncidentProcedure {
   /** The paragraphs and commands that are shown after the steps. A command begins with a space, and isn't wrapped. */
   readonly afterwards: readonly string[];
   /**
-   * Whether the procedure is rejected while Pulumi has locked the stack, because it writes to the same resources as
-   * `up`. Other procedures only show a warning.
+   * Whether the procedure must not run while Pulumi has locked the stack. This is set for a procedure that writes to
+   * the same resources as `up`. If it is not set, a locked stack only causes a warning.
    */
   readonly isExclusive?: true;
 }

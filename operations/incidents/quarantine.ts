@@ -66,8 +66,9 @@ export class NodeQuarantine {
   }
 
   /**
-   * Cuts a node's open connections with deny entries in the network ACLs. Security groups let open connections
-   * continue. Network ACLs don't, but they apply only to packets that leave a subnet.
+   * Cuts a node's open connections by adding deny entries to the network ACLs. Changing the node's security group is
+   * not enough, because security groups let open connections continue. Network ACLs also block open connections, but
+   * they don't affect traffic that stays within one subnet.
    */
   async cutConnections({ address }: NodeIdentifiers, reportFailure: (problem: string) => void): Promise<void> {
     for (const { NetworkAclId, Entries = [] } of await this.#listAcls()) {

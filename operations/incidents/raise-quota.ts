@@ -19,8 +19,9 @@ import { type IncidentProcedure, waitFor } from "./procedure";
 
 const GIB = 2 ** 30;
 /**
- * How much the `raise-quota` command adds to the stack file's etcd quota. Even on top of the largest quota that a stack
- * file can set, the restore test can still handle a database of that size.
+ * How much the `raise-quota` command adds to the stack file's etcd quota. The amount is small enough that the Lambda
+ * function that tests restores can still handle the resulting database, even if the stack file sets the largest allowed
+ * quota.
  */
 const HEADROOM_GIB = 0.5;
 

@@ -22,8 +22,9 @@ import {
 /** The finalizer that causes the external-attacher to detach the volume when its VolumeAttachment is deleted. */
 const ATTACHER_FINALIZER = "external-attacher/ebs-csi-aws-com";
 /**
- * The annotation that marks a VolumeAttachment that Palisade created only to delete it, which makes the EBS driver
- * detach the volume. It lets the next run finish an interrupted detachment.
+ * The annotation that marks a temporary VolumeAttachment. Palisade creates such a VolumeAttachment and deletes it
+ * again, because the deletion makes the EBS driver detach the volume. If a run is interrupted between the two requests,
+ * the next run recognizes the VolumeAttachment by this annotation, and finishes the detachment.
  */
 const DETACH_ANNOTATION = "palisade/detach";
 
@@ -38,8 +39,8 @@ export type AttachmentMismatch =
   /** EC2 has attached the volume to a node where Kubernetes doesn't expect it. */
   | { readonly kind: "forgotten"; readonly attachment: VolumeAttachment | undefined; readonly host: Host }
   /**
-   * A pod needs a volume that is attached to an isolated node or an instance outside the cluster. A rebuild never
-   * touches those instances.
+   * A pod needs a volume that is attached to an isolated node, or to an instance outside the cluster. The user must
+   * detach the volume, because a rebuild never touches those instances.
    */
   | { readonly kind: "held"; readonly instance: string }
   /** Kubernetes and the EBS driver are still attaching or detaching the volume. `clauses` says what is not done yet. */
@@ -96,8 +97,9 @@ function findStaleAttachments(volume: ClusterEbsVolume, hosts: readonly Host[]):
       mismatches.push({ kind: "pending", clauses: [reason] });
     } else if (status?.attached === true && !volume.instances.includes(instance)) {
       const host = hosts.find(({ id }) => id === instance);
-      // If the node is gone, the repair waits until Kubernetes has garbage-collected its pods. Kubernetes would
-      // otherwise attach the volume there again, and then wait six minutes for that node to unmount it.
+      // If the VolumeAttachment's node is gone, the VolumeAttachment is reported as stale only once Kubernetes has
+      // garbage-collected the pods on that node that use the volume. If it were deleted earlier, Kubernetes would
+      // attach the volume to the missing node again, and then wait six minutes for that node to unmount it.
       if (host !== undefined || !volume.pods.some((pod) => pod.spec.nodeName === spec.nodeName))
         mismatches.push({ kind: "stale", attachment, host });
     }
@@ -131,9 +133,11 @@ export interface NodeMountsAndPods {
 }
 
 /**
- * Returns why a node may still write to the volume, or undefined if it does not use the volume. The Node's
- * `volumesInUse` is not reliable for this, because a restarted kubelet omits what `volumesAttached` doesn't list
- * (`updateReconstructedFromNodeStatus` in its volume manager).
+ * Returns why a node may still write to the volume, or undefined if the node does not use the volume.
+ *
+ * The answer is based on the mounts and pods that Talos reports, because the Node's `status.volumesInUse` is not
+ * reliable here: a restarted kubelet leaves a volume out of that list if `status.volumesAttached` doesn't list it
+ * (`updateReconstructedFromNodeStatus` in the kubelet's volume manager).
  */
 export function explainVolumeInUse(
   volume: ClusterEbsVolume,
@@ -143,8 +147,9 @@ export function explainVolumeInUse(
   const isMount = (path: string): boolean => {
     if (path.endsWith(`/${EBS_CSI_DRIVER_NAME}/${sha256Hex(volume.id)}/globalmount`)) return true;
     if (path.endsWith(`/kubernetes.io~csi/${volume.persistentVolume}/mount`)) return true;
-    // The path of a raw block volume contains only its PersistentVolume's name, so an unknown name may belong to this
-    // volume.
+    // The mount path of a raw block volume contains the name of its PersistentVolume, but no volume ID. If no
+    // PersistentVolume with that name is known, the mount could belong to this volume, so to be safe it counts as a
+    // match.
     const name = /\/kubernetes\.io\/csi\/volumeDevices\/publish\/([^/]+)\//.exec(path)?.[1];
     return name !== undefined && (storage.handles.get(name) ?? volume.id) === volume.id;
   };
@@ -173,10 +178,12 @@ export async function deleteVolumeAttachment(
 }
 
 /**
- * Causes the EBS driver to detach a volume that has no VolumeAttachment, and perhaps no PersistentVolume, by creating a
- * VolumeAttachment and deleting it. The VolumeAttachment gets the name that Kubernetes would choose
- * (`getAttachmentName`). If a pod has just requested the volume on that node, the name is taken, and nothing is
- * detached.
+ * Makes the EBS driver detach a volume that has no VolumeAttachment, and perhaps no PersistentVolume. It does so by
+ * creating a VolumeAttachment and then deleting it.
+ *
+ * The VolumeAttachment gets the name that Kubernetes itself would choose (`getAttachmentName`). So if a pod has just
+ * requested the volume on that node, a VolumeAttachment with this name already exists, the creation fails, and the
+ * volume stays attached.
  */
 export async function detachVolume(
   api: KubernetesApiConnection,

@@ -11,8 +11,9 @@ import type { Pod } from "../kubernetes/pods";
 const MOVE_TIMEOUT_SECONDS = 60;
 
 /**
- * Evicts CoreDNS from the nodes at these addresses, unless the cluster has no other nodes, and rejects if a pod stays
- * there. It uncordons the nodes afterwards, because the rebuild may still stop.
+ * Evicts the CoreDNS pods from the nodes at the given addresses, and rejects if a pod can't be evicted. Does nothing if
+ * the cluster has no other nodes. The nodes are cordoned during the eviction and uncordoned afterwards, so that they
+ * don't stay cordoned if the rebuild stops at a later step.
  */
 export async function moveCoreDnsPodsToWorkers(
   api: KubernetesApiConnection,

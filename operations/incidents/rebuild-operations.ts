@@ -38,20 +38,24 @@ import { restartKubernetesApiClients } from "./rebuild-watchers";
 
 const UPLOAD_ATTEMPTS = 3;
 /**
- * The longest pause between checks whether Talos has rendered the static pods. It is short, because each check is cheap
- * on the open connection, and the Kubernetes API is down until one succeeds.
+ * The longest pause between two checks of whether Talos has rendered the static pods. The pause is short, because the
+ * Kubernetes API stays down while the rebuild waits here, and each check is cheap, since it reuses an open connection.
  */
 const STATIC_POD_POLL_MILLISECONDS = 100;
 const PROGRESS_INTERVAL_MILLISECONDS = 30_000;
 /**
- * How long the steps of a rebuild reuse a `ClusterSession`. The time is short, because the session's client
- * certificates are valid for 15 minutes, and the last step to get the session needs most of that time.
+ * How long the steps of a rebuild reuse a `ClusterSession` before a new one is opened. The time is short, because a
+ * session's client certificates are valid for only 15 minutes, and a step that receives a reused session may need most
+ * of those 15 minutes.
  */
 const SESSION_REUSE_MILLISECONDS = 30_000;
 
 /**
- * Adapts a deployed environment for a rebuild. Its steps then reuse recent sessions, and assume that etcd was
- * bootstrapped before instead of reading that marker from S3, so that they work without the bucket.
+ * Returns a copy of a deployed environment with two changes for a rebuild:
+ *
+ * - A recently opened `ClusterSession` is reused.
+ * - The S3 marker that records that etcd was bootstrapped is assumed to exist instead of being read, so that a rebuild
+ *   works without the bucket.
  */
 export function adaptEnvironmentForRebuild(deployed: RunningEnvironment): RunningEnvironment {
   const dependencies = { ...deployed.dependencies, cloud: new AwsCloudForExistingCluster(deployed.target) };
@@ -144,17 +148,18 @@ async function openSingleNodeSession(deployed: RunningEnvironment, address: stri
 }
 
 /**
- * Runs a rebuild step in the reconcile Lambda function, and returns the cluster's status. Rejects if the function can't
- * observe the cluster, except in the step "join". A rebuild begins with the step "look", so a broken function is
- * noticed before any disk is replaced.
+ * Runs a rebuild step in the reconcile Lambda function, and returns the cluster's status. Rejects if the Lambda
+ * function can't observe the cluster, except in the step "join", where that is only logged. Every rebuild first runs
+ * the read-only step "look", so a broken Lambda function is noticed before any disk is replaced.
  */
 async function invokeRebuildStep(
   { invoke, plan, target, dependencies }: RunningEnvironment,
   step: RebuildStep,
 ): Promise<ClusterStatus> {
   const answer = (await invoke(plan.reconcile.name, { request: "rebuild", step })) as ClusterStatus;
-  // The Lambda function of an earlier Palisade release doesn't know this request. The step then runs on this machine,
-  // which works because in that release, nodes in maintenance mode accept connections from it.
+  // If the deployed Lambda function is from an earlier Palisade release, it rejects the "rebuild" request as unknown.
+  // The step then runs on the user's machine instead. This works because in an environment of that release, nodes in
+  // maintenance mode accept connections from the user's machine.
   const status = answer.problem?.step === "request" ? await runRebuildStep(step, target, dependencies) : answer;
   if (status.problem === undefined) return status;
   const { message, next } = status.problem;
@@ -165,9 +170,10 @@ async function invokeRebuildStep(
 }
 
 /**
- * Combines this machine's observation of the nodes with the reconcile Lambda function's, and throws if only the
- * function reaches a configured node. From this machine, a node in maintenance mode and a broken tunnel both look like
- * a dead node.
+ * Combines the state of the nodes as seen from the user's machine with their state as the reconcile Lambda function
+ * sees it. The second view is needed because from the user's machine, a node in maintenance mode and a node behind a
+ * broken tunnel both look dead. Throws if the Lambda function reaches a configured node that the user's machine can't
+ * reach.
  */
 export function mergeLocalAndLambdaNodeStatus(
   observation: ControlPlaneObservation,
@@ -251,8 +257,8 @@ export async function bootstrapFromSnapshot(session: ClusterSession, address: st
     session
       .withTalos(address, (talos) => talos.bootstrap({ recoverEtcd: true }))
       .catch((error: unknown) => {
-        // A timeout is tolerated, because Talos stops etcd first, which can outlast the call while the image is being
-        // pulled.
+        // A timeout of the Bootstrap call is only logged. Talos stops the etcd service before it bootstraps, and while
+        // etcd's image is still being pulled, stopping can take longer than the call's time limit.
         if (getGrpcStatusCode(error) !== grpcStatus.DEADLINE_EXCEEDED) throw error;
         session.log({ step: "bootstrap", what: "failed", reason: describeTalosError(error) });
       });
@@ -279,8 +285,9 @@ async function startApiServer(session: ClusterSession, address: string): Promise
     if ((await talos.services()).some(({ id, state }) => id === "kubelet" && state === "Running"))
       await talos.restartService("kubelet");
   });
-  // The API is awaited before the other etcd members join, so that clients are served first. A joining member copies
-  // the entire database from this node, and the API is needed to delete the member's old Node.
+  // The rebuild waits for the Kubernetes API before it lets the other etcd members join, for two reasons. Clients
+  // should be served first, because each joining member copies the entire database from this node. And the API is
+  // needed to delete the old Node object of each joining node.
   await waitFor("the Kubernetes API", 0.5, () => session.readyKubernetes());
 }
 
@@ -317,8 +324,8 @@ async function restartClients(
     reportFailure(`${formatNodeDisplayName(machine)}: ${describeTalosError(error)}; reboot it`);
   const restartedWorkers: NodeInstance[] = [];
   for (const machine of machines.filter(({ isIsolated }) => !isIsolated)) {
-    // Registered control plane nodes are skipped, because their kubelet is new, and a restart would interrupt their API
-    // server.
+    // The kubelet of a control plane node that already has a Node object is not restarted. That kubelet has only just
+    // started, and a restart would interrupt the node's API server.
     if (machine.identity !== undefined && registered.has(machine.address)) continue;
     try {
       await session.withTalos(machine.address, (talos) => talos.restartService("kubelet"));
@@ -327,7 +334,8 @@ async function restartClients(
       reportNodeFailure(machine, error);
     }
   }
-  // Registered workers are included, because an interrupted run may have restarted a worker and not set its labels.
+  // The labels are set on every restarted worker, even if the worker already had a Node object. An earlier run may have
+  // been interrupted after it restarted the worker's kubelet, but before it set the labels.
   await Promise.all(
     restartedWorkers.map((worker) =>
       session

@@ -21,11 +21,11 @@ const WIPE_MILLISECONDS = 20 * 60_000;
 /**
  * The stages of a rebuild, in order:
  *
- * - `chosen`: the backup to restore is recorded, so that a later run doesn't pick the newer backup that the rebuild
- *   takes of the unwanted data
- * - `wiping`: the old data is saved or discarded, and may be gone from some nodes
- * - `wiped`: no node has data
- * - `started`: etcd may have been started from the backup, and may have accepted writes
+ * - `chosen`: the ID of the backup to restore is recorded. The rebuild next backs up the current, unwanted data, and
+ *   without this record a resumed run would pick that newer backup.
+ * - `wiping`: the old data has been saved or discarded, and may already be gone from some nodes.
+ * - `wiped`: no node has etcd data.
+ * - `started`: etcd may have been started from the backup, and may have accepted writes.
  */
 const STAGES = ["chosen", "wiping", "wiped", "started"] as const;
 

@@ -96,8 +96,9 @@ export async function openSnapshotFile(
 }
 
 /**
- * Copies a node's etcd data to this process. A member that restarts without a quorum serves no snapshot, so in that
- * case its database file is read through Talos.
+ * Copies a node's etcd data to this process, normally by taking an etcd snapshot. No snapshot can be taken from a
+ * member that has restarted without a quorum, so in that case the member's database file is read through the Talos API
+ * instead.
  */
 export async function copyNodeEtcdData(session: ClusterSession, node: NodeObservation): Promise<RestorableSnapshot> {
   const title = `data of control plane node ${node.target.identity}`;
@@ -125,8 +126,9 @@ export function readEtcdDatabaseHeader(
         if (head.length >= BBOLT_META_PAGES_BYTES) break;
       }
     } catch (error) {
-      // A missing file means no data only once the node is ready for etcd. Earlier in the boot, the file's volume isn't
-      // mounted yet.
+      // A missing database file shows that the node has no etcd data only if the node has booted far enough to start
+      // etcd. Earlier in the boot, the file is also missing because its volume isn't mounted yet, so the error is
+      // rethrown.
       if (isReadyForEtcd && getGrpcStatusCode(error) === status.NOT_FOUND) return undefined;
       throw error;
     }

@@ -39,13 +39,16 @@ export interface RestorableSnapshot {
 export interface SurvivingEtcdMember {
   readonly node: NodeObservation;
   readonly raftIndex: number;
-  /** A copy of the member's database file, which is set if the member serves no snapshot. */
+  /** A copy of the member's database file. It is set only if no etcd snapshot can be taken from the member. */
   readonly copy?: RestorableSnapshot;
 }
 
 /**
- * A function that returns the newest undamaged backup, or throws a `NoBackupError`. With `id`, it returns that backup
- * or file instead. If `since` is given as well, backups that were taken after that time are also candidates.
+ * A function that loads an etcd snapshot for a rebuild:
+ *
+ * - Without `id`, it returns the newest undamaged backup, or throws a `NoBackupError`.
+ * - With `id`, it returns the backup or snapshot file that has this ID.
+ * - With both `id` and `since`, it may also return a backup that was taken after the time `since`.
  */
 export type BackupLoader = (id?: string, since?: Date) => Promise<RestorableSnapshot>;
 
@@ -59,7 +62,10 @@ export interface BackupReader {
   describeNewest(): Promise<Pick<RestorableSnapshot, "id" | "taken" | "raftIndex">>;
 }
 
-/** Checks whether a node's etcd member can serve a snapshot. It must be running, and not be a learner. */
+/**
+ * Checks whether an etcd snapshot can be taken from a node's etcd member. The member must be running, and must not be a
+ * learner.
+ */
 export function canNodeServeEtcdSnapshot({ etcd }: NodeObservation): boolean {
   return etcd?.isLearner === false;
 }
@@ -70,8 +76,8 @@ export function getRaftIndex(node: NodeObservation | undefined): number {
 }
 
 /**
- * Returns the node with the highest Raft index among those that can serve a snapshot, or undefined if etcd has a
- * quorum.
+ * Returns the node whose etcd member has the highest Raft index, among the members from which a snapshot can be taken.
+ * Returns undefined if there is no such member, or if etcd still has a quorum.
  */
 export function findSurvivingMember({ nodes, members }: ControlPlaneObservation): NodeObservation | undefined {
   if (members !== undefined) return undefined;
@@ -85,8 +91,9 @@ export async function chooseRebuildSnapshot(
   { backup, from, region, secondAccount, before }: RebuildOptions,
   progress: RebuildProgress | undefined,
 ): Promise<RestorableSnapshot | undefined> {
-  // After an interrupted wipe, the backup that the interrupted run recorded is restored. Any data that is left on the
-  // nodes is either unwanted, or older than the data that the run saved.
+  // If an earlier run was interrupted after it began to wipe the disks, this run restores the backup that the earlier
+  // run had chosen. Any data that is left on the nodes is ignored, because it is either unwanted, or older than the
+  // data that the earlier run saved.
   if (progress?.stage === "wiping" || progress?.stage === "wiped") return await load(progress.backup);
   if (backup !== undefined && backup !== SURVIVING_MEMBER_BACKUP_ID) return await load(backup);
   const restoredAt = progress?.stage === "started" ? progress.at : undefined;
@@ -109,7 +116,8 @@ export async function chooseRebuildSnapshot(
     );
   };
   const described = await describeNewest().catch(explain);
-  // The newest backup is downloaded only if it is ahead of the survivor, because it would not be restored otherwise.
+  // The newest backup is downloaded only if its Raft index is higher than that of the surviving etcd member. Otherwise
+  // the member's data is restored, and the backup isn't needed.
   const newest = described && described.raftIndex > survivor.raftIndex ? await load().catch(explain) : undefined;
   if (newest === undefined || survivor.raftIndex >= newest.raftIndex) return undefined;
   // The surviving member's data is restored if the newest backup was taken before the last restore. A restore resets

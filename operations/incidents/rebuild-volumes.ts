@@ -45,9 +45,11 @@ interface RepairRound {
 }
 
 /**
- * Moves each volume to the node of its pod, and returns a report for the user. It reports a failure if a volume stays
- * in the wrong place. Missing volumes are only listed, because all of them are missing after a restore of another
- * environment's backup. `from` is the name of that environment.
+ * Attaches each EBS volume to the node on which its pod runs, and returns a report for the user. Calls `reportFailure`
+ * if a volume can't be attached to the right node.
+ *
+ * Volumes that are missing are listed in the report, but don't count as a failure, because all volumes are missing
+ * after the backup of another environment was restored. In that case, `from` is the name of the other environment.
  */
 export async function repairVolumeAttachments(
   deployed: RunningEnvironment,
@@ -85,7 +87,15 @@ function formatVolumeLine({ id, pvc, persistentVolume }: ClusterEbsVolume): stri
   return `  ${id}  ${pvc ?? persistentVolume ?? ""}`.trimEnd();
 }
 
-/** Returns the `restore-volume` command for a missing, foreign or orphaned volume, or nothing if no PVC needs it. */
+/**
+ * Returns the `restore-volume` command line that the report suggests for one of these volumes:
+ *
+ * - an EBS volume that no longer exists
+ * - an EBS volume that belongs to another cluster
+ * - an EBS volume that has no PersistentVolume
+ *
+ * The list is empty if no PVC needs the volume.
+ */
 function listRestoreCommands(
   environment: string,
   { id, kind, pvc, isBound }: ClusterEbsVolume,
@@ -100,8 +110,8 @@ function listRestoreCommands(
   ];
   if (kind === "orphaned") return restore("--source", id);
   if (kind === "foreign") return restore("--source", id, "--profile", "ADMINISTRATOR");
-  // An orphaned volume of the same PVC was created after the backup, so it is newer than any snapshot of the missing
-  // volume.
+  // If the same PVC also has an EBS volume without a PersistentVolume, that volume is suggested as the source. It was
+  // created after the backup, so its data is newer than any snapshot of the missing volume.
   const successor = volumesOfPvc.find((other) => other.kind === "orphaned");
   if (successor !== undefined) return restore("--source", successor.id);
   return from === undefined ? restore() : restore("--from", from, "--profile", "ADMINISTRATOR");
@@ -129,12 +139,14 @@ async function repairInRounds(
       if (volume.kind === "missing" || volume.kind === "foreign" || unresolved?.has(volume.id) === false) continue;
       const volumeObstacles: Obstacle[] = [];
       for (const mismatch of findAttachmentMismatches(volume, storage.hosts)) {
-        // A mismatch is repaired only if two rounds in a row show it, because EC2's answers are eventually consistent.
+        // A difference between Kubernetes' and EC2's view of an attachment is repaired only if it appears in two rounds
+        // in a row. EC2's responses are eventually consistent, so a single response may be out of date.
         const key = JSON.stringify([volume.id, mismatch]);
         currentMismatches.add(key);
         volumeObstacles.push(await repairMismatch(deployed, round, volume, mismatch, previousMismatches.has(key)));
       }
-      // Only the first obstacle is reported, because the first mismatch causes the others.
+      // If a volume has several attachment problems, only the first is reported, because the first problem causes the
+      // others.
       const [obstacle] = volumeObstacles;
       if (obstacle === undefined) continue;
       obstacles.set(volume.id, obstacle);
@@ -192,8 +204,9 @@ function createCachedInspector(deployed: RunningEnvironment): RepairRound["inspe
 }
 
 /**
- * Repairs a mismatch if it is confirmed and the repair is safe. Returns the obstacle that currently keeps the volume
- * from its place.
+ * Repairs one difference between where a volume is attached and where Kubernetes expects it. The repair happens only if
+ * the previous round saw the same difference (`isConfirmed`), and if it is safe. Returns the reason why the volume
+ * isn't attached to the right node yet.
  */
 async function repairMismatch(
   deployed: RunningEnvironment,

@@ -24,14 +24,16 @@ const CILIUM_OPERATOR = `${KUBE_SYSTEM_APPS_PATH}/deployments/cilium-operator`;
  */
 const ENVOY = `${KUBE_SYSTEM_APPS_PATH}/daemonsets/cilium-envoy`;
 /**
- * How long the other workloads' restarts wait for the rollout of Cilium's agents. The rollout takes longer in a large
- * cluster, but those workloads must not keep their stale caches for that long.
+ * How long to wait for Cilium's agents to restart before the other workloads are restarted anyway. In a large cluster,
+ * the rollout of the agents takes longer than this, but the other workloads must not keep their outdated caches of
+ * Kubernetes objects for that long.
  */
 const AGENT_TIMEOUT_MINUTES = 5;
 
 /**
- * Starts a rolling restart of the add-ons. If `isRestored` is set, it also restarts every workload whose pods mount a
- * service account token. Returns the pods that need a restart but that no rollout replaces.
+ * Starts a rolling restart of the add-ons. If etcd was restored from a snapshot (`isRestored`), it also restarts every
+ * workload whose pods mount a service account token. Returns the names of the pods that need a restart but won't get
+ * one this way, such as pods that belong to no Deployment, StatefulSet or DaemonSet.
  */
 export async function restartKubernetesApiClients(
   api: KubernetesApiConnection,

@@ -40,11 +40,17 @@ export interface RebuildOperations extends BackupReader {
   clearProgress(): Promise<void>;
   /** Moves CoreDNS off the control plane nodes while the cluster still works. It never rejects. */
   moveDns(): Promise<void>;
-  /** Backs up the running etcd, or a surviving member that serves snapshots, to the bucket. Returns the backup's ID. */
+  /**
+   * Takes an etcd snapshot, stores it as a backup in the bucket, and returns the backup's ID. The snapshot is taken
+   * from the member on the node `survivor` if that is given, and otherwise from the running etcd cluster.
+   */
   takeBackup(survivor?: NodeObservation): Promise<string>;
   /** Copies a node's etcd data to this process. */
   copyData(node: NodeObservation): Promise<RestorableSnapshot>;
-  /** Writes a copy of etcd's data to an encrypted file, where `load` finds it. Returns the file's path. */
+  /**
+   * Writes a copy of etcd's data to an encrypted local file, and returns the file's path. The method `load` can then
+   * load the copy by its ID.
+   */
   keep(copy: RestorableSnapshot): Promise<string>;
   /** Returns a value that changes whenever the node's etcd database does, or undefined if the node has no database. */
   readStamp(node: NodeObservation): Promise<string | undefined>;
@@ -62,7 +68,7 @@ export interface RebuildOperations extends BackupReader {
   proveWrite(): Promise<void>;
 }
 
-/** The copied etcd database of a node that serves no snapshot. */
+/** A copy of the etcd database file of a node from which no etcd snapshot can be taken. */
 interface CopiedDatabase extends SurvivingEtcdMember {
   readonly copy: RestorableSnapshot;
   readonly stamp: string;
@@ -87,16 +93,18 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
   ].toSorted((a, b) => b.raftIndex - a.raftIndex);
   const [survivor] = survivors;
   const canSave = hasQuorum || survivor !== undefined;
-  // An unresponsive node stops the rebuild even if an earlier run has saved data, because etcd may have regained its
-  // quorum and accepted writes since then.
+  // If there is no etcd data that can be saved, a control plane node that doesn't respond stops the rebuild, because it
+  // may have the newest data. This applies even if an earlier run has already saved data, because etcd may have
+  // regained its quorum and accepted writes since then.
   if (!isWiped && !canSave && !options.discardUnsaved) rejectUnresponsiveNodes(observation);
   const chosen = await chooseRebuildSnapshot(operations, survivor, options, progress);
 
   const notes: string[] = [];
   let source = chosen;
   /**
-   * Returns the snapshot to restore. If that is a surviving member's data, it is first saved and then loaded from the
-   * saved copy, just as a resumed run would load it after the member's disk is gone.
+   * Returns the snapshot to restore. If the rebuild restores the data of a surviving etcd member, the data is first
+   * saved to a backup or file, and the snapshot is then loaded from there. A resumed run loads it in the same way, when
+   * the member's disk is already wiped.
    */
   const getSource = async (): Promise<RestorableSnapshot> => {
     source ??= await operations.load(
@@ -113,9 +121,11 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
       if (hasQuorum) await operations.moveDns();
       const { id } = await getSource();
       if (chosen !== undefined && progress?.stage !== "wiping") await operations.recordProgress("chosen", id);
-      // If the first survivor's data is what is restored, `getSource` has already saved it.
+      // If no backup was chosen, the rebuild restores the data of the first surviving etcd member. `getSource` has then
+      // already saved that member's data, so only the other members remain to be saved.
       const unsavedSurvivors = chosen === undefined ? survivors.slice(1) : survivors;
-      // For `saveData`, undefined stands for the running etcd.
+      // If etcd has a quorum, `saveData` is called once with undefined instead of a member, which makes it save the
+      // data of the running etcd cluster.
       const toSave = hasQuorum ? [undefined] : unsavedSurvivors;
       for (const member of toSave) {
         await saveData(operations, member, notes).catch(discardOrThrow(operations, options));
@@ -187,7 +197,7 @@ function describeLoss(
   ];
 }
 
-/** Copies the etcd database files of the configured nodes that serve no snapshot. */
+/** Copies the etcd database file of each configured node from which no etcd snapshot can be taken. */
 async function copyDatabases(
   operations: RebuildOperations,
   observation: ControlPlaneObservation,
@@ -210,7 +220,10 @@ async function copyDatabases(
   return disks;
 }
 
-/** Throws if the database file of a node that serves no snapshot has changed since it was copied. */
+/**
+ * Throws if a node's etcd database file has changed since the rebuild copied it. This checks the nodes from which no
+ * etcd snapshot can be taken.
+ */
 async function rejectChangedDatabases(
   operations: RebuildOperations,
   now: ControlPlaneObservation,
@@ -224,9 +237,13 @@ async function rejectChangedDatabases(
 }
 
 /**
- * Saves the data of a surviving member, or else of the running etcd, and returns the ID of the backup or file. The data
- * goes to the backup bucket if possible. It goes to a local file if backups are off or fail, or if the member serves no
- * snapshot.
+ * Saves the data of the given surviving etcd member, or of the running etcd cluster if no member is given. Returns the
+ * ID of the resulting backup or file. The data normally goes to the backup bucket. It goes to an encrypted local file
+ * in these cases:
+ *
+ * - Backups are turned off.
+ * - The backup fails.
+ * - No etcd snapshot can be taken from the member, so its database file was copied.
  */
 async function saveData(
   operations: RebuildOperations,
@@ -259,7 +276,8 @@ function rethrowWithAdvice(override: string): (cause: unknown) => never {
 }
 
 /**
- * Returns the handler for a failure to save data. It logs the failure with `--discard-unsaved`, and throws otherwise.
+ * Returns the error handler for a failure to save etcd's data. If the user passed `--discard-unsaved`, the handler only
+ * logs the failure. Otherwise it rethrows the error with the advice to add that option.
  */
 function discardOrThrow(operations: RebuildOperations, { discardUnsaved }: RebuildOptions): (error: unknown) => void {
   return discardUnsaved
@@ -280,8 +298,13 @@ function rejectUnresponsiveNodes(observation: ControlPlaneObservation): void {
 }
 
 /**
- * Throws if the instances don't allow a rebuild: one is left over from a scale-down or is not running, or none is
- * usable.
+ * Throws if the control plane's EC2 instances don't allow a rebuild, which is so in these cases:
+ *
+ * - An instance is left over from a scale-down.
+ * - No planned node has an instance that isn't isolated.
+ * - The instance of a planned node is not running.
+ *
+ * Isolated instances are otherwise ignored.
  */
 function rejectUnfitInstances(environment: string, observation: ControlPlaneObservation): void {
   const unplanned = (observation.unplanned ?? []).flatMap(({ id, isIsolated }) => (isIsolated ? [] : id));
@@ -326,9 +349,10 @@ function planFinish(
 }
 
 /**
- * Plans the steps that follow the start of etcd. They add their messages for the user to `notes`. A final backup is
- * taken only if a snapshot was restored. Otherwise etcd's data may be damaged, and the next rebuild would choose its
- * backup as the newest.
+ * Plans the steps that follow the start of etcd. The steps add their messages for the user to `notes`.
+ *
+ * The steps include a final backup only if a snapshot was restored (`isRestored`). If nothing was restored, etcd's data
+ * may be damaged. A backup of that data would be the newest backup, so the next rebuild would choose it.
  */
 function planLastSteps(operations: RebuildOperations, isRestored: boolean, notes: string[]): readonly ProcedureStep[] {
   // `isComplete` becomes false after any failure. The rebuild's progress record is then kept, so that the user can run

@@ -28,7 +28,10 @@ import { createVolumeReuseCheck } from "../volumes/restore";
 import { listVolumeSources } from "../volumes/sources";
 import type { IncidentProcedure, ProcedureStep } from "./procedure";
 
-/** The kinds that are never restored, because they only record the past or would run a second time. */
+/**
+ * The Kubernetes kinds that are never restored. Their objects either only record the past, as Events do, or would cause
+ * finished work to run a second time.
+ */
 const SKIPPED_KINDS = [
   "v1 Event",
   "v1 Pod",
@@ -160,8 +163,8 @@ export async function planNamespaceRestore(
       if (problems.length > 0) reportFailure("workloads and custom resources are not restored while PVCs are missing");
     },
   };
-  // This step is skipped if a missing PVC can't be restored, because a StatefulSet or an operator would create an empty
-  // PVC in its place.
+  // The step that creates the workloads is skipped if a missing PVC can't be restored, because a StatefulSet or an
+  // operator would then create an empty PVC with that name.
   const workloadStep: ProcedureStep = {
     text: `Create ${active.length} workloads and custom resources`,
     run: async (reportFailure) => {

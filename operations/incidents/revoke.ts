@@ -32,7 +32,10 @@ const PENDING_ROTATION_LABEL = "PALISADE_ROTATION";
 /** How many workers are changed in parallel. Through the bastion, each node needs its own session. */
 const WORKERS_AT_ONCE = 5;
 
-/** The file to which the first talosconfig from the new CA is written. */
+/**
+ * The file to which the `revoke` command writes a new talosconfig, whose client certificate is signed by the new Talos
+ * CA.
+ */
 export interface TalosconfigFile {
   readonly path: string;
   write(text: string): void;
@@ -165,9 +168,12 @@ class Revocation {
   }
 
   /**
-   * Moves the nodes that are not isolated to a stage of the CA rotation. The machine configurations in Secrets Manager
-   * change first, so that the reconcile Lambda function always trusts the nodes. Workers change last, because they get
-   * their certificates from control plane nodes.
+   * Applies one stage of the CA rotation to all nodes that are not isolated. The order is:
+   *
+   * - First the machine configurations in Secrets Manager, so that the reconcile Lambda function, which reads its CAs
+   *   from them, trusts the nodes at all times.
+   * - Then the control plane nodes.
+   * - Last the workers, because they get their certificates from the control plane nodes.
    */
   async advance(stage: CaRotationStage, reportFailure: (problem: string) => void): Promise<void> {
     const { target, dependencies, config } = this.#deployed;
@@ -278,7 +284,8 @@ class Revocation {
     if (stage === "drop") {
       // The Talos API is restarted to close open connections, because Talos checks a certificate only at the handshake.
       await this.#callTalos(node, next, next.crt, (talos) => talos.restartApi());
-      // After this pause the old process accepts no connection, so an answer comes from the restarted Talos API.
+      // The pause gives the old Talos API process time to stop accepting connections, so that the next response is
+      // known to come from the restarted process.
       await sleep(2_000);
       await waitFor("the Talos API to restart", 2, isInEffect);
     }

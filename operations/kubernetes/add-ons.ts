@@ -100,7 +100,10 @@ function formatListPath({ kind, namespace }: WorkloadName): string {
   return `/apis/apps/v1/namespaces/${namespace}/${kind.toLowerCase()}s`;
 }
 
-/** Counts a workload's pods. If no container has a readiness probe, only the pods that have settled count as ready. */
+/**
+ * Counts a workload's desired and ready pods. If none of its containers has a readiness probe, a pod counts as ready
+ * only after it has been Ready for `UNPROBED_POD_MIN_READY_SECONDS`.
+ */
 async function countPods(
   api: KubernetesApiConnection,
   { addOn, kind, namespace, name }: WorkloadName,
@@ -136,9 +139,11 @@ export async function listGatewayNames(api: KubernetesApiConnection): Promise<re
 }
 
 /**
- * Returns a message if a gateway's Certificate isn't Ready or expires soon. Returns undefined if it is fine, or if
- * cert-manager doesn't manage it. This check is needed because `up` doesn't wait for the Certificate: otherwise a
- * failed order at Let's Encrypt would stop every `up`, even one that repairs a node.
+ * Returns a message if a gateway's Certificate isn't Ready or expires soon. Returns undefined if the certificate is
+ * fine, or if cert-manager doesn't manage it.
+ *
+ * This check is needed because `up` doesn't wait for the Certificate. If `up` did wait, a failed order at Let's Encrypt
+ * would stop every `up`, even one that is meant to repair a node.
  */
 export async function findCertificateProblem(
   api: KubernetesApiConnection,
@@ -151,7 +156,8 @@ export async function findCertificateProblem(
   >(api, path);
   if (certificate === undefined) return undefined;
   const ready = findCondition(certificate, "Ready");
-  // A failed order appears only in the Issuing condition, because the Ready condition describes the Secret.
+  // The Issuing condition is read too, because only that condition shows why cert-manager failed to obtain a new
+  // certificate. The Ready condition describes just the certificate that is already in the Secret.
   const issuing = findCondition(certificate, "Issuing")?.message;
   const describe = (state: string, reason: string | undefined): string =>
     `the Certificate gateway/${name} ${state}${reason === undefined ? "" : ` (${reason})`}`;

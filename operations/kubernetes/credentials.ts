@@ -48,7 +48,8 @@ export async function planTokenAndBindingChanges(
   tokens: BootstrapTokens,
 ): Promise<readonly ObjectChange[]> {
   const sets = tokens.accepted === undefined ? [tokens] : [tokens, tokens.accepted];
-  // The digests are sorted, so that no binding changes when a rotation swaps the two sets of tokens.
+  // The names of the RBAC groups contain digests of the control plane's bootstrap tokens. The digests are sorted, so
+  // that the bindings stay the same when a key rotation swaps the current tokens with the additionally accepted ones.
   const digests = sets.map(({ controlPlane }) => digestControlPlaneToken(controlPlane)).sort();
   const changes = await Promise.all([
     planTokens(api, sets),

@@ -29,8 +29,9 @@ interface LiveObject {
 export const RESTORED_FROM_ANNOTATION = "palisade/restored-from";
 
 /**
- * How long a connection is reused before a new client certificate is signed. The time is short, because the certificate
- * is valid for 15 minutes, and the last caller to get the connection needs most of that time.
+ * How long a connection is reused before a new one is opened with a new client certificate. The time is short, because
+ * the certificate is valid for only 15 minutes, and a caller that receives a reused connection may need most of those
+ * 15 minutes.
  */
 const CONNECTION_REUSE_MILLISECONDS = 60_000;
 

@@ -106,8 +106,9 @@ export function omitConflictingField(value: unknown, path: string): unknown {
   if (Array.isArray(value)) {
     const [, keys = "", rest = ""] = /^\[(.*?)\](.*)$/s.exec(path) ?? [];
     const pairs = [...keys.matchAll(/(\w+)=("(?:\\.|[^"])*"|[^,]+)/g)];
-    // A key that the item lacks counts as a match, because the API server fills in defaults for list keys, such as a
-    // port's protocol.
+    // The path selects a list item by key fields, such as `[containerPort=53,protocol="TCP"]`. A key field that the
+    // item doesn't have counts as matching, because the API server fills in defaults for such fields, such as a port's
+    // protocol.
     const isItem = (item: Readonly<Record<string, unknown>>): boolean =>
       pairs.length > 0 && pairs.every(([, key = "", text]) => !(key in item) || JSON.stringify(item[key]) === text);
     return value.flatMap((item) => {
@@ -116,7 +117,8 @@ export function omitConflictingField(value: unknown, path: string): unknown {
     });
   }
   if (typeof value !== "object" || value === null) return value;
-  // Each key is compared with the start of the path, because keys may contain dots, so the path can't be split.
+  // The path can't simply be split at its dots, because property names may contain dots themselves. Instead, each
+  // property name of the object is compared with the start of the path.
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, inner]) => {
       if (path === `.${key}`) return [];

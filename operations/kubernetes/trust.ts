@@ -53,7 +53,8 @@ export async function planCaTrustChanges(
       api,
       `/apis/${ADMISSION_API_VERSION}/mutatingadmissionpolicies?limit=1`,
     );
-    // The list is missing if this Kubernetes version doesn't serve MutatingAdmissionPolicies.
+    // If this Kubernetes version doesn't support MutatingAdmissionPolicies, the request to list them finds nothing, and
+    // no changes are planned.
     if (!policyList) return { changes: [], obsolete: [] };
   }
   const expression = `[JSONPatch{op: "add", path: "/data", value: {"ca.crt": ${JSON.stringify(kubernetes)}}}]`;

@@ -14,8 +14,9 @@ const MINUTE_MILLISECONDS = 60_000;
 /** The time after which a kubelet abandons its CSR and creates another (certificateWaitTimeout in client-go). */
 const CSR_TIMEOUT_MILLISECONDS = 15 * MINUTE_MILLISECONDS;
 /**
- * How long after its last CSR a kubelet no longer counts as waiting, because it is either gone or has its certificate.
- * The CSRs alone don't show that: abandoned ones remain for a day, but issued ones only for an hour.
+ * A kubelet that has created no new CSR for this long no longer counts as waiting, because it is either gone or has
+ * received its certificate. This time limit is needed because the CSRs don't show that a kubelet has succeeded:
+ * Kubernetes deletes an issued CSR after an hour, but keeps the kubelet's earlier, abandoned CSRs for a day.
  */
 const SILENCE_MILLISECONDS = 2 * CSR_TIMEOUT_MILLISECONDS;
 const NODE_USER_PREFIX = "system:node:";
@@ -63,8 +64,9 @@ export function describeOverdueCsrs(
   }
   return [...waits.values()].flatMap(({ first, last, spec: { username, signerName } }) => {
     const node = username.startsWith(NODE_USER_PREFIX) ? username.slice(NODE_USER_PREFIX.length) : undefined;
-    // A kubelet counts only if its node still exists. A joining worker has no Node yet, so it counts as existing only
-    // if it has repeated its CSR.
+    // A kubelet is reported only if its node still exists. A worker that is still joining has no Node object that could
+    // show this. Such a worker is assumed to exist if it has kept creating CSRs for at least
+    // `CSR_TIMEOUT_MILLISECONDS`.
     const exists = node === undefined ? last - first >= CSR_TIMEOUT_MILLISECONDS : nodes.has(node);
     const isAlive = now.getTime() - last < SILENCE_MILLISECONDS && exists;
     const waited = now.getTime() - first;

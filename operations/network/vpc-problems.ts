@@ -174,8 +174,8 @@ function checkSubnet({ tier, zone, id, cidr }: ExistingSubnet, index: number, de
       createNetworkProblem(`${key}.id`, message, id, "use a private subnet, or have the VPC's owner change this one"),
     );
   }
-  // A default route to a VPC endpoint also counts, because a firewall's endpoint may be between the subnet and the
-  // internet gateway.
+  // A public subnet needs a default route to an internet gateway. A default route to a VPC endpoint is accepted too,
+  // because the traffic may pass through a firewall's endpoint on its way to the internet gateway.
   const leadsOut = ({ DestinationCidrBlock, GatewayId = "" }: Route) =>
     DestinationCidrBlock === ANY_CIDR && /^(?:igw|vpce)-/.test(GatewayId);
   const table = findSubnetRouteTable(described, id);
@@ -197,8 +197,10 @@ export function listSubnetsReservedForCluster({ network }: Pick<StackConfig, "ne
 }
 
 /**
- * Checks the network interfaces in the dedicated subnets. An interface of another workload is a warning, and also a
- * problem if it has a control plane node's address. In a shared VPC, the interfaces of other accounts are not visible.
+ * Looks for network interfaces of other workloads in the control plane and provisioning subnets, which are reserved for
+ * the cluster. Such an interface causes a warning. If it has the IP address that is planned for a control plane node,
+ * it also causes a problem that prevents the deployment. In a shared VPC, the interfaces of other accounts are not
+ * visible, and so are not found.
  */
 export function checkForOtherWorkloadEnis(
   config: StackConfig,

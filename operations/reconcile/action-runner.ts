@@ -16,8 +16,9 @@ import { removeNodeFromEtcd } from "./removal";
 import type { ClusterSession } from "./session";
 
 /**
- * How soon an invocation must send Talos' Bootstrap call after it has begun to write the S3 record that permits the
- * call. This is well below the time after which another invocation may write the next record and bootstrap too.
+ * The time limit for sending Talos' Bootstrap call. Before an invocation may bootstrap etcd, it must write a record of
+ * the attempt to S3, and the time counts from the start of that write. The limit is well below the time after which
+ * another invocation may record a new attempt and send its own Bootstrap call.
  */
 const PERMITTED_MILLISECONDS = 10_000;
 
@@ -152,8 +153,9 @@ export class ReconcileActionRunner {
     if (waiting?.instance !== undefined) {
       const peer = await this.#session.talosPeer(waiting.target.address);
       if (peer?.isOfCluster !== false) return;
-      // The console is checked because a healthy member whose CA has just been replaced also looks like a node in
-      // maintenance mode, but its console shows another fingerprint.
+      // The certificate's fingerprint is compared with the one in the instance's console output, to confirm that the
+      // node is really in maintenance mode. A healthy etcd member whose CA has just been replaced also presents a
+      // certificate from an unknown CA, but that certificate's fingerprint is not the one in its console output.
       await this.#verifyFingerprint(
         computeTalosFingerprint(peer.certificate),
         waiting.instance,
@@ -186,8 +188,9 @@ export class ReconcileActionRunner {
     } catch (error) {
       const reason = describeTalosError(error);
       log({ step, node, what: "failed", reason });
-      // UNAVAILABLE is normal for a new node, because Talos restarts its API when it gets its configuration, and
-      // another invocation may have been faster.
+      // The status UNAVAILABLE is marked as "early", which means that it doesn't count as a problem while the node is
+      // new. Talos restarts its API when it gets its machine configuration, and another invocation may have just sent
+      // that configuration.
       const when = getGrpcStatusCode(error) === status.UNAVAILABLE ? "early" : "always";
       throw new StepError(step, node, `Talos failed: ${reason}`, next, when);
     }

@@ -25,8 +25,8 @@ import { AwsTargetGroups } from "./api-targets";
 import type { CloudOperations, ControlPlaneInstance, PvcVolume, WorkerInstance } from "./cloud";
 
 /**
- * How long to wait for the backup Lambda function. This leaves a third of the reconcile Lambda function's run time for
- * the steps after a backup.
+ * How long to wait for the backup Lambda function. The reconcile Lambda function can run for 900 seconds, so this
+ * leaves a third of its time for the steps after the backup.
  */
 const BACKUP_SECONDS = 600;
 /**

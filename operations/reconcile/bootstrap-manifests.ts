@@ -13,9 +13,10 @@ import { type ControlPlaneObservation, isVotingMember } from "./observation";
 import type { ClusterSession } from "./session";
 
 /**
- * Updates the Kubernetes objects of Talos' bootstrap manifests, and returns the first problem. An object changes only
- * when every planned control plane node renders it identically, so that it never gets ahead of an unfinished rolling
- * update. The update is idempotent, and may run in two invocations at once.
+ * Updates the Kubernetes objects of Talos' bootstrap manifests, and returns the first problem. Each control plane node
+ * generates these manifests itself. An object is updated only when all planned control plane nodes generate the same
+ * content for it, so that it isn't upgraded before the rolling update of the nodes has finished. The update is
+ * idempotent, and may run in two invocations at once.
  */
 export async function updateBootstrapManifests(
   session: ClusterSession,
@@ -62,8 +63,8 @@ export function selectManifestsSameOnAllNodes([
   return first.filter(
     (object, index) =>
       names.indexOf(describeObject(object)) === index &&
-      // Bootstrap tokens are skipped, because identities.ts manages them, and must be able to revoke a token that a
-      // node still renders.
+      // Bootstrap token Secrets are skipped, because identities.ts manages them. It must be able to revoke a token even
+      // while a node's bootstrap manifests still contain that token.
       object.type !== "bootstrap.kubernetes.io/token" &&
       digests.every((set) => set.has(computeManifestDigest(object))),
   );

@@ -17,8 +17,9 @@ import {
 /** Builds the cluster's status from an observation, and includes the problem if one is given. */
 export function toClusterStatus(observation: ControlPlaneObservation, problem?: StepError): ClusterStatus {
   const { nodes, extra, authority, members = [] } = observation;
-  // The oldest version is taken only from nodes that are etcd members, if there are any. etcd moves to the new version
-  // as soon as the last old member has left, even if that member's node still responds.
+  // The status reports the oldest Talos and Kubernetes versions among the nodes that are etcd members, or among all
+  // nodes if no members are known. A node that has left etcd is ignored even if it still responds, because etcd moves
+  // to the new version as soon as the last member with the old version has left.
   const counted = nodes.filter((node) => members.length === 0 || findEtcdMember(node, members) !== undefined);
   const oldest = (key: "apiRelease" | "talosRelease") =>
     counted.flatMap((node) => node[key] ?? []).toSorted(compareReleaseVersions)[0];

@@ -58,9 +58,9 @@ export function decideCsrApproval(
     return names.some((name) => spec.username === `system:node:${name}`) ? "Approved" : undefined;
   }
   if (spec.signerName !== KUBELET_CLIENT_SIGNER || isFrom("controlPlane")) return undefined;
-  // Only control plane tokens may have the group whose CSRs kube-controller-manager approves automatically. Any other
-  // CSR with that group is denied, because a CSR keeps the groups that its token had when it was created, so it would
-  // still be approved.
+  // kube-controller-manager automatically approves the CSRs of this group, so only the control plane's bootstrap tokens
+  // may belong to it. A CSR that has the group but comes from another token is denied. Removing the group from that
+  // token is not enough, because an existing CSR keeps the groups that its requester had when the CSR was created.
   if (spec.groups?.includes(CSR_AUTO_APPROVED_GROUP)) return "Denied";
   if (!isFrom("worker")) return undefined;
 
@@ -85,9 +85,11 @@ function isBootstrapUser(username: string, role: "controlPlane" | "worker", toke
 
 /**
  * Returns whether a worker is still within the time in which it may join the cluster. That time starts at the worker's
- * launch or at the creation of the cluster's oldest Node, whichever is later, because the first workers may wait hours
- * for the control plane. They must still be able to join then: they can be launched before their group's lifecycle hook
- * exists, so nothing would replace them.
+ * launch or at the creation of the cluster's oldest Node, whichever is later.
+ *
+ * The later start is for the first workers of a new cluster, which may wait hours for the control plane. If their time
+ * ran out, nothing would replace them, because they can be launched before their Auto Scaling group has its launch
+ * lifecycle hook.
  */
 function isWithinJoinWindow(launched: number, { nodes, now }: CsrDecisionContext): boolean {
   const [oldest = 0] = nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp)).toSorted((a, b) => a - b);

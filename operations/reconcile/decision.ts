@@ -48,8 +48,11 @@ const MAX_BOOTSTRAP_RETRY_SECONDS = 16 * 60;
 
 /**
  * Returns the next actions, which can run at the same time. The list is empty if the cluster matches the plan, or if
- * there is nothing to do but wait. `scaleDown` allows the removal of running etcd members that aren't planned. Only
- * `up` sets it, because the Lambda function's plan may come from a run that the user has interrupted.
+ * there is nothing to do but wait.
+ *
+ * `scaleDown` allows the removal of running etcd members that aren't in the plan. Only `up` sets it. Other invocations
+ * must not remove such members, because the plan that the Lambda function has may come from an `up` that the user has
+ * interrupted.
  */
 export function decideNextActions(observation: ControlPlaneObservation, scaleDown = false): readonly ReconcileAction[] {
   const { members, hadMembers } = observation;
@@ -90,8 +93,9 @@ function decideMembershipActions(
   scaleDown: boolean,
 ): readonly ReconcileAction[] {
   const isBusy = isMembershipChanging({ nodes }, members);
-  // A dead member outside the plan is removed first, because it counts toward the quorum without voting. Its removal
-  // can't wait until all other nodes vote, because they may be about to be replaced.
+  // An etcd member that is not in the plan and no longer responds is removed first, because it raises the number of
+  // votes that a quorum needs, but never votes. The removal doesn't wait until all planned nodes are voting members,
+  // because those nodes may themselves be about to be replaced.
   const gone = isBusy ? undefined : extra.find(({ isGone }) => isGone);
   if (gone !== undefined) return [{ do: "remove-member", member: gone.member }];
 
@@ -99,7 +103,8 @@ function decideMembershipActions(
   const joining = unconfigured.filter((node) => findEtcdMember(node, members) === undefined);
   if (joining.length > 0) return joining.map(toConfigureAction);
   if (isBusy) return [];
-  // At this point, every node in maintenance mode still has an etcd member from its previous instance.
+  // Each node in maintenance mode that gets this far replaces an instance whose etcd member still exists. That old
+  // member must be removed before the node can join.
   for (const node of unconfigured) {
     const member = findEtcdMember(node, members);
     if (member !== undefined) return [{ do: "remove-member", member, waiting: node }];

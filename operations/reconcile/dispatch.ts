@@ -36,10 +36,13 @@ type Context = readonly [target: ClusterTarget, dependencies: ReconcileDependenc
 const EVENT_SECONDS = 45;
 
 /**
- * Handles one invocation of the reconcile Lambda function. Requests that respond with the cluster's status report a
- * problem in that status. Most other requests and events fail with the problem instead, so that Lambda counts the
- * failure and retries an event. `connect` returns the planned cluster and the dependencies, and may throw a
- * `StepError`.
+ * Handles one invocation of the reconcile Lambda function. How a problem is reported depends on the request:
+ *
+ * - A request whose response is the cluster's status reports the problem inside that status.
+ * - Most other requests and events throw, so that Lambda counts the invocation as failed, and retries it if it was an
+ *   event.
+ *
+ * `connect` returns the planned cluster and the dependencies, and may throw a `StepError`.
  */
 export async function dispatchInvocation(payload: unknown, connect: () => Context): Promise<ReconcileResponse> {
   const member = parseEtcdMemberGuardRequest(payload);

@@ -32,9 +32,10 @@ export type HealingDecision =
 type History = readonly HealingRecord[];
 
 /**
- * How long a node must be down before automatic healing starts or reboots it. This is longer than a reboot takes. It
- * also lets the health alarm fire first, because the health check ignores a newly started instance for a while, which
- * would delay the alarm.
+ * How long a node must be down before automatic healing starts or reboots it. This is longer than a reboot takes.
+ *
+ * The wait also gives the health alarm time to fire before the repair. An earlier repair would delay the alarm, because
+ * the health check ignores a newly started instance for a while.
  */
 const DOWN_MINUTES = 5;
 /**
@@ -74,7 +75,8 @@ export function decideHealing(
   const obstacle = findObstacle(observation, history);
   if (obstacle !== undefined) return wait(obstacle);
 
-  // The node whose last outage record is oldest comes first, so that two nodes that are down take turns.
+  // The unhealthy nodes are sorted by the time of the latest journal record about their outage, oldest first. If two
+  // nodes are down, repair attempts therefore alternate between them.
   const getTurn = (node: NodeObservation): number => findOutage(node, history)?.at.getTime() ?? 0;
   const unhealthy = observation.nodes
     .filter((node) => !isEtcdMemberHealthy(node, observation))
@@ -148,8 +150,8 @@ function decideSpaceRepair(observation: ControlPlaneObservation, history: Histor
   const alarm = history.findLast((record) => ["full", "still-full", "disarm", "freed"].includes(record.do));
   const wasFull = alarm?.do === "full" || alarm?.do === "still-full";
   if (hasAlarm !== wasFull) return { do: hasAlarm ? "full" : "freed", node: first };
-  // A lasting alarm is recorded again every 12 hours. Otherwise its record would drop out of the two days of history,
-  // and the alarm would look new.
+  // While etcd's NOSPACE alarm stays active, it is recorded in the healing journal again every 12 hours. Only
+  // yesterday's and today's records are read, so an older record would be missed, and the alarm would look new.
   if (wasFull && !isWithin(observation, alarm.at, DAY_MINUTES / 2)) return { do: "still-full", node: first };
 
   const getPercent = ({ etcd }: NodeObservation): number => (100 * Number(etcd?.dbSize)) / quota;

@@ -17,8 +17,9 @@ export interface HealingPause {
 }
 
 /**
- * Returns the active healing pause that ends last, or undefined if healing isn't paused. A short pause never ends a
- * longer one, but a pause of zero minutes ends all earlier pauses.
+ * Returns the active healing pause that ends last, or undefined if healing isn't paused. Adding a short pause doesn't
+ * shorten a longer pause that is still active. The exception is a pause of zero minutes, which cancels all earlier
+ * pauses.
  */
 export function findActivePause(history: readonly HealingRecord[], now: Date): HealingPause | undefined {
   const pauses = history.filter((record) => record.do === "pause");

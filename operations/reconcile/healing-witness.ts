@@ -21,8 +21,9 @@ const API_SERVER_LEASES_PATH =
   "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases?labelSelector=apiserver.kubernetes.io/identity%3Dkube-apiserver";
 const STALE_LEASE_SECONDS = 60;
 /**
- * The age below which another API server's Lease shows that Leases can still be renewed. It is shorter than
- * `STALE_LEASE_SECONDS`, so that no node counts as down when all Leases stop being renewed at about the same time.
+ * A node with a stale Lease counts as down only if some other API server has renewed its Lease within this many
+ * seconds, which shows that renewals still work. The time is shorter than `STALE_LEASE_SECONDS`, so that no node counts
+ * as down when all API servers stop renewing their Leases at about the same time.
  */
 const CURRENT_LEASE_SECONDS = 30;
 
@@ -60,8 +61,8 @@ export function determineNodeLiveness(
   const { members, nodes, now } = observation;
   if (node.instance?.isRunning !== true) return "down";
   if (members === undefined) return "unknown";
-  // A node that is missing from the member list, or is only a learner, counts as down, because the list comes from
-  // another etcd member.
+  // A node counts as down if etcd's member list lacks it, or shows it only as a learner. The list is reliable even if
+  // the Lambda function can't reach this node, because it was read from another etcd member.
   if (findEtcdMember(node, members)?.isLearner !== false) return "down";
   const hasRenewed = (candidate: NodeObservation, seconds: number): boolean => {
     const renewed = renewals.get(omitDomain(findEtcdMember(candidate, members)?.hostname));

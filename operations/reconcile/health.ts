@@ -45,8 +45,8 @@ export interface HealthCheckResult {
   readonly nodes?: NodeHealthSummary;
   readonly addOnOutages?: readonly string[];
   /**
-   * The value and description of each check. They also show the problems of a new cluster, for which some values in
-   * `metrics` are set to 0 so that no alarm fires.
+   * The measured value and the description of each check. Unlike `metrics`, the readings also show the problems of a
+   * newly created cluster. In `metrics`, some values of a new cluster are set to 0, so that no alarm fires.
    */
   readonly readings?: HealthMetricReadings;
   readonly metrics: Readonly<Partial<Record<HealthMetric, number>>>;

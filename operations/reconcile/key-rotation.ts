@@ -36,15 +36,20 @@ export interface KeyRotationReport {
   readonly stored: string;
   readonly nodes: NodesByKeys;
   /**
-   * The backup signers, one derived from each etcd encryption key. The signer of the key that encrypts comes first,
-   * then that of the other key in the rotation, and then those of former keys.
+   * The signers of backups. Each signer is derived from one etcd encryption key, and they are in the order of those
+   * keys:
+   *
+   * - the key that currently encrypts
+   * - the other key of the rotation
+   * - former keys
    */
   readonly signers: readonly string[];
   /** What the next stage of the rotation would break, each as a message that includes the fix. */
   readonly obstacles: readonly string[];
   /**
-   * The launch time of the newest control plane instance, in epoch milliseconds. `rotate` waits for a token's lifetime
-   * from this time, because until then an old API server may have signed service account tokens with the old key.
+   * The launch time of the newest control plane instance, in milliseconds since the epoch. Until this time, an old API
+   * server may have signed service account tokens with the old key. The `rotate` command therefore waits until the
+   * lifetime of a token has passed since this time.
    */
   readonly rolled: number;
 }

@@ -29,7 +29,8 @@ export interface NodeObservation {
   /** The Kubernetes version of the node's API server. It is present only if the API server is ready. */
   readonly apiRelease?: string;
   /**
-   * The node's control plane pods that aren't Ready, plus "Node" if its Node isn't. Only readiness.ts sets this field.
+   * The names of the node's control plane pods that aren't Ready. The list also contains the word "Node" if the node's
+   * Kubernetes Node object isn't Ready. Only readiness.ts sets this field.
    */
   readonly unready?: readonly string[];
   /** The status of the node's own etcd member, if the member is running and responds. */

@@ -44,8 +44,9 @@ interface Pod {
  */
 export async function observeControlPlaneReadiness(session: ClusterSession): Promise<ControlPlaneObservation> {
   const observation = await observeControlPlane(session);
-  // While the API servers run different minor versions, a pod only has to be started, not ready. A new scheduler may be
-  // connected to an older API server, and wait for APIs that only the rest of the rolling update brings.
+  // While the API servers run different minor versions of Kubernetes, a control plane pod only has to be started, not
+  // ready. An upgraded scheduler may be connected to an older API server that lacks APIs that the scheduler needs. The
+  // scheduler then can't become ready until the rolling update has upgraded the remaining nodes.
   const minors = new Set(
     observation.nodes.flatMap(({ apiRelease }) => (apiRelease === undefined ? [] : getMinorVersion(apiRelease))),
   );

@@ -60,9 +60,13 @@ export async function runRebuildStep(
 }
 
 /**
- * Selects the node in maintenance mode on which a rebuild starts etcd. After a stalled upgrade, etcd must start in the
- * oldest version, which all other nodes can join. Among the nodes with that version, the last one is selected, because
- * a rolling update begins with the first node, which may have a configuration that doesn't work.
+ * Selects the node in maintenance mode on which a rebuild starts etcd.
+ *
+ * After an unfinished upgrade, the nodes' machine configurations are for different Talos versions. A node with the
+ * oldest version is selected, because all other nodes can join an etcd of that version.
+ *
+ * Among those nodes, the last one in the plan is selected. A rolling update begins with the first node, so the first
+ * node may have received a new configuration that doesn't work.
  */
 export async function selectFirstEtcdMember(
   session: Pick<ClusterSession, "configuration">,

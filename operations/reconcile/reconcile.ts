@@ -104,8 +104,8 @@ async function runActions(
 }
 
 /**
- * Reconciles the bootstrap tokens and CSRs, and returns the problem if that fails. This runs as soon as an API server
- * is ready, because a restored backup brings its old bootstrap tokens back.
+ * Updates the bootstrap tokens and approves pending CSRs, and returns the error if that fails. This runs as soon as an
+ * API server is ready, because after a restore, Kubernetes has the backup's old bootstrap tokens again.
  */
 async function admitNodes(session: ClusterSession, { nodes }: ControlPlaneObservation): Promise<StepError | undefined> {
   const server = nodes.find(({ apiRelease }) => apiRelease !== undefined);

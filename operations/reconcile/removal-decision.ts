@@ -63,17 +63,18 @@ export function decideMemberRemoval(observation: ControlPlaneObservation, addres
   if (voters.length < members.length) return rejectRemoval("another etcd member does not vote", WAIT_ADVICE);
   if (isMembershipChanging(observation, members))
     return rejectRemoval("another node has yet to join etcd", WAIT_ADVICE);
-  // The number of voters is compared with the number of planned nodes, instead of their addresses, because a node that
-  // is moving to another address still votes at the old one.
+  // This check compares only how many voting members and planned nodes there are, and not their addresses. A node whose
+  // planned address has changed is still a voting member at its old address, and must not count as missing.
   if (voters.length < nodes.length) return rejectRemoval("another planned node is missing from etcd", WAIT_ADVICE);
   if (
     node?.apiRelease !== undefined &&
     nodes.every((candidate) => candidate === node || candidate.apiRelease === undefined)
   )
     return rejectRemoval("it has the only API server that is ready", WAIT_ADVICE);
-  // A node with a ready API server is not removed while another voter's API server isn't ready, because `up` may have
-  // wrongly taken this node for down after a single probe. A node that is moving to a new address doesn't count as
-  // another voter, because it has no member there yet.
+  // A node whose API server is ready is not removed while the API server of another voting member isn't ready. This
+  // protects against a mistake by `up`, which may have concluded from a single failed probe that this node is down. A
+  // node whose planned address has changed is ignored in this check, because it has no etcd member at its new address
+  // yet.
   const unready = nodes.find(({ target, apiRelease }) => others.includes(target.address) && apiRelease === undefined);
   if (node?.apiRelease !== undefined && unready !== undefined)
     return rejectRemoval(

@@ -53,7 +53,8 @@ export async function prepareInstanceDeletion(
   dependencies: ReconcileDependencies,
 ): Promise<void> {
   const instances = (await dependencies.cloud.instances()).filter((instance) => instance.identity === identity);
-  // The address comes from EC2, because the plan already has the new address of a node that moves to another zone.
+  // The node's address is taken from its EC2 instance instead of from the plan. If the node is moving to another zone,
+  // the plan already has the new address, while the instance that is to be deleted has the old one.
   for (const { id, address } of instances) {
     if (address === undefined)
       throw new StepError(

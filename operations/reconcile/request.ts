@@ -17,7 +17,7 @@ export type ReconcileLambdaRequest =
    * Pauses automatic healing, and then responds with the cluster's status. A pause of zero minutes ends every pause.
    */
   | { readonly request: "pause"; readonly minutes: number; readonly reason: string }
-  /** Runs one step of changing the only control plane node in place. */
+  /** Runs one step of reconfiguring the node of a single-node control plane without replacing its instance. */
   | { readonly request: "single-node"; readonly step: "inspect" | "backup" | "apply" }
   /** Runs the health check. If the schedule triggered the check, automatic healing runs afterwards. */
   | { readonly request: "health"; readonly isScheduled?: true }
@@ -29,8 +29,8 @@ export type ReconcileLambdaRequest =
   /** Reconciles after an event from EC2 or from a schedule. No caller reads the response. */
   | { readonly request: "event"; readonly instance?: string }
   /**
-   * Reports that the volume guard resource is created, updated or deleted (components/kubernetes/volume-guard.ts).
-   * `isLast` is true for the deletion.
+   * Reports that Pulumi is creating, updating or deleting the volume guard, a resource that stops `pulumi destroy`
+   * while PVCs still have EBS volumes (components/kubernetes/volume-guard.ts). `isLast` is true for the deletion.
    */
   | { readonly request: "volumes"; readonly isLast: boolean }
   /** Reports that a new worker is in its launch lifecycle hook, where Auto Scaling waits until the node is Ready. */

@@ -96,10 +96,12 @@ export class ClusterSession {
   }
 
   /**
-   * Throws a `StepError` if the Talos CA in `configuration` isn't trusted by the first control plane node's stored
-   * configuration. This catches a revoked CA that was stored again by an `up` that began before `revoke`. If the first
-   * node's own configuration has the revoked CA, this check passes, but the Lambda function then finds no cluster to
-   * join.
+   * Throws a `StepError` unless the Talos CA in `configuration` is one of the CAs in the stored machine configuration
+   * of the first control plane node.
+   *
+   * This detects a revoked CA that was written back to Secrets Manager by an `up` that began before the `revoke`
+   * command. If that `up` also overwrote the first node's configuration, this check passes. However, the Lambda
+   * function then uses the revoked CA itself, and so finds no cluster that the node could join.
    */
   async requireTrustedAuthority(configuration: string, node: DesiredControlPlaneNode): Promise<void> {
     const { publicKey } = new X509Certificate(parseClusterIdentity(configuration, this.target, node).talosCa.crt);

@@ -55,9 +55,10 @@ export async function runSoleControlPlaneUpdateStep(
     );
   }
   if (step === "apply" && !isCurrent) {
-    // The configuration is staged and the node rebooted, although Talos accepts most changes live, because etcd reads
-    // its arguments only when it starts and Talos has no call to restart it. The node is reported as outdated until the
-    // reboot, so an interrupted run resumes.
+    // Although Talos accepts most changes without a reboot, the configuration is staged and the node is rebooted. The
+    // reason is that etcd reads its arguments only when it starts, and Talos has no call to restart etcd. If this run
+    // is interrupted before the reboot, the node is still reported as outdated, so the next run applies the
+    // configuration again.
     session.log({ step: "configure", node: identity, what: STEP_BEGINS });
     await session
       .withTalos(address, (talos) => talos.stageConfiguration(stored))

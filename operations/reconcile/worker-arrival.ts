@@ -106,8 +106,10 @@ async function admitReadyWorkers(workers: readonly WorkerInstance[], session: Cl
 }
 
 /**
- * Returns whether a node must still wait for its EBS CSI plugin to register. Without this wait, a database pod that was
- * drained from an old node would be stuck on the new one. If no node of the cluster has the plugin, no node waits.
+ * Returns whether a new node's launch lifecycle hook must wait until the EBS CSI plugin has registered on the node.
+ * Without this wait, a database pod that was drained from an old node would be stuck on the new node, which can't mount
+ * the pod's volume yet. There is no wait if no node of the cluster has the plugin, and the wait ends after
+ * `VOLUME_PLUGIN_SECONDS`.
  */
 function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode[]): boolean {
   const hasPlugin = ({ metadata }: KubernetesNode): boolean =>
@@ -116,9 +118,12 @@ function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode
 }
 
 /**
- * Registers a new worker in its gateways' target groups, which Auto Scaling would do only after the lifecycle hook.
- * Returns what the worker still waits for, or undefined if there is nothing. Target groups without another healthy
- * target are skipped, because their gateway is new, lacks its certificate or is already down.
+ * Registers a new worker in its gateways' target groups, because Auto Scaling would register it only after the launch
+ * lifecycle hook has completed. Returns a description of what the worker still waits for, or undefined if it waits for
+ * nothing.
+ *
+ * A target group is skipped if none of its other targets is healthy. In that case its gateway is new, lacks its
+ * certificate or is already down, so the worker doesn't wait to become healthy there.
  */
 async function joinGateways(
   gateways: TargetGroupsClient,

@@ -58,8 +58,9 @@ export async function drainSpotInstance(
 }
 
 /**
- * Deregisters a Spot Instance from each gateway target group that has another healthy target. This isn't left to Auto
- * Scaling, which may still be waiting for the replacement when AWS reclaims the instance.
+ * Deregisters an interrupted Spot Instance from each gateway target group that has another healthy target. Auto Scaling
+ * would deregister the instance too, but possibly too late: it may still be waiting for a replacement instance when AWS
+ * reclaims this one.
  */
 async function leaveGateways({ gateways, list }: WorkerGroupsClient, { id, group }: WorkerInstance): Promise<void> {
   const workerGroup = (await list()).find(({ name }) => name === group);

@@ -206,7 +206,10 @@ export function hasNoSpaceAlarm(etcd: EtcdMemberStatus | undefined): boolean {
   return etcd?.errors.some((error) => error.includes("NOSPACE")) === true;
 }
 
-/** Returns whether an etcd member votes and knows a leader, which means that its data is the cluster's data. */
+/**
+ * Returns whether an etcd member is a voting member (not a learner) and knows the current leader. If so, the member
+ * takes part in a working etcd cluster, and its data can be taken as that cluster's data.
+ */
 export function isVoterWithLeader(etcd: EtcdMemberStatus | undefined): boolean {
   return etcd !== undefined && !etcd.isLearner && etcd.leader !== "0";
 }
@@ -228,10 +231,12 @@ export interface TalosServiceInfo {
 }
 
 /**
- * Returns whether the etcd service has stopped, and stays so until the next Bootstrap call or reboot. Its state is then
- * "Finished" (after a call that ended early) or "Failed" (after Talos gave up pulling its image). To rule out a node
- * that is shutting down, the `cri` service must still be running: a shutdown stops both services before it unmounts the
- * volumes.
+ * Returns whether the etcd service has stopped and will stay stopped until the next Bootstrap call or reboot. The
+ * service's state is then "Finished" (after a Talos call that ended early) or "Failed" (after Talos gave up pulling
+ * etcd's image).
+ *
+ * etcd also stops while a node shuts down, which must not count here. A shutdown stops both etcd and the `cri` service
+ * before it unmounts the volumes, so the result is true only if `cri` is still running.
  */
 export function isEtcdStopped(services: readonly TalosServiceInfo[]): boolean {
   const getState = (name: string): string => services.find(({ id }) => id === name)?.state ?? "";

@@ -52,8 +52,8 @@ interface ListedObject {
 }
 
 /**
- * Checks that the Kubernetes API rejects anonymous requests. It also tries `/readyz`, which Talos' default
- * configuration would answer.
+ * Checks that the Kubernetes API rejects anonymous requests. Besides `/api`, it tries `/readyz`, because with Talos'
+ * default configuration the API server would answer anonymous requests for that path.
  */
 export async function verifyAnonymousRequestsRejected({ api }: VerifyContext): Promise<VerifyCheckOutcome> {
   const answers = await Promise.all(

@@ -55,9 +55,13 @@ export async function createPvcFromSource(
 }
 
 /**
- * Returns the PVC with a storage request that its source can satisfy. The request is kept if, rounded up to whole GiB
- * as EBS does, it equals the source's size, or if it is larger and the volume is created from a snapshot. Otherwise it
- * is set to the source's size. Keeping it matters, because Helm and Pulumi could not apply their manifest to a PVC with
+ * Returns the PVC's manifest with a storage request that the source (the EBS volume or snapshot to restore from) can
+ * satisfy. The request is changed to the source's size, except in two cases:
+ *
+ * - The request, rounded up to whole GiB as EBS does, already equals the source's size.
+ * - The request is larger than the source, and a new volume is created from a snapshot.
+ *
+ * The original request is kept where possible, because Helm and Pulumi could not apply their own manifest to a PVC with
  * a different request.
  */
 export function fitPvcSizeToSource(
@@ -148,8 +152,9 @@ async function createVolumeSnapshot(
   const snapshots = `/apis/${apiVersion}/namespaces/${namespace}/volumesnapshots`;
   const contents = `/apis/${apiVersion}/volumesnapshotcontents`;
   type VolumeSnapshotObject = { readonly spec: { readonly source: { readonly volumeSnapshotContentName: string } } };
-  // Each new VolumeSnapshot gets a VolumeSnapshotContent with a random name, because a VolumeSnapshotContent outlives
-  // its VolumeSnapshot and never binds to another one.
+  // A new VolumeSnapshot names its VolumeSnapshotContent with a random UUID, so that it never refers to one from an
+  // earlier restore. A VolumeSnapshotContent still exists after its VolumeSnapshot is deleted, and can't be bound to
+  // another VolumeSnapshot.
   const { spec } =
     (await cluster.find<VolumeSnapshotObject>(`${snapshots}/${name}`)) ??
     (await cluster.send<VolumeSnapshotObject>("POST", snapshots, {

@@ -27,9 +27,14 @@ export class VolumeStillAttachedError extends ExpectedError {}
 export const RESTORED_VOLUME_NAME_PREFIX = "restored-";
 
 /**
- * Chooses the source of a PVC: the one whose ID is `wanted`, or else the PVC's volume, or else its newest snapshot. If
- * the PVC's volume is known, only that volume's data is considered, and not the data of an earlier or later PVC with
- * the same name.
+ * Chooses the EBS volume or snapshot from which a PVC is restored, in this order:
+ *
+ * - the source whose ID is `wanted`, if that is given
+ * - the PVC's existing EBS volume
+ * - the PVC's newest snapshot
+ *
+ * Several PVCs may have had the same name over time. So if it is known which volume this PVC had, the last two choices
+ * consider only that volume and its snapshots.
  */
 export function choosePvcSource(
   sources: readonly VolumeSource[],
@@ -110,8 +115,9 @@ function selectSourcesOfPvc(
   { title, persistentVolume, volumeId }: Parameters<typeof choosePvcSource>[1],
 ): readonly VolumeSource[] {
   const volume = sources.find(({ id }) => id === volumeId);
-  // The PersistentVolume's name is taken from the EBS volume's tags if possible. The tags keep the name that the EBS
-  // driver gave it, even if a restore has since bound the volume to another PersistentVolume.
+  // Snapshots are matched by the PersistentVolume name in their tags. That name is read from the EBS volume's tags if
+  // possible, instead of from the PVC. The reason is that an earlier restore may have bound the EBS volume to a new
+  // PersistentVolume, while the tags still name the PersistentVolume for which the EBS driver created the volume.
   const tagged =
     volume?.persistentVolume ??
     (persistentVolume?.startsWith(RESTORED_VOLUME_NAME_PREFIX) ? undefined : persistentVolume);

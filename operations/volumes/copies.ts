@@ -81,7 +81,9 @@ export async function copyVolumeSources(
  * without the permission ebs:ListChangedBlocks. That is harmless, because the volume is then only copied again.
  */
 function haveSameBlocks(ebs: EBS, FirstSnapshotId: string, SecondSnapshotId: string): Promise<boolean> {
-  // 100 is the smallest `MaxResults` that EBS accepts. The client continues past empty pages.
+  // One changed block is enough to show a difference, so the smallest `MaxResults` that EBS accepts is used, which is
+  // 100. An empty result means that no block differs, because the client itself requests the next page after an empty
+  // one.
   return ebs.listChangedBlocks({ FirstSnapshotId, SecondSnapshotId, MaxResults: 100 }).then(
     ({ ChangedBlocks }) => ChangedBlocks?.length === 0,
     () => false,
@@ -109,9 +111,14 @@ async function findVolumeKeyId(config: StackConfig, profile: string | undefined)
 }
 
 /**
- * Returns the job that copies snapshots into the environment's region, encrypted with its KMS key. A copy's tags name
- * no PVC, because its old data would otherwise look like the PVC's newest snapshot. They do name the key's ID, because
- * a copy can outlive a destroyed environment, and a recreated environment has a new key under the same alias.
+ * Returns the job that copies snapshots into the environment's region, and encrypts the copies with the environment's
+ * KMS key.
+ *
+ * A copy isn't tagged with a PVC's name. It has a recent creation time but old data, so it would be mistaken for that
+ * PVC's newest snapshot.
+ *
+ * A copy is tagged with the KMS key's ID, so that only copies under the current key are reused. A copy can outlive a
+ * destroyed environment, and a recreated environment has a new key under the same alias.
  */
 function createCopyJob(
   config: StackConfig,

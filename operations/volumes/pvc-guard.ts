@@ -59,7 +59,8 @@ export async function createEmptyPvcDenyPolicy(
   };
   const binding = { metadata: { name }, spec: { policyName: name, validationActions: ["Deny"] } };
   const created = await cluster.send("POST", ADMISSION_POLICIES_PATH, policy).catch(ignoreApiErrorWithStatusCode(409));
-  // An existing admission policy is updated, because this run may have other options than the run that created it.
+  // If the admission policy already exists, it is updated, because the interrupted restore that created it may have
+  // been started with different options.
   if (created === undefined) await cluster.send("PATCH", `${ADMISSION_POLICIES_PATH}/${name}`, policy);
   await cluster.send("POST", POLICY_BINDINGS_PATH, binding).catch(ignoreApiErrorWithStatusCode(409));
 

@@ -76,8 +76,9 @@ export function getPvcsApiPath(namespace: string): string {
 }
 
 /**
- * Converts a PVC and its PersistentVolume to a `SavedPvc`. It keeps the labels, annotations and owners by which Helm,
- * Pulumi and operators recognize their PVC.
+ * Converts a PVC and its PersistentVolume to a `SavedPvc`, from which the PVC can be created again. The PVC's labels,
+ * annotations and owner references are kept, because Helm, Pulumi and operators use them to recognize a PVC as theirs.
+ * The annotations about its old binding are removed.
  */
 export function toSavedPvc(pvc: PvcManifest, volume: PersistentVolume | undefined): SavedPvc {
   const { name, namespace, labels, annotations = {}, ownerReferences } = pvc.metadata;

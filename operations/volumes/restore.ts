@@ -156,15 +156,18 @@ export function createVolumeReuseCheck(
     if (volume.pvc !== title) return `can only be restored as ${volume.pvc}`;
     const { metadata, spec, status } =
       volumes.find((candidate) => candidate.spec.csi?.volumeHandle === volume.id) ?? {};
-    // A volume that is still bound to the deleted PVC of this name is usable, because Kubernetes releases it a moment
-    // after the deletion.
+    // If the PVC named `title` has been deleted, its PersistentVolume may still have the phase Bound. The volume counts
+    // as usable anyway, because Kubernetes releases it a moment after the PVC's deletion.
     const hasPvc = claimExists || `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}` !== title;
     if (status?.phase === "Bound" && hasPvc) return "is bound to a PVC";
     return metadata?.deletionTimestamp && "has a PersistentVolume that is being deleted";
   };
 }
 
-/** Returns a procedure without steps if an earlier run has restored the existing PVC, and throws otherwise. */
+/**
+ * Handles a PVC that already exists in the cluster. If an earlier run of the command has restored it as requested,
+ * nothing is left to do, and a procedure without steps is returned. Otherwise an `ExpectedError` is thrown.
+ */
 function acceptRestored(
   environment: string,
   title: string,
@@ -183,8 +186,9 @@ function acceptRestored(
 }
 
 /**
- * Returns the PVC to create. Its settings come from the options, the original PVC, or the PersistentVolume that it
- * reuses. A PVC with another name gets none of the original's labels, because they would cause an operator to adopt it.
+ * Returns the PVC that the restore creates. Its settings come from the command's options, from the original PVC, or
+ * from the PersistentVolume that is reused. If the PVC is restored under a new name, it gets none of the original's
+ * labels, because an operator would otherwise take the new PVC for one of its own.
  */
 function buildPvcToCreate(
   name: PvcManifest["metadata"],
@@ -205,8 +209,9 @@ function buildPvcToCreate(
 }
 
 /**
- * Looks up a requested volume or snapshot that lacks the environment's tags. Returns undefined without `--profile`,
- * because the deploy role could not copy an untagged source anyway.
+ * Looks up the volume or snapshot whose ID is `wanted`, if it isn't among the `listed` ones, which have the
+ * environment's tags. The lookup is skipped unless the user passed `--profile`, because the command then uses the
+ * deploy role, which could not copy a source without those tags anyway.
  */
 async function findUntaggedSource(
   config: StackConfig,

@@ -44,8 +44,8 @@ export class AdmissionContext {
   private readonly namespaces: ReadonlyMap<unknown, KubernetesObject>;
   private readonly inNamespace: ReturnType<typeof indexByNamespace>;
   /**
-   * The namespaces and kinds that the stack patches, as "<kind> <namespace>". Results that depend on a patched
-   * Namespace, LimitRange or ResourceQuota are undecided.
+   * The kinds of objects that the stack patches in each namespace, as "<kind> <namespace>", such as "LimitRange shop".
+   * An admission result that depends on a patched Namespace, LimitRange or ResourceQuota is reported as undecided.
    */
   private readonly patched: ReadonlySet<string>;
   /**
@@ -86,8 +86,11 @@ export class AdmissionContext {
   }
 
   /**
-   * Returns the reason why the cluster may validate an object differently than it is declared, if there is one: its
-   * provider chooses the namespace, or a mutation may change it first.
+   * Returns a reason why the object that the real cluster validates may differ from the object that the stack declares,
+   * or undefined if there is none. The possible reasons are:
+   *
+   * - The object names no namespace, so its Kubernetes provider chooses one.
+   * - A mutating webhook or mutating admission policy may change the object first.
    */
   doubtObject(object: KubernetesObject, origin: KubernetesObject): string | undefined {
     if (origin.namespace === "default" && getAtPath(origin.body, "metadata", "namespace") === undefined)
@@ -98,8 +101,9 @@ export class AdmissionContext {
   }
 
   /**
-   * Returns the reason why the object's LimitRanges, ResourceQuotas or Namespace may act differently in the cluster
-   * than the stack shows, if there is one.
+   * Returns a reason why the offline result for the LimitRanges, the ResourceQuotas or the Namespace (selected by
+   * `kind`) of an object may differ from the real cluster's result. For example, the stack may patch the LimitRange, or
+   * its `spec` may not be known. Returns undefined if there is no such reason.
    */
   doubtSettings(kind: "LimitRange" | "ResourceQuota" | "Namespace", object: KubernetesObject): string | undefined {
     if (this.patched.has(`${kind} ${String(object.namespace)}`)) return `a patch changes the ${kind}`;

@@ -39,7 +39,8 @@ export function evaluateAdmission(
   const context = new AdmissionContext(cluster);
   const objectionsByObject = new Map(newObjects.map((one): [KubernetesObject, AdmissionObjection[]] => [one, []]));
   const addObjection = (origin: KubernetesObject, objection: AdmissionObjection): void => {
-    // A workload and its pod often get the same objection.
+    // An objection that is already recorded isn't added again, because a workload and the pod created from its template
+    // often get the same objection.
     const isRepeated = (earlier: AdmissionObjection): boolean => repeatsObjection(objection, earlier);
     const recorded = objectionsByObject.get(origin);
     if (recorded !== undefined && !recorded.some(isRepeated)) recorded.push(objection);
@@ -48,8 +49,8 @@ export function evaluateAdmission(
   const consumers = new Map<KubernetesObject["namespace"], QuotaConsumer[]>();
   for (const origin of cluster) {
     if (origin.partial) {
-      // Admission policies evaluate an object after the patch is applied, and most of that object is known only to the
-      // cluster. So an objection to a patch is reported as undecided.
+      // In the cluster, admission policies see the whole object with the patch applied. Here only the patch is known,
+      // and not the rest of the object. So an objection to a patch is reported as undecided.
       const objections = objectionsByObject.has(origin)
         ? context.policies.evaluate({ object: origin, origin, user })
         : [];
@@ -113,8 +114,13 @@ function checkPodSecurity(
 }
 
 /**
- * Returns an undecided objection if the namespace has a ResourceQuota, and a Service's type or a workload's number of
- * replicas is not known. Unknown amounts of CPU, memory and storage are not reported here.
+ * Returns an undecided objection if the object's namespace has a ResourceQuota, and the object's usage can't be counted
+ * because one of these fields is not known:
+ *
+ * - `spec.type` of a Service
+ * - `spec.replicas` of a workload
+ *
+ * Unknown amounts of CPU, memory and storage are not reported here.
  */
 function findUnknownUsage(context: AdmissionContext, object: KubernetesObject): readonly AdmissionObjection[] {
   const { field, value } = getObjectField(object, "spec", isKind(object, "/Service") ? "type" : "replicas");

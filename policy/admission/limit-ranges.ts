@@ -76,7 +76,8 @@ export function applyLimitRangeDefaults(pod: KubernetesObject, ranges: readonly 
     const declared = getAtPath(container, "resources");
     if (!isObjectValue(container) || containsUnknownOrSecret(declared, 1)) return container;
     const limits = asMap(getAtPath(declared, "limits"));
-    // A container's own limit becomes its missing request before the defaults of a LimitRange apply.
+    // If a container sets a limit but no request for a resource, Kubernetes sets the request to that limit. This takes
+    // precedence over a LimitRange's default request.
     const own = { limits, requests: { ...limits, ...asMap(getAtPath(declared, "requests")) } };
     const merge = (kind: keyof RequestsAndLimits): ResourceProperties =>
       Object.assign({}, ...defaults.toReversed().map((entry) => entry[kind]), own[kind]);

@@ -32,9 +32,12 @@ export function markObjectionUndecided(objection: AdmissionObjection, reason: st
 }
 
 /**
- * Returns whether an objection repeats an earlier one, possibly with the reason that `markObjectionUndecided` appends. Only the
- * start of the message is compared, and not its wording. The reason has no field of its own, because objections are
- * printed as JSON.
+ * Returns whether an objection is a duplicate of an earlier one: it has the same source, and its message starts with
+ * the earlier message.
+ *
+ * A prefix is compared, because `markObjectionUndecided` may have appended a reason to the message. That reason is part
+ * of the message instead of a separate field, because objections are printed as JSON, where a new field would change
+ * the output.
  */
 export function repeatsObjection(objection: AdmissionObjection, earlier: AdmissionObjection): boolean {
   return objection.source === earlier.source && objection.message.startsWith(earlier.message);

@@ -93,8 +93,9 @@ function checkHardLimit(consumers: readonly MeasuredConsumer[], name: string, ha
 }
 
 /**
- * Removes the amount that objects need from a message about an exceeded quota, as the function above writes it. The
- * gate has to parse the message, because a baseline of a released version stores the amount nowhere else.
+ * Removes the needed amount from a message about an exceeded quota. For example, "needs 3Gi of requests.memory, above
+ * the quota" loses "3Gi". The `gate` command has to parse the message for this, because baseline files that released
+ * versions of Palisade wrote have the amount only in the message.
  */
 export function removeNeededQuotaAmount(message: string): string {
   return message.replace(/(?<= needs? )[\d.]+\w*(?= of \S+, above the quota)/, "");

@@ -23,7 +23,8 @@ import {
 } from "../stack/value";
 
 /**
- * A pod or a PVC that a controller creates for an owner. The object's `field` is the path of its template in the owner.
+ * A pod or a PVC that a controller creates from a template in another object, such as a Deployment's pod.
+ * `object.field` is the path of the template in that other object.
  */
 export interface ControllerCreatedPodOrPvc {
   readonly object: KubernetesObject;
@@ -56,8 +57,9 @@ export function listControllerCreatedPodsAndPvcs(
   if (pod === undefined || owner.partial || isKind(owner, "/PodTemplate")) return [];
   const replicas = isKind(owner, ...REPLICATED_KINDS) ? countReplicas(owner, autoscalers) : 1;
   if (replicas === 0 || getAtPath(owner.body, "spec", "suspend") === true) return [];
-  // The replicas of a deployed workload don't count for quotas. An autoscaler or a user may have changed their number
-  // since, and that must not fail an update.
+  // The pods and PVCs of a workload that is already deployed aren't counted against quotas. An autoscaler or a user may
+  // have changed the number of replicas since the deployment, and such a change must not make a later Pulumi update
+  // fail.
   const isDeployed = typeof getAtPath(owner.body, "status", "observedGeneration") === "number";
   const isCounted = isKind(owner, "/Pod", ...REPLICATED_KINDS) && isLongLivedKubernetesObject(owner) && !isDeployed;
   const create = (kind: string, field: string, template: ResourceValue | undefined): ControllerCreatedPodOrPvc => ({
@@ -145,7 +147,8 @@ export function buildCreateRequestBody(object: KubernetesObject): ResourceProper
     : (metadata ?? {});
   const created: ResourceProperties = { ...rest, apiVersion, kind, metadata: named };
   if (!isObjectValue(spec)) return spec === undefined ? created : { ...created, spec };
-  // The outputs of a deployed Pod have the `nodeName` that the scheduler chose, which was not in the request.
+  // `nodeName` is cleared for a Pod that is already deployed. Its Pulumi outputs contain the node that the scheduler
+  // chose, which was not part of the request that created the Pod.
   if (isKind(object, "/Pod") && toArrayOrEmpty(getAtPath(status, "conditions")).length > 0)
     return { ...created, spec: { ...spec, nodeName: null } };
   return { ...created, spec: getApiGroup(object) === "gateway.networking.k8s.io" ? addWeights(spec) : spec };
@@ -167,8 +170,9 @@ function addWeights(spec: ResourceProperties): ResourceProperties {
 }
 
 /**
- * Returns the name that an object would have in the cluster. Until Pulumi has auto-named an object, `name` is its URN.
- * The result is then the Pulumi resource's name, with zeros in place of the random suffix.
+ * Returns the name that an object would have in the cluster. If Pulumi will auto-name the object but hasn't done so
+ * yet, `name` is the resource's URN. The result is then the Pulumi resource's name with zeros in place of the random
+ * suffix, such as "web-00000000".
  */
 export function predictObjectNameInCluster(name: KubernetesObject["name"]): KubernetesObject["name"] {
   return typeof name === "string" && name.startsWith("urn:") ? `${name.split("::").at(-1)}-00000000` : name;

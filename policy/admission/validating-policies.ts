@@ -130,9 +130,9 @@ export class ValidatingPolicyEvaluator {
       resource: { group, version, resource: toPluralResourceName(object) },
       name: predictObjectNameInCluster(object.name),
       namespace: name,
-      // A team's admission policy sees an unknown user name for a pod or PVC that is created from a template, because
-      // each kind of workload has its own controller. Palisade's policies get a fixed controller's name, because they
-      // treat all controllers alike.
+      // A pod or PVC that is created from a template is requested by a controller, whose user name depends on the kind
+      // of workload. So for a team's own admission policy, the user name is set to unknown. Palisade's admission
+      // policies treat all controllers alike, so they are evaluated with the name of one fixed controller.
       userInfo: { ...user, ...(!isPalisadesPolicy && object.name === UNKNOWN && { username: UNKNOWN }) },
     };
     const namespace = this.namespaces.get(object.namespace);
@@ -234,11 +234,12 @@ const MIN_REDACTED_LENGTH = 4;
  * values that also appear in the text `known`, are left as they are.
  */
 function redactValues(message: string, { body }: KubernetesObject, known: string): string {
-  // A string is split at its first dot and both parts are looked up, because a namespace's default host name is the
-  // namespace's name, a dot and the domain.
+  // A string also counts as known if its parts before and after the first dot both appear in `known`. This keeps a
+  // namespace's default host name, "<namespace>.<domain>", from being redacted.
   const isKnown = (text: string): boolean => text.split(/\.(.*)/s, 2).every((part) => known.includes(part));
-  // The metadata is searched last, because the Kubernetes provider copies the inputs into an annotation, and adds the
-  // object's name to it.
+  // The metadata is searched last, so that a value is replaced by the path of the field in which the user wrote it. The
+  // same value can also appear in the metadata, because the Kubernetes provider copies the inputs into an annotation,
+  // and adds the object's name there.
   const { metadata = null, ...rest } = body;
   const texts = listStringsWithPaths({ ...rest, metadata }, "")
     .filter(([text]) => text.length >= MIN_REDACTED_LENGTH && message.includes(text) && !isKnown(text))

@@ -62,7 +62,8 @@ export const backupsLockedAndRetainedPolicy = defineStackPolicy({
       ]),
       ...home.flatMap((bucket) => {
         const days = getObjectLockRetentionDays(stack, bucket);
-        // A missing default retention is reported on the cluster, and one that is too short on the bucket.
+        // If the bucket has no default Object Lock retention, the finding is attached to the cluster's resource. If it
+        // has one that is too short, the finding is attached to the bucket.
         return days === undefined
           ? toPolicyResults((findClusterResource(stack) ?? bucket).urn, [
               fail("has backups that are not locked by default"),
@@ -130,7 +131,8 @@ export const backupsReplicatedPolicy = defineStackPolicy({
       if (copies === undefined)
         return toPolicyResults(bucket.urn, [undecided("it is not known whether it is replicated")]);
       if (copies.length === 0) {
-        // Only production needs a copy, because other environments are rebuilt if their region is lost.
+        // Backups without a copy in another region are a finding only in production, because other environments are
+        // rebuilt if their region is lost.
         const { urn } = findClusterResource(stack) ?? bucket;
         return isInProductionStack(bucket.urn)
           ? toPolicyResults(urn, [fail("has no copy of its backups in another region")])
@@ -189,8 +191,9 @@ export const secretsBundleReplicatedPolicy = defineStackPolicy({
     listSecretsBundleSecrets(stack).flatMap((secret) => {
       const replicas = toListUnlessUnknownOrSecret(getAtPath(secret.props, "replicas"));
       if (isUnknownOrSecret(replicas)) return toPolicyResults(secret.urn, [undecided("replicas is not known")]);
-      // A secrets bundle that the backup job saves with the backups needs no Secrets Manager replica, because it is
-      // copied to another region with them. `backupsReplicatedPolicy` checks that copy.
+      // The secrets bundle needs no Secrets Manager replica if the backup job saves it in the backup bucket, because it
+      // then reaches another region together with the backups. `backupsReplicatedPolicy` checks that the bucket is
+      // replicated.
       const isSaved = listJobsWithPurpose(stack, "etcd-backup").some(({ targets }) =>
         targets.some(({ variables }) => variables["SECRETS_RECIPIENTS"]),
       );

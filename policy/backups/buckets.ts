@@ -44,9 +44,11 @@ const BUCKET_CONFIGURATION_TYPES = {
 const SETTING_TYPES = Object.values(BUCKET_CONFIGURATION_TYPES);
 
 /**
- * Returns the buckets that a value refers to. The value may be a name or an ARN, also with an object path. It may also
- * be an output of a resource that configures the bucket, such as BucketVersioning, which programs pass on so that the
- * configuration is created first.
+ * Returns the S3 buckets that a property refers to. The property's value may be:
+ *
+ * - a bucket's name or ARN, with or without an object path
+ * - an output of a resource that configures the bucket, such as BucketVersioning. Programs use such an output instead
+ *   of the bucket's own, so that Pulumi creates the configuration first.
  */
 export function resolveBucketReference(stack: StackView, { on, path }: PropertyLocation): ResolvedReference {
   const value = getAtPath(on.props, ...path);
@@ -173,7 +175,10 @@ export function locateBucketEncryptionKey(
   return String(algorithm).startsWith("aws:kms") ? { on: setting, path: [...path, "kmsMasterKeyId"] } : undefined;
 }
 
-/** Checks that a bucket is encrypted with a customer-managed key. `label` is the beginning of the message. */
+/**
+ * Checks that a bucket is encrypted with a customer-managed KMS key. `label` names the key at the start of a finding's
+ * message, such as "the key of bucket backups".
+ */
 export function checkBucketUsesCustomerKey(stack: StackView, bucket: ResourceView, label: string): CheckResult {
   const keyLocation = locateBucketEncryptionKey(stack, bucket);
   if (keyLocation === UNKNOWN) return undecided(`${label} is not known`);

@@ -52,8 +52,8 @@ export const restoreTestScheduledPolicy = defineStackPolicy({
 });
 
 /**
- * Checks the targets of every etcd backup job, so that each faulty job is a finding. A missing job is reported by
- * `etcdBackupScheduledPolicy` instead.
+ * Runs `check` on the targets of every etcd backup job, so that each job that fails it gets a finding. A stack without
+ * such a job gets no result here, because `etcdBackupScheduledPolicy` reports the missing job.
  */
 function evaluateBackupJobs(
   stack: StackView,
@@ -87,8 +87,8 @@ export const etcdSnapshotsEncryptedPolicy = defineStackPolicy({
     const others = findBackupBuckets(stack).home.flatMap((bucket) =>
       toPolicyResults(bucket.urn, [checkBucketUsesCustomerKey(stack, bucket, `the key of bucket ${bucket.name}`)]),
     );
-    // Without a backup job, only the buckets' failed and undecided results are reported, because an encrypted bucket
-    // proves nothing while there are no snapshots.
+    // If the stack has no backup job, the buckets' passing results are dropped, and only their failed and undecided
+    // results are kept. An encrypted bucket doesn't show that backups are encrypted when no job writes any.
     return backups.length > 0 ? [...backups, ...others] : others.filter(({ outcome }) => outcome !== "pass");
   },
 });
@@ -224,15 +224,17 @@ export const caFingerprintPinnedPolicy = defineStackPolicy({
     const areFingerprints = (text: string) => text.split(",").every((part) => SHA_256.test(part.trim()));
     const outputCheck = checkFingerprintOutput(stack);
     const monitors = checkBestJob(stack, "certificate-monitor", ({ targets }) => [
-      // While the monitor's fingerprint is unknown or a hidden secret, no stack output for it is required, because the
-      // Pulumi engine leaves out an output that isn't known yet.
+      // The stack must normally have an output with the CA fingerprints. That check is skipped while the certificate
+      // monitor's own fingerprint variable is unknown or a hidden secret, because the Pulumi engine leaves out a stack
+      // output whose value isn't known yet.
       targets.some((target) => isUnknownOrSecret(findJobEnvVar(target, /FINGERPRINT/i)?.[1])) ? PASS : outputCheck,
       ...targets.map((target) =>
         checkMonitorVariable(target, /FINGERPRINT/i, "CA_FINGERPRINTS", areFingerprints, "list SHA-256 fingerprints"),
       ),
     ]);
-    // A missing stack output is reported on the environment's component, because suppressions that were written for
-    // Palisade 0.1.0 (commit 27aa7bf) name that URN.
+    // A finding about the missing stack output is attached to the environment's component resource, instead of to the
+    // monitor. Suppressions that were written for Palisade 0.1.0 (commit 27aa7bf) name that component's URN, and would
+    // otherwise stop matching.
     const environment = findEnvironmentComponent(stack);
     return monitors.flatMap(({ urn, checks }) => {
       const lacksOutput = outputCheck.outcome !== "pass" && checks.includes(outputCheck);

@@ -107,8 +107,8 @@ export function parseScheduleIntervalHours(expression: string): number | undefin
   if (weekday === undefined || !/^[\d*,/-]+$/.test(`${minute}${hour}`)) return undefined;
   if (month !== "*" || year !== "*") return Number.POSITIVE_INFINITY;
   if (!/^[*?]$/.test(date ?? "")) return 31 * 24;
-  // The weekdays "3#1" (the month's first Tuesday) and "6L" (its last Friday) count as monthly. A fifth weekday such as
-  // "3#5" doesn't, because most months have none.
+  // A day-of-week field such as "3#1" (the month's first Tuesday) or "6L" (its last Friday) means one run a month. One
+  // such as "3#5" (the fifth Tuesday) counts as skipping months, because most months have no fifth Tuesday.
   if (weekday.endsWith("#5")) return Number.POSITIVE_INFINITY;
   if (/#|.L$/.test(weekday)) return 31 * 24;
   return /^[*?]$/.test(weekday) ? 24 : 7 * 24;
@@ -141,8 +141,9 @@ export function listJobsWithPurpose(stack: StackView, purpose: ScheduledJobPurpo
 }
 
 /**
- * Returns the resources of a type that a job target's environment variables refer to. Resources that don't exist yet
- * are found through the engine's dependencies.
+ * Returns the resources of a type that a job target's environment variables refer to. If a variable's value isn't known
+ * yet, because the resource hasn't been created, the resource is found through the property dependencies that the
+ * Pulumi engine reports.
  */
 export function listResourcesNamedInJobEnvVars(
   stack: StackView,
@@ -207,7 +208,11 @@ export function requireOnePassingScheduledJob(
   return checkBestJob(stack, purpose, check).flatMap(({ urn, checks }) => toPolicyResults(urn, checks));
 }
 
-/** Checks each job with a purpose, and returns the URN and checks of the best job. The list is empty without a job. */
+/**
+ * Runs `check` on each scheduled job with the given purpose, and returns a list with the URN and check results of the
+ * job that did best. A job that passes is better than an undecided one, which is better than one that fails. The list
+ * is empty if there is no such job.
+ */
 export function checkBestJob(
   stack: StackView,
   purpose: ScheduledJobPurpose,

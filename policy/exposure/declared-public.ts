@@ -1,7 +1,8 @@
 /**
- * Decides for which resources a suppression may say `public: true`, which needs no expiry date. Only entry points
- * qualify, such as load balancers and CDNs, whose purpose is to serve the internet. A database, bucket, snapshot or
- * instance never qualifies, because it stores data itself.
+ * Decides which resources a suppression may declare as intentionally public with `public: true`. Unlike other
+ * suppressions, such a suppression needs no expiry date. Only entry points qualify, such as load balancers and CDNs,
+ * whose purpose is to serve the internet. A database, bucket, snapshot or instance never qualifies, because it stores
+ * data itself.
  */
 import { listSecurityGroupRules, STANDALONE_RULE_TYPES } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES } from "../stack/aws-types";
@@ -63,8 +64,9 @@ export function validatePublicAccessSuppression(policy: string | undefined, urn:
 /** Returns the reason why a resource of this stack cannot be declared public, or undefined if it can. */
 export function explainWhyCannotBeDeclaredPublic(stack: StackView, policy: string, urn: string): string | undefined {
   const resource = stack.resources.find((candidate) => candidate.urn === urn);
-  // The resource's real URN is validated too, because a "*" for the project in a suppression's URN also matches "::",
-  // and so can match a different resource than the one it seems to name.
+  // The suppression's URN pattern has been validated before, but the URN of the resource that it matched is validated
+  // here too. A "*" in place of the project can also match across the separator "::", so the pattern can match a
+  // different resource than the one it seems to name.
   if (resource === undefined || validatePublicAccessSuppression(policy, urn).length > 0)
     return "it is another resource";
   if (SECURITY_GROUP_PARTS.includes(resource.type))
@@ -89,9 +91,10 @@ function isUsedOnlyByLoadBalancers(stack: StackView, part: ResourceView): boolea
 const CONTROL_PLANE_PARTS = /\$palisade:aws:(?:ApiLoadBalancer|ControlPlane)\$/;
 
 /**
- * Returns a team's resource that could route from the given entry point to the control plane: one of the same AWS
- * service that refers to the control plane or its load balancer. Other resources are searched because CloudFront, API
- * Gateway and Global Accelerator name their private targets in a separate resource.
+ * Returns one of the team's own resources that could forward traffic from the given public entry point to the control
+ * plane. Such a resource belongs to the same AWS service as the entry point, and refers to the control plane or its
+ * load balancer. Checking the entry point alone isn't enough, because CloudFront, API Gateway and Global Accelerator
+ * name their private targets in a separate resource.
  */
 function findLinkToControlPlane(stack: StackView, { type }: ResourceView): ResourceView | undefined {
   const service = type.slice(0, type.indexOf("/") + 1);

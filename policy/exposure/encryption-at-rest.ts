@@ -65,7 +65,8 @@ const NEEDS_NO_SETTING: Readonly<Record<string, (props: ResourceProperties) => b
   // DynamoDB always encrypts. Its setting only chooses between a KMS key and AWS's own key.
   "dynamodb/table": () => true,
   "elasticache/replicationGroup": (props) => props["engine"] === "valkey" && !("atRestEncryptionEnabled" in props),
-  // With a Kinesis source, that source stores the records, and Firehose rejects the encryption setting.
+  // A Firehose stream that reads from a Kinesis data stream needs no encryption setting, because the Kinesis stream
+  // stores the records. Firehose even rejects the setting in that case.
   "kinesis/firehoseDeliveryStream": (props) => getAtPath(props, "kinesisSourceConfiguration") !== undefined,
   // S3 has encrypted every new object since January 2023.
   "s3/bucket": () => true,

@@ -50,8 +50,9 @@ function checkResource(
 ): readonly CheckResult[] {
   if (kind === "s3/bucketPublicAccessBlock") return [checkBucketBlock(stack, resource)];
   if (kind === "s3/accountPublicAccessBlock") {
-    // If any bucket has a public policy, only the account's two settings that block public ACLs are required. The two
-    // that block public policies would also hide the public documents of the cluster's OIDC issuer.
+    // If any bucket has a public bucket policy, only two of the account's four Block Public Access settings are
+    // required: those that block public ACLs. The other two block public bucket policies, so they would also block the
+    // documents of the cluster's OIDC issuer, which must be public.
     const hasPublicBucket = stack.ofType(S3_BUCKET).some((bucket) => hasPublicPolicy(stack, bucket));
     return [checkBlocksAreOn(resource, hasPublicBucket ? ACL_BLOCKS : S3_BLOCKS)];
   }
@@ -72,8 +73,11 @@ function checkBucketBlock(stack: StackView, block: ResourceView): CheckResult {
 }
 
 /**
- * Returns whether another policy covers a bucket's public access. Checklist items MON-03 and BCK-05 require the block
- * on audit and backup buckets, and other policies evaluate a bucket that is already public.
+ * Returns whether a bucket is skipped here, because another policy already checks its public access. That is so in two
+ * cases:
+ *
+ * - It is an audit or backup bucket, for which checklist items MON-03 and BCK-05 require Block Public Access.
+ * - Its bucket policy or ACL makes it public, which other policies evaluate.
  */
 function isEvaluatedElsewhere(stack: StackView, bucket: ResourceView): boolean {
   if ([...findBackupBuckets(stack).all, ...listAuditBuckets(stack)].includes(bucket)) return true;

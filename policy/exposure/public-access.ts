@@ -138,9 +138,11 @@ function checkResource(stack: StackView, awsResource: AwsResourceWithSettings): 
       ? []
       : [checkSettingIsPresent(settings, name, `is public by default; set ${name} to ${value}`)]),
     ...checkGrants(awsResource),
-    // Resource policies aren't checked for buckets, because checklist item ACC-12 covers them. Nor are they for the
-    // types in `PUBLIC_BY_DEFAULT_TYPES`, because a private OpenSearch domain or API is reachable only from its VPC,
-    // whatever its policy allows.
+    // The check of resource policies is skipped in two cases:
+    //
+    // - For buckets, because checklist item ACC-12 covers bucket policies.
+    // - For the types in `PUBLIC_BY_DEFAULT_TYPES`, which must be set to private anyway. A private OpenSearch domain or
+    //   API is reachable only from its VPC, whatever its resource policy allows.
     ...(kind === "s3/bucket" || name !== undefined ? [] : checkResourcePolicies(resource)),
   ];
 }
@@ -173,7 +175,8 @@ function checkResourcePolicies({ type, props }: ResourceView): readonly CheckRes
     if (isUnknownOrSecret(document)) return [undecided(`${name} is not known`)];
     const statements = parseIamStatements(document);
     if (statements === undefined) {
-      // If a document has a `Statement` that can't be parsed, one of its values is not known yet.
+      // A document that has a `Statement` is an IAM policy. If it couldn't be parsed, one of its values is not known
+      // yet, so the result is undecided.
       const isIncomplete = getAtPath(document, "Statement") !== undefined;
       return isIncomplete ? [undecided(`${name} is not known`)] : checkNetworkPolicy(name, String(document));
     }

@@ -52,8 +52,8 @@ export const resourcesInPrivateSubnetsPolicy = defineStackPolicy({
     );
     return evaluateAwsResources(stack, (_, { resource, kind, settings }) => {
       if (SUBNET_CHECK_EXEMPT_TYPES.test(kind) || attachedInterfaceResources.has(resource)) return [];
-      // Each list of subnets is checked as a whole, because the engine gives the dependencies of a list, not of its
-      // elements.
+      // Each list of subnet IDs is checked as a whole instead of element by element, because the Pulumi engine reports
+      // which resources a list depends on, but not which element depends on which resource.
       const lists = new Map(
         settings
           .filter(({ name, value }) => SUBNET_SETTING_NAME_PATTERN.test(name) && value !== "")

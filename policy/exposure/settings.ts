@@ -24,8 +24,8 @@ export interface AwsResourceWithSettings {
 /** Matches the maps whose keys users choose. These are skipped, because a tag named `encrypted` is not a setting. */
 const FREE_FORM = /^(?:tags|tagsAll|\w*[vV]ariables|\w*[pP]roperties|metadata|dimensions|defaultArguments|triggers)$/;
 /**
- * Matches the blocks of Amazon WorkSpaces, which contain real settings although their names look like those of
- * free-form maps.
+ * Matches the names of Amazon WorkSpaces properties, such as `workspaceProperties`. These names also match `FREE_FORM`,
+ * but the properties contain real settings, and so must not be skipped.
  */
 const NOT_FREE_FORM = /^workspace/;
 

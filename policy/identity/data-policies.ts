@@ -109,9 +109,11 @@ function checkStore(stack: StackView, store: ResourceView): readonly CheckResult
 }
 
 /**
- * Checks that the resource policy of a bucket or secret denies other accounts. The bucket of an OIDC issuer passes
- * without that Deny if it allows nothing but reading named objects. `denials` are the statements that deny every action
- * to every principal, apart from their conditions.
+ * Checks that the resource policy of a bucket or secret denies access from other AWS accounts. The public bucket of an
+ * OIDC issuer passes without such a Deny statement, if its policy allows nothing but reading objects that it lists by
+ * name.
+ *
+ * @param denials The statements that deny every action to every principal whenever their conditions are met.
  */
 function checkOtherAccountsDenied(
   stack: StackView,
@@ -222,14 +224,18 @@ function deniesEverything(statement: ParsedIamStatement, store: ResourceView): b
 const NEGATED_OPERATOR_PATTERN = /^(?:string|arn)not(?:equals|equalsignorecase|like)(?:ifexists)?$/;
 
 /**
- * Returns the accounts, organizations or principals that the conditions of a Deny statement exempt. Returns undefined
- * unless exactly one condition names callers and any other condition only exempts AWS services.
+ * Returns the accounts, organizations or principals to which a Deny statement doesn't apply, because a condition such
+ * as StringNotEquals on `aws:PrincipalAccount` exempts them. Returns undefined unless both of these are true:
+ *
+ * - Exactly one condition exempts callers in this way.
+ * - Any other condition does nothing but exempt AWS services.
  */
 function listExemptCallers(conditions: readonly ParsedIamCondition[]): readonly string[] | undefined {
   const callers = conditions.filter(
     ({ operator, key }) => /^aws:principal(?:account|arn|orgid)$/.test(key) && NEGATED_OPERATOR_PATTERN.test(operator),
   );
-  // AWS services may be exempt, because they call without an account of their own and still need an Allow statement.
+  // A condition that exempts AWS services from the Deny is accepted, because their requests come from no account. It
+  // grants nothing by itself: a service still needs an Allow statement.
   const isAboutServices = (condition: ParsedIamCondition) =>
     isBoolCondition(condition, "aws:principalisawsservice", "false") ||
     (condition.key === "aws:principalservicename" && NEGATED_OPERATOR_PATTERN.test(condition.operator));

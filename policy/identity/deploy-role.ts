@@ -95,8 +95,8 @@ function listEscalations(statement: ParsedIamStatement): readonly string[] {
 }
 
 /**
- * Returns whether a statement's resources include one of the action's own service. For an STS action, IAM resources
- * count, because STS acts on those.
+ * Returns whether any of a statement's resources can belong to the same AWS service as the action, such as an IAM ARN
+ * for "iam:PassRole". For an STS action, it looks for an IAM resource, because STS acts on those.
  */
 function hasResourceForAction({ resources }: ParsedIamStatement, action: string): boolean {
   const service = action.replace(/^sts/, "iam").replace(/:.*/, "");

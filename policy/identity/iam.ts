@@ -132,7 +132,8 @@ export function matchesEveryActionOfService(action: string): boolean {
  */
 export function matchesEveryResource(resource: string): boolean {
   const parts = resource.split(":");
-  // A wildcard also matches colons, so the last part of a shortened ARN stands for all the parts that would follow.
+  // An ARN pattern may have fewer than six colon-separated parts, as in "arn:aws:*". Its last part is then taken as the
+  // resource part, because a wildcard also matches colons, and so covers the missing parts.
   const rest = parts.length > 5 ? parts.slice(5).join(":") : (parts.at(-1) ?? "");
   return (parts.length === 1 || parts[0] !== "") && /^[*?:/]*\*[*?:/]*$/.test(rest);
 }
@@ -187,8 +188,9 @@ export function isRestrictedByConditionKey(
   { conditions }: Pick<ParsedIamStatement, "conditions">,
   isKey: (key: string) => boolean,
 ): boolean {
-  // A value with a wildcard or a policy variable could match anybody, unless it has an account ID or is a path that
-  // starts with an organization ID.
+  // A condition's value with a wildcard or an IAM policy variable doesn't count as a restriction, because it could
+  // match anybody. There are two exceptions: a value that contains an account ID, and a path that starts with an
+  // organization ID.
   const isFixed = (value: string) =>
     !/[*?$]/.test(value) || parseAccountId(value) !== undefined || /^o-[a-z0-9]+\//.test(value);
   return conditions.some(

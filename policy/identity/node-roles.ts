@@ -119,9 +119,9 @@ function mayRead(statement: ParsedIamStatement, secret: ResourceView): boolean {
 }
 
 /**
- * Returns whether a resource pattern may match the ARN of a secret. The exact ARN can't be compared, because AWS
- * appends random characters to the secret's name. So the pattern may match if its text before the first wildcard starts
- * with the name, or if the name starts with that text.
+ * Returns whether a `Resource` pattern of an IAM policy may match the ARN of a secret. The exact ARN can't be compared,
+ * because AWS appends random characters to the secret's name. Instead, the secret's name is compared with the name in
+ * the pattern, up to its first wildcard. If either text starts with the other, the pattern may match.
  */
 function mayMatchSecretArn(pattern: string, { props }: ResourceView): boolean {
   const [, , service = "*", , , kind = "*", ...rest] = pattern.split(":");

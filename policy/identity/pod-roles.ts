@@ -178,9 +178,14 @@ function describeGrants(
 }
 
 /**
- * Describes the resources on which a statement allows a group of sensitive actions, if they are too many, such as
- * "every bucket" or "every bucket of Palisade". Returns undefined unless the statement covers every resource of the
- * kind, all of Palisade's, or the code of one of Palisade's Lambda functions.
+ * Checks whether a statement's resources are too broad for a group of sensitive actions, and if so returns a phrase for
+ * the message:
+ *
+ * - "every bucket", for example, if the statement covers every resource of that kind
+ * - "every bucket of Palisade", if it covers all that have one of Palisade's name prefixes
+ * - "a function of Palisade", if the actions replace code and it covers one of Palisade's Lambda functions
+ *
+ * Otherwise it returns undefined.
  */
 function describeReach(
   stack: StackView,

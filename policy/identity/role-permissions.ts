@@ -136,9 +136,12 @@ export function matchesEveryResourceOfType(pattern: string, kind: string): boole
 }
 
 /**
- * Returns the actions with which a statement allows taking over the account. Returns none if its resources are only
- * specific IAM roles, users, groups or policies, or if a condition limits them by tag, or limits the permissions
- * boundary or the policy to attach.
+ * Returns the actions in an IAM statement with which a caller could take over the AWS account. The list is empty if the
+ * statement is limited in one of these ways:
+ *
+ * - Its resources are only specific IAM roles, users, groups or policies.
+ * - A condition restricts the resources by tag.
+ * - A condition restricts the permissions boundary, or which policy may be attached.
  */
 export function listEscalatingActions(statement: ParsedIamStatement): readonly string[] {
   const { resources, allResourcesBut } = statement;
@@ -162,8 +165,9 @@ const SECRET_READING_ACTIONS = [
 ] as const;
 
 /**
- * Returns the actions with which a statement allows reading every secret. Returns none for a statement with any
- * condition, because that may select the secrets or the service through which they are read.
+ * Returns the actions with which an IAM statement allows reading every secret or decrypting with every KMS key. The
+ * list is empty if the statement has any condition, because a condition may limit it to certain secrets, or to requests
+ * through one AWS service.
  */
 function listSecretReadingActions(statement: ParsedIamStatement): readonly string[] {
   const { resources, allResourcesBut, conditions } = statement;

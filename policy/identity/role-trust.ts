@@ -178,7 +178,10 @@ export const crossAccountTrustNeedsExternalIdPolicy = defineStackPolicyForEach({
   },
 });
 
-/** Checks that a trust policy statement admits another account only with an external ID or from an organization. */
+/**
+ * Checks that a trust policy statement that admits another AWS account also has a condition on `sts:ExternalId` or on
+ * the caller's organization (`aws:PrincipalOrgID`).
+ */
 function checkCrossAccountTrust(statement: ParsedIamStatement, ownAccounts: ReadonlySet<string>): CheckResult {
   const accounts = statement.principals.flatMap(({ kind, name }) =>
     kind === "AWS" ? (parseAccountId(name) ?? []) : [],

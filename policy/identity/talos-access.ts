@@ -62,8 +62,9 @@ function checkRoles(roles: readonly string[] | undefined, what: string, adminMes
 }
 
 /**
- * Evaluates the talosconfigs and Talos client certificates in a resource's properties. A resource without any gets no
- * result, except the cluster (`isCluster`), which passes because a stack needs no talosconfig.
+ * Checks the roles of the talosconfigs and Talos client certificates in a resource's properties. A resource that
+ * contains none gets no result. The exception is the cluster's own resource (`isCluster`), which then gets a pass,
+ * because a stack without any talosconfig meets the requirement.
  */
 function evaluateTalosconfigs({ urn, type, props }: ResourceView, isCluster: boolean): readonly PolicyResult[] {
   const checks = Object.entries(props).flatMap(([name, value]) => {

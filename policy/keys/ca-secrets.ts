@@ -181,8 +181,11 @@ function checkReaders(stack: StackView, secret: ResourceView): readonly CheckRes
 }
 
 /**
- * Returns the principal ARNs that a Deny statement exempts from a ban on reading the secret. Returns undefined unless
- * the statement denies that read to every principal, with a negated match on `aws:PrincipalArn` as its only condition.
+ * Returns the ARNs of the principals that may still read a secret, given a statement that denies reading it to
+ * everybody else. Returns undefined unless the statement has this form:
+ *
+ * - It denies reading the secret to every principal.
+ * - Its only condition is a negated match, such as ArnNotLike, on `aws:PrincipalArn`.
  */
 function findExemptReaders(statement: ParsedIamStatement, secret: ResourceView): readonly string[] | undefined {
   const { allBut, conditions } = statement;

@@ -187,8 +187,9 @@ export const clientCertificatesShortLivedPolicy = defineStackPolicyForEach({
 });
 
 /**
- * Checks a certificate's lifetime against the limit for its organization, which is read from the certificate and from
- * its signing request in the stack. If no listed organization is found, the limit is one year.
+ * Checks that a certificate's lifetime is within the limit that `MAX_HOURS_BY_ORGANIZATION` sets for the organization
+ * in its subject. The subject is read from the certificate resource and from its signing request in the stack. For any
+ * other organization, the limit is one year.
  */
 function checkLifetime(stack: StackView, certificate: ResourceView): CheckResult {
   const requests = certificate.propertyDependencies["certRequestPem"] ?? [];

@@ -42,8 +42,8 @@ export function isAwsManagedKey(value: ResourceValue | undefined): boolean {
 }
 
 /**
- * Checks that a value names a customer-managed key of the stack. A key outside the stack is undecided. `label` is the
- * beginning of the message.
+ * Checks that a property names a customer-managed KMS key of the stack. The result is undecided for a key outside the
+ * stack. `label` names the key at the start of a finding's message, such as "the key of bucket backups".
  */
 export function checkCustomerManagedKey(stack: StackView, location: PropertyLocation, label: string): CheckResult {
   const value = getValueAtLocation(location);

@@ -26,8 +26,9 @@ export type DetectedSecretKind = "private key" | "access key" | "password" | "un
 const PRIVATE_KEY = /-----BEGIN (?:[A-Z0-9]+ )*PRIVATE KEY(?: BLOCK)?-----|AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]{8}/;
 const ACCESS_KEY = /\bA(?:KI|SI)A[A-Z2-7]{16}\b/;
 /**
- * Matches a password in a URL, or a value after a name that ends like that of a password, key or token. Variables,
- * paths and booleans don't match. Every repetition in the pattern is bounded, so that searching megabytes stays fast.
+ * Matches a password in a URL, or an assignment to a name that suggests a credential, such as `DB_PASSWORD=...` or
+ * `apiKey: ...`. It doesn't match if the assigned value is a variable reference, a path or a boolean. Every quantifier
+ * in the pattern has an upper bound, so that searching megabytes of text stays fast.
  */
 const PASSWORD =
   /\b[a-z][a-z0-9+]{1,20}:\/\/[^\s":@/]{0,99}:[^\s@/${<]{1,200}@|(?:passw(?:or)?d|secret[_-]?(?:access[_-]?)?key|(?:api|private)[_-]?key|(?:auth|access|api)[_-]?token)["']?\s{0,9}[:=]\s{0,9}["']?(?!(?:true|false|null|none)\b)[^\s"'$%<{/]{6}/i;
@@ -119,8 +120,9 @@ const KEY_HOLDING_TYPES = /^(?:tls|random|talos|pulumi:providers):/;
 const SECRET_VALUE_PROPERTIES = ["secretString", "secretStringWo", "secretBinary"];
 
 /**
- * The properties whose values everybody who may describe the resource can read. If such a value is unknown, it can't be
- * searched for a private key, so the result is undecided. There are a few exceptions, such as `KNOWN_LATER_PROPERTIES`.
+ * The names of properties, such as `userData`, that anybody can read who has permission to describe the resource. If
+ * the value of such a property is unknown, it can't be searched for a private key, so the result is undecided. There
+ * are a few exceptions, such as `KNOWN_LATER_PROPERTIES`.
  */
 const READABLE_PROPERTIES = new Set([
   "content",
@@ -138,10 +140,14 @@ const READABLE_PROPERTIES = new Set([
 ]);
 
 /**
- * The widely readable properties in which an unknown value passes, instead of being undecided. They can contain values
- * that the same deployment creates, such as the workers' tokens, so a first preview doesn't know them. This is safe,
- * because `pulumi up` evaluates them again before it creates the resource, and a preview evaluates the machine
- * configurations that user data is built from. A hidden secret in them stays undecided.
+ * The properties among `READABLE_PROPERTIES` in which an unknown value passes, instead of being undecided. These
+ * properties can contain values that the same deployment creates, such as the workers' tokens, so their values are
+ * unknown in a first preview. Letting them pass is safe for two reasons:
+ *
+ * - `pulumi up` runs the policy again before it creates the resource.
+ * - A preview does check the machine configurations from which user data is built.
+ *
+ * A value that is a hidden secret still gives an undecided result.
  */
 const KNOWN_LATER_PROPERTIES = new Set(["environment", "userData", "userDataBase64"]);
 
@@ -173,7 +179,10 @@ export const noPrivateKeyInOutputsPolicy = defineStackPolicy({
   evaluate: (stack) => evaluateEachResource(stack.resources, checkNoPrivateKeys),
 });
 
-/** The messages for a widely readable text that can't be searched. Each follows the text's path. */
+/**
+ * The messages for a property that can't be searched for private keys, because its value is unknown or a hidden secret.
+ * In a finding, the message is appended to the property's path.
+ */
 const HIDDEN_TEXT_MESSAGES = {
   unknown: "is not known, but everybody who may describe the resource can read it",
   secret:
@@ -185,9 +194,11 @@ function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | un
   const checks: CheckResult[] = [];
   for (const { path, text, hidden } of listPropertyTexts(resource)) {
     if (hidden !== undefined) {
-      // Some unknown values pass, because they are known when `pulumi up` evaluates them again: the public keys of the
-      // cluster's token issuer, a container's variables (such as a new database's address), and computed Kubernetes
-      // data.
+      // The following values pass while they are unknown, because `pulumi up` checks them again once they are known:
+      //
+      // - the public keys of the cluster's OIDC issuer
+      // - a container's environment variables, such as a new database's address
+      // - data in a ConfigMap or Secret that `isComputedData` accepts
       const isComputed =
         resource.props["key"] === "openid/v1/jwks" || /\.env\.\d+\.value$/.test(path) || isComputedData(resource, path);
       const isLater = isComputed && hidden === "unknown";
@@ -207,9 +218,11 @@ function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | un
 }
 
 /**
- * Returns whether an unknown value in a ConfigMap or Secret can be taken for a harmless output of another resource.
- * That is not the case if its name ends in "key" or ".pem", or if the data depends on a resource of the tls or Talos
- * provider.
+ * Returns whether an unknown value in a ConfigMap or Secret is assumed to be a harmless output of another resource, and
+ * not a private key. The result is false in these cases:
+ *
+ * - The entry's name ends in "key" or ".pem".
+ * - The object's data depends on a resource of the tls or Talos provider.
  */
 function isComputedData({ type, propertyDependencies }: ResourceView, path: string): boolean {
   if (/(?:key|\.pem)$/i.test(path)) return false;
@@ -290,7 +303,10 @@ interface PropertyText {
   readonly text: string;
   /** The name that goes with the text in a name-value pair, such as `{ name: "DB_PASSWORD", value: "…" }`. */
   readonly name?: string;
-  /** The reason why the text can't be searched, although its property is widely readable. */
+  /**
+   * Why the text can't be searched for secrets: its value is unknown, or is a hidden secret. The field is set only for
+   * properties that anybody who may describe the resource can read.
+   */
   readonly hidden?: "unknown" | "secret";
 }
 

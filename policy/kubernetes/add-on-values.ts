@@ -79,8 +79,9 @@ function reportPin(key: string, pin: string): CheckResult {
 }
 
 /**
- * Returns a finding for each pinned image or etcd archive that the stack file overrides. They are reported on the
- * environment, because they are also used outside of Helm releases.
+ * Returns a finding for each pinned container image or etcd archive that the stack file overrides. The findings are
+ * attached to the environment's component instead of a Helm release, because these images and archives are also used
+ * outside of Helm releases.
  */
 function evaluateOtherPins(stack: StackView): readonly PolicyResult[] {
   const checks = Object.entries(readSettingsForPolicies(stack).pins ?? {}).map(([key, pin]) => reportPin(key, pin));
@@ -93,9 +94,9 @@ function listLeaves(value: ResourceValue, path: Path = []): readonly (readonly [
 }
 
 /**
- * Returns whether an overridden Helm value is one that the chart's review allows to change, and has a safe content. The
- * content must be a single word, because charts paste values into YAML, where a line break or a template could add any
- * field.
+ * Returns whether a Helm value that the stack file overrides is harmless. Its path must be among the chart's
+ * `tuningValues` in `REVIEWED_CHARTS`, and its content must be a single word. Longer text isn't accepted, because
+ * charts paste values into YAML, where a line break or a template could add any field.
  */
 function isTuningValue(chart: string, path: Path, value: ResourceValue): boolean {
   const name = path.join(".").replace(/(?<=resources)\.(?:requests|limits)\.(?:cpu|memory|ephemeral-storage)$/, "");

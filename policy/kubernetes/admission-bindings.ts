@@ -16,9 +16,12 @@ const IMAGE_SOURCES = "images-need-a-known-source";
 const OUTSIDE_SYSTEM = { key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kube-system"] };
 
 /**
- * The admission policies that a cluster must have. Each entry has the policy's name, and the `requirements.version`
- * from which it is required. An optional third element makes it required only if the stack has a certain object
- * ("<kind> <name>"), or a destination on the internet ("destination hosts").
+ * The admission policies that a cluster must have. Each entry has these elements:
+ *
+ * - The admission policy's name.
+ * - The lowest `requirements.version` at which it is required.
+ * - Optionally, a condition. With "<kind> <name>", the admission policy is required only if the stack has that
+ *   Kubernetes object. With "destination hosts", it is required only if the stack has a destination on the internet.
  */
 const REQUIRED_ADMISSION_POLICIES: readonly (readonly [name: string, since: RequirementsVersion, guarded?: string])[] =
   [

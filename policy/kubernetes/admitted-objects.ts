@@ -55,9 +55,9 @@ const evaluateStack = memoizePerStack((stack) =>
 );
 
 /**
- * Evaluates a team's workloads against the admission policy that keeps pods off control plane nodes, ignoring that
- * policy's exemptions. In the cluster, it has to exempt the add-ons' namespaces. Here that isn't needed, because the
- * stack shows which workloads in those namespaces are a team's.
+ * Evaluates a team's workloads against the admission policy that keeps pods off control plane nodes, with that policy's
+ * exemptions removed. In the cluster, the admission policy has to exempt the add-ons' namespaces entirely. This check
+ * can be stricter, because the stack shows which workloads in those namespaces belong to a team and which to an add-on.
  */
 const evaluatePlacement = memoizePerStack((stack) => {
   const objects = collectKubernetesObjects(stack).objects.flatMap((object): readonly KubernetesObject[] => {
@@ -120,10 +120,10 @@ function isOnGateway(stack: StackView, object: KubernetesObject): boolean {
 }
 
 /**
- * Returns whether an admission objection is about a route's host names, and so is reported by
- * `routes-must-use-reserved-hostnames` (K8S-23). Only the first validation of the two admission policies counts. The
- * second validation of routes-use-their-own-hostnames is about other namespaces' host names, which K8S-23 doesn't
- * cover.
+ * Returns whether an admission objection is about a route's host names, and so is reported by the CrossGuard policy
+ * `routes-must-use-reserved-hostnames` (checklist item K8S-23). This applies to the first validation of the admission
+ * policies `routes-use-reserved-hostnames` and `routes-use-their-own-hostnames`. The second validation of the latter is
+ * about other namespaces' host names, which K8S-23 doesn't cover.
  */
 function isAboutHostnames(
   stack: StackView,

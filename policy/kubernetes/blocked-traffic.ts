@@ -60,8 +60,9 @@ export const allowedTrafficNotBlockedPolicy = defineStackPolicy({
 });
 
 /**
- * Returns whether an object is a network policy of Palisade with a matching name. Other network policies are not
- * traced, because those of Helm charts often allow traffic to peers that a cluster doesn't have.
+ * Returns whether an object is a network policy that Palisade created, and whose name matches the pattern. This check
+ * doesn't test whether the traffic that other network policies allow can get through, because those of Helm charts
+ * often allow traffic to peers that a cluster doesn't have.
  */
 function isPalisadeNetworkPolicy(object: KubernetesObject, name: RegExp): boolean {
   return (
@@ -94,9 +95,11 @@ function findBlockingPolicy(
   const { own, peer, direction, port } = flow;
   if (!isPodSelection(peer) || peer.namespace === own.namespace) return findDenial(flow);
   const other = { ...flow, own: peer, peer: own, direction: direction === "egress" ? "ingress" : "egress" } as const;
-  // The peer's namespace counts as blocking the flow only if this stack gives it Palisade's default-deny policy, and no
-  // network policy may allow the flow. A namespace without that default deny may be open, or get its network policies
-  // from elsewhere.
+  // The namespace at the other end of the connection counts as blocking it only if both of these are true:
+  //
+  // - This stack gives that namespace Palisade's default-deny policy. Otherwise the namespace may be open, or get its
+  //   network policies from elsewhere.
+  // - No network policy in the stack could allow the connection there.
   const isClosed =
     policiesIn(peer.namespace).some((policy) => isPalisadeNetworkPolicy(policy, /^default-deny$/)) &&
     ![...listPolicies(other), ...policiesIn(UNKNOWN)].some((policy) => mayAllowFlow(policy, other));
@@ -106,8 +109,9 @@ function findBlockingPolicy(
 }
 
 /**
- * Describes the security group, network ACL or route that blocks a flow from workers, if there is one. Pods leave the
- * cluster with their node's address and may run in any workers' subnet, so each of these subnets needs one open path.
+ * Describes the security group, network ACL or route that blocks a pod's traffic to a peer outside the cluster, or
+ * returns undefined if none does. Such traffic has the address of the pod's node as its source, and the pod may run on
+ * any worker. So each subnet with workers needs at least one open path to the peer.
  */
 function findBlockingNetworkHop(
   stack: StackView,
@@ -116,11 +120,16 @@ function findBlockingNetworkHop(
 ): string | undefined {
   const network = buildNetworkModel(stack);
   const traffic = portRangeToTraffic(protocol === "UDP" ? "udp" : "tcp", port, port);
-  // A peer of "any address" stands for public addresses and, on port 443, also for AWS services at the VPC's endpoints.
+  // If the network policy allows traffic to any address, the targets to check are public addresses and, for port 443,
+  // also the VPC endpoints of AWS services.
   const isAnywhere = peer === "world" || peer.prefix === 0;
   const isTarget = (end: NetworkHost): boolean => {
-    // A flow to a named destination is matched to hosts in the VPC by the role tag of their security group.
-    /** Addresses can't be used for this, because the named destinations in the VPC share their subnets. */
+    // If the traffic goes to a destination that the stack file names, that destination's hosts in the VPC are
+    // recognized by the `palisade:role` tag of their security group.
+    /**
+     * IP ranges can't identify a destination's hosts, because the stack file's destinations in the VPC share the same
+     * subnets.
+     */
     if (destination !== undefined && "place" in end) {
       return end.place.groups?.some((group) => readPalisadeRoleTag(group) === `destination:${destination}`) === true;
     }

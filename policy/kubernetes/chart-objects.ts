@@ -12,8 +12,9 @@ import { REVIEWED_CHARTS } from "./reviewed-charts";
 const CILIUM_CRDS = /^cilium\w+\.cilium\.io$/;
 
 /**
- * Matches the names of the objects of Flux's Helm controller. They count as installed by the chart only while that
- * controller is switched on, because otherwise a team may install its own.
+ * Matches the names of the Kubernetes objects that belong to Flux's Helm controller. These objects count as installed
+ * by the Flux add-on's chart only while the Helm controller is enabled in the add-on. If it is disabled, a team may
+ * install a Helm controller itself.
  */
 const HELM_CONTROLLER_OBJECTS = /^helm-controller$|\.helm\.toolkit\.fluxcd\.io$/;
 

@@ -30,8 +30,9 @@ const METRICS_PORTS: Readonly<Record<string, readonly number[]>> = {
 };
 const NODE_ROLES: readonly unknown[] = ["control-plane", "worker"];
 /**
- * A placeholder name that stands for every namespace or service account except the metrics scraper's. No real object
- * can have this name, so a selector matches it only if it covers all names but the listed ones.
+ * A made-up name for a namespace or service account that is not the metrics scraper's. It is used to test whether a
+ * network policy applies to all other pods. No real object can have this name, so a selector matches it only if the
+ * selector matches every name that it doesn't explicitly exclude.
  */
 const ANY_OTHER = "*";
 

@@ -16,8 +16,8 @@ export interface FindingIdentity {
 }
 
 /**
- * Returns the URNs of the objects that Helm renders for the stack's Releases. Registered resources are left out,
- * because a resource whose parent is a Release has a URN of the same form.
+ * Returns the URNs that Palisade assigns to the Kubernetes objects that it renders from the stack's Helm Releases. Real
+ * Pulumi resources whose parent is a Release have URNs of the same form, so they are filtered out.
  */
 const listRenderedUrns = memoizePerStack((stack): ReadonlySet<string> => {
   const releases = new Set(stack.ofType(HELM_RELEASE_TYPE).map(({ urn }) => urn));
@@ -31,10 +31,12 @@ const listRenderedUrns = memoizePerStack((stack): ReadonlySet<string> => {
 });
 
 /**
- * Returns the finding that release 0.1.0 reported in place of the given one, if there is one, so that an old
- * suppression without a digest still matches. For all Helm Releases and their objects, 0.1.0 reported one finding on
- * the stack resource. For a Chart, it reported only the missing preview, because the Pulumi engine evaluated the
- * Chart's objects.
+ * Returns the finding that Palisade 0.1.0 reported in place of the given one, or undefined if there is none. This lets
+ * a suppression that was written for 0.1.0, and so has no digest, still match.
+ *
+ * - For all Helm Releases and their objects together, 0.1.0 reported one finding on the stack resource.
+ * - For a Helm Chart resource, it reported only that the Chart had no preview. The Chart's objects had their own
+ *   findings, because the Pulumi engine evaluated them.
  */
 export function findLegacyChartFinding(
   stack: StackView,

@@ -25,9 +25,9 @@ export function hashChartFiles(path: string): ResourceValue {
 const SWITCH_VALUES = /^(?:true|false|LoadBalancer|NodePort|internet-facing|Unconfined|cluster-admin)$/;
 
 /**
- * Replaces the strings and unknown values in Helm values by "", except for strings that act as switches, such as
- * "LoadBalancer". The keys, booleans, numbers and switches that remain are part of a chart's digest even if they come
- * from a Pulumi output.
+ * Returns Helm values with each string and unknown value replaced by "". Strings that can expose a workload or give it
+ * privileges, such as "LoadBalancer", are kept (see `SWITCH_VALUES`). The result goes into the chart's digest, so the
+ * digest covers map keys, booleans, numbers and the kept strings even if they come from a Pulumi output.
  */
 export function blankOutStringsInHelmValues(value: ResourceValue): ResourceValue {
   if (Array.isArray(value)) return value.map(blankOutStringsInHelmValues);
@@ -37,8 +37,9 @@ export function blankOutStringsInHelmValues(value: ResourceValue): ResourceValue
 }
 
 /**
- * Lists the values that `blankOutStringsInHelmValues` removes, each with its path. A value at or below one of the `outputs` paths
- * is listed as null, because it may be a secret, and differs between an offline preview and a deployment.
+ * Lists the Helm values that `blankOutStringsInHelmValues` replaces by "", each with its path. `outputs` has the paths
+ * of the values that come from Pulumi outputs. A value at or below one of these paths is listed as null, because it may
+ * be a secret, and because it differs between an offline preview and a deployment.
  */
 export function listBlankedHelmValueStrings(
   value: ResourceValue,

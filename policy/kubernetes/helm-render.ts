@@ -80,8 +80,9 @@ export function renderLocalChart(resource: ResourceView, stack: StackView): Char
     return { problem: "its path does not exist; give the path from the folder of Pulumi.yaml" };
   }
   const problem = "it is not in the project; download it with helm pull, and set chart to the archive's path";
-  // The provider fills in `version` once it has read the chart, so the digest uses `version` only if the chart's
-  // reference has no version or digest.
+  // If the chart's reference already contains a version or a digest, the `version` property is left out of the digest
+  // for suppressions. The Kubernetes provider fills in that property once it has read the chart, which would change the
+  // digest.
   if (PINNED_REFERENCE.test(chart)) return { problem, ...computeChartDigests(chart) };
   if (typeof version !== "string" || !EXACT_VERSION.test(version)) return { problem };
   return { problem, ...computeChartDigests([repository, chart, version.replace(/^v/, "")]) };

@@ -57,8 +57,8 @@ const CLUSTER_ADMIN = "cluster-admin";
  */
 const ESCALATING_ROLES = /^system:(?:controller:.+|kube-controller-manager|kubelet-api-admin|node)$/;
 /**
- * The roles of Kubernetes and the add-ons that allow privilege escalation, unless they are bound only within a
- * namespace that is neither a system namespace nor privileged.
+ * The roles of Kubernetes and the add-ons that allow privilege escalation if they are bound cluster-wide, in a system
+ * namespace or in a privileged namespace. Binding them in any other namespace is accepted.
  */
 const ESCALATING_BEYOND_TEAMS = [
   "admin",
@@ -103,7 +103,8 @@ function checkBinding(object: KubernetesObject, check: CheckSubject): readonly C
   return [
     PASS,
     ...listElementsOrUnknownField(getObjectField(object, "subjects")).map((subject) => {
-      // A missing role counts as unknown, because only a patch of a binding can leave `roleRef` out.
+      // If the binding names no role, the result is undecided instead of a failure. Only a patch of an existing binding
+      // can leave out `roleRef`, and the role is then not known.
       const hidden = [getNestedField(subject, "name"), role].find(
         ({ value }) => isUnknownOrSecret(value) || value === undefined,
       );
@@ -136,9 +137,12 @@ function checkAdministrator(
 }
 
 /**
- * Returns whether a binding grants a role of Kubernetes or an add-on cluster-wide, or in a system or privileged
- * namespace. An add-on's own binding doesn't count. Neither does a binding to a team's own role that merely has the
- * same name, because checklist item ACC-09 evaluates that role's rules.
+ * Returns whether a binding grants a built-in role or an add-on's role beyond a team's ordinary namespace:
+ * cluster-wide, in a system namespace or in a privileged namespace. The result is false in these cases:
+ *
+ * - The binding belongs to an add-on.
+ * - The role is a team's own, which merely has the name of a built-in or add-on role. Checklist item ACC-09 evaluates
+ *   that role's rules instead.
  */
 function reachesBeyondTeam(stack: StackView, binding: KubernetesObject): boolean {
   if (findBindingScope(stack, binding) === BindingScope.namespace || isFromAddOnsComponent(binding.resource))
@@ -246,9 +250,12 @@ export const noRbacEscalationPolicy = defineStackPolicy({
 });
 
 /**
- * Checks that a role's permissions are safe in the widest scope in which it is bound to anybody but administrators.
- * Palisade's own roles are exempt, because `palisade:sre` must patch Nodes to cordon them, which an admission policy
- * limits.
+ * Checks that an RBAC role's permissions are safe where the role is granted. Bindings that name only administrators are
+ * ignored. Among the other bindings, the one with the widest scope decides, so a cluster-wide binding comes before one
+ * in a namespace.
+ *
+ * Palisade's own roles are exempt, because `palisade:sre` needs to patch Nodes in order to cordon them. An admission
+ * policy limits those patches instead.
  */
 function checkWhereBound(stack: StackView, role: KubernetesObject): readonly CheckResult[] {
   if (isFromAddOnsComponent(role.resource)) return [];
@@ -353,8 +360,9 @@ function checkPodServiceAccount({ object, spec }: WorkloadPodSpec): CheckResult 
     accountName.value || getAtPath(spec.value, "serviceAccount") || (object.partial ? undefined : DEFAULT_ACCOUNT);
   if (name !== DEFAULT_ACCOUNT && !isUnknownOrSecret(name)) return PASS;
   if (!isUnknownOrSecret(mounts.value) && parseTalosBoolean(mounts.value) === false) return PASS;
-  // An unknown service account name passes if the pod depends on a ServiceAccount of the stack. That won't be the
-  // default account, which Kubernetes creates itself.
+  // A service account name that isn't known yet passes if the pod's resource depends on a ServiceAccount resource of
+  // the stack. The name is then assumed to be that ServiceAccount's. It won't be "default", because Kubernetes creates
+  // the default account itself.
   const urns = Object.values(object.resource.propertyDependencies).flat();
   if (isUnknownOrSecret(name) && urns.some((urn) => urn.includes("kubernetes:core/v1:ServiceAccount::"))) return PASS;
   const hidden = [accountName, mounts].find(({ value }) => isUnknownOrSecret(value));

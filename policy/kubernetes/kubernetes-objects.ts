@@ -122,8 +122,8 @@ export function getObjectField(
 }
 
 /**
- * Returns the elements of a list, each with its field path. An unknown or secret list is returned as one hidden
- * element, so that every check of it is undecided.
+ * Returns the elements of a list, each with its field path. If the whole list is unknown or a hidden secret, the result
+ * has one element with that unknown or secret value, so that a check of the elements is undecided instead of passing.
  */
 export function listElementsOrUnknownField(section: ValueWithFieldPath): readonly ValueWithFieldPath[] {
   const list = toListUnlessUnknownOrSecret(section.value);
@@ -247,8 +247,8 @@ export function readObjectsDeclaredByResource(
 export interface CollectedKubernetesObjects {
   readonly objects: readonly KubernetesObject[];
   /**
-   * The resources that install objects in the cluster, each with undecided results for the objects that can't be
-   * evaluated.
+   * The Pulumi resources that install Kubernetes objects in the cluster. For each resource, `unseen` has an undecided
+   * result for each of its objects or charts that couldn't be read.
    */
   readonly sources: readonly {
     readonly resource: ResourceView;
@@ -314,9 +314,9 @@ function readChart(stack: StackView, resource: ResourceView): readonly ObjectOrU
 }
 
 /**
- * Completes an object that Helm rendered: it gets the release's namespace if it has none, and the URN that the
- * Kubernetes provider would give it as a Chart's child. With that URN, the same suppression covers the object both in
- * an offline preview and in the Pulumi engine.
+ * Adds a namespace and a URN to an object that Helm rendered. A namespaced object that names no namespace gets the
+ * release's. The URN is the one that the Kubernetes provider would give the object as a child of a Chart resource, so
+ * that one suppression matches the object both in an offline preview and in a real Pulumi run.
  */
 function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespace: string): KubernetesObject {
   const { resource: chart, kind, apiVersion, body } = object;
@@ -331,8 +331,9 @@ function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespac
   const type = `kubernetes:${getApiGroup(object) === "" ? "core/" : ""}${apiVersion}:${kind}`;
   const urn = `${chart.urn.split("::").slice(0, 3).join("::")}$${type}::${name}`;
   const resource = { urn, type, name, props: body, protect: false, parent: chart.urn, propertyDependencies: {} };
-  // Messages name a Helm Release's object by kind and name. The object's URN isn't known to the Pulumi engine, which
-  // therefore shows the finding on the stack instead of the object.
+  // For an object of a Helm Release, `field` is set to "<kind>/<name>", so that a finding's message identifies the
+  // object. This is needed because the Pulumi engine doesn't know the object's URN, and so shows the finding on the
+  // stack resource.
   const field = chart.type === HELM_RELEASE_TYPE ? `${kind}/${ownName}` : "";
   return { ...object, name: ownName || UNKNOWN, namespace, resource, field };
 }

@@ -180,8 +180,9 @@ function checkNoAllowAllRule(policy: KubernetesObject): readonly CheckResult[] {
       listElementsOrUnknownField(getNestedField(spec, direction)).map((rule) => {
         const isOpen = isKubernetesPolicy ? isOpenRule(rule.value, direction) : isOpenCiliumRule(rule.value, policy);
         if (isOpen) return fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
-        // An unknown value makes the result undecided only if it is in the top four nesting levels of the rule, which
-        // select its peers. An unknown label value is nested deeper, and can't make the rule allow everything.
+        // An unknown value makes the result undecided only if it could turn the rule into one that allows all traffic.
+        // That is the case in the rule's top four nesting levels, which select the peers. The value of a label is
+        // nested deeper, and a rule that selects by label doesn't allow all traffic, whatever the value is.
         return containsUnknownOrSecret(rule.value, 4) ? undecided(`${rule.field} is not known`) : PASS;
       }),
     ),
@@ -219,9 +220,9 @@ function isOpenCiliumRule(rule: ResourceValue | undefined, { namespace }: Kubern
 }
 
 /**
- * Returns whether an IP block of a network policy counts as "every address", which a /0 or a /1 does. The block doesn't
- * count if its `except` list has a network of /16 or larger, because it then means "the internet", which a rule may
- * allow.
+ * Returns whether an IP block of a network policy counts as "every address". This is the case for a block with the
+ * prefix length 0 or 1, such as 0.0.0.0/0. It is not the case if the block's `except` list excludes a large network
+ * (prefix length 16 or less), such as 10.0.0.0/8. The block then stands for "the internet", which a rule may allow.
  */
 function isEveryAddress(cidr: ResourceValue | undefined, except: readonly ResourceValue[]): boolean {
   const block = parseCidrBlock(cidr);

@@ -95,8 +95,9 @@ function checkLabels(object: KubernetesObject, hostWorkload: KubernetesObject | 
       ),
     ];
   }
-  // The audit and warn labels may have any level if the namespace enforces "privileged" or needs host access. A
-  // privileged namespace thus gets at most one finding about its levels, and not three.
+  // If the namespace enforces the Pod Security level "privileged" or needs host access, its audit and warn labels may
+  // have any level. Otherwise a privileged namespace would get three findings for one decision: one each for the
+  // enforce, audit and warn labels.
   const isPrivilegedOnPurpose = isPrivileged || labels[`${POD_SECURITY_PREFIX}enforce`] === "privileged";
   const auditAndWarnLevels = isPrivilegedOnPurpose ? ["privileged", "baseline", "restricted"] : ["restricted"];
   const label = (name: string, isValid: boolean, wanted: string): CheckResult => {

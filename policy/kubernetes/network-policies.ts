@@ -18,7 +18,13 @@ export interface PodSelection {
 export interface NetworkPolicyFlow {
   readonly direction: TrafficDirection;
   readonly own: PodSelection;
-  /** The other end of the flow: pods, a CIDR block, "world" for hosts named by DNS, or the API server. */
+  /**
+   * The other end of the flow. It is one of:
+   * - a set of pods
+   * - a CIDR block
+   * - "world", for hosts that are named by DNS
+   * - "kube-apiserver", for the Kubernetes API server
+   */
   readonly peer: PodSelection | CidrBlock | "world" | "kube-apiserver";
   /** The name of the peer's entry in the stack file's `network.destinations`, if the peer is such a destination. */
   readonly destination?: string;

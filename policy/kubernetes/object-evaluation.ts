@@ -76,9 +76,10 @@ export function definePodPolicy({ check, ...metadata }: PolicyWithCheck<Workload
 }
 
 /**
- * Returns a failure if a Palisade stack has no Kubernetes objects at all. Palisade always installs add-ons with a
- * cluster, so they must be missing, and the policies about Kubernetes objects must not pass. A stack that Palisade did
- * not create gets no result, because its workloads may be in a separate stack.
+ * Returns a failure if a stack that Palisade created has no Kubernetes objects at all. Palisade always installs add-ons
+ * with a cluster, so the add-ons are missing from such a stack. Without this failure, the policies about Kubernetes
+ * objects would pass because they have nothing to check. A stack that Palisade did not create gets no result, because
+ * its workloads may be in a separate stack.
  */
 export function reportMissingAddOns(stack: StackView): readonly PolicyResult[] {
   if (collectKubernetesObjects(stack).sources.length > 0) return [];
@@ -90,8 +91,8 @@ export function reportMissingAddOns(stack: StackView): readonly PolicyResult[] {
 }
 
 /**
- * Reports the Kubernetes objects and Helm charts that can't be evaluated, so that the other policies need not repeat
- * it.
+ * Reports the Kubernetes objects and Helm charts that policies can't evaluate. They are reported once here, so that the
+ * other policies don't each have to report them.
  */
 export const kubernetesObjectsEvaluablePolicy = defineStackPolicy({
   id: "K8S-10",

@@ -104,8 +104,9 @@ function hasUnknownName({ body, namespace }: KubernetesObject): boolean {
 }
 
 /**
- * Returns an undecided result if a patch with an unknown name or namespace may change a protected object. A patch that
- * takes its name from another resource of its kind is assumed to be for that resource.
+ * Checks a Kubernetes patch resource whose target's name or namespace is not known yet. The result is undecided if the
+ * target may be an object of Palisade or of an add-on's chart. There is no result if the patch's metadata depends on
+ * another resource of the same kind, because that resource is then assumed to be the target.
  */
 function checkUnknownPatch(patch: KubernetesObject, findTarget: FindTarget): readonly CheckResult[] {
   const { body, resource } = patch;
@@ -125,8 +126,9 @@ function toCiliumConfig(object: KubernetesObject): KubernetesObject {
 }
 
 /**
- * Returns whether a patch only adds the team's own labels or annotations, which change nothing that Palisade or the
- * chart has set.
+ * Returns whether a Kubernetes patch does nothing but add harmless labels or annotations to an object of Palisade or of
+ * an add-on's chart. A label or annotation is harmless if Palisade doesn't set it on the object, and it doesn't act as
+ * a setting (see `SETTING_KEYS`).
  */
 function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: ProtectedObject): boolean {
   const { id: _id, apiVersion: _version, kind: _kind, metadata, ...fields } = body;
@@ -143,8 +145,9 @@ function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: Pro
 }
 
 /**
- * Returns whether a team's patch sets none of the fields that Palisade's own patches of the same object set. Such a
- * patch is allowed, because in an object that Palisade only patches, Palisade owns just the fields that it sets.
+ * Returns whether a team's patch of a Kubernetes object avoids all the fields that Palisade's own patches of that
+ * object set. If so, the team's patch is allowed: Palisade didn't create the object, and owns only the fields that it
+ * patches.
  */
 function setsOtherFields(object: KubernetesObject, { declared }: ProtectedObject): boolean {
   if (!object.partial || declared.length === 0) return false;

@@ -41,8 +41,9 @@ export function isFromAddOnsComponent({ urn }: Pick<ResourceView, "urn">): boole
 
 /**
  * Returns the name of the chart in `REVIEWED_CHARTS` that a Helm release of the AddOns component installs, or undefined
- * for any other release. A release also counts if the stack file overrides the chart's archive, because
- * add-on-values.ts checks the stack file's overrides and values.
+ * for any other release. The chart is recognized by the digest of its archive. If the stack file replaces the archive
+ * with another, the chart is recognized by its name instead. That is acceptable, because add-on-values.ts checks the
+ * stack file's overrides and values.
  */
 export function findReviewedChart({ urn, props }: ResourceView): string | undefined {
   if (!isFromAddOnsComponent({ urn })) return undefined;

@@ -19,7 +19,10 @@ export const ROLE_KINDS = [`${RBAC}/Role`, `${RBAC}/ClusterRole`];
 export const BindingScope = { namespace: 0, privileged: 1, system: 2, cluster: 3 } as const;
 export type BindingScope = (typeof BindingScope)[keyof typeof BindingScope];
 
-/** The namespaces with service accounts that may read every Secret, or act as any account. */
+/**
+ * The namespaces that contain highly privileged service accounts, which may read every Secret or act as any other
+ * account.
+ */
 const SYSTEM_NAMESPACES: readonly unknown[] = ["kube-system", "cert-manager", "flux-system"];
 
 const listPrivilegedNamespaces = memoizePerStack(

@@ -20,7 +20,10 @@ interface ScopedPermission {
   /** The pattern for the API resources of the permission, which are written as "group/resource". */
   readonly resources: RegExp;
   readonly verbs: readonly string[];
-  /** Returns whether an RBAC rule is still dangerous if `resourceNames` limits it to this name. By default it is. */
+  /**
+   * Returns whether the permission is still dangerous if an RBAC rule's `resourceNames` limits it to the object called
+   * `name`. If this function is omitted, the permission is dangerous for every name.
+   */
   readonly isDangerous?: (name: string) => boolean;
 }
 
@@ -138,7 +141,8 @@ function grantsPermission(
 
 /**
  * Returns whether a ClusterRole's aggregation selector may select roles that are not in the stack, such as those of
- * Kubernetes or an add-on. A selector with the label `aggregate-to-view` doesn't count.
+ * Kubernetes or an add-on. This is assumed if the selector requires no label, or only widely used labels such as `app`.
+ * The result is false for a selector that requires the label `aggregate-to-view`.
  */
 function maySelectForeignRoles(selector: ResourceValue): boolean {
   const labels = getAtPath(selector, "matchLabels");

@@ -60,8 +60,9 @@ function listOpenedDestinations(
 ): readonly string[] {
   const { destinations = [], networks = {}, segments = {} } = portMatrix ?? {};
   const { direction, peer: block, port, destination } = flow;
-  // A flow on port 443 that names no destination is exempt, because a namespace that is allowed to reach "internet" may
-  // use HTTPS to any address, or to the VPC's endpoints.
+  // A flow on port 443 isn't counted as reaching an entry of `network.destinations`, unless the flow names such an
+  // entry. The reason is that a namespace whose `allow` setting lists "internet" may use HTTPS to any address, or to
+  // the VPC's endpoints.
   if (direction !== "egress" || typeof block === "string" || isPodSelection(block) || (!destination && port === 443))
     return [];
   const overlaps = (text: string | undefined): boolean => {

@@ -216,8 +216,9 @@ export const HARMLESS_ARGUMENTS: ReadonlySet<string> = new Set(
 );
 
 /**
- * Matches the arguments of control plane components that are skipped here, because the policies of the checklist items
- * K8S-01 to K8S-05, K8S-07 and K8S-08 check them individually.
+ * Matches the arguments of control plane components that this file doesn't check, because other policies check them
+ * individually. Those policies belong to the items K8S-01 to K8S-05, K8S-07 and K8S-08 of Palisade's security
+ * checklist.
  */
 const CHECKED_BY_OTHER_POLICIES =
   /^(?:admission-control-config-file|anonymous-auth|audit-log-(?:max\w+|path)|audit-policy-file|authorization-(?:mode|webhook-.+)|bind-address|(?:dis|en)able-admission-plugins|feature-gates|profiling|service-account-extend-token-expiration|tls-cipher-suites|tls-min-version|use-service-account-credentials)$/;
@@ -285,9 +286,9 @@ const ARGUMENT_REQUIREMENTS: Readonly<Record<string, ArgumentRequirement>> = {
 };
 
 /**
- * Builds the requirement that etcd's `listen-metrics-urls` are on loopback, because that listener has no
- * authentication. If etcd is scraped, a private address with port 2381 passes too, because that port is closed to all
- * but the scraper.
+ * Builds the requirement that etcd's `listen-metrics-urls` use a loopback address, because the metrics listener has no
+ * authentication. If the stack file lets a metrics scraper such as Prometheus read etcd's metrics, a private address
+ * with port 2381 passes too, because only the scraper can reach that port.
  */
 function buildMetricsUrlRequirement({ scraped = [] }: MachineConfigPolicySettings): ArgumentRequirement {
   const message = "must be on loopback; for Prometheus, remove it and list etcd in applications.scraper.components";
@@ -351,9 +352,9 @@ const PID_LIMIT_REQUIREMENT: ArgumentRequirement = {
 };
 
 /**
- * The requirements for the kubelet's settings, by argument name. They apply both to its arguments and to the matching
- * fields of its configuration file. Arguments are checked too, because they would override the safe values that Talos
- * forces in the file for most of these settings.
+ * The requirements for the kubelet's settings, by argument name. Each applies both to the command-line argument and to
+ * the matching field of the kubelet's configuration file. For most of these settings, Talos forces a safe value in the
+ * file. An argument would override that value, so the arguments have to be checked too.
  */
 const KUBELET_REQUIREMENTS: Readonly<Record<string, ArgumentRequirement>> = {
   "anonymous-auth": requireBoolean(false),
@@ -415,8 +416,8 @@ export const kubeletHardenedPolicy = defineMachineConfigPolicy({
       checkIsSet("rotate-server-certificates", "serverTLSBootstrap", "must be true"),
       checkIsSet("pod-max-pids", "podPidsLimit", "must be a number above 0"),
       checkFieldIsTrue(getNestedField(kubelet, "defaultRuntimeSeccompProfileEnabled")),
-      // KubeletConfig has no `disableManifestsDirectory`, because Talos starts its kubelet without the manifests
-      // directory.
+      // `disableManifestsDirectory` is checked only in the v1alpha1 document. A KubeletConfig document has no such
+      // field, because with that document Talos starts the kubelet without the directory for static pod manifests.
       isDocument ? PASS : checkFieldIsTrue(getNestedField(kubelet, "disableManifestsDirectory")),
       // `skipNodeRegistration` is rejected, because Talos then sets the kubelet's authorization mode to AlwaysAllow.
       checkFieldIsFalseOrUnset(

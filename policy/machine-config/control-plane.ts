@@ -62,9 +62,12 @@ export const anonymousRequestsRejectedPolicy = defineMachineConfigPolicy({
 const AUTHORIZERS: readonly unknown[] = ["Node", "RBAC"];
 
 /**
- * Checks that the API server uses the Node and RBAC authorizers, and no others. The argument `authorization-mode` adds
- * to Node and RBAC, and disables the configured list of authorizers. Talos adds Node and RBAC to the list in a v1alpha1
- * document, but adds nothing to the documents of Talos 1.14.
+ * Checks that the API server uses the Node and RBAC authorizers, and no others. Talos has three ways to configure
+ * authorizers:
+ * - The argument `authorization-mode`: its values are added to Node and RBAC, and any configured list of authorizers is
+ *   disabled.
+ * - The list in the v1alpha1 document: Talos adds Node and RBAC to it.
+ * - The KubeAuthorizerConfig documents of Talos 1.14: Talos adds nothing, so they must include both Node and RBAC.
  */
 export const nodeAndRbacAuthorizersPolicy = defineMachineConfigPolicy({
   id: "K8S-02",
@@ -231,8 +234,9 @@ const CREDENTIAL_RESOURCES = [
 ];
 
 /**
- * Matches the URLs of health checks and similar requests. An audit policy may leave them unrecorded, because they fill
- * the audit log without adding information, like events and the routine requests of Kubernetes' own components.
+ * Matches the URLs of health checks and similar requests. An audit policy may leave these requests unrecorded, because
+ * they fill the audit log without adding information. The same applies to Kubernetes events, and to the routine
+ * requests of Kubernetes' own components.
  */
 const HEALTH_CHECK_PATHS = /^\/(?:healthz|livez|readyz|version|swagger)[\w/*.-]*$/;
 const CONTROLLERS =
@@ -385,8 +389,9 @@ function isRoutine(rule: ResourceValue | undefined): boolean {
 }
 
 /**
- * Checks that a component listens on loopback, unless the stack file lets a scraper read its metrics. Because of that
- * exception, the policy doesn't list CIS 1.3.7 and 1.4.2 among its references. kube-bench checks those two controls.
+ * Checks that a control plane component listens on a loopback address. It may listen on 0.0.0.0 if the stack file lets
+ * a scraper read its metrics. The CIS controls 1.3.7 and 1.4.2 don't allow that exception, so the policy doesn't claim
+ * to cover them in its references. kube-bench checks those two controls.
  */
 function checkBindAddress(
   config: MachineConfig,
@@ -426,8 +431,8 @@ export const controlPlaneHardenedPolicy = defineMachineConfigPolicy({
     // This argument must be explicitly false, because by default Kubernetes extends the lifetime of a pod's service
     // account token to a year.
     readApiServerArgs(config).needs("service-account-extend-token-expiration", requireBoolean(false)),
-    // `use-service-account-credentials` is checked only if it has a value. Talos also passes it a second time as a bare
-    // flag, so it stays on even if `extraArgs` removes it.
+    // A missing `use-service-account-credentials` argument passes. Talos gives the controller manager this argument
+    // twice, once as a flag without a value, so the setting stays on even if `extraArgs` removes the other occurrence.
     readControllerManagerArgs(config).allows("use-service-account-credentials", requireOneOf("true")),
     // The scheduler ignores the `profiling` argument that Talos sets. Its configuration file decides, and there
     // profiling is on by default (cmd/kube-scheduler/app/options).
@@ -491,13 +496,15 @@ function checkPodSecurityPlugin(configuration: ValueWithFieldPath, minor: number
       const level = getNestedField(configuration, "defaults", mode);
       const version = getNestedField(configuration, "defaults", `${mode}-version`);
       const pinnedMinor = Number(/^v1\.(\d+)$/.exec(String(version.value))?.[1] ?? Number.NaN);
-      // If the Kubernetes release can't be parsed from the version setting or from the image's tag, the comparison with
-      // NaN is false, so the version counts as too old.
+      // `pinnedMinor` is the Kubernetes minor release in the Pod Security version setting, and `minor` is the one in
+      // kube-apiserver's image tag. If either can't be parsed, it is NaN and the comparison is false, so the setting
+      // counts as too old.
       const isRecent = pinnedMinor >= minor;
       return [
         requireThat(levels.includes(String(level.value)), `${level.field} must be ${levels.join(" or ")}`),
-        // An older Pod Security version is rejected, because it pins the level to its definition in that release, and
-        // so admits what has since been found to be dangerous.
+        // A Pod Security version that is older than the cluster's Kubernetes release is rejected. The level would be
+        // enforced as the older release defined it, and would admit pod settings that have since been found to be
+        // dangerous.
         requireThat(
           !version.value || version.value === "latest" || isRecent,
           `${version.field} must be latest, or no older than the release in the tag of kube-apiserver's image`,

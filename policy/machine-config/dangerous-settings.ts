@@ -180,8 +180,10 @@ const DANGEROUS_SETTINGS: readonly DangerousSetting[] = [
  * Returns a failure for each dangerous setting of a machine configuration, and for each document of an unreviewed kind.
  */
 export function checkDangerousSettings(config: MachineConfig): readonly CheckResult[] {
-  // A second CA is accepted only during a key rotation. Whether one is under way is read from each configuration's own
-  // annotation, because nodes can be at different stages: a run that repairs one node leaves the others as they are.
+  // A node may trust a second CA only while the cluster's CAs are being rotated. Each machine configuration shows in
+  // its own `palisade/keys` annotation whether a rotation is under way. The annotation is read for each node
+  // separately, because nodes can be at different stages of a rotation: a run that repairs one node doesn't update the
+  // others.
   const keys = getNestedField(config.document("KubeNodeConfig"), "annotations", "palisade/keys").value;
   const isRotating = /^\d+-(?:accept|issue|reverted)\b/.test(String(keys));
   const unknown = config.kinds().filter((kind) => !REVIEWED_DOCUMENT_KINDS.has(kind));
@@ -223,8 +225,9 @@ function isEmpty(value: ResourceValue): boolean {
 }
 
 /**
- * Returns whether a CA document trusts at most one CA, or two during a rotation. A worker's document has no issuing CA,
- * and only accepts the cluster's CA.
+ * Returns whether a Talos document that configures a CA trusts at most one CA certificate, or at most two during a CA
+ * rotation. Both `issuingCA` and `acceptedCAs` are counted, because a worker's document has no issuing CA and lists the
+ * cluster's CA as an accepted one.
  */
 function hasSingleCa(document: ResourceValue, isRotating: boolean): boolean {
   const issuer = getAtPath(document, "issuingCA", "cert");

@@ -19,9 +19,11 @@ import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 const SECRET_RESOURCE_NAMES = ["secrets", "secrets.", "*.", "*.*"];
 
 /**
- * Checks that Kubernetes encrypts Secrets in etcd. From the v1alpha1 document, Talos generates the encryption
- * configuration itself, with secretbox, or else aescbc, and plain text last. With KubeEtcdEncryptionConfig, the first
- * entry that covers Secrets counts, and its first provider encrypts new data.
+ * Checks that Kubernetes encrypts Secrets in etcd. A machine configuration can set this up in two ways:
+ * - With a key in the v1alpha1 document. Talos then generates the encryption configuration, which uses secretbox if
+ *   that key is set, else aescbc, and has plain text as its last provider.
+ * - With a KubeEtcdEncryptionConfig document. Kubernetes then uses the first entry that covers Secrets, and encrypts
+ *   new data with that entry's first provider.
  */
 export const secretsEncryptedInEtcdPolicy = defineMachineConfigPolicy({
   id: "K8S-06",

@@ -70,8 +70,9 @@ function checkRule(
         opened === KUBERNETES_API && block.prefix > 0 && clients.some((client) => blockContains(client, block));
       const sourceDescription =
         block.prefix === 0 ? `every IPv${block.version} address` : `a public IPv${block.version} network`;
-      // The rule's `except` field is ignored here, so the whole `subnet` must be private, or be on the Kubernetes API's
-      // allowlist if the rule opens only that API.
+      // The `subnet` that a firewall rule admits must be private. If the rule opens only the Kubernetes API, the subnet
+      // may instead be on the API's allowlist. This applies to the whole subnet: addresses that the rule excludes with
+      // `except` are not subtracted.
       return requireThat(
         isPrivateBlock(block) || isClient,
         `${subnet.field} must not open ${opened} to ${sourceDescription}`,

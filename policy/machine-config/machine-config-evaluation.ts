@@ -17,9 +17,11 @@ import { isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/v
 import { MachineConfig, parseMachineConfigText, type TalosMinorVersion } from "./machine-config";
 
 /**
- * A machine configuration that was found in a resource, or the reason (`problem`) why it can't be evaluated. `name`
- * identifies it in messages, where `problem` follows it. It is the property's path, or the configuration's name in
- * Palisade's MachineConfigs component, and never a property's value.
+ * A machine configuration that was found in a resource, or the reason (`problem`) why it can't be evaluated.
+ *
+ * `name` identifies the configuration in messages, such as "userData". It is the path of the resource's property, or
+ * the configuration's name in Palisade's MachineConfigs component, and never a property's value. A message about a
+ * problem consists of `name` followed by `problem`.
  */
 export type EmbeddedMachineConfig =
   | { readonly name: string; readonly config: MachineConfig }
@@ -86,9 +88,13 @@ function findConfigsInValue(
 }
 
 /**
- * Returns a problem for each property that may give a node an unknown or secret machine configuration which no other
- * resource exposes, and for a node that boots without a firewall. Every machine configuration policy reports these
- * problems as undecided.
+ * Returns the problems that keep policies from confirming that a node's machine configuration is safe. There are two
+ * kinds:
+ * - A property that may hold a machine configuration is unknown or secret, and no other resource shows that
+ *   configuration to the policies.
+ * - A node's user data has no host firewall.
+ *
+ * Every machine configuration policy reports these problems as undecided results.
  */
 function listHiddenConfigs(
   resource: ResourceView,
@@ -104,9 +110,9 @@ function listHiddenConfigs(
   const role = getResourceTag(resource, ROLE_TAG);
   const isWorker = type === LAUNCH_TEMPLATE && role === "worker";
   const isNode = isWorker || (isInstance && role === "control-plane");
-  // Unknown user data is accepted for a worker, because the MachineConfigs component exposes the worker's configuration
-  // to the policies. It is reported for a control plane node, whose user data has only a firewall and should be known
-  // in a preview.
+  // A worker's user data may be unknown, because the policies read the worker's machine configuration from the
+  // MachineConfigs component instead. Unknown user data of a control plane node is reported as a problem, because it
+  // contains only firewall rules and so should be known in a preview.
   return [
     ...(isNode && bootsWithoutFirewall(props) ? [NO_FIREWALL_PROBLEM] : []),
     ...(isWorker ? [] : hidden(USER_DATA)),

@@ -175,12 +175,15 @@ export interface TalosDocument {
   readonly body: ResourceProperties;
 }
 
-/** The result of parsing a string that may be a machine configuration. The kind "other" means that it is none. */
+/**
+ * The result of parsing a string that may be a machine configuration. The kind "other" means that the string is not a
+ * machine configuration.
+ */
 export type MachineConfigParseResult =
   | { readonly kind: "documents"; readonly documents: readonly TalosDocument[] }
   /**
-   * The string looks like a machine configuration, but can't be read. In a message, `problem` follows the string's
-   * name, as in "userData is longer than is read".
+   * The string looks like a machine configuration, but can't be parsed. `problem` gives the reason. A message consists
+   * of the name of the property that holds the string, such as "userData", followed by `problem`.
    */
   | { readonly kind: "unreadable"; readonly problem: string }
   | { readonly kind: "other" };

@@ -38,14 +38,15 @@ export const installerPinnedPolicy = defineMachineConfigPolicy({
     const discovery = config.main("cluster", "discovery", "enabled");
     const hasNoLegacyDiscovery = config.contract === "1.14" && config.main("cluster", "discovery").value === undefined;
     return [
-      // A missing installer image passes, because Talos then installs its own release. A colon before the last "/"
-      // starts a registry's port, not a tag.
+      // The installer image must have a digest, or a tag other than "latest". A configuration without an installer
+      // image passes, because Talos then installs its own release. The pattern looks for the tag only after the last
+      // "/", because an earlier colon starts a registry's port, as in "registry:5000/installer".
       requireThat(
         !image.value || /@sha256:[0-9a-f]{64}$|:(?!latest$)[^/:]+$/.test(String(image.value)),
         `${image.field} must have a release as its tag, or a digest`,
       ),
-      // If `wipe` is not set, the v1alpha1 document keeps the disk's contents, and Talos 1.14's UnattendedInstallConfig
-      // wipes them.
+      // The default of `wipe` depends on the document: it is false in the v1alpha1 document, and true in Talos 1.14's
+      // UnattendedInstallConfig. A missing `wipe` therefore fails if the configuration has an UnattendedInstallConfig.
       requireThat((parseTalosBoolean(wipe.value) ?? config.has(document)) === false, `${wipe.field} must be false`),
       requireThat(
         hasNoLegacyDiscovery || typeof parseTalosBoolean(discovery.value) === "boolean",

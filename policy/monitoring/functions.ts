@@ -79,7 +79,8 @@ export const lambdaEncryptionAndInvokersPolicy = defineStackPolicy({
   evaluate: (stack) => [
     ...evaluateEachResource(stack.ofType(LAMBDA_FUNCTION), (resource) => [checkEnvironmentEncryption(resource)]),
     ...evaluateEachResource(stack.ofType("aws:lambda/permission:Permission"), (resource) => {
-      // A permission that is limited to an AWS organization may name other accounts, because its members are trusted.
+      // If a Lambda permission is limited to an AWS organization (`principalOrgId`), the accounts that it names need
+      // not be the stack's own, because the organization's members are trusted.
       const names =
         isPropertySet(resource, "principalOrgId") === true ? [] : ["principal", "sourceArn", "sourceAccount"];
       const ownAccounts = getStackAccountIds(stack);

@@ -73,9 +73,9 @@ function findRuntimeSensors(
         ? []
         : [{ urn: pod.object.resource.urn, checks: checkSensor(pod, image, isCollected) }];
     }),
-    // A sensor's Helm release passes here if the policies have no rendered objects for it. Palisade's own release has
-    // been reviewed, and the policy `kubernetes-objects-must-be-in-the-stack` reports any other release that wasn't
-    // rendered.
+    // A Helm release of Falco or Tetragon passes without further checks if its chart wasn't rendered into Kubernetes
+    // objects that policies can read. This leaves no gap: Palisade's own release has been reviewed, and the policy
+    // `kubernetes-objects-must-be-in-the-stack` reports any other release that wasn't rendered.
     ...stack
       .ofType(HELM_RELEASE_TYPE)
       .filter(({ urn, props }) => SENSOR_CHART_PATTERN.test(String(props["chart"])) && !rendered.has(urn))

@@ -65,7 +65,10 @@ export const securityEventsRaiseAlarmPolicy = defineStackPolicy({
 
 /** The result of checking that an event raises an alarm. */
 export interface AlarmCheckResult extends CheckResult {
-  /** True if no EventBridge rule comes close to raising the alarm, so that a finding has no reason to add. */
+  /**
+   * True if the check failed because no EventBridge rule handles the event. The finding then only names the event,
+   * because there is no faulty rule to describe.
+   */
   readonly hasNoRule?: true;
 }
 
@@ -78,9 +81,9 @@ export function pickWorstCheck(checks: readonly AlarmCheckResult[]): AlarmCheckR
 }
 
 /**
- * Merges the results of alarm checks, so that there is one result for each reason why no alarm is raised. Its message
- * lists the events that share the reason. The parameter `when` is the wording that introduces that list, as in "no
- * alarm is raised when ...".
+ * Merges the results of alarm checks, so that events which raise no alarm for the same reason share one result. The
+ * result's message lists those events. The parameter `when` is the wording that introduces the list, as in "no alarm is
+ * raised when ...".
  */
 export function summarizeMissingAlarms(
   checks: readonly { readonly what: string; readonly check: AlarmCheckResult }[],
@@ -117,16 +120,18 @@ const listDefaultBusRules = memoizePerStack((stack): readonly ParsedEventRule[] 
 );
 
 /**
- * Returns the EventBridge rules on the default bus whose pattern may match a sample event. To find the rules for many
- * events that differ in only one field, call it once with the wildcard `ACCOUNT_SPECIFIC_PLACEHOLDER` in that field.
+ * Returns the EventBridge rules on the default bus whose pattern may match a sample event. A field of the sample that
+ * is set to `ACCOUNT_SPECIFIC_PLACEHOLDER` acts as a wildcard. One call can thus find the rules for many events that
+ * differ only in that field.
  */
 export function listMatchingEventRules(stack: StackView, event: SampleEvent): readonly ParsedEventRule[] {
   return listDefaultBusRules(stack).filter(({ pattern }) => matchesEventPattern(pattern, event) !== false);
 }
 
 /**
- * Checks that an event raises an alarm through at least one EventBridge rule. If none does, it returns the result of
- * the rule that comes closest, or a failure with `hasNoRule` if no rule gives a result.
+ * Checks that an event raises an alarm through at least one EventBridge rule. If rules handle the event but none is
+ * known to raise an alarm, it returns the best of their results, where undecided is better than failed. If no rule
+ * matches the event, or the matching rules only forward it to another event bus, it returns a failure with `hasNoRule`.
  */
 export function checkEventRaisesAlarm(
   stack: StackView,
@@ -261,7 +266,8 @@ function isOwnEventBus(stack: StackView, { props }: ResourceView): boolean {
  */
 function describePublishDenial(stack: StackView, target: ResourceView): string | undefined {
   const [topic] = stack.refer(target, ["arn"], SNS_TOPIC).resources;
-  // A target with an IAM role is not checked, because EventBridge then calls like any other principal of the account.
+  // The topic's and key's resource policies are not checked for a target with an IAM role (`roleArn`). EventBridge then
+  // publishes with that role, like any other principal of the account, and not as an AWS service.
   if (topic === undefined || getAtPath(target.props, "roleArn") !== undefined) return undefined;
   if (!mayAllowEventBridge(stack, topic, "sns:Publish"))
     return `topic ${topic.name} does not let ${EVENTBRIDGE_PRINCIPAL} publish`;
@@ -274,14 +280,18 @@ function describePublishDenial(stack: StackView, target: ResourceView): string |
   return mayEncrypt ? undefined : `the key of topic ${topic.name} does not let ${EVENTBRIDGE_PRINCIPAL} encrypt`;
 }
 
-/** Returns whether the resource policy of a topic or KMS key allows EventBridge an action, or is not known. */
+/**
+ * Returns whether the resource policy of an SNS topic or KMS key allows EventBridge to perform an action. It also
+ * returns true if the resource policy is not known.
+ */
 function mayAllowEventBridge(stack: StackView, resource: ResourceView, action: string): boolean {
   const statements = readResourcePolicyStatements(stack, resource);
   const allowsAction = (statement: ParsedIamStatement) =>
     statement.effect === "Allow" &&
     statementCoversAction(statement, action) &&
-    // The principal "*" counts only without conditions, because a topic's default policy limits it to the account's
-    // principals, which excludes AWS services.
+    // A statement for the principal "*" counts as allowing EventBridge only if it has no conditions. An SNS topic's
+    // default policy, for example, names "*", but its condition admits only the account's own principals, and not AWS
+    // services.
     statement.principals.some(
       ({ name }) => name === EVENTBRIDGE_PRINCIPAL || (name === "*" && statement.conditions.length === 0),
     );

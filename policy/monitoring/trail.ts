@@ -104,8 +104,9 @@ export function recordsAllManagementEvents(cloudTrail: ResourceView): MaybeUnkno
 }
 
 /**
- * Returns whether a trail records reads and changes of a bucket's objects. For its own bucket the trail may leave out
- * PutObject, because recording each of its deliveries would cause another event.
+ * Returns whether a CloudTrail trail records reads and changes of a bucket's objects. If the bucket is the one that the
+ * trail writes its logs to, the trail may leave out PutObject, because writing each log file would otherwise cause
+ * another event to log.
  */
 function recordsObjectEvents(stack: StackView, cloudTrail: ResourceView, bucket: ResourceView): MaybeUnknown<boolean> {
   const selectors = readEventSelectors(cloudTrail);
@@ -164,8 +165,9 @@ export const cloudTrailCoversAllRegionsPolicy = defineStackPolicy({
 });
 
 /**
- * Checks the settings of one trail. Any of `trails` may record the access to backup objects, because such data events
- * are numerous and may have a trail of their own.
+ * Checks the settings of one CloudTrail trail. It also checks that access to the objects in the backup buckets is
+ * recorded, either by this trail or by another of the stack's `trails`. These data events are numerous, so a stack may
+ * have a separate trail for them.
  */
 function checkTrail(
   stack: StackView,
@@ -195,8 +197,9 @@ function checkTrail(
 }
 
 /**
- * Requires the trail's bucket to be private, versioned and locked, with access to it recorded. S3 blocks public access
- * to a new bucket by default, but an explicit resource is required because nothing else maintains that setting.
+ * Requires that the CloudTrail trail's bucket is private, versioned and locked, and that access to the bucket is
+ * recorded. The stack must have an explicit resource that blocks public access. S3 blocks it for a new bucket by
+ * default, but without that resource nothing maintains the setting.
  */
 export const auditBucketPrivateAndLockedPolicy = defineStackPolicy({
   id: "MON-03",

@@ -17,8 +17,8 @@ import type { StackView } from "../stack/stack";
 import { listNetworkInterfaces } from "./interfaces";
 
 /**
- * Reports the managed services in the database subnets that have no security group of a declared destination, because
- * no pod can reach them.
+ * Reports the managed services, such as databases, that are in the database subnets but don't have the security group
+ * of an entry of `network.destinations`. No pod can reach such a service.
  */
 export function evaluateDatabaseSubnetResources(stack: StackView): readonly PolicyResult[] {
   const message =
@@ -47,8 +47,13 @@ export function reportEmptySubnetGroups(stack: StackView): readonly PolicyResult
 }
 
 /**
- * Checks that the resources with a destination's security group are in its subnets and listen on its ports, and that it
- * declares no unused port. Network policies allow only those subnets and ports, so pods can't reach anything else.
+ * Compares each entry of the stack file's `network.destinations` with the resources, such as databases, that use the
+ * entry's security group. It checks that:
+ * - the resources are in the entry's subnets
+ * - the resources listen on ports that the entry lists
+ * - the entry lists no port on which none of the resources listens
+ *
+ * Network policies allow only the entry's subnets and ports, so pods can't reach a resource anywhere else.
  */
 export function evaluateDestinationSubnetsAndPorts(
   stack: StackView,

@@ -68,7 +68,8 @@ function checkService(stack: StackView, vpc: ResourceView, service: string): Che
 
 /**
  * Returns whether a VPC endpoint serves an AWS service, or undefined if that is not known. An interface endpoint counts
- * only with private DNS, because otherwise it has names that no client asks for.
+ * only if private DNS is enabled. Otherwise the service's usual host name, which clients use, doesn't resolve to the
+ * endpoint.
  */
 function servesService({ props }: ResourceView, service: string): boolean | undefined {
   const name = getAtPath(props, "serviceName");

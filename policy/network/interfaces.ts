@@ -74,8 +74,9 @@ export type NetworkInterfaceKind = "node" | "caller" | "balancer" | "endpoint" |
 export interface ResourceNetworkInterfaces {
   readonly kind: NetworkInterfaceKind;
   /**
-   * The network interface or the resource that creates it, followed by the instance or Auto Scaling group that it is
-   * part of, if any.
+   * The resources that the interfaces belong to. The first is the network interface resource itself, or the resource
+   * that creates the interfaces, such as a load balancer. If that resource is part of an instance or Auto Scaling
+   * group, the instance or group comes next.
    */
   readonly resources: readonly ResourceView[];
   readonly subnets: ResolvedReference;
@@ -449,9 +450,9 @@ export const clusterNetworkSeparationPolicy = defineStackPolicy({
 });
 
 /**
- * Returns the subnets that a part of the cluster, such as the workers, must not share with another part. For load
- * balancers, it leaves out an existing VPC's subnet that is declared for both the management and the endpoints tier,
- * because they are meant to share that one.
+ * Returns the subnets that one part of the cluster, such as the workers, uses and must not share with another part.
+ * There is one exception: the stack file may declare a subnet of an existing VPC for both the management tier and the
+ * endpoints tier. That subnet is meant to be shared, so it is left out for the load balancers.
  */
 function listUnsharedSubnets({ part, subnets }: InterfacesWithClusterRole): ResolvedReference {
   if (part !== "load balancers") return subnets;
@@ -460,8 +461,9 @@ function listUnsharedSubnets({ part, subnets }: InterfacesWithClusterRole): Reso
 }
 
 /**
- * Checks that no subnet, or no security group, is used by two parts of the cluster. A finding is reported on the subnet
- * or group, or on the first resource that uses it if it is not in the stack.
+ * Checks that two parts of the cluster, such as control plane nodes and workers, don't share a subnet or a security
+ * group. One call checks either subnets or security groups. A finding is reported on the shared subnet or group. If
+ * that is not in the stack, the finding is reported on the first resource that uses it.
  */
 function evaluateSharing(
   parts: readonly InterfacesWithClusterRole[],

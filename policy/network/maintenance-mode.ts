@@ -12,10 +12,12 @@ import { listNetworkInterfaces } from "./interfaces";
 import { readPalisadeRoleTag } from "./security-group-rules";
 
 /**
- * Requires that only the provisioning subnets, where the reconcile Lambda function runs, can reach a control plane node
- * in Talos' maintenance mode. In that mode the node accepts a configuration from any client, who would then control the
- * console output that the function trusts. Security groups can't tell whether a node is in maintenance mode, so the
- * firewall in its user data has to protect it.
+ * Requires that a control plane node in Talos' maintenance mode can be reached only from the provisioning subnets,
+ * where the reconcile Lambda function that configures the node runs.
+ *
+ * In maintenance mode, a node accepts a machine configuration from any client. That client would then control the
+ * node's console output, which the Lambda function trusts. Security groups can't tell whether a node is in maintenance
+ * mode, so the host firewall in the node's user data has to protect it.
  */
 export const maintenanceModeFirewalledPolicy = defineStackPolicy({
   id: "INF-03",
@@ -46,11 +48,12 @@ export const maintenanceModeFirewalledPolicy = defineStackPolicy({
 });
 
 /**
- * Checks that each source in a node's boot firewall covers only subnets that the provisioning Lambda function has to
- * itself.
+ * Checks the host firewall in a node's user data. Each source that it admits may cover only subnets that are used by
+ * the provisioning Lambda function alone.
  *
- * An instance that must not be replaced (`keepsOldUserData`) may keep the user data of an earlier release, which admits
- * the entire management tier. That is accepted, because rejecting it would block every update of its stack.
+ * With `keepsOldUserData`, the sources may cover the entire management tier. This is for an instance that must not be
+ * replaced, and so may still have the user data of an earlier Palisade release, which admitted that tier. Rejecting
+ * that user data would block every update of the stack.
  */
 function checkBootFirewallSources(
   stack: StackView,
@@ -67,8 +70,8 @@ function checkBootFirewallSources(
       )
       .flatMap(({ subnets }) => subnets.resources),
   );
-  // In an existing VPC only the declared provisioning subnets are allowed, because the rest has hosts that the stack
-  // doesn't show.
+  // In an existing VPC, the firewall may admit only the provisioning subnets that the stack file declares, because the
+  // rest of that VPC has hosts that are not in the stack.
   const declared = readSettingsForPolicies(stack).existingVpc?.provisioningCidrs;
   const allowedBlocks =
     declared === undefined ? stack.ofType(VPC).flatMap(readResourceCidrBlocks) : (parseCidrBlocks(declared) ?? []);

@@ -47,8 +47,11 @@ export type RouteTargetKind = "internet" | "nat" | "network" | "local" | "anywhe
 export interface NextHop {
   readonly exit: RouteTargetKind;
   /**
-   * The resource that decides the hop: a Route, or the route table if its route is inline or none matches. It is the
-   * subnet if its route table is not known, and undefined if the route is only assumed.
+   * The resource that decides where the packet goes. It is:
+   * - the Route resource that matches
+   * - the route table, if the matching route is inline or no route matches
+   * - the subnet, if its route table is not known
+   * - undefined, if the route is only assumed to exist
    */
   readonly route: ResourceView | undefined;
   /** The internet, VPN or NAT gateway that the route leads to, if it is in the stack. */
@@ -56,8 +59,9 @@ export interface NextHop {
   /** The name of the route's property that names its target, such as "natGatewayId". */
   readonly by: string;
   /**
-   * True if somebody else manages the route or the network behind it. The route is then assumed to reach every address.
-   * This is the worst case for flows that must be blocked, but an unverified assumption for flows that must work.
+   * True if the route, or the network that it leads to, is managed outside this stack. The route is then assumed to
+   * reach every address. For traffic that must be blocked, this is the safe assumption. For traffic that must get
+   * through, it means that the analysis hasn't verified the route.
    */
   readonly isAssumed?: boolean;
 }
@@ -184,8 +188,9 @@ export class RouteTableIndex {
   }
 
   /**
-   * Returns the route tables that associations of `type` give to a subnet or VPC, or undefined if it has no
-   * association.
+   * Returns the route tables that are associated with a subnet or VPC (`target`), or undefined if it has no
+   * association. `type` is the resource type of the associations to search, and `property` is their property that names
+   * the target.
    */
   private associated(target: ResourceView, type: string, property: string): SubnetRouteTables | undefined {
     const { resources, unknown } = this.stack.referrers(target, type, property);

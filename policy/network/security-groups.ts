@@ -191,8 +191,9 @@ export const defaultSecurityGroupEmptyPolicy = defineStackPolicyForEach({
 });
 
 /**
- * Indexes security group rules by their group. A rule whose group is not in the stack is indexed by the group ID that
- * it names, or by the VPC whose `defaultSecurityGroupId` output it uses.
+ * Indexes security group rules by the security group that they belong to. If that group is not a resource of the stack,
+ * the key is the group ID that the rule names. If the ID is not known yet and comes from a VPC's
+ * `defaultSecurityGroupId` output, the key is that VPC.
  */
 const indexRulesByOwner = memoizePerStack((stack) => {
   const rules = new Map<unknown, ParsedSecurityGroupRule[]>();
@@ -227,8 +228,9 @@ export interface RestrictedPort {
   /** The roles whose security groups may be the source of a rule that opens the port. */
   readonly roles: readonly string[];
   /**
-   * True if workers may also reach the port when the stack file names a metrics scraper, which runs on them. This is
-   * acceptable, because network policies block the workers' other pods.
+   * True if workers may also reach the port, provided that the stack file names a metrics scraper such as Prometheus.
+   * The scraper's pods run on the workers. Opening the port to the workers is acceptable, because network policies keep
+   * their other pods from reaching it.
    */
   readonly isScraped?: true;
   /** The role that a security group must have to open the port. If it is undefined, any group may open the port. */
@@ -298,8 +300,9 @@ export const kubernetesApiIngressRestrictedPolicy = definePortPolicy({
   traffic: portRangeToTraffic("tcp", 6443, 6443),
   allowed: "nodes, administrators, load balancers and listed networks",
   roles: KUBERNETES_API_CALLER_ROLES,
-  // The API allowlist applies only to the internet-facing load balancer, because no security group behind it needs an
-  // internet client as a source.
+  // Only the security group of the internet-facing load balancer may admit the networks on the Kubernetes API's
+  // allowlist. The security groups behind that load balancer don't need to admit internet clients, so they are limited
+  // to the administrators' networks.
   blocks: ({ adminBlocks, apiClientBlocks }, rule) =>
     readPalisadeRoleTag(rule.group) === "api-public-load-balancer" ? apiClientBlocks : adminBlocks,
 });
@@ -374,8 +377,9 @@ function checkPeer(
       return reportSource(undecided, "a security group that is not in the stack");
     case "group": {
       const role = inferSecurityGroupRole(stack, peer.group);
-      // A security group that has no role, is not used by workers and admits itself is assumed to be that of the
-      // control plane nodes. This accepts their usual rule in a stack whose security groups have no role tags.
+      // A rule may admit its own security group as a source. If that group has no role and workers don't use it, it is
+      // assumed to be the group of the control plane nodes. Thus the usual rule that lets control plane nodes reach
+      // each other also passes in a stack whose security groups have no `palisade:role` tags.
       const isOwn = peer.self && role === undefined && !isUsedByWorkers(stack, peer.group);
       if (isOwn && port.roles.includes("control-plane")) return PASS;
       if (role === "worker" && port.isScraped && readSettingsForPolicies(stack).hasScraper === true) return PASS;

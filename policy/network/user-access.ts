@@ -73,8 +73,9 @@ function checkVpn(endpoint: ResourceView): readonly CheckResult[] {
     checkRequires(CERTIFICATE_AUTHENTICATION_TYPES, "a client certificate"),
     checkRequires(SIGN_ON_AUTHENTICATION_TYPES, "a sign-on (federated or by a directory)"),
     checkProperty(endpoint, ["connectionLogOptions", "enabled"], isTrueValue, "be true"),
-    // `splitTunnel: false` fails even if it is intended, because it can't be told from a missing setting, for which the
-    // provider fills in false.
+    // The VPN must use a split tunnel, because otherwise all of a client's traffic goes through the VPC. Even a
+    // deliberate `splitTunnel: false` fails: the provider fills in false for a missing setting, so the policy can't
+    // tell the two cases apart.
     checkProperty(endpoint, "splitTunnel", isTrueValue, "be true: all traffic of a client would go through the VPC"),
   ];
 }
@@ -137,7 +138,8 @@ function checkSession({ props }: ResourceView): CheckResult {
 }
 
 /**
- * The shortest prefix length that a VPN authorization rule may name. A wider CIDR block is more than one environment.
+ * The shortest prefix length of the network that a Client VPN authorization rule may give access to. A CIDR block that
+ * is wider than /16 covers more than one environment's network.
  */
 const MIN_VPN_PREFIX_LENGTH = 16;
 const REMOTE_LOGIN_PORTS = [

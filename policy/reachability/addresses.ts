@@ -1,14 +1,18 @@
 /**
- * Divides all IP addresses into classes that the stack's rules and routes treat alike. Two CIDR blocks are either
- * nested or disjoint, so the narrowest block that contains an address determines all the others that contain it. There
- * is therefore one class for each block, and one address can stand for its entire class.
+ * Divides all IP addresses into classes, so that the stack's firewall rules and routes treat all addresses of a class
+ * alike, and one address can be analyzed in place of its entire class.
+ *
+ * There is one class for each CIDR block that the stack mentions, and an address belongs to the class of the narrowest
+ * block that contains it. This works because two CIDR blocks are either nested or disjoint, so addresses with the same
+ * narrowest block are in exactly the same blocks.
  */
 import { ALL_IPV4_ADDRESSES, blockContains, type CidrBlock, parseCidrBlock } from "../network/cidr-block";
 import { getOrCompute } from "../stack/stack";
 
 /**
- * The index of an address class. A class is the set of IP addresses for which the same CIDR block is the narrowest of
- * the stack's blocks that contains them, so rules and routes treat them alike.
+ * The index of an address class: a set of IP addresses that all of the stack's firewall rules and routes treat alike.
+ * Each CIDR block that the stack mentions has one class, which consists of the block's addresses that are in no
+ * narrower block of the stack.
  */
 export type IpEquivalenceClassIndex = number;
 
@@ -92,8 +96,8 @@ export class IpAddressPartition {
   }
 
   /**
-   * Returns the range of address classes in a CIDR block. For a block that the constructor didn't get, it returns the
-   * class of the narrowest known block that contains it.
+   * Returns the range of address classes that lie inside a CIDR block. If the block was not passed to the constructor,
+   * the range has a single class: that of the narrowest known block which contains the given one.
    */
   of(block: CidrBlock): IpEquivalenceClassRange {
     return getOrCompute(this.rangesByBlock, block.text, () => {

@@ -206,8 +206,9 @@ function buildTargetTest(
 }
 
 /**
- * Returns whether network interfaces have a load balancer target's IP address. The answer is unknown if no interface
- * has that address as a fixed one, and these interfaces may get it dynamically from their subnet.
+ * Returns whether the candidate's network interfaces have the IP address that is registered as a load balancer's
+ * target. Returns `UNKNOWN` if the address is not assigned to any specific interface, and the candidate might get it
+ * dynamically from its subnet.
  */
 function hasAddress(
   candidate: TargetCandidate,

@@ -57,8 +57,8 @@ export interface LoadBalancedFlow {
   readonly target: InternalHost;
   readonly paths: readonly NetworkPath[];
   /**
-   * The traffic that reaches the target. Its field `works` (the traffic that works for ordinary clients) assumes that
-   * the client's request reaches the listener.
+   * The traffic that gets from the load balancer to the target. `outcome.works`, the traffic that works for ordinary
+   * clients, is computed on the assumption that the client's request has reached the load balancer's listener.
    */
   readonly outcome: ReachableTraffic;
 }
@@ -105,8 +105,9 @@ export function listDestinationHosts({ spots, outside }: NetworkModel): readonly
 }
 
 /**
- * Returns the pairs of hosts between which traffic flows or may flow. Pairs without traffic are left out, because there
- * would be too many, unless `isAskedFor` selects them. Pairs that connect through a load balancer come last.
+ * Returns the pairs of hosts between which traffic flows or may flow. A pair between which no traffic can flow is
+ * returned only if `isAskedFor` returns true for it, because there are too many such pairs to list them all. Pairs that
+ * connect through a load balancer come last.
  */
 export function findReachableHostPairs(
   network: NetworkModel,
@@ -153,8 +154,9 @@ function securityGroupsMayAllow({ groups }: NetworkModel, from: NetworkHost, to:
 }
 
 /**
- * If the given pair's destination is a load balancer, returns one pair of the client and each target that the load
- * balancer forwards to. Otherwise the list is empty.
+ * Follows a connection through a load balancer. Given a client and a load balancer as a pair of hosts, it returns one
+ * pair (client, target) for each target that the load balancer forwards to. The list is empty if the given pair's
+ * destination is not a load balancer.
  */
 function listForwardedPairs(network: NetworkModel, { from, to, outcome }: HostPair): readonly HostPair[] {
   if (!("place" in to) || to.place.kind !== "balancer" || isTrafficEmpty(outcome.can.maybe)) return [];
@@ -196,8 +198,8 @@ function listForwardedFlows(
 }
 
 /**
- * One step in the trace of a network path: what one filter, such as a security group or a route table, does to the
- * traced ports.
+ * One step on a network path between two hosts. It records whether one filter, such as a security group or a route
+ * table, lets the ports under examination through, and which rule or route decides that.
  */
 export interface NetworkPathStep {
   /**
@@ -217,13 +219,17 @@ export interface NetworkPathStep {
    */
   readonly state: "open" | "assumed" | "closed" | "undecided";
   readonly reason?: string;
-  /** The requested ports that pass this step. For a closed step, these are the ports that it blocks. */
+  /**
+   * The ports under examination that this step's filter lets through. If the step's `state` is "closed", these are
+   * instead the ports that the filter blocks.
+   */
   readonly traffic: TrafficSet;
 }
 
 /**
- * Traces some ports along a path, and returns the steps until the traffic is blocked. If `serving` is true, ports that
- * are open only for health checks count as closed.
+ * Follows traffic on the ports `asked` along a network path, and returns one step for each filter that it meets, such
+ * as a security group. The list ends at the filter that blocks the traffic, if any. If `serving` is true, ports that
+ * are open only for a load balancer's health checks count as closed.
  */
 function tracePath(
   { requests, answers, clientPorts }: NetworkPath,
@@ -290,8 +296,9 @@ function toStepState(
 }
 
 /**
- * Traces some ports between two hosts, and returns the steps. If a load balancer is in between, the steps to its
- * listener come first, on the listener's port. Of several possible paths, the one that leads furthest is used.
+ * Explains how traffic gets from one host to another, or where it is blocked. Returns one step for each filter on the
+ * way, such as a security group or a route table. If a load balancer is in between, the steps from the client to the
+ * listener's port come first. If several paths are possible, the one on which the traffic gets furthest is used.
  */
 export function traceStepsBetweenHosts(
   network: NetworkModel,
@@ -307,7 +314,11 @@ export function traceStepsBetweenHosts(
   ];
 }
 
-/** Returns the steps of the first path that is not blocked, or else of the path with the most steps. */
+/**
+ * Follows traffic along each of several alternative network paths, and returns the steps (one for each filter) of the
+ * path on which it gets furthest. That is the first path that doesn't block the traffic, or else the path with the most
+ * steps.
+ */
 function traceFurthestPath(
   paths: readonly NetworkPath[],
   traffic: TrafficSet,
@@ -319,9 +330,9 @@ function traceFurthestPath(
 }
 
 /**
- * Returns the steps whose rules, routes or listeners let traffic through a path, with one step for each such resource.
- * Steps for replies are left out. Network ACL steps are returned only if there are no others, because they are less
- * specific.
+ * Returns the steps of a network path that show which rules, routes or listeners let the traffic through. Each rule,
+ * route or listener appears once. Steps that apply to replies are left out. Steps for network ACLs are returned only if
+ * there are no other steps, because ACL rules are less specific.
  */
 export function listStepsThatAllowTraffic(steps: readonly NetworkPathStep[]): readonly NetworkPathStep[] {
   const seen = new Set<ResourceView>();
@@ -336,7 +347,10 @@ export function listStepsThatAllowTraffic(steps: readonly NetworkPathStep[]): re
   return narrow.length > 0 ? narrow : opened;
 }
 
-/** Returns the step that a user should change to close a path: the last security group rule, or else the last step. */
+/**
+ * Returns the step of a network path that a user should change in order to block unwanted traffic. This is the last
+ * security group on the path, or the path's last step if it has no security group.
+ */
 export function pickStepToCloseNetworkPath(opened: readonly NetworkPathStep[]): NetworkPathStep | undefined {
   return opened.findLast(({ kind }) => kind === "security-group") ?? opened.at(-1);
 }

@@ -154,8 +154,9 @@ export class NetworkAclIndex {
     const openers: TrafficFilterRule[] = [];
     let sure: TrafficSet = NO_TRAFFIC;
     let maybe: TrafficSet = NO_TRAFFIC;
-    // Track the ports that no earlier ACL rule has matched: `sure` those that certainly remain, and `maybe` those that
-    // may.
+    // A network ACL's first matching rule decides, so the loop tracks in `left` the ports that no earlier rule has
+    // matched. Some rules may be unknown: `left.sure` has the ports that are certainly unmatched, and `left.maybe` has
+    // those that are possibly unmatched.
     let left: AllowedTraffic = { sure: ALL_TRAFFIC, maybe: ALL_TRAFFIC };
     for (const entry of this.entries.get(acl) ?? []) {
       const applies = entry.direction === undefined ? undefined : ruleAppliesTo(entry, direction, addresses, far);

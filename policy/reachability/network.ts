@@ -143,7 +143,10 @@ export class NetworkModel {
     this.outside = this.spots.length === 0 ? [] : this.listExternalHosts(inside, networks);
   }
 
-  /** Returns one host for each address class that a group of network interfaces may have. */
+  /**
+   * Returns the hosts that represent a group of similar network interfaces: one for each address class that the
+   * interfaces' IP addresses may be in. An address class is a set of addresses that all rules and routes treat alike.
+   */
   private listInternalHosts(place: EquivalentNetworkInterfaces): readonly InternalHost[] {
     const groups = new Set((place.groups ?? []).map(({ urn }) => urn));
     const own = place.addresses.map((address) => this.addresses.of(address).from);
@@ -158,8 +161,9 @@ export class NetworkModel {
   }
 
   /**
-   * Returns the hosts outside the stack: one for each external address class, and those of the AWS services behind
-   * gateway endpoints. An address class that is in several networks gets the name of the first.
+   * Returns the hosts outside the stack. There is one for each external address class (a set of IP addresses that all
+   * rules and routes treat alike), plus hosts for the AWS services behind gateway endpoints. If an address class lies
+   * in several of the named `networks`, its host gets the name of the first.
    */
   private listExternalHosts(
     inside: readonly CidrBlock[],
@@ -168,8 +172,9 @@ export class NetworkModel {
     const { addresses, stack } = this;
     const listKinds = (blocks: readonly CidrBlock[]) => blocks.flatMap((block) => addresses.in(block));
     const existing = stack.existing.filter(({ type }) => type === VPC || type === SUBNET);
-    // The addresses of a VPC that the stack creates can't belong to external hosts, so they are marked as taken. In an
-    // existing VPC none are, because any address may be somebody else's host, even in the cluster's own subnets.
+    // `taken` has the address classes for which no external host is to be created. If the stack creates its own VPC,
+    // these start as the VPC's addresses. With an existing VPC the set starts empty, because any of its addresses may
+    // belong to somebody else's host, even in the cluster's own subnets.
     const taken = new Set(existing.length > 0 ? [] : listKinds(inside));
     const subnets = new Map(
       existing
@@ -198,8 +203,8 @@ export class NetworkModel {
       taken.add(candidate.address);
       callers.push(candidate);
     }
-    // The public addresses of an AWS service such as S3 are usually not known, so the service is modeled with the class
-    // of internet addresses that no rule names.
+    // The public IP addresses of an AWS service such as S3 are usually not known. The service is then modeled as having
+    // an arbitrary internet address, which no rule names specifically.
     const unnamed = callers.find(({ name }) => name === "internet");
     if (unnamed === undefined) return callers;
     const services = this.stack
@@ -234,8 +239,9 @@ function listServiceBlocks({ isExisting, props }: ResourceView): readonly CidrBl
 }
 
 /**
- * Returns placeholder network interfaces for the security groups that nothing uses yet. They are in the subnet tier
- * that the port matrix gives for the group's role.
+ * Returns placeholder network interfaces for the security groups that no resource uses yet, so that their rules can be
+ * analyzed too. Each placeholder is in the subnets of the tier that the port matrix gives for the security group's
+ * role, such as "worker".
  */
 function listFutureInterfaces(
   stack: StackView,
@@ -263,9 +269,9 @@ function listFutureInterfaces(
 }
 
 /**
- * Groups network interfaces that have the same role, subnet and security groups, and are alike in having a public
- * address. Only interfaces of the kind "node" are merged across resources, and only if they are not registered
- * individually with a load balancer.
+ * Groups the network interfaces that the network treats alike. Interfaces are alike if they have the same role, subnet
+ * and security groups, and either all or none of them have a public address. Interfaces of different resources share a
+ * group only if they are of the kind "node" and are not registered individually as a load balancer's target.
  */
 function groupSimilarInterfaces(
   stack: StackView,
@@ -286,8 +292,9 @@ function groupSimilarInterfaces(
       const vpc = subnet === undefined ? undefined : stack.refer(subnet, ["vpcId"], VPC).resources[0];
       const attachedGroups = findAttachedGroups(stack, resourceInterfaces, vpc);
       const tagged = findInterfaceRole(roles, resources, attachedGroups.groups);
-      // An interface that is outside the subnet tier intended for its security group's role doesn't get that role,
-      // because it evidently uses the group for another purpose.
+      // An interface normally takes its role, such as "worker", from its security group, and the port matrix names a
+      // subnet tier for each role. An interface in a different tier doesn't get the role, because it evidently uses the
+      // security group for another purpose.
       const tier = matrix?.segments.get(tagged);
       const isMisplaced = tier !== undefined && !isSubnetInTier(subnet, tier);
       const role = isMisplaced ? (resources[0]?.name ?? tagged) : tagged;
@@ -344,14 +351,18 @@ function findAttachedGroups(
   const moreGroups = groups.external || groups.unknown;
   if (groups.resources.length > 0 || moreGroups) return { groups: groups.resources, moreGroups };
   const defaultGroups = vpc === undefined ? [] : stack.referrers(vpc, DEFAULT_SECURITY_GROUP, "vpcId").resources;
-  // A default security group that the stack doesn't manage has unknown rules: it starts by admitting itself and
-  // allowing all egress, and other stacks can add to that.
+  // If the stack doesn't manage the VPC's default security group, that group's rules count as unknown. AWS creates the
+  // group with rules that admit its own members and allow all egress, and other stacks can add more.
   return { groups: defaultGroups, moreGroups: defaultGroups.length === 0 };
 }
 
 /**
- * Returns the role of network interfaces: their resource's role tag if a security group has the same role, else their
- * declared destination, else the role or name of their first security group, else their resource's name.
+ * Returns the role of network interfaces in the port matrix, such as "worker". It is the first of these that exists:
+ * - the `palisade:role` tag of their resource, if a security group of the stack has the same role
+ * - the role of the `network.destinations` entry whose security group they use
+ * - the role tag of their first security group
+ * - the name of their first security group
+ * - the name of their resource
  */
 function findInterfaceRole(
   roles: ReadonlySet<string | undefined>,

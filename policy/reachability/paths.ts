@@ -149,8 +149,9 @@ function listLocalRouteFilters(
   to: IpEquivalenceClassIndex,
 ): readonly TrafficFilter[] {
   if (subnet?.isExisting !== true) return [];
-  // Only the first result, the most specific known route, is used. Any further result is a route to a prefix list that
-  // could not be read, which doesn't replace the VPC's local route.
+  // Only the first next hop is used, which belongs to the most specific known route. Any further hop belongs to a route
+  // for a prefix list whose entries could not be read. It can be ignored here, because such a route doesn't replace the
+  // VPC's local route.
   return routes
     .from(subnet, addresses, to)
     .slice(0, 1)
@@ -251,7 +252,10 @@ export function buildLoadBalancerPaths(
 
 /** The filters that a transit gateway attachment adds to a network path. */
 interface TransitFilters {
-  /** The filters on the way to the transit gateway. `into` has those on the way from it. */
+  /**
+   * The filters that packets pass on their way to the transit gateway. The next field, `into`, has the filters for
+   * packets that come from the transit gateway.
+   */
   readonly out: readonly TrafficFilter[];
   readonly into: readonly TrafficFilter[];
   /**
@@ -488,8 +492,8 @@ function listVpcEntryFilters(
   hop: NextHop,
 ): readonly TrafficFilter[] {
   const { exit, isAssumed } = hop;
-  // A network that somebody else manages adds no filter, because it may forward anything, even from the internet to a
-  // private address.
+  // If the packet comes through a network that is managed outside the stack, no filter is added. Such a network may
+  // forward any packet, even one from the internet to a private address.
   if (exit !== "internet" && (isAssumed || place.subnet?.isExisting)) return [];
   const { vpc } = place;
   const other = "gateway to other networks";

@@ -55,8 +55,8 @@ export interface PortMatrixDifference {
 }
 
 /**
- * Compares the traffic between pairs of hosts with the port matrix, and merges the differences of hosts with the same
- * names.
+ * Compares the traffic between each pair of hosts with the port matrix (the list of allowed flows), and returns the
+ * differences. Pairs whose hosts have the same display names, such as "worker" to "internet", are reported together.
  */
 export function findPortMatrixDifferences(
   matrixLookup: PortMatrixLookup,
@@ -77,8 +77,9 @@ export function findPortMatrixDifferences(
     const missing = subtractTraffic(expected, outcome.works.maybe);
     add("missing", missing, true, pair);
     add("missing", subtractTraffic(subtractTraffic(expected, outcome.works.sure), missing), false, pair);
-    // Extra traffic through a load balancer is skipped, because it also shows up between the load balancer and the
-    // client or the target.
+    // For a client and a target that connect through a load balancer, only missing traffic is reported. Traffic that
+    // the port matrix doesn't allow is already reported for one of the direct connections: from the client to the load
+    // balancer, or from the load balancer to the target.
     if (forwarded !== undefined) continue;
     const allowed = [
       matrixLookup.findOptional(from, to),
@@ -123,8 +124,9 @@ export function destinationPortsToTrafficSet({
 }
 
 /**
- * Returns the port matrix roles of a group of network interfaces. It has several if its resource has the security
- * groups of several destinations.
+ * Returns the roles, such as "worker", under which the port matrix lists a group of network interfaces. There is
+ * usually one. There are several if the interfaces use the security groups of several entries of
+ * `network.destinations`.
  */
 function listRoles({ role, groups }: EquivalentNetworkInterfaces): readonly string[] {
   const peers = listSecurityGroupDestinationTags(groups);
@@ -170,18 +172,20 @@ export class PortMatrixLookup {
     const { destinations = [] } = this.matrix;
     if (destinations.length === 0 || !("place" in from)) return NO_TRAFFIC;
     if (!("place" in to)) return this.findSideEffects(String(from.place.role), to);
-    // Two resources that have the same destination's security group may connect to each other on its ports.
+    // If both hosts use the security group of the same `network.destinations` entry, they may connect to each other on
+    // that entry's ports.
     const shared = destinations.filter(({ peer }) => this.isPeer(from, peer) && this.isPeer(to, peer));
     return shared.map(destinationPortsToTrafficSet).reduce(unionTraffic, NO_TRAFFIC);
   }
 
   /**
-   * Returns the traffic from a role to an external private network that is tolerated as a side effect of an entry of
-   * `network.destinations`.
+   * Returns the traffic from hosts of a role, such as "worker", to an external private network that is tolerated
+   * although the port matrix doesn't list it.
    *
-   * A security group rule for the internet names 0.0.0.0/0, so it also matches private networks that have a route.
-   * Network ACLs can't block that traffic, because they must admit replies. It is tolerated only if it goes to a
-   * destination's network, or uses a destination's ports. Network policies still block it for pods.
+   * A security group rule for the internet names 0.0.0.0/0, so it also matches any private network that has a route,
+   * such as that of an entry of `network.destinations`. Network ACLs can't block this traffic, because they must admit
+   * replies. The traffic is tolerated only if it goes to the network of such an entry, or uses such an entry's ports.
+   * Network policies still block it for pods.
    */
   private findSideEffects(role: string, to: ExternalHost): TrafficSet {
     const destinations = (this.matrix.destinations ?? []).filter(
@@ -195,10 +199,10 @@ export class PortMatrixLookup {
   }
 
   /**
-   * Returns the traffic from or to an external host that is tolerated because the port matrix allows it for the
-   * internet. This applies only where others manage the routes: in an existing VPC, or with egress through a transit
-   * gateway. Security group rules for the internet name 0.0.0.0/0, so there they also open their ports to private
-   * addresses.
+   * Returns the traffic that the port matrix allows between an internal host and the internet, so that it can be
+   * tolerated for external private addresses too. The reason is that security group rules for the internet name
+   * 0.0.0.0/0, which includes private addresses. This applies only where the routes are managed outside the stack: in
+   * an existing VPC, or with egress through a transit gateway. Otherwise the result is empty.
    */
   findPrivateInternet(from: NetworkHost, to: NetworkHost): TrafficSet {
     const { existingVpc, hasCentralEgress } = readSettingsForPolicies(this.network.stack);
@@ -251,8 +255,9 @@ export class PortMatrixLookup {
   }
 
   /**
-   * Returns the port matrix names of a host outside the stack. A listed network with public addresses also counts as
-   * the internet, and so does an AWS service.
+   * Returns the names under which the port matrix lists a host outside the stack. These are the names of the matrix's
+   * networks that contain the host's address, or the service's name if the host is an AWS service. A host with a public
+   * address also gets the name "internet".
    */
   private listExternalNames({ name, address, far, isPublic }: ExternalHost): readonly string[] {
     const networks = [...this.matrix.networks].filter(([, blocks]) =>

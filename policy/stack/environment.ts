@@ -106,8 +106,8 @@ const POLICY_FACT_SCHEMAS = {
    */
   disabledParts: stringListSchema.optional(),
   /**
-   * The container images that the stack file's `pins` override, and the digest of the etcd chart archive if that is
-   * overridden, by their keys in the stack file.
+   * The versions that the stack file's `pins` setting overrides: each container image, and the digest of the etcd Helm
+   * chart's archive. Each key is the override's path in the stack file, such as "pins.images[0]".
    */
   pins: z.record(z.string(), z.string()).optional(),
   /** The stack file's `applications.nodeAgents`. */
@@ -157,9 +157,10 @@ export const readSettingsForPolicies = memoizePerStack((stack): Partial<Environm
 });
 
 /**
- * Returns the stack's `requirements.version`. Returns the default version for a state of an earlier release, and for a
- * stack without an Environment component. If the stack has several environments, the newest of their versions applies,
- * so that adding one cannot lower it.
+ * Returns the stack's `requirements.version`, which decides which policies are enforced. Returns the default version if
+ * the stack records none, as in a state that an earlier Palisade release wrote, or a stack without an Environment
+ * component. If the stack has several Environment components, the newest of their versions applies, so that adding a
+ * component with an older version cannot weaken the policies.
  */
 export function readRequirementsPin(stack: StackView): RequirementsVersion {
   const pins = stack.ofType(ENVIRONMENT_COMPONENT_TYPE).map(({ props }) => props["requirements"]);
@@ -173,8 +174,9 @@ export interface AccessAndDeletionSettings {
   /** True if losing the environment is acceptable. It is never true for production, whatever the stack file sets. */
   readonly disposable: boolean;
   /**
-   * True if control plane nodes and load balancers may be deleted, because the environment is disposable or the stack
-   * file turns `protection.deletionProtection` off, for example for the run before a replacement.
+   * True if control plane nodes and load balancers may be deleted. This is the case if the environment is disposable,
+   * or if the stack file turns `protection.deletionProtection` off, for example to prepare the replacement of one of
+   * them.
    */
   readonly deletable: boolean;
 }

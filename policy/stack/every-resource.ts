@@ -55,8 +55,8 @@ export const requiredTagsPolicy = defineStackPolicy({
   evaluate: (stack) =>
     stack.resources
       .filter(({ type }) => isTaggableType(type))
-      // The token issuer's S3 objects are exempt, because an object can have only ten tags, fewer than an environment
-      // may have. Their bucket has the tags instead.
+      // The S3 objects of the TokenIssuer component don't need the required tags, because S3 allows only ten tags on an
+      // object, and an environment may have more. Their bucket has the tags instead.
       .filter(({ urn }) => !urn.includes("$palisade:aws:TokenIssuer$aws:s3/bucketObjectv2:"))
       .flatMap(({ urn, type, props, hasUnlistedProvider }) => {
         // The provider's default tags don't count for Auto Scaling groups, because the provider doesn't apply them
@@ -149,8 +149,8 @@ export const statefulResourcesProtectedPolicy = defineStackPolicyForEach({
 });
 
 /**
- * Checks that a resource has the option `protect`. A secret whose value the stack writes is exempt, because the next
- * run would write it again.
+ * Checks that a resource has the Pulumi resource option `protect`. A Secrets Manager secret is exempt if the stack also
+ * writes its value, because after a deletion the next run would write the value again.
  */
 function checkProtectOption(stack: StackView, resource: ResourceView): CheckResult {
   const isWritten =

@@ -60,7 +60,10 @@ function listExistingVpcViews(stack: StackView): readonly ResourceView[] {
   ];
 }
 
-/** Returns the tags that Palisade would give a subnet of its own in these tiers. */
+/**
+ * Returns tags for the view of an existing VPC's subnet that serves the given tiers. They are the tags that Palisade
+ * would set if it had created the subnet.
+ */
 function toTierTags(tiers: readonly string[]): ResourceProperties {
   return tiers.includes("provisioning")
     ? { "palisade:segment": "management", "palisade:role": "provisioning" }

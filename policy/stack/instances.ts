@@ -144,8 +144,9 @@ export const changedNodesReplacedPolicy = defineStackPolicy({
 });
 
 /**
- * Checks that a group names its launch template's version by number. An unknown version passes if it comes from a
- * launch template of the stack, whose version outputs are numbers.
+ * Checks that an Auto Scaling group names its launch template's version by number, and not as `$Latest` or `$Default`,
+ * so that a preview shows when the version changes. An unknown version passes if it comes from a launch template of the
+ * stack, because that resource's version outputs are numbers.
  */
 function checkVersion(stack: StackView, group: ResourceView, path: PropertyPath): CheckResult {
   if (

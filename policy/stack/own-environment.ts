@@ -168,9 +168,10 @@ export const noCrossEnvironmentReferencesPolicy = defineStackPolicy({
 });
 
 /**
- * Returns whether a property refers to the second AWS account to which the stack file copies the backups, or to that
- * account's KMS key, in a place where this is allowed: a role's IAM policy, or a replication rule for that account's
- * bucket.
+ * Returns whether a reference to another AWS account is allowed because it serves the copying of backups. Both of these
+ * must be true:
+ * - The reference names the second account to which the stack file copies the backups, or that account's KMS key.
+ * - The reference is in a role's IAM policy, or in an S3 replication rule for that account's bucket.
  */
 function isBackupCopy(stack: StackView, { type, props }: ResourceView, { path, name }: DataStoreReference): boolean {
   const { backupCopy } = readSettingsForPolicies(stack);
@@ -184,7 +185,8 @@ function isBackupCopy(stack: StackView, { type, props }: ResourceView, { path, n
 
 /**
  * Returns whether the name of a secret, key or bucket belongs to another Palisade environment, judging by the text
- * after "palisade-" or "palisade/". As a limitation, the environment "prod" takes the names of "prod-eu" for its own.
+ * after "palisade-" or "palisade/". The test has a known limitation: in the environment "prod", a name that belongs to
+ * "prod-eu" is mistaken for one of its own.
  */
 function belongsToOtherEnvironment(ownEnvironment: string | undefined, name: string): boolean {
   const suffix = /(?:^|[/:])palisade[-/](.*)$/.exec(name)?.[1];

@@ -71,11 +71,11 @@ export interface ResolvedReference {
   readonly resources: readonly ResourceView[];
   /** True if a known value matches no resource of the requested types in this stack. */
   readonly external: boolean;
-  /** The distinct values that match no such resource of the stack. */
+  /** The distinct known values, such as IDs or ARNs, that match no resource of the requested types in this stack. */
   readonly externalIds: readonly string[];
   /**
-   * True if a value is not known yet, and Pulumi's property dependencies don't prove that it refers to one of
-   * `resources`, so the list may be incomplete.
+   * True if the list in `resources` may be incomplete. This is the case if one of the property's values is not known
+   * yet, and Pulumi's property dependencies don't prove that the value refers to a listed resource.
    */
   readonly unknown: boolean;
 }
@@ -123,11 +123,13 @@ export class StackView {
 
   /**
    * Returns the resources of `types` that the value at `path` refers to. A known value is looked up by identifier. An
-   * unknown value is resolved through the engine's dependencies of the top-level property.
+   * unknown or secret value is resolved through the dependencies that the engine lists for the top-level property.
    *
-   * The dependencies don't show which value refers to which resource. The result is therefore `unknown` if there are
-   * fewer dependencies than hidden values, or if a value could come from a dependency of another type (for example, a
-   * VPC also outputs the ID of its default security group).
+   * The dependencies don't show which value refers to which resource. The result is therefore marked as `unknown` in
+   * two cases:
+   * - There are fewer dependencies of `types` than unknown or secret values.
+   * - Such a value could come from a dependency of another type. For example, a security group's ID may be a VPC's
+   *   output, because a VPC outputs the ID of its default security group.
    */
   refer(from: ResourceView, path: PropertyPath, ...types: readonly string[]): ResolvedReference {
     const value = getAtPath(from.props, ...path);
@@ -151,8 +153,9 @@ export class StackView {
     const dependencies = (from.propertyDependencies[property] ?? []).flatMap((urn) => this.byUrn.get(urn) ?? []);
     const candidates = dependencies.filter((resource) => types.includes(resource.type) && !resources.has(resource));
     for (const resource of candidates) resources.add(resource);
-    // Counts the dependencies of other types that the hidden values could come from. Pulumi lists dependencies only for
-    // a whole top-level property, so those whose ID appears in a known value of the property are left out.
+    // Counts the property's dependencies that are not of the requested types, because an unknown or secret value could
+    // come from one of them. Pulumi lists dependencies only for a whole top-level property. A dependency whose ID
+    // appears in a known value of that property is explained by that value, and so is not counted.
     const others = dependencies.filter(
       ({ type, props }) =>
         !types.includes(type) && !listNestedStrings(from.props[property]).some((text) => text === props["id"]),

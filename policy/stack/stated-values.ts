@@ -15,7 +15,10 @@ import {
   UNKNOWN,
 } from "./value";
 
-/** Returns the properties that stack policies evaluate: the outputs, with the inputs in place of hidden ones. */
+/**
+ * Returns the properties that stack policies evaluate. These are the resource's outputs, in which each unknown or
+ * secret output is replaced by the corresponding input.
+ */
 export function mergeInputsAndOutputs(
   type: string,
   inputs: ResourceProperties,
@@ -67,20 +70,22 @@ function mergeList(
     const index = unpaired.findIndex((input) => matches(input, output));
     return index < 0 ? output : merge(unpaired.splice(index, 1)[0] ?? null, output, hasZeroValues);
   };
-  // Known outputs are paired with an input first, then partly hidden ones, then fully hidden ones. A hidden output
-  // matches more inputs, so it must not take one that a known output needs.
+  // The list's outputs are paired with inputs in this order: fully known outputs, then those that contain an unknown or
+  // secret value, then those that are entirely unknown or secret. The less is known about an output, the more inputs it
+  // matches, so it could otherwise take the input that belongs to a known output.
   const ranks = outputs.map((output) => Number(containsUnknownOrSecret(output)) + Number(isUnknownOrSecret(output)));
   const merged = [0, 1, 2].reduce(
     (list, rank) => list.map((output, index) => (ranks[index] === rank ? pair(output) : output)),
     outputs,
   );
-  // An input that was not paired with any output is kept if a hidden output may correspond to it, because the pairing
-  // is only a guess.
+  // An input that was not paired with any output is added to the merged list if it also matches an output that is
+  // partly or entirely unknown or secret. The pairing of such an output is only a guess, so the output may really
+  // belong to this input.
   const hidden = outputs.filter((_, index) => ranks[index] !== 0);
   return [...merged, ...unpaired.filter((input) => hidden.some((output) => matches(input, output)))];
 }
 
-/** Returns whether the output has everything that the input sets. A hidden output matches any input. */
+/** Returns whether an output has every value that an input sets. An unknown or secret output matches any input. */
 function matches(input: ResourceValue, output: ResourceValue | undefined): boolean {
   if (input === output || input === null || isUnknownOrSecret(output)) return true;
   if (output === undefined || output === null) return input === false || isZeroValue(input);

@@ -86,8 +86,9 @@ async function openAsUser(
 }
 
 /**
- * Returns whether the CAs in the calling kubeconfig differ from the cluster's current CAs, even if the only difference
- * is a CA that the cluster has dropped. client-go passes the kubeconfig's CAs in `KUBERNETES_EXEC_INFO`.
+ * Returns whether the kubeconfig that runs this credential plugin trusts a different set of CA certificates than `ca`,
+ * the cluster's current set. A kubeconfig that still has a CA which the cluster has removed counts as outdated too.
+ * client-go passes the kubeconfig's CA certificates in `KUBERNETES_EXEC_INFO`.
  */
 function isKubeconfigOutdated(ca: string): boolean {
   const data = /"certificate-authority-data":"([^"]+)"/.exec(process.env["KUBERNETES_EXEC_INFO"] ?? "")?.[1];
@@ -111,9 +112,10 @@ function rejectAfterTimeout(environment: string): Promise<never> {
 }
 
 /**
- * How long a failure to get a credential is cached. Without a credential, client-go runs the plugin again for each
- * request, and kubectl sends six requests. The time is short enough to be over when the user has fixed the problem and
- * tries again.
+ * How long a failure to get a credential is cached. Without this cache, one kubectl command would repeat the failed
+ * attempt six times: kubectl sends six requests, and client-go runs the plugin again for each request while it has no
+ * credential. The time is short, so that the cached failure has expired when the user has fixed the problem and tries
+ * again.
  */
 const FAILURE_CACHE_MILLISECONDS = 10_000;
 

@@ -146,8 +146,9 @@ function checkFluxPermission(
   const group = getApiGroup(object);
   const resource = [toPluralResourceName(object), group].filter(Boolean).join(".");
   if (object.namespace !== undefined && flux.resources.includes(resource)) return [];
-  // A custom resource may be allowed after all, because an operator's chart can add its kinds to the ClusterRole
-  // `edit`.
+  // If the team's custom resource is not among Flux's known permissions, the result is "undecided" instead of "deny".
+  // An operator's Helm chart can add its custom resources to the ClusterRole `edit` through RBAC aggregation, so Flux
+  // may be allowed to create the resource anyway.
   const mayBeAggregated =
     object.namespace !== undefined && group.includes(".") && !/\.k8s\.io$|^cilium\.io$/.test(group);
   if (flux.hasOnlyKnownRoles && !mayBeAggregated) {

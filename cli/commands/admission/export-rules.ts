@@ -65,8 +65,9 @@ export async function exportAdmissionRules(
 ): Promise<void> {
   const { config, stackFile } = loadEnvironment(source);
   showProgressLine("recording the program's resources ...");
-  // The recording's `deployment` is used instead of its `withSecrets`, so that the exported rules can't contain the
-  // value of a secret.
+  // The offline run of the Pulumi program returns its resources twice: without the values of secrets (`deployment`) and
+  // with them (`withSecrets`). The first is used, so that the exported admission rules can't contain the value of a
+  // secret.
   const { deployment } = await recordProgramResourcesOffline(stackFile, "recorded", source.keys).finally(
     clearProgressLine,
   );
@@ -164,8 +165,9 @@ function findFluxPermissions(
     .map((binding) => {
       const kind = getAtPath(binding.body, "roleRef", "kind");
       const name = getAtPath(binding.body, "roleRef", "name");
-      // The permissions from a ClusterRoleBinding count as unknown, because they can include cluster-scoped resources,
-      // and the returned list doesn't tell those apart from namespaced ones.
+      // A binding without a namespace is a ClusterRoleBinding, and its permissions are treated as unknown (undefined).
+      // They can include cluster-scoped resources, and the list that this function returns doesn't distinguish
+      // cluster-scoped from namespaced resources.
       if (binding.namespace === undefined) return undefined;
       if (kind === "ClusterRole" && name === "edit") return EDIT_ROLE_RESOURCES;
       const role = objects.find(

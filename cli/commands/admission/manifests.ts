@@ -139,7 +139,8 @@ function parseManifestInput(
 }
 
 /**
- * The placeholder for a variable whose value only the cluster has. It is a plain word, so that the text remains YAML.
+ * The text that replaces a Flux variable in a manifest if the variable's value is known only inside the cluster. It is
+ * a plain word, so that the manifest remains valid YAML.
  */
 const UNRESOLVED_VARIABLE = "palisade-unresolved-variable";
 

@@ -133,8 +133,9 @@ async function findOrPublishAmi(
 }
 
 /**
- * Builds the AMI's name, which ends in a digest of the input. The digest leaves out the Talos release, because
- * `upgrade` looks for the AMI whose name differs only in the release.
+ * Builds the AMI's name, which has the Talos release and the architecture, and ends in a digest of the other settings,
+ * such as the schematic and the KMS key. The digest leaves out the Talos release, because the `upgrade` command finds
+ * the AMI for a new release by looking for a name that differs only in the release.
  */
 function buildAmiName(
   { config }: EditableStackFile,

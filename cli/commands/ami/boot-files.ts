@@ -70,8 +70,9 @@ function readKernel(disk: RawDiskImage, fat: FatFileSystem, file: FatFile): Unif
 }
 
 /**
- * Lists the reasons why nodes could not boot the disk as `contents` describes it. For Secure Boot, this only checks
- * that the kernel's signatures contain the certificate, because the firmware verifies the signature itself.
+ * Lists the ways in which a disk image doesn't match the requested AMI (`contents`): another architecture, Talos
+ * release or platform, or a kernel that is not signed for Secure Boot with `certificate`. The last check only looks for
+ * the certificate in the kernel's signatures, because the firmware verifies the signature itself at boot.
  */
 export function listDiskImageBootProblems(
   { architecture, kernel }: DiskBootFiles,

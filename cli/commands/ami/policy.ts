@@ -35,9 +35,10 @@ export function buildAmiIamPolicy(config: StackConfig, key: string): PolicyDocum
   const byAlias = alias === undefined ? undefined : { "ForAnyValue:StringEquals": { "kms:ResourceAliases": alias } };
   const requireTags = (kind: "Request" | "Resource"): IamPolicyStatement["Condition"] => ({
     StringEquals: { [`aws:${kind}Tag/${ENVIRONMENT_TAG}`]: environment },
-    // The request is allowed only if the Talos version tag is present and the cluster's tag is absent. Requiring tags
-    // is not enough, because any snapshot can be given them. The snapshots of the cluster's volumes can't lose the
-    // cluster's tag, so they are excluded.
+    // These conditions keep the IAM policy from applying to snapshots of the cluster's volumes: the Talos version tag
+    // must be present, and the cluster's tag must be absent. Requiring tags alone would not be enough, because they can
+    // be added to any snapshot. Requiring the absence of the cluster's tag works, because a snapshot of one of the
+    // cluster's volumes can't lose that tag.
     Null: {
       [`aws:${kind}Tag/${TALOS_VERSION_TAG}`]: "false",
       ...Object.fromEntries(Object.keys(getClusterTags(config)).map((tag) => [`aws:${kind}Tag/${tag}`, "true"])),

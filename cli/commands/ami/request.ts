@@ -86,7 +86,8 @@ export function parseAmiOptions(options: AmiOptions, stack: EditableStackFile): 
     reject("--schematic", `cannot be combined with ${file === undefined ? "--extension" : "--file"}`, "keep one");
   }
 
-  // The current AMI's TPM and Secure Boot carry over, so that changing extensions or the release doesn't turn them off.
+  // If the nodes' current AMI has TPM support or Secure Boot, the new AMI has it too by default. Otherwise, building an
+  // AMI with other extensions or another Talos release would turn these features off.
   const tpm = options.tpm ?? (encryption.diskKey === "tpm" || target?.current?.tpm === true);
   const secureBoot = options.secureBoot ?? (tpm || signingCert !== undefined || target?.current?.secureBoot === true);
   const certificate = signingCert === undefined ? undefined : readCertificate(signingCert, reject);

@@ -44,8 +44,8 @@ export interface AmiTargetNodes {
   /** The contents that the stack file records for the nodes' current AMI, if it records any. */
   readonly current: CustomAmiContents | undefined;
   /**
-   * Whether the nodes have a custom AMI that the stack file's `talos.schematic` doesn't describe, because that key is
-   * unset or the pool has its own image.
+   * True if the nodes have a custom AMI whose Image Factory schematic can't be taken from `talos.schematic` in the
+   * stack file. That is the case if `talos.schematic` is unset, or if the worker pool has its own image.
    */
   readonly isUnknown: boolean;
 }

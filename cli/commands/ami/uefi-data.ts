@@ -18,8 +18,9 @@ const CERT_X509 = Buffer.from("a159c0a5e494a74a87b5ab155c2bf072", "hex");
 const VARIABLE_ATTRIBUTES = 0x27;
 
 /**
- * A zlib header that names AWS' preset dictionary by its Adler-32 checksum. The data is compressed without that
- * dictionary, which is valid because a stream need not refer to it.
+ * The zlib header of the compressed UEFI variable store. As in AWS' format, it declares a preset compression
+ * dictionary, which it identifies by its Adler-32 checksum. Palisade compresses the data without that dictionary. The
+ * result is still valid, because a zlib stream doesn't have to use the dictionary that it declares.
  */
 const ZLIB_HEADER = Buffer.from("78f96bb7d9f7", "hex");
 

@@ -126,8 +126,8 @@ export class AmiUpload {
       const BlockData = Buffer.alloc(SNAPSHOT_BLOCK_BYTES);
       while (next < blocks.length && !failed.signal.aborted) {
         this.#stop.signal.throwIfAborted();
-        // The total checksum needs the blocks in order, so nothing is awaited between taking a block and adding its
-        // digest.
+        // Several uploads run this loop concurrently, but the checksum of the whole snapshot must be computed in block
+        // order. So there must be no `await` between taking the next block here and adding its digest to `total`.
         const BlockIndex = blocks[next++] ?? 0;
         const position = BlockIndex * SNAPSHOT_BLOCK_BYTES;
         readDiskBytes(disk, position, Math.min(SNAPSHOT_BLOCK_BYTES, disk.bytes - position)).copy(BlockData.fill(0));
@@ -176,8 +176,9 @@ export class AmiUpload {
       this.#imageId = ImageId;
       return ImageId;
     } catch (error) {
-      // If the registration failed, look for an AMI of this name and use it. An earlier attempt whose response was lost
-      // may have created it, or another run with the same input.
+      // If registering the AMI failed, look for an existing AMI of the same name and use it. The AMI may exist because
+      // an earlier attempt succeeded but its response was lost, or because another run of the `ami` command had the
+      // same input.
       const found = await findOwnAmiByName(this.#ec2, name).catch(() => undefined);
       if (found?.ImageId === undefined) throw error;
       if (found.BlockDeviceMappings?.some(({ Ebs }) => Ebs?.SnapshotId === SnapshotId)) this.#imageId = found.ImageId;

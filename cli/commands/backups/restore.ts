@@ -18,8 +18,9 @@ export async function restoreBackupToFile(environment: string, options: RestoreB
   const { output, secrets } = options;
   const { config } = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
   const isPiped = output === "-";
-  // Only the secrets bundle may be written to a pipe. An etcd snapshot may not, because damage may show only at its
-  // end, when the receiving program already has most of it.
+  // Only the Talos secrets bundle may be written to a pipe, and an etcd snapshot may not. Damage in a snapshot may be
+  // detected only when its end is read, and by then the receiving program would already have most of the damaged
+  // snapshot.
   if (isPiped && (!secrets || process.stdout.isTTY)) {
     throw new ExpectedError("--output: - is only for --secrets into a pipe; name a new file");
   }

@@ -29,9 +29,10 @@ export class S3StateBackend {
   /** The backend's URL, in the form that `pulumi login` takes. */
   readonly url: string;
   /**
-   * The S3 key prefix under which `up` stores the files that it downloads. It is inside Pulumi's folder for the stack's
-   * backups, because the deploy role may write there in every Palisade release. Pulumi never reads that folder, and
-   * deletes it only in `stack rm --remove-backups` (pkg/backend/diy/state.go).
+   * The S3 key prefix under which the `up` command stores the files that it downloads. The prefix is inside
+   * `.pulumi/backups/`, Pulumi's folder for backups of the stack's state, because the deploy role's IAM policy allows
+   * writing there in every Palisade release. The files are safe there: Pulumi never reads that folder, and deletes it
+   * only in `pulumi stack rm --remove-backups` (pkg/backend/diy/state.go).
    */
   readonly downloads: string;
   readonly #stateFile: string;

@@ -48,7 +48,8 @@ export async function planStateBucketSteps(
   const keyInUse = rule?.ApplyServerSideEncryptionByDefault?.KMSMasterKeyID;
   const keySteps = await key.plan(keyInUse);
   const isInUse = objects !== undefined && objects.length > 0;
-  // A bucket that the team has named and already uses is left unchanged, because others may depend on its settings.
+  // If the stack file names its own state bucket (`account.stateBucket`) and that bucket already has objects, the
+  // bucket's settings are left unchanged, because other users of the bucket may depend on them.
   if (config.account.stateBucket !== undefined && isInUse) {
     if (keyInUse !== undefined) return keySteps;
     throw new ExpectedError(

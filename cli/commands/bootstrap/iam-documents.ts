@@ -97,11 +97,14 @@ export type ManagedPolicyRenderer = (
 ) => readonly ManagedIamPolicy[];
 
 /**
- * Builds the managed IAM policies with placeholders for the ARNs of the two KMS keys, and returns a function that fills
- * in the real ARNs. The keys may not exist yet when `bootstrap` shows its steps, and the policies can't be built again
- * later, because a process can run the Pulumi program offline only once. Each placeholder is as long as a key ID.
+ * Builds the managed IAM policies that `bootstrap` writes, with placeholders for the ARNs of the two KMS keys. Returns
+ * a function that fills in the real ARNs.
  *
- * The permissions boundaries that Palisade defines are included only if the stack file names them. If it names other
+ * Placeholders are needed because the keys may not exist yet when `bootstrap` shows its planned changes. The policies
+ * can't simply be built again once the keys exist, because building them runs the Pulumi program offline, which a
+ * process can do only once. Each placeholder is as long as a key ID.
+ *
+ * Palisade's own permissions boundaries are included only if the stack file names their ARNs. If it names other
  * boundaries, the team manages those itself.
  */
 export async function createManagedPolicyRenderer(

@@ -152,9 +152,9 @@ async function planDeployRoleSteps(
 ): Promise<readonly BootstrapStep[]> {
   const [, Path = "/", RoleName = ""] = /:role(.*\/)(.+)$/.exec(arn) ?? [];
   const role = (await iam.getRole({ RoleName }).catch(ignoreMissingResource))?.Role;
-  // Reject an ARN in the stack file whose path differs from the real role's, since IAM finds a role by its name alone.
-  // The KMS key policy allows only the stack file's ARNs, so with a wrong path nobody could decrypt the stack's
-  // secrets.
+  // IAM looks up a role by its name alone, so the role is found even if its ARN in the stack file has the wrong path.
+  // That mistake is rejected here. The KMS key policy lets only the ARNs from the stack file decrypt, so with a wrong
+  // path nobody could decrypt the stack's secrets.
   if (role !== undefined && role.Arn !== arn) {
     throw new ExpectedError(`account.deployRoleArns: must have the role's path, got ${arn}; write ${role.Arn}`);
   }

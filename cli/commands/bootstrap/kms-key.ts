@@ -36,10 +36,11 @@ export class BootstrapKmsKey {
   }
 
   /**
-   * Looks up the key, sets `arn`, and returns the steps that create the key or complete its setup.
+   * Looks up the KMS key, sets `arn`, and returns the `bootstrap` steps that create the key or complete its setup.
    *
-   * @param inUse The key that the bucket or the stack file already names. If it differs from this key's alias and can't
-   * be found, the method throws instead of planning a new key.
+   * @param inUse The key that the state bucket's encryption or the stack file's `secretsprovider` already refers to, if
+   * any. If that key doesn't exist, and `inUse` is not simply `this.alias`, the method throws instead of planning a new
+   * key.
    */
   async plan(inUse: string | undefined): Promise<readonly BootstrapStep[]> {
     const kms = this.#kms;
@@ -69,9 +70,12 @@ export class BootstrapKmsKey {
   }
 
   /**
-   * Returns `steps`, followed by a step that lets only the deploy roles decrypt with the key, unless the key policy
-   * already says so. If that restriction exists and `steps` is not empty, it is lifted before the steps and restored
-   * after them, because they use the key as the administrator.
+   * Returns `steps`, followed by a step that restricts decryption with this KMS key to the deploy roles, unless the key
+   * policy already has that restriction.
+   *
+   * The given `steps` use the key with the administrator's credentials, which the restriction would deny. So if the key
+   * policy already has the restriction and `steps` is not empty, the restriction is removed before them and added again
+   * after them.
    */
   async planDecryptRestriction(steps: readonly BootstrapStep[]): Promise<readonly BootstrapStep[]> {
     const wanted = buildDenyDecryptStatement(this.#config);
@@ -107,9 +111,9 @@ export class BootstrapKmsKey {
    * key with the alias is known to be complete.
    */
   async #create(): Promise<void> {
-    // The key's environment tag is set to a value that matches no environment, so that no deploy role can administer
-    // the key. A deploy role may administer keys that have its environment's tag, and may add that tag to keys that
-    // have none.
+    // The KMS key's environment tag gets the value "ENVIRONMENT:bootstrap", which matches no environment, so that no
+    // deploy role can administer the key. A deploy role may administer the keys that are tagged with its environment.
+    // Omitting the tag would not be enough, because a deploy role may add the tag to a key that lacks it.
     const tags = { ...getBaseTags(this.#config), [ENVIRONMENT_TAG]: `${this.#config.environment}:bootstrap` };
     const Tags = Object.entries(tags).map(([TagKey, TagValue]) => ({ TagKey, TagValue }));
     this.arn ??= (await this.#kms.createKey({ Description: this.#description, Tags })).KeyMetadata?.Arn;

@@ -16,8 +16,9 @@ export interface BootstrapStep {
 }
 
 /**
- * Returns a suffix for a step's description, which says that the step also removes these deleted IAM principals from a
- * policy. Returns "" if there are none. It is for steps that write back a policy which others may have edited.
+ * Returns text to append to the description of a `bootstrap` step, such as ", and remove principals that no longer
+ * exist: ...", or "" if `deleted` is empty. It is used by steps that rewrite an existing policy document, which others
+ * may have edited, and that drop deleted IAM users and roles from it.
  */
 export function describeRemovedPrincipals(deleted: readonly string[]): string {
   return deleted.length === 0 ? "" : `, and remove principals that no longer exist: ${deleted.join(", ")}`;

@@ -85,8 +85,9 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
     // The state is read again, because after Ctrl-C Pulumi 3.259 can exit with 0 and report that the resources have
     // been deleted.
     if (code !== 0 || (await readState()).resources?.length) {
-      // The resources that a destroy keeps are printed now, although it is unfinished. The next run could not list
-      // those that have already left the state.
+      // Print the resources that will remain in AWS after the destroy, although this destroy is unfinished. Pulumi may
+      // already have removed some of these retained resources from its state, and the next run of `destroy` could then
+      // no longer list them.
       for (const kept of resources.flatMap(describeRetained)) printNotice(kept, "Stays in any case: ");
       printNotice(
         `The destroy is unfinished, so ${environment} still costs money. To continue: ${formatCliCommand("destroy", environment)}`,
@@ -155,8 +156,9 @@ function reportObstacles(obstacles: readonly string[]): number {
 /** Lists the reasons why a destroy must not start, most of them with their fix. */
 function listObstacles(environment: string, state: ExportedState["deployment"], pvcs: readonly string[]): string[] {
   const { resources = [], pending_operations: pending = [] } = state;
-  // Stop if the state records that the environment was deployed as not disposable. After a failed first deployment that
-  // output is missing, and the checks of single resources below, such as `protect`, decide instead.
+  // Do not destroy an environment whose Pulumi state has the output `disposable: false`, which means that it was
+  // deployed as protected. After a failed first deployment that output is missing. In that case, the checks of
+  // individual resources below, such as for the `protect` option, decide whether the destroy may start.
   if (resources.some(({ type, outputs }) => type === ENVIRONMENT_COMPONENT_TYPE && outputs?.["disposable"] === false)) {
     return [`${environment} is deployed as protected, although its stack file has protection.disposable`];
   }

@@ -69,8 +69,10 @@ function describeSettings(config: LoadedEnvironment["config"]): unknown {
 }
 
 /**
- * Runs all checks with this process's AWS credentials. Returns their results with secrets and internal flags removed,
- * and whether the advice for the first problem is to recover the Pulumi state before another `up`.
+ * Runs the checks of the `diagnose` command with this process's AWS credentials, and returns:
+ *
+ * - `results`: the checks' results, without secrets and internal flags.
+ * - `needsStateRecovery`: whether the first problem found requires recovering the Pulumi state before `up` runs again.
  */
 export async function runDiagnosis(
   loaded: LoadedEnvironment,

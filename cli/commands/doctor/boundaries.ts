@@ -94,8 +94,9 @@ export function checkBoundaryAllowsRoleActions(
     });
   };
   const results = [
-    // A denial by the pod boundary is only a warning, because `account.podPermissions` is an upper limit, and possibly
-    // no role needs all of it.
+    // If the permissions boundary for pod roles denies an action, that is only a warning. The actions come from
+    // `account.podPermissions`, which is the most that a pod role may be granted, so it is possible that no role needs
+    // the denied action.
     ...describe("none", key === "account.podBoundaryArn" ? "warn" : "fail", "denies", fix),
     ...describe("some", "warn", "may deny", "that depends on the resource or a condition, so ask its owner"),
   ];
@@ -132,9 +133,10 @@ export function evaluateBoundaryPerRoleAction(
 }
 
 /**
- * Narrows the ARN pattern of a service-linked role to the path `aws-service-role/`. The deploy role's policies have a
- * wildcard in place of that path, so the pattern would otherwise seem to overlap every role name prefix that a boundary
- * mentions.
+ * Rewrites the ARN pattern of a service-linked role so that it has the path `aws-service-role/`, which such roles
+ * really have. The deploy role's IAM policies write these ARNs as `role/*AWSServiceRole...`. Because of the leading
+ * wildcard, a boundary statement about any role name prefix, such as `role/admin-*`, would otherwise seem to apply to
+ * service-linked roles too.
  */
 function narrowServiceRolePath(resource: string): string {
   return resource.replace(":role/*AWSServiceRole", ":role/aws-service-role/*/AWSServiceRole");

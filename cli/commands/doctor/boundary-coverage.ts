@@ -175,9 +175,11 @@ function matchWildcards(pattern: string, wanted: string): IamRequestCoverage {
 }
 
 /**
- * Compares two wildcard patterns. With `isMutual`, it returns whether they overlap, so that some string matches both.
- * Without it, it returns whether `pattern` covers `wanted`, for which each wildcard of `wanted` must meet a wildcard
- * that is at least as wide.
+ * Compares two patterns that may contain the wildcards `*` and `?`.
+ *
+ * - If `isMutual` is true, returns whether at least one string matches both patterns.
+ * - If it is false, returns whether `pattern` matches every string that `wanted` matches. For that, a `*` in `wanted`
+ *   must be matched by a `*` in `pattern`, and a `?` by a `?` or a `*`.
  */
 function canAlign(pattern: string, wanted: string, isMutual: boolean): boolean {
   // The search tracks a pair of indexes, one into each string, and encodes the pair as one number: `patternIndex *

@@ -118,8 +118,9 @@ async function checkHiddenNames(
   if (dns.hostedZoneId !== undefined || managed.includes(zone.id)) return [];
   const mayHaveHiddenRecords = zone.isInAccount && isWithinDomain(dns.zone, zone.name);
   const records = mayHaveHiddenRecords ? await listRecords(client, zone.id, dns.zone) : [];
-  // Another private zone counts as hidden only if it has the same name as Palisade's zone. If it is below Palisade's
-  // zone, it still answers its queries, because the more specific private zone wins.
+  // A private hosted zone that Palisade creates can hide the names of other zones from the VPC. Another private zone as
+  // a whole counts as hidden only if it has the same name as Palisade's zone. A private zone for a subdomain is not
+  // hidden, because Route 53 answers from the most specific private zone.
   const zoneNames = zone.isPrivate && zone.name !== dns.zone ? [] : [zone.name];
   const names = [...zoneNames, ...records.map(({ Name }) => normalizeDnsName(Name))];
   const hiddenName = names.find((name) => isWithinDomain(name, dns.zone) && name !== dns.apiName);
@@ -170,8 +171,8 @@ async function findConflictingRecord(
   if (dnsRecord === "none" || config.standby !== undefined) return undefined;
   const records = await listRecords(client, hostedZoneId, name);
   const isInState = managed.some((id) => id.startsWith(`${hostedZoneId}_${name}_A`));
-  // The stack's own record is recognized by its alias target. Its ID in the Pulumi state is not enough, because that ID
-  // isn't updated when the record's set identifier changes.
+  // A DNS record counts as this stack's own only if its alias target is also a resource in the Pulumi state. Comparing
+  // the record's ID in the state is not enough, because that ID isn't updated when the record's set identifier changes.
   const isOwnRecord = ({ AliasTarget }: ResourceRecordSet): boolean =>
     isInState && AliasTarget !== undefined && managed.includes(normalizeDnsName(AliasTarget.DNSName));
   const canCoexist = ({ Type, Weight }: ResourceRecordSet): boolean =>

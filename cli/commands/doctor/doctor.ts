@@ -36,7 +36,8 @@ export async function runDoctorCommand(environment: string, json: boolean): Prom
   const { config, plan } = loaded;
   const file = new StackFileText(environment);
   const backend = new S3StateBackend(config);
-  // Without valid credentials, `caller` is the error's message, so that the checks which need none still run.
+  // If the AWS credentials are not valid for the account, `caller` holds the error message instead of an identity. The
+  // error is not thrown, so that the checks which need no credentials still run.
   const caller = await withProgress(requireCallerInAccount(config.account)).catch(formatErrorMessage);
   const getPolicies = memoize(() => createManagedPolicyRenderer(loaded, backend.bucket.Bucket));
   const getBackendStatus = memoize(() => inspectStateBackend(loaded, backend, file));

@@ -42,8 +42,8 @@ interface Obstacle {
   /** The protocols and ports of the flow that the obstacle affects. */
   readonly traffic: TrafficSet;
   /**
-   * The change that removes the obstacle, which a warning doesn't have. Obstacles with the same `status`, `where` and
-   * `fix` are reported together.
+   * The change to the network that would let the traffic pass. Obstacles with the status "warn" have none. Obstacles
+   * with the same `status`, `where` and `fix` are reported in one message.
    */
   readonly fix?: ObstacleFix;
   /** The ports and the CIDR block that the missing route or network ACL rule must cover. */
@@ -51,8 +51,11 @@ interface Obstacle {
 }
 
 /**
- * The change that removes an obstacle: complete advice, or a route or network ACL rule to request. `remark` follows the
- * CIDR blocks in the request.
+ * The change to an existing VPC that would let blocked traffic pass. It is one of:
+ *
+ * - "advice": a complete text to print.
+ * - "route" or "acl-rule": a route or network ACL rule that the user should request from the VPC's owner. In the
+ *   message, `remark` is printed after the CIDR blocks.
  */
 type ObstacleFix =
   | { readonly kind: "advice"; readonly text: string }
@@ -102,9 +105,12 @@ export function checkPortMatrixFlows({ stack, withoutS3Endpoint }: StackViewWith
 }
 
 /**
- * Returns a predicate that selects the hosts whose flows are checked. Among the public CIDR blocks that represent the
- * internet, it selects only the widest, because a company may block single public networks without cutting nodes off
- * from the internet. Other hosts with public addresses are selected only if the stack file names them.
+ * Returns a predicate that selects the hosts whose connections are checked:
+ *
+ * - The network model represents the internet by several public CIDR blocks, and only the widest is selected. A company
+ *   may block individual public networks without cutting the nodes off from the internet.
+ * - Other hosts with public addresses are selected only if the stack file names them.
+ * - All remaining hosts, such as those in the VPC, are selected.
  */
 function createHostFilter({ outside, addresses }: NetworkModel): (end: NetworkHost) => boolean {
   const readPrefix = ({ address }: NetworkHost) => addresses.blockOf(address)?.prefix ?? 0;
@@ -122,8 +128,8 @@ function findObstacles(network: NetworkModel, pair: HostPair, expected: TrafficS
   const { works } = pair.outcome;
   const blocked = subtractTraffic(expected, works.maybe);
   const paths = pair.forwarded?.paths ?? listPathsBetweenHosts(network, pair.from, pair.to);
-  // If the flow has several possible paths, only the first is inspected, which is the one whose route is known to
-  // match.
+  // Traffic between the two hosts may have several possible paths. Only the first is inspected, because it is the path
+  // whose route is known to match the destination.
   const [path] = paths;
   if (path === undefined) return [];
   const tcp = intersectTraffic(expected, ALL_TCP_TRAFFIC);
@@ -188,7 +194,10 @@ function proposeFix(
   return { where: `route table ${table}`, fix: { kind: "route", remark: describeRoute(trafficFilter) }, entry };
 }
 
-/** Returns the words that say how the requested route differs from the route that blocks the flow, if there is one. */
+/**
+ * Returns a phrase to append to the advice to add a route, such as " in place of the blackhole" or " that doesn't end
+ * at a NAT gateway". Returns "" if the traffic is blocked neither by a blackhole route nor at a NAT gateway.
+ */
 function describeRoute({ kind, routeTarget }: TrafficFilter): string {
   if (kind === "nat-gateway" || routeTarget === "nat-gateway") return " that doesn't end at a NAT gateway";
   return routeTarget === "blackhole" ? " in place of the blackhole" : "";
@@ -215,7 +224,10 @@ function findRouteTableId(stack: StackView, subnet: ResourceView | undefined): s
   return (association && stack.refer(association, ["routeTableId"], ROUTE_TABLE_TYPE).resources[0]?.name) ?? "";
 }
 
-/** Names a part of a path that can't be checked, for a "not checked" warning. */
+/**
+ * Describes a hop on a network path that `doctor` can't inspect, such as a firewall or a NAT gateway whose subnet this
+ * account can't see. The text is used in a "not checked" warning.
+ */
 function describeUncheckedPart(stack: StackView, { what, resource, isAssumed }: TrafficFilter): string {
   if (isAssumed) return `${what} ${resource?.name}, which this account can't see`;
   if (resource?.type !== SUBNET) return "a NAT gateway whose subnet this account can't see";

@@ -1,6 +1,7 @@
 /**
- * Reads an existing VPC from AWS, and converts it to the resources that the reachability code evaluates. Flows through
- * parts that this account can't see are undecided.
+ * Reads an existing VPC from AWS, and converts its subnets, route tables, network ACLs and gateways to the form of
+ * Pulumi resources, so that Palisade's network reachability analysis can evaluate them. If a connection passes through
+ * a resource that this AWS account can't see, the analysis can't decide whether it works.
  */
 import {
   type EC2,

@@ -76,8 +76,9 @@ function checkDnsAttributes({ dnsSupport, dnsHostnames }: DescribedVpc): DoctorR
 }
 
 /**
- * Checks that the VPC has an interface endpoint for each AWS service that the cluster needs, and that the endpoints are
- * in the ranges which the security groups allow.
+ * Checks that the VPC has an interface endpoint for each AWS service that the cluster needs. It also checks that the
+ * endpoints' subnets are in the CIDR blocks that the cluster's security groups allow for endpoints (see
+ * `network.endpointCidrs`).
  */
 function checkEndpoints(config: StackConfig, described: DescribedVpc): DoctorResults {
   const services = listEndpointServices(config).map(({ service }) => service);

@@ -178,7 +178,8 @@ export async function checkDemandFitsServiceQuota(
   const { name, ServiceCode, QuotaCode, needed, most = needed, usedByOthers } = demand;
   if (most === 0) return [];
   const quotas = createRetryingAwsClient(ServiceQuotas, account);
-  // Fall back to the default value, because some quotas have an applied value only after an increase.
+  // If Service Quotas has no value for this account, use AWS' default value. Some quotas have an account-specific
+  // ("applied") value only after an increase.
   const { Quota } =
     (await quotas.getServiceQuota({ ServiceCode, QuotaCode }).catch(ignoreMissingResource)) ??
     (await quotas.getAWSDefaultServiceQuota({ ServiceCode, QuotaCode }));

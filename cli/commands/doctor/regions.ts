@@ -7,9 +7,9 @@ import { createRetryingAwsClient } from "../../lib/aws/client";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 /**
- * Checks that the account can use each region in which `up` creates resources, with one call to CloudWatch Logs there.
- * That service reveals Control Tower's Region deny control, which blocks CloudWatch Logs and EventBridge but exempts
- * KMS and STS.
+ * Checks that the account can use each region in which `up` creates resources, by making one call to CloudWatch Logs in
+ * that region. CloudWatch Logs is used because Control Tower's Region deny control blocks it, as it blocks EventBridge.
+ * A call to KMS or STS would not detect that control, because those services are exempt from it.
  */
 export function checkRegionAccess({ account, audit, storage }: Plan): Promise<DoctorResults> {
   const uses = [

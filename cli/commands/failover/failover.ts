@@ -101,8 +101,9 @@ export async function runFailoverCommand(environment: string, options: FailoverO
   const asDeployRole = <T>(work: () => Promise<T>): Promise<T> =>
     withCredentials(createRenewingCredentialProvider(session), work);
   try {
-    // If the standby is already active, the primary's backup is read only to finish an interrupted failover. After a
-    // complete failover, a restore would bring back what the user has deleted since.
+    // `primary` is undefined here if the standby is already active. In that case, the primary's backup is restored only
+    // if an earlier failover was interrupted. After a completed failover, restoring it again would bring back objects
+    // that the user has deleted since.
     if (primary === undefined && (await withProgress(asDeployRole(() => isFailoverUnfinished(cluster))))) {
       rejectProblems(checkBackupOptions(config, options));
       primary = findPrimaryCluster(config, options);

@@ -28,10 +28,11 @@ import { compareResourceDigests, type ResourceDifference } from "./resource-chan
 const SEVERITIES = ["low", "medium", "high", "critical"] as const;
 
 /**
- * The IDs of the checklist items whose findings count as new even if the baseline report has them too:
+ * The IDs of the checklist items whose findings always count as new, even if the baseline report has the same findings:
  *
- * - CMP-04, because a suppression may have expired, which depends on the date and not on the change.
- * - CMP-09, which reports problems such as a stack in which nothing was checked, so that nothing can be compared.
+ * - CMP-04, because a suppression may have expired. That depends on the date, and not on the change under review.
+ * - CMP-09, which reports problems that make a comparison impossible, such as a stack in which no policy checked
+ *   anything.
  */
 const ALWAYS_NEW_CHECKLIST_IDS: ReadonlySet<string> = new Set<ReportedFinding["id"]>(["CMP-04", "CMP-09"]);
 
@@ -82,8 +83,8 @@ export interface BaselineDifference {
   /** The findings that got worse since the baseline, which fail the gate too. */
   readonly worsened: readonly ReportedFinding[];
   /**
-   * The findings in `worsened` that have not changed themselves. They are in that list only because the same policy has
-   * a new finding about the same resource.
+   * The subset of `worsened` whose findings are the same as in the baseline report. They are in `worsened` only because
+   * findings are compared in groups, by policy and resource, and their group has gained a new finding.
    */
   readonly repeated: readonly ReportedFinding[];
   /**
@@ -96,7 +97,7 @@ export interface BaselineDifference {
   /** The suppressed findings that are new, worse, or suppressed for longer than in the baseline. */
   readonly accepted: readonly ReportedFinding[];
   readonly lowered: readonly WeakenedPolicy[];
-  /** The findings that would have been reported by the policies that the change disables. */
+  /** The findings that are no longer reported because the change under review disables their CrossGuard policies. */
   readonly hidden: readonly ReportedFinding[];
   /** The new findings of advisory policies. Like the new `warnings`, they don't fail the gate. */
   readonly advice: readonly ReportedFinding[];
@@ -109,15 +110,21 @@ export interface BaselineDifference {
 }
 
 /**
- * A policy that is enforced less strictly than in the baseline report. `to` is its new level, or "gone" if the policy
- * no longer exists, or "without a subject" if the change removed or hid everything that the policy checked.
+ * A CrossGuard policy that is enforced less strictly than in the baseline report. `to` is one of:
+ *
+ * - "advisory" or "disabled": its new enforcement level.
+ * - "gone": the policy no longer exists.
+ * - "without a subject": the change removed or hid everything that the policy checked.
  */
 export interface WeakenedPolicy {
   readonly policy: string;
   readonly to: "advisory" | "disabled" | "gone" | "without a subject";
 }
 
-/** Describes how a policy was lowered, for example "is disabled", "is gone" or "has nothing to check". */
+/**
+ * Returns a phrase that says how a policy is enforced less strictly than in the baseline report, for example "is
+ * disabled", "is gone" or "has nothing to check".
+ */
 export function describeWeakenedPolicy({ to }: WeakenedPolicy): string {
   return to === "without a subject" ? "has nothing to check" : `is ${to}`;
 }
@@ -149,9 +156,12 @@ export interface BaselineComparisonOptions {
 }
 
 /**
- * Returns the report and its baseline with the findings of deferred policies made mandatory. A policy is deferred if it
- * is newer than the stack file's `requirements.version`, but a change must still not add a finding for it. Policies
- * that the baseline didn't evaluate are left as they are, because it is not known whether their findings are new.
+ * Returns copies of the report and its baseline in which the findings of deferred policies are mandatory. A deferred
+ * policy is newer than the stack file's `requirements.version`, and so is normally only advisory. Its findings are made
+ * mandatory for the comparison, so that a change which adds a finding still fails the gate.
+ *
+ * Policies that the baseline didn't evaluate are left as they are, because it is not known whether their findings are
+ * new.
  */
 function enforceDeferredPolicies(report: GateReport, baseline: BaselineReport): readonly [GateReport, BaselineReport] {
   const evaluated = new Set(baseline.rules.flatMap(({ policy, outcome }) => (outcome === "disabled" ? [] : policy)));
@@ -226,7 +236,10 @@ function classifyFailingFindings(
   return { fresh, worsened, known };
 }
 
-/** Returns the unchanged findings that are in `worsened` only because a new finding has the same fingerprint. */
+/**
+ * Returns the findings in `worsened` whose messages are the same as in the baseline report. They are in `worsened` only
+ * because the same policy has another, new finding about the same resource.
+ */
 function listRepeatedFindings(
   worsened: readonly ReportedFinding[],
   before: FailingBaselineFindings,
@@ -250,12 +263,15 @@ function applyAliasesToBaseline(baseline: BaselineReport, currentLifecycles: Res
 }
 
 /**
- * Returns the advisory findings that the baseline doesn't have. Findings about Palisade's own resources are compared
- * without the resource, because many resources repeat the advice about one stack file key. A new worker pool or zone
- * therefore brings no new advice.
+ * Returns the advisory findings that the baseline report doesn't have.
  *
- * For the same reason, a leading "NAME: " is cut from their messages, such as the name of a machine configuration that
- * policy/machine-config/machine-config-evaluation.ts puts there. Released baselines have it only in the message.
+ * Findings about Palisade's own resources are compared by policy and message only, and not by URN. One stack file key
+ * can cause the same advisory finding on many resources, and adding a worker pool or zone should not make that finding
+ * count as new.
+ *
+ * For the same reason, a prefix "NAME: " is removed from these messages before they are compared. For example,
+ * policy/machine-config/machine-config-evaluation.ts starts a message with the name of a machine configuration. The
+ * name has to be cut from the text, because reports of released Palisade versions have it only in the message.
  */
 function listNewAdvice(report: GateReport, baseline: BaselineReport): readonly ReportedFinding[] {
   const identify = ({ policy, urn, message }: BaselineReport["findings"][number]): string =>
@@ -265,12 +281,15 @@ function listNewAdvice(report: GateReport, baseline: BaselineReport): readonly R
 }
 
 /**
- * Returns the suppressed findings whose content has changed without a review: their digest is neither in a suppression
- * nor in the baseline report.
+ * Returns the suppressed findings about content, such as a Helm chart, that has changed since it was reviewed. The
+ * content counts as changed if the finding's digest is neither in a suppression (`reviewed`) nor in the baseline
+ * report.
  *
- * This is needed because a suppression may have a digest in the format of an earlier release, which ignores strings,
- * and so still matches a chart whose image has changed. The result is empty for a baseline without `configuration`,
- * whose digests may have that format too.
+ * This check is needed because a suppression may have a digest in the format of an earlier Palisade release. That
+ * format ignores strings, so the suppression still matches a chart whose container image has changed.
+ *
+ * The result is empty if the baseline report has no `configuration` field, because such a report may have digests in
+ * the earlier format too.
  */
 function findUnreviewedFindings(
   { findings }: GateReport,
@@ -377,9 +396,10 @@ function rankWorstFinding(findings: readonly Pick<ReportedFinding, "severity" | 
 }
 
 /**
- * Checks whether a message occurs more often than in the baseline. Quota amounts are ignored, so that a known excess may
- * shrink. Messages contain no other values, so a new message means a new mistake even if the number of findings is the
- * same.
+ * Returns whether any message occurs more often in `findings` than in the baseline's findings (`old`). In a message
+ * about an exceeded quota, the needed amount is ignored, so that reducing a known excess doesn't count as a new
+ * finding. Messages contain no other values that vary, so a new message means a new mistake, even if the number of
+ * findings is the same.
  */
 function hasNewMessage(findings: readonly ReportedFinding[], old: BaselineReport["findings"]): boolean {
   const tally = (of: readonly { readonly message: string }[], text: string) =>

@@ -29,8 +29,9 @@ const RETAIN_ON_DELETE_KEY = toOptionDigestKey("retainOnDelete");
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${PULUMI_SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
 /**
- * A JSON replacer that writes secrets and unknown values as the marker for unknown values, and a string such as "80" as
- * a number. This matches the reports of earlier Palisade releases, so that digests can be compared with theirs.
+ * A `JSON.stringify` replacer that normalizes values before a digest is computed. Secrets and unknown values become
+ * `UNKNOWN_VALUE_MARKER`, and a string of digits such as "80" becomes a number. Earlier Palisade releases computed
+ * their digests from values in this form, so it is kept in order that old and new reports can be compared.
  */
 function normalizeJsonValue(_: string, value: ResourceValue): ResourceValue {
   if (isUnknownOrSecret(value)) return UNKNOWN_VALUE_MARKER;
@@ -56,7 +57,9 @@ function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: Pul
   const names = ["chart", "directory", "file", "files"].flatMap((input) => inputs[input] || []);
   const paths = names.map((name) => resolve(PROJECT_FOLDER, String(name))).filter(existsSync);
   const files = computeDigest(paths.map(hashChartFiles));
-  // The digest is partial if there is a glob pattern, a URL or a Kustomize base, whose files can change unnoticed.
+  // The digest is marked as partial if the resource may use files that the digest doesn't cover, and whose changes the
+  // gate therefore can't detect. That is the case for a kustomization, which can refer to bases elsewhere, and for
+  // manifests that are given as a glob pattern or a URL.
   const isPartial = type.includes("kustomize") || (type.includes("yaml") && paths.length < names.length);
   if (isPartial) return { files, isPartial: true };
 
@@ -71,7 +74,8 @@ function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: Pul
     secrets.some((text) => name.includes(text)) ? computeShortDigest(name, 4) : name;
   const rendered = objects.flatMap((object) => {
     const { resource, kind, name, namespace } = object;
-    // Skip hooks and the namespace that Helm created, because Helm neither updates nor deletes them with the release.
+    // Skip Helm hooks, and the Namespace that Helm creates because of `createNamespace`. Helm doesn't update or delete
+    // these objects when it upgrades or uninstalls the release.
     if (inputs["createNamespace"] && kind === "Namespace" && name === inputs["namespace"]) return [];
     if (resource.parent !== urn || readHelmAnnotation(object, "hook")) return [];
     const parts = [namespace, name].filter((part) => typeof part === "string");
@@ -90,8 +94,9 @@ function readHelmAnnotation({ body }: KubernetesObject, key: string): ResourceVa
 function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean): RenderedObjectEntry {
   const { urn, type } = object.resource;
   const inputs = normalizeInputsForDigest(JSON.parse(JSON.stringify(object.body, normalizeJsonValue)));
-  // Ignore the object's own version labels, which change with each chart version. In a selector or a pod template,
-  // they still count.
+  // The labels `helm.sh/chart` and `app.kubernetes.io/version` are removed from the object's `metadata.labels`, because
+  // they change with each chart version and would make the object look changed. The same labels in a selector or a pod
+  // template are kept, so a change there is still detected.
   const labels = getAtDottedPath(inputs, "metadata.labels");
   for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
   const asResource = { urn, type, custom: true, inputs, outputs: {} };

@@ -25,10 +25,12 @@ import type { ReportComparisonData } from "./report";
 import { computeShortDigest } from "./resource-changes";
 
 /**
- * Collects the comparison data that can be read from a stack's resources.
+ * Collects the data from a stack's resources that is needed to compare two gate reports, such as network flows, machine
+ * configurations and cost.
  *
- * @param secrets "throw-away" for a recorded program, whose secrets are new in each run.
- * @param inClear The same state with the values of its secrets.
+ * @param secrets "throw-away" if the state comes from an offline run of the Pulumi program, which generates new secrets
+ * each time. "kept" for an exported state.
+ * @param inClear The same state as `state`, but with the values of its secrets.
  */
 export function collectResourceDataForBaselineDiff(
   state: PulumiStateForPolicies,
@@ -94,9 +96,10 @@ const PREFIX_LIST_PLACEHOLDER_CIDR = "198.18.0.0/15";
 /**
  * Returns the stack's possible network connections, with one line of text for each.
  *
- * If the application gateway admits a prefix list, the list is traced as a placeholder CIDR block and shown by its ID.
- * The CrossGuard policies instead assume the worst case, that the list is the whole internet. With that assumption,
- * removing the list would not change any line.
+ * If a security group rule of the application gateway allows a prefix list, the list is replaced by a placeholder CIDR
+ * block for the analysis, and the resulting lines show the list's ID. This differs from the CrossGuard policies, which
+ * assume the worst case, that the list contains the whole internet. With that assumption here, a change that removes
+ * the list and opens the gateway to everybody would not change any line.
  */
 function listFlows(resources: readonly ResourceView[]): readonly string[] {
   const usesPrefixList = ({ type, urn, props }: ResourceView): boolean =>

@@ -124,9 +124,11 @@ function isAboutResource(effect: ChangeEffect): effect is ChangeEffectOnResource
 }
 
 /**
- * Returns lines of text that describe the effects of a change. Effects that the same stack file keys cause share a
- * line, and so do resources that have the same effect. Changed keys that are in `shown` are named without repeating
- * their values.
+ * Returns lines of text that describe the effects of a change. Effects that are caused by the same stack file keys are
+ * combined in one line. Resources that have the same effect are also combined in one line.
+ *
+ * @param shown The changed stack file keys whose values are already shown elsewhere. The lines name these keys without
+ * repeating their old and new values.
  */
 export function describeChangeEffects(
   effects: readonly ChangeEffect[],
@@ -142,7 +144,8 @@ export function describeChangeEffects(
     (effect) => formatTruncatedList(describeCauses(effect)),
   );
   const describeResourceEffect = (effect: ChangeEffectOnResource): string => {
-    // The inputs of an effect with `deletedWith` are left out, because the end of the line names those resources.
+    // `deletedWith` is set if this resource may be deleted because other resources are replaced. Its inputs are then
+    // not listed as causes, because the end of the line names those other resources.
     const inputs = effect.deletedWith === undefined ? effect.inputs : [];
     const others = inputs.filter((input) => !effect.causes.some(({ key }) => isPathWithin(key, input)));
     const causes = [...describeCauses(effect), ...others.map(style.code)];

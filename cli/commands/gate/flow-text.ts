@@ -15,12 +15,14 @@ export interface ParsedFlow {
   readonly passesInternetGateway: boolean;
   readonly ports: readonly [first: number, last: number];
   /**
-   * The CIDR blocks of the end outside the VPC. The narrowest block that contains an address decides whether it is
-   * included.
+   * The CIDR blocks of the flow's source or destination, whichever is outside the VPC. Each block either includes or
+   * excludes its addresses. If several blocks contain an address, the narrowest one decides.
    */
   readonly blocks: readonly { readonly block: CidrBlock; readonly isExcluded: boolean }[];
   /**
-   * The ID of a prefix list, whose addresses are not known. It covers only itself, and may contain any public address.
+   * The ID of the prefix list that is the flow's source or destination, if it has one. The list's addresses are not
+   * known. So when flows are compared, the list is assumed to cover only the same list and no CIDR block, although it
+   * may contain any public address.
    */
   readonly prefixList: string | undefined;
 }

@@ -60,7 +60,8 @@ export interface StackToEvaluate {
   readonly from: string;
   readonly state: PulumiStateForPolicies;
   /**
-   * The resources as they go into the report. For a recorded program, they lack the values of secrets that `state` has.
+   * The stack's resources in the form in which they go into the gate's report. If they come from an offline run of the
+   * Pulumi program, they lack the values of secrets, whereas `state` has those values.
    */
   readonly reported: PulumiStateForPolicies;
   readonly levels: EnforcementLevels;

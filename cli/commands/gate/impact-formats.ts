@@ -63,8 +63,9 @@ export function markNewFindingsMandatory(report: GateReport, difference: Baselin
 }
 
 /**
- * Converts the impact of a change to its form in the JSON report. The fields `nodes` and `data` keep the format of
- * Palisade 0.2.0. In an entry of `nodes`, `inputs` lists the stack file keys that cause the change.
+ * Converts the impact of a change to the form that it has in the gate's JSON report. The fields `nodes` (effects on
+ * nodes) and `data` (effects on stored data) keep the format that Palisade 0.2.0 wrote. In an entry of `nodes`, the
+ * field `inputs` lists the stack file keys that cause the effect.
  */
 export function toImpactJson(
   { effects, resourceEffects, ...rest }: ChangeImpact,

@@ -51,14 +51,20 @@ export interface ChangeImpact {
    * these changes do.
    */
   readonly unexplained: readonly string[];
-  /** The parts of the change that cannot be undone, each as the rejection that reverting it would cause. */
+  /**
+   * The parts of the change that cannot be undone after they are deployed. Each is described by the error that the gate
+   * would report for a later change that reverts it.
+   */
   readonly irreversible: readonly ChangeEffect[];
   /**
    * The values and chart files that could not be read offline for the current report or the baseline. Resources that
    * depend on them may be missing from the comparison.
    */
   readonly unknown: readonly string[];
-  /** Whether the Palisade release changes while everything that nodes are created from stays the same. */
+  /**
+   * True if the change moves to another Palisade release, and is known to replace no node, because the nodes and the
+   * resources that they are created from stay the same.
+   */
   readonly upgradeKeepsNodes: boolean;
   /** Whether the change is known to delete no data. That can be known only if none of the team's resources changes. */
   readonly keepsData: boolean;
@@ -108,9 +114,10 @@ export function assessChangeImpact(
     now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
   const changedMocks = listDifferingKeys(now.mocked?.mocks, before.mocked?.mocks);
   const isSameProgram = now.mocked !== undefined && now.mocked.program === before.mocked?.program;
-  // If a mock of a value that the program reads has changed, but the program has not, the effects on resources may come
-  // from the mock alone. They are shown with a caveat instead of being dropped, because the program may also read other
-  // files that have changed.
+  // In an offline preview, mocks replace the values that the program reads from outside its stack. If a mock has
+  // changed but the program has not, resources may differ only because of the mock, and a real deployment might not
+  // change them. Their effects are still shown, with a caveat, because the program may also read other files that have
+  // changed.
   const mockCaveat = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
   const resourceEffects = (renamed.length > 0 ? [] : findChangeEffectsOnResources(comparison)).map((effect) => ({
     ...effect,
@@ -139,16 +146,18 @@ export function assessChangeImpact(
   const areMocksUnaffected =
     isSameProgram && changedMocks.length === 0 && [...added, ...changed, ...removed].every(isFromStackFile);
   const unknown = [...listUnknownReads(now, before, areMocksUnaffected), ...listUncomparedChartFiles(now, before)];
-  // New default tags or secrets can affect any resource, because lifecycle and backup rules select by tags and a secret
-  // can be any input.
+  // If a provider's `defaultTags` or a secret in the stack file has changed, any resource may be affected, even if its
+  // inputs look the same. Lifecycle and backup rules select resources by their tags, and a secret can be used in any
+  // input.
   const mayAffectAnyResource =
     now.secrets !== before.secrets || changed.some((urn) => properties[urn]?.includes("defaultTags"));
   const touched = mayAffectAnyResource
     ? Object.keys(now.resources).filter((urn) => getResourceTypeFromUrn(urn).includes("/"))
     : [];
   const affectsOnlyPalisadeResources = [...touched, ...resourceEffects.map(({ urn }) => urn)].every(isFromStackFile);
-  // Setting a secret such as `registryPasswords` again can replace nodes, but shows only in the stack file's
-  // configuration. If one of the compared reports lacks that configuration, the secret may have changed unnoticed.
+  // Giving a secret such as `registryPasswords` a new value can replace nodes. That change is visible only in the
+  // `configuration` field of a gate report, and not in its resources. So if one of the two compared reports lacks that
+  // field, the secret may have changed without being detected.
   const hasHiddenSecret = keyEffects === undefined && NODE_SECRET_KEYS.some((key) => now.configuration?.settings[key]);
   const changesNoKey = keyEffects?.every(({ causes }) => causes.length === 0) === true;
   const neededParts = [keyEffects && before.resources, before.properties, before.lifecycles, before.flows];
@@ -174,8 +183,9 @@ export function assessChangeImpact(
 }
 
 /**
- * Returns the reasons why reverting the change would be rejected, by comparing the two reports in the opposite
- * direction. Resources that the change adds don't count, because their deletion protection can be turned off first.
+ * Finds the parts of a change that cannot be undone. It compares the two reports in the opposite direction, as if the
+ * change were being reverted, and returns the effects that the gate would reject. Resources that the change adds are
+ * ignored, because a user can turn off their deletion protection and then remove them.
  */
 function findRevertRejections(
   now: GateReportForComparison,
@@ -205,7 +215,10 @@ function findRevertRejections(
 
 const WORKLOAD_TYPE = /:(?:Release|DaemonSet|Deployment(?:Patch)?)$/;
 
-/** Returns an effect that asks for `bootstrap` if the change moves to another Palisade release. */
+/**
+ * If the two reports were written by different Palisade releases, returns an effect which tells the reviewer to read
+ * the changelog, and to have an administrator run the `bootstrap` command before `up`.
+ */
 function compareReleases(
   { release, configuration }: GateReportForComparison,
   before: GateReportForComparison,
@@ -235,8 +248,11 @@ function findAddOnRestarts(comparison: BaselineResourceComparison): readonly Cha
 }
 
 /**
- * Returns the outside values that the program reads, but that could not be evaluated offline for the current report or
- * the baseline. With `areMocksUnaffected`, values that have a mock are left out, because the change can't affect them.
+ * Returns the names of the values that the program reads from outside its stack, and that were unknown in the offline
+ * preview for the current report or the baseline.
+ *
+ * @param areMocksUnaffected True if the change can't affect the values that have a mock. Those values are then left
+ * out.
  */
 function listUnknownReads(
   now: GateReportForComparison,

@@ -23,8 +23,9 @@ export const resourceLifecycleSchema = z.object({
   /** The access that the resource grants, one line for each grant, as `listKubernetesGrants` returns it. */
   grants: z.array(z.string()).readonly().optional(),
   /**
-   * For a resource that expires data, such as an S3 lifecycle configuration: a digest of its inputs without the periods
-   * and counts. An unchanged digest means that it still covers the same data.
+   * A digest that is set only for a resource that expires data, such as an S3 lifecycle configuration. It is computed
+   * from the resource's inputs without the retention periods and counts. So if the digest is unchanged, the resource
+   * still applies to the same data, although it may keep that data for a different time.
    */
   scope: z.string().optional(),
   /** The resource's `replaceOnChanges` option. */
@@ -92,9 +93,10 @@ export function isControlPlaneOrBastionInstance(urn: string): boolean {
 }
 
 /**
- * Returns whether a resource may hold data. Unless `lifecycle` gives the answer, that is true for a provider's resource
- * (whose type contains a "/") that isn't known to be stateless. It is false for a component, whose data is in its
- * children.
+ * Returns whether a resource may hold data. `lifecycle.mayHoldData` decides if it is set. Otherwise:
+ *
+ * - A provider's resource, whose type contains a "/", may hold data unless its type is known to be stateless.
+ * - A component resource holds no data itself, because its data is in its children.
  */
 export function resourceMayHoldData(urn: string, lifecycle?: ResourceLifecycle): boolean {
   return (
@@ -196,7 +198,10 @@ function mayResourceHoldData({ type, inputs, custom }: UntypedStateResource, has
   return !isStatelessType(type) && !isStatefulSetWithoutPvcs;
 }
 
-/** Matches the periods and counts in the JSON of a rule that expires data. */
+/**
+ * Matches the numbers that say how long or how many items are kept, such as the 30 in `"days": 30`, in the JSON of a
+ * rule that expires data (for example an S3 lifecycle rule).
+ */
 const EXPIRY_PERIOD_PATTERN = /(?<=(?:days|count|countNumber|versions|deleteAfter)\\?": ?)[1-9]\d*/gi;
 const PROVIDER_TARGET_SETTINGS = ["allowedAccountIds", "assumeRole", "assumeRoles", "profile", "cluster", "context"];
 

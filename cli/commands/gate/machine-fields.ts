@@ -29,8 +29,9 @@ export interface MachineConfigDifference {
 
 const MACHINE_CONFIGS_TYPE = "palisade:talos:MachineConfigs";
 /**
- * The placeholder for the digest of a secret that was created only for this run. It counts as equal to every other
- * secret.
+ * The text that a report stores instead of a digest for a secret that was generated only for one offline run of the
+ * program. Such secrets differ in each run, so when reports are compared, this placeholder counts as equal to every
+ * other secret.
  */
 const THROW_AWAY_SECRET_DIGEST = "secret";
 /** Matches what the MachineConfigs component writes in place of a secret: its name or its keyed digest. */

@@ -10,8 +10,9 @@ import { type ParsedFlow, parseFlow } from "./flow-text";
 /** The baseline's flows, prepared for checking whether they cover an added flow. */
 interface BaselineFlows {
   /**
-   * Divides all IPv4 addresses into ranges, at the boundaries of the CIDR blocks in the added flows and the baseline's
-   * flows.
+   * The IPv4 address space, split into ranges at the boundaries of each CIDR block that occurs in the added flows or in
+   * the baseline's flows. All addresses of one range are in the same CIDR blocks, so flows can be compared range by
+   * range.
    */
   readonly addresses: IpAddressPartition;
   /** The names of the flows' sources and destinations that are known to be inside the VPC. */
@@ -66,9 +67,10 @@ function wasPossibleBefore(flow: ParsedFlow, baseline: BaselineFlows): boolean {
 }
 
 /**
- * Returns whether the baseline assigns the address `range` to a more specific outside network than the one in the flow
- * `old`. In that case `old` doesn't cover the range, because the internet's "0.0.0.0/0" excludes every network that has
- * its own name.
+ * Returns whether, in the baseline report, the addresses in `range` belong to another, more specific network outside
+ * the VPC than the network of the flow `old`. If so, `old` did not allow traffic for these addresses. For example, a
+ * flow from the internet is written with "0.0.0.0/0", but doesn't include the networks that have their own name, such
+ * as an admin network.
  */
 function belongedToOtherNetwork(old: ParsedFlow, range: IpEquivalenceClassIndex, baseline: BaselineFlows): boolean {
   const { addresses, insideNames, outsideFlows } = baseline;

@@ -41,13 +41,19 @@ export interface BaselineResourceComparison {
 
 /** The prediction of whether a change replaces a resource, with the inputs that cause it. */
 export interface ReplacementPrediction {
-  /** How sure the replacement is. `possible` means that the change may replace the resource or delete data in place. */
+  /**
+   * Whether the change replaces the resource: "certain", "possible" or "none". "possible" also covers a change that may
+   * delete data without replacing the resource.
+   */
   readonly is: "certain" | "possible" | "none";
   /** The causes as they are shown: input paths, and phrases such as "the provider's region". */
   readonly inputs: readonly string[];
   /** Whether the region of the resource or of its provider is among the causes. */
   readonly changesRegion: boolean;
-  /** The URNs of the resources whose outputs this resource uses, if they are the only causes. */
+  /**
+   * The URNs of other resources whose outputs this resource uses as inputs. It is set if changes of those resources are
+   * the only reason why this resource may be replaced.
+   */
   readonly onlyFollows?: readonly string[];
   /** True for a Kubernetes object that keeps its name, which is deleted before it is created again. */
   readonly isDeletedFirst?: boolean;
@@ -88,9 +94,12 @@ function isHidden({ before, now }: BaselineResourceComparison, urn: string, path
 }
 
 /**
- * Returns the value that a report stores for an input path: null if the input is unset, or undefined if that is not
- * known. Old reports, which have no `release` field, stored fewer values. For them, a missing value counts as unset
- * only if its top-level input is absent too.
+ * Returns the value that a gate report stores for the input at `path`. Returns null if the input is unset, and
+ * undefined if the report doesn't tell.
+ *
+ * A missing value normally means that the input is unset. But old reports, which have no `release` field, stored fewer
+ * values. In an old report, a missing value means "unset" only if the report also has no digest of the top-level input
+ * that contains `path`.
  */
 function readStoredValue(
   { lifecycles, properties, release }: GateReportResourceData,
@@ -141,8 +150,9 @@ const { unset: UNSET_DIGEST, on: TRUE_DIGEST } = digestEachInput({ unset: null, 
 const INPUTS_WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localSecondaryIndexes)$/;
 
 /**
- * Returns whether setting or unsetting an input of an AWS resource may leave the resource as it is. That is possible
- * because an unset input gets the provider's default, or keeps the value that it has in AWS.
+ * Returns whether the input at `path` of an AWS resource was newly set or unset in a way that may change nothing in
+ * AWS. An unset input gets the provider's default, or keeps the value that it has in AWS, and that value may equal the
+ * one that the program sets.
  */
 function mayBeDefault({ before, now }: BaselineResourceComparison, urn: string, path: string): boolean {
   if (!getResourceTypeFromUrn(urn).startsWith("aws:")) return false;
@@ -168,8 +178,9 @@ function usesProviderRegion({ now }: BaselineResourceComparison, urn: string): b
 }
 
 /**
- * The inputs whose change replaces a Helm release. They apply when both reports have the release's rendered objects, so
- * that other changes are found by comparing those objects.
+ * The inputs whose change replaces a Helm release. This short list is used if both gate reports contain the Kubernetes
+ * objects that the release's chart renders. Changes of other inputs, such as `values`, are then assessed by comparing
+ * those objects.
  */
 const RENDERED_RELEASE_REPLACING_INPUTS = { always: ["name", "namespace"], sometimes: [] };
 
@@ -196,8 +207,9 @@ export function predictReplacement(
   const isReplacing = (path: string): boolean | undefined =>
     isReplacedByInput(comparison, urn, path, always.includes(path), values.get(path));
   const compare = (path: string): string => compareInputAtPath(comparison, urn, path);
-  // The paths in `replaceOnChanges` force a replacement. If a path has a wildcard or an index, the replacement is only
-  // possible, not certain, because the gate's reports show only whether its top-level input changed.
+  // A change of an input that is listed in the `replaceOnChanges` option forces a replacement. For a path with a
+  // wildcard or a list index, the gate's reports show only whether the top-level input has changed, and not whether the
+  // listed part has. The replacement is then predicted as possible instead of certain.
   const forced = (current?.replacedOn ?? []).flatMap((path) =>
     path === "*" ? listChangedInputs(comparison, urn) : [path],
   );
@@ -218,7 +230,8 @@ export function predictReplacement(
   const isObject = getResourceTypeFromUrn(urn).startsWith("kubernetes:");
   if (certain.length > 0) {
     const isNamed = current?.guards?.["metadata.name"] !== undefined;
-    // The prefix matches `metadata.namespace` too.
+    // A Kubernetes object counts as renamed if its name or its namespace changes. The prefix "metadata.name" matches
+    // both `metadata.name` and `metadata.namespace`.
     const isRenamed = [...forcedPaths, ...replacingPaths].some((path) => path.startsWith("metadata.name"));
     const isDeletedFirst = isObject && isNamed && !isRenamed;
     const changesRegion = followsProviderRegion || replacingPaths.some(isRegionPath);
@@ -309,16 +322,17 @@ function mayBeReplacedWithSource(
 ): boolean {
   const current = comparison.now.lifecycles?.[urn];
   const replacement = earlier.get(source);
-  // A source that is one of Palisade's own resources never causes a replacement, because it keeps its ID in every
-  // change that can be deployed.
+  // If `source` is one of Palisade's own resources, it never causes a replacement of the resource that uses its
+  // outputs, because Palisade's resources keep their IDs in every change that can be deployed.
   if (replacement === undefined || isFromStackFile(source)) return false;
-  // A Kubernetes object without data counts as replaced only if its source is deleted before it is created again. In
-  // that case, Pulumi's engine first deletes the resources that depend on the source. It selects them by assuming that
-  // each input which uses an output of the source changes entirely.
+  // A Kubernetes object without data counts as replaced only if `source`, whose outputs it uses, is replaced with
+  // delete-before-replace. In that case, Pulumi's engine first deletes the dependent resources that might need a
+  // replacement too. To find them, the engine assumes that each input which uses an output of `source` changes
+  // entirely.
   if (getResourceTypeFromUrn(urn).startsWith("kubernetes:") && !resourceMayHoldData(urn, current))
     return replacement.isDeletedFirst === true;
-  // A replaced subnet or parameter group doesn't count, because data stores refer to it by name, and a new name shows
-  // as a changed input of the store.
+  // Replacing a subnet group or a parameter group is not assumed to replace the database or cache that uses it. These
+  // resources refer to the group by its name, so a new name is detected separately, as a change of their own input.
   if (/(?:Subnet|Parameter)Group$/.test(getResourceTypeFromUrn(source))) return false;
   if (replacement.is !== "none") return true;
   return current?.hasHiddenInput === true && listChangedInputs(comparison, source).length > 0;
@@ -369,9 +383,12 @@ const NODE_DEPENDENCY_TYPES =
   /^(?:aws:(?:autoscaling\/|ec2\/|iam\/instanceProfile:|kms\/key:|lb\/loadBalancer:|secretsmanager\/secret:)|random:|tls:)/;
 
 /**
- * Returns whether the change is known to replace no node. Besides the nodes, it compares the resources that they depend
- * on (`NODE_DEPENDENCY_TYPES`). A replaced dependency wouldn't show in a node's inputs, because offline its ID stays
- * the same, and generated keys are random and cannot be compared.
+ * Returns whether the change is known to replace no node. It compares the instances, Auto Scaling groups and machine
+ * configurations, and also the resources that nodes depend on (`NODE_DEPENDENCY_TYPES`).
+ *
+ * The dependencies must be compared directly, because replacing one would not be visible in a node's inputs. In an
+ * offline preview, a replaced resource keeps its ID, and generated cryptographic keys are random and cannot be
+ * compared.
  */
 export function areNodesUnchanged(comparison: BaselineResourceComparison): boolean {
   const { before, machines, now } = comparison;

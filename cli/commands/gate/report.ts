@@ -132,7 +132,10 @@ function parseSourcePosition({
   return { file: decodeURI(file), line: Number(line) };
 }
 
-/** The resource options that can remove a protection without changing an input. */
+/**
+ * The Pulumi resource options that protect a resource. A gate report records them besides the inputs, because removing
+ * one of them weakens the protection without changing any input.
+ */
 const PROTECTING_OPTIONS = ["protect", "retainOnDelete", "ignoreChanges"] as const;
 
 /**

@@ -21,8 +21,8 @@ export interface ResourceDifference {
 }
 
 /**
- * The length of an input's digest in hexadecimal digits: enough to see a change, but too short to guess a value by
- * brute force.
+ * The length of the digest of one resource input, in hexadecimal digits. It is long enough to detect a change. It is
+ * kept short so that many values have the same digest, which prevents recovering the input's value by brute force.
  */
 const INPUT_DIGEST_HEX_DIGITS = 4;
 
@@ -49,8 +49,9 @@ export function toOptionDigestKey(option: string): string {
 }
 
 /**
- * Checks whether `toOptionDigestKey` wrote a key. In released reports only the prefix distinguishes an option from an
- * input, so the key has to be parsed.
+ * Returns whether a key in a report's digests stands for a Pulumi resource option, such as "option protect", rather
+ * than for an input. The key's prefix has to be checked, because reports of released Palisade versions don't
+ * distinguish options from inputs in any other way.
  */
 export function isOptionDigestKey(key: string): boolean {
   return key.startsWith(OPTION_KEY_PREFIX);

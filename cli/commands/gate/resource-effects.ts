@@ -74,8 +74,9 @@ function findEffectsOnResource(
   replacements: Map<string, ReplacementPrediction>,
 ): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
-  // Palisade's own resources are checked only for changed values and lost protections, because the stack file keys
-  // describe their other changes. Data stores and removed resources are the exception, and get the full analysis below.
+  // For Palisade's own resources, only changed input values and removed `protect` or `retainOnDelete` options are
+  // checked here. Their other changes are reported as effects of the changed stack file keys. There are two exceptions,
+  // which get the full analysis below: resources that store data, and resources that the change removes.
   if (isFromStackFile(urn) && !isDataStore(urn) && urn in now.resources)
     return describeValueAndProtectionChanges(comparison, urn);
   const effects = urn in now.resources ? [] : [...describeRemoval(comparison, urn)];
@@ -99,8 +100,9 @@ function findEffectsOnResource(
     const [first = createEffect(urn, "access", classifyChange(comparison, urn)), ...rest] = effects;
     return [{ ...first, causes: [grants], inputs: [] }, ...rest];
   }
-  // If an ApplicationNamespace's grants have changed, its effect already describes the changes of its Namespace and
-  // network policies. So their effects are dropped, as long as they are only about access or in-place updates.
+  // An ApplicationNamespace component creates a Namespace and network policies. If the access that the component grants
+  // has changed, the effect reported for the component already describes the changes of these child resources. So a
+  // child's effects are dropped, provided that they are all of the kind "access" or "in-place".
   const owner = findOwningApplicationNamespace(urn, namespaces);
   const isExplained = owner !== undefined && compareGrants(comparison, owner) !== undefined;
   if (isExplained && effects.every(({ kind }) => kind === "access" || kind === "in-place")) return [];
@@ -118,8 +120,9 @@ function findEffectsOnResource(
 }
 
 /**
- * Returns the change of the access that a team's resource grants. Returns undefined if the grants are the same, or if
- * the baseline's release didn't record them.
+ * Compares the access that one of the team's resources, such as an RBAC role, grants before and after the change, and
+ * returns both lists of grants. Returns undefined if they are the same, or if one of the reports has no grants for the
+ * resource, for example because an older Palisade release wrote the baseline.
  */
 function compareGrants({ before, now }: BaselineResourceComparison, urn: string): SettingChange | undefined {
   const readGrants = (side: GateReportResourceData): readonly string[] | undefined =>
@@ -262,8 +265,8 @@ function describeDisruption(
   const { now, before } = comparison;
   const { is, inputs, changesRegion, isDeletedFirst, onlyFollows } = replacement;
   const type = getResourceTypeFromUrn(urn);
-  // `protect` must be set in both reports, because the engine replaces a resource whose protection is removed in the
-  // same run.
+  // The resource counts as protected only if it has the `protect` option both before and after the change. If the same
+  // `pulumi up` removes `protect`, Pulumi's engine allows the replacement.
   const isProtected = hasOption(before, urn, "protect") && hasOption(now, urn, "protect");
   const blocker = findDeletionBlocker(before, urn, isProtected);
   const verb = toReplacementVerb(replacement);
@@ -312,8 +315,8 @@ function describeValueAndProtectionChanges(
   replacement?: ReplacementPrediction,
 ): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
-  // Removing `protect` or `retainOnDelete` from Palisade's own certificates is not reported, because a key rotation
-  // unprotects them, and they can be issued again from their keys.
+  // Removing `protect` or `retainOnDelete` from one of Palisade's own self-signed certificates is not reported. A key
+  // rotation removes these options from the certificates, and a certificate can be issued again from its private key.
   const isRenewable = isFromStackFile(urn) && getResourceTypeFromUrn(urn).endsWith(":SelfSignedCert");
   const lostOptions = ["protect", "retainOnDelete"]
     .filter((option) => hasOption(before, urn, option) && !hasOption(now, urn, option) && !isRenewable)
@@ -326,8 +329,8 @@ function describeValueAndProtectionChanges(
     );
   const effects = listChangedInputValues(comparison, urn)
     .flatMap((change) => listEffectsOfInputChange(getResourceTypeFromUrn(urn), change, now.lifecycles?.[urn]?.guards))
-    // Effects of a new size or version don't apply to a replaced resource, because its replacement can have any size
-    // and version.
+    // If the resource is certain to be replaced, drop the effects that apply only to an in-place update, such as the
+    // rejection of a smaller size or an older version. The new resource can be created with any size and version.
     .filter(({ kind }) => (kind !== "rejected" && kind !== "capacity") || replacement?.is !== "certain");
   return [...groupByKey([...lostOptions, ...effects], ({ text }) => text).values()].map((same) => {
     const first = same[0];
@@ -355,8 +358,9 @@ function toEffectKind(type: string): ChangeEffect["kind"] {
 }
 
 /**
- * Returns the effects of a change to a team's resource that are not yet among the `found` effects. The resource's type
- * decides which section of the pull request comment shows them.
+ * Returns the effects of a change to one of the team's own resources, apart from the effects that are already in
+ * `found`. The resource's type decides the kind of each effect, such as "access" or "data", and thereby the section of
+ * the pull request comment that shows it.
  */
 function describeRemainingChange(
   comparison: BaselineResourceComparison,
@@ -387,7 +391,8 @@ function describeRemainingChange(
   }
   if (changed.join() === "tags") return toEffects("in-place", verb);
   if (verb !== "removed" && NODE_DISRUPTING_TYPES.test(type)) return toEffects("nodes", "may terminate or drain nodes");
-  // An expiry rule doesn't count if the same change creates its data store, because there is nothing to delete yet.
+  // A rule that expires data, such as an S3 lifecycle configuration, is not reported as a risk if the same change
+  // creates the bucket or other data store that it applies to. A new store has no data that the rule could delete.
   const mayCoverExistingData = current?.sources?.some((source) => source in before.resources) !== false;
   if (verb !== "removed" && RETENTION_RESOURCE_TYPE_PATTERN.test(type) && mayCoverExistingData) {
     const isVersioned = current?.guards?.["versioningConfiguration.status"] === "Enabled";

@@ -20,8 +20,9 @@ export function toModuleAndTypeName(type: string): string {
 }
 
 /**
- * The inputs whose change may lose data, by type of data store. They either delete data in place, or replace the store
- * only for some values, which the generated table replacing-inputs.txt misses.
+ * The inputs whose change may lose data, by resource type. Each of these inputs either deletes data without replacing
+ * the resource, or replaces the resource only for certain values. They are listed by hand, because the generated table
+ * replacing-inputs.txt misses both cases.
  */
 const DATA_RISK_INPUTS_BY_TYPE: Readonly<Record<string, string>> = {
   "apps:StatefulSet": "spec.ordinals spec.persistentVolumeClaimRetentionPolicy spec.replicas",
@@ -107,8 +108,9 @@ export function isDataStore(urn: string): boolean {
 }
 
 /**
- * The patterns of resource types that hold no data, so that their removal gets no warning about data. A mistake in this
- * list can't make the gate claim that "no data is deleted", because that claim doesn't depend on it.
+ * The patterns of resource types that hold no data, so that removing such a resource causes no warning about lost data.
+ * If a type is listed here by mistake, only that warning is lost. The gate's summary would not wrongly state "no data
+ * is deleted", because that statement doesn't depend on this list.
  */
 const STATELESS_TYPE_PATTERNS = [
   /^(?:acm|a?lb|apigateway\w*|(?:app)?autoscaling|iam|lambda|pulumi|scheduler|sns|vpc|wafv2):/,

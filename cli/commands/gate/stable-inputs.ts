@@ -50,7 +50,8 @@ function normalizeValue(value: unknown): unknown {
 function normalizeText(text: string): string {
   return (
     maskCertificatesAndPublicKeys(text)
-      // Mask the keys in the token issuer's JSON Web Key Set.
+      // Replace the key ID (`kid`) and the RSA modulus (`n`) in the JSON Web Key Set of the cluster's OIDC issuer by a
+      // placeholder, so that the text is the same in every run.
       .replace(/"(kid|n)":"[\w-]{43,}"/g, '"$1":"[KEY]"')
       .replaceAll(START_FILE, "cli/start.mjs")
       .replaceAll(`${PROJECT_FOLDER}/`, "")

@@ -143,7 +143,8 @@ function describeAllClear(difference: BaselineDifference): string {
   const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
   if (!lacks("rejected") || unknown.length > 0) return "";
   if (!isComplete || unexplained.length > 0) return keepsNodes && upgradeKeepsNodes ? "No node is replaced." : "";
-  // Changed Helm values of an add-on may open ports, because they can do whatever the chart can.
+  // If the Helm values of an add-on have changed, the summary doesn't state that "no port is opened", because Helm
+  // values can change anything that the chart deploys, including its ports.
   const hasNewValues = effects.some(({ causes }) => causes.some(({ key }) => /^addOns\..*\.values$/.test(key)));
   const sentence = new Intl.ListFormat("en").format([
     ...(keepsNodes ? ["no node is replaced"] : []),
@@ -206,8 +207,9 @@ function describeSuppressedAndLowered(
 }
 
 /**
- * Returns the advice to raise `requirements.version` in the stack file, if that would enforce lowered policies again. A
- * missing or lower version is the usual reason why a policy is lowered.
+ * Returns the advice to raise `requirements.version` in the stack file, if the change makes policies advisory because
+ * they are newer than that version. A missing or lowered `requirements.version` is the usual reason why a policy is
+ * enforced less strictly than in the baseline report.
  */
 function advisePin(
   { rules, requirements }: GateReport,

@@ -39,8 +39,9 @@ function listPermissions(statements: unknown): string {
 }
 
 /**
- * Returns the permissions in a value that `listPermissions` wrote, or undefined for any other value. In released
- * reports only the final newline marks such a value, so it has to be parsed.
+ * Splits a value from a gate report into IAM permissions, if `listPermissions` wrote the value. Returns undefined for
+ * any other value. Such a value is recognized by its final newline, because reports of released Palisade versions don't
+ * mark it in any other way.
  */
 export function parseStoredPermissions(value: unknown): string[] | undefined {
   return typeof value === "string" && value.endsWith("\n") ? value.trim().split("\n") : undefined;

@@ -13,8 +13,11 @@ import { formatCliCommand } from "../../../policy/spelling";
 /** How many omitted objects the summary names for each reason. The YAML file names all of them. */
 const MAX_NAMES_IN_SUMMARY = 8;
 /**
- * Matches strings that must be quoted so that kubectl reads them unchanged. kubectl accepts more forms of numbers than
- * YAML defines, such as 0O1, and drops the spaces of a block scalar that has only white space.
+ * Matches strings that must be quoted in YAML, because kubectl would otherwise read a different value:
+ *
+ * - Strings that start like a number. kubectl accepts more forms of numbers than YAML defines, such as 0O1.
+ * - Strings that start with white space. kubectl drops the spaces of a block scalar that has only white space.
+ * - The string "<<", which is YAML's merge key.
  */
 const AMBIGUOUS_STRING = /^(?:[-+._]*\d|\s|<<$)/;
 

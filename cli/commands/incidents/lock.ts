@@ -15,9 +15,12 @@ import { S3StateBackend } from "../bootstrap/backend";
 const LOCK_TIMEOUT_MILLISECONDS = 3_000;
 
 /**
- * Returns the incident procedure with checks of Pulumi's stack lock added. A locked stack normally only adds a warning.
- * If the procedure `isExclusive`, a lock throws instead, both now and before each step. If the lock can't be read at
- * the start, an exclusive procedure only gets a warning.
+ * Returns the incident procedure with added checks of whether Pulumi has locked the stack, which is a sign of a running
+ * `up`.
+ *
+ * - If the procedure's `isExclusive` is false, a lock only adds a warning.
+ * - If `isExclusive` is true, a lock throws `ExpectedError`. The lock is checked now, and again before each step. If it
+ *   can't be read now, the procedure gets a warning instead of these checks.
  */
 export async function addPulumiLockChecks(
   config: StackConfig,

@@ -29,8 +29,9 @@ export function deriveStandbyNodeAmis(draft: StandbySettingsDraft): void {
     if (!("id" in image)) {
       draft.rewrite(key, (text) => replaceWholeWord(text, primary.account.region, target.region));
     } else if (isOwn || !mayBeOfficial(draft, use)) {
-      // A custom AMI must be built again for the standby. Until then the stack file gets a name that no AMI has, so
-      // that `bootstrap` fails unless the user has run the `ami` command.
+      // The primary uses a custom AMI, which the user must build again for the standby with the `ami` command. The
+      // standby's stack file gets the name of an AMI that doesn't exist, so that `bootstrap` fails if the user hasn't
+      // done that yet.
       draft.set(key, { owner: target.account, name: `${name}-${target.environment}-${use.pool ?? "nodes"}` });
       draft.notes.push(`${use.key} is a custom AMI. Before bootstrap, run ${formatAmiCommand(draft, use)}`);
     } else {
@@ -44,9 +45,9 @@ export function deriveStandbyNodeAmis(draft: StandbySettingsDraft): void {
 }
 
 /**
- * Returns whether an AMI that the primary names by ID may be the official Talos AMI. It guesses from whether the
- * primary's settings need a custom AMI, because the ID doesn't tell, and the AMI can't be looked up while its region is
- * down.
+ * Returns whether an AMI that the primary's stack file gives by ID may be the official Talos AMI rather than a custom
+ * one. This is a guess, based on whether the primary's settings need a custom AMI, as TPM disk encryption does. The ID
+ * alone doesn't show which kind it is, and the AMI can't be looked up while the primary's region is down.
  */
 function mayBeOfficial({ primary, target }: StandbySettingsDraft, { pool, architecture }: ConfiguredAmi): boolean {
   if (getArnPartition(target.region) !== "aws" || primary.encryption.diskKey === "tpm") return false;
@@ -115,8 +116,9 @@ export function deriveStandbyRegistries(draft: StandbySettingsDraft): void {
     });
   for (const key of Object.keys(draft.settings)) draft.rewrite(key, move);
   const { images } = primary.applications;
-  // The allowed image sources list both the primary's registry and the standby's. In `isolated` network mode they list
-  // only the standby's, because it has no route to ECR in another region.
+  // The standby's allowed image sources (`applications.images`) list both the primary's ECR registry and its own. In
+  // `isolated` network mode they list only its own registry, because an isolated VPC has no route to ECR in another
+  // region.
   if (images.length > 0 && primary.network.mode !== "isolated") {
     draft.set("applications.images", [...new Set([...images, ...images.map(move)])]);
   }

@@ -26,7 +26,9 @@ function deriveZones(draft: StandbySettingsDraft, hasVpc: boolean): void {
   if (!draft.isElsewhere && !hasVpc) return;
   if (draft.isInOtherRegion)
     draft.set("account.zones", listRegionZones(draft.target.region).slice(0, account.zones.length));
-  // Keys that name zones are removed, because `bootstrap` may choose other zones. Both default to `account.zones`.
+  // `controlPlane.placement` and `network.databaseZones` name Availability Zones. They are removed from the standby's
+  // settings, because `bootstrap` may choose other zones for the standby. Without them, both default to
+  // `account.zones`.
   draft.remove("controlPlane.placement", "network.databaseZones");
   const candidates: readonly string[] = Object.values(INSTANCE_TYPE_CANDIDATES).flat();
   const types = [
@@ -50,9 +52,10 @@ function deriveVpc(draft: StandbySettingsDraft, hasVpc: boolean): void {
       "access.podRoleVpcArns is left out, so the standby's tokens work from anywhere. Set it once the standby's VPC exists.",
     );
   }
-  // The standby needs its own `dnsZone`, because two clusters must not share the name api.<dnsZone>. So the primary's
-  // name in the zone is replaced by the standby's. If the zone doesn't contain that name, the key is removed, because
-  // the default zone contains the standby's name.
+  // The standby needs its own `network.dnsZone`, because two clusters must not share the DNS name api.<dnsZone>. So the
+  // primary's environment name is replaced by the standby's, for example "prod.example.com" by "dr.example.com". If the
+  // zone doesn't contain the primary's environment name, the setting is removed. Its default value then applies, which
+  // contains the standby's environment name.
   const renamed = replaceWholeWord(dnsZone, primary.environment, target.environment);
   draft.set("network.dnsZone", renamed === dnsZone ? undefined : renamed);
   if (hasVpc) {

@@ -88,9 +88,10 @@ function deriveAccount(draft: StandbySettingsDraft): void {
   const newPrefix = getPhysicalName(target, "");
   const move = (text: string): string =>
     replaceWholeWord(replaceWholeWord(text, primary.account.region, target.region), primary.account.id, target.account);
-  // The standby gets renamed copies of the deploy roles that are named after the primary. In the same account, other
-  // deploy roles are left out: two environments can't share a role, because `bootstrap` writes a role's policies for
-  // one environment.
+  // Derive the standby's deploy roles from the primary's `account.deployRoleArns`. If a role is named after the
+  // primary, the standby gets a role that is named after the standby instead. Any other role is left out if the standby
+  // is in the same account. Two environments can't share a deploy role, because `bootstrap` writes a role's IAM
+  // policies for one environment.
   const roles = primary.account.deployRoleArns ?? [];
   const shared = roles.filter((arn) => !arn.includes(oldPrefix));
   if (shared.length > 0 && !draft.isInOtherAccount && !draft.isGiven("account.deployRoleArns")) {

@@ -193,9 +193,10 @@ function listRoutedRanges(described: DescribedVpc, subnets: readonly ExistingSub
 }
 
 /**
- * Sets `account.zones` to zones that have a subnet of every required tier, and returns the stack file's new text. It
- * does so only while that key is marked as unverified. If too few zones qualify, others fill the list, so that the
- * later validation reports their missing subnets.
+ * Sets `account.zones` to the Availability Zones in which the VPC has a subnet of every required tier, and returns the
+ * stack file's new text. The text is returned unchanged unless `account.zones` is marked with the comment `#
+ * unverified`. If too few zones have all required subnets, the list is filled up with other zones, so that the later
+ * validation reports which subnets they lack.
  */
 function chooseZones({ text, project }: StackFileDraft, subnets: readonly ExistingSubnet[]): string {
   const marked = findUnverifiedValues(text).find(({ key }) => key === "account.zones")?.value;
@@ -230,8 +231,9 @@ const OPTIONS_BY_KEY: Readonly<Record<string, string>> = {
 };
 
 /**
- * Rewrites a problem so that it names the command-line option or the subnet instead of a stack file key, because the
- * user has not seen the generated keys.
+ * Rewrites a validation error of the stack file that `init --vpc` has generated, so that it names the command-line
+ * option or the subnet ID instead of a stack file key. The user has only given options, and has not seen the generated
+ * keys.
  */
 function replaceKeysWithOptions(problem: Problem, subnets: readonly ExistingSubnet[]): Problem {
   const rename = (text: string, name: (subnet: ExistingSubnet) => string): string =>

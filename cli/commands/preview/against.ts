@@ -29,7 +29,9 @@ const INSTALL_COMMANDS = [
 ] as const;
 
 /**
- * Compares the working tree with the Git commit `ref` as the gate would, prints the summary and returns the exit code.
+ * Evaluates the policies on both the working tree and the Git commit `ref`, and compares the two results in the same
+ * way as the `gate` command compares a stack with its baseline. Prints a summary of the changes, and returns the exit
+ * code.
  */
 export async function previewChangesSinceCommit(
   source: StackSource & EnvironmentSelection,

@@ -9,7 +9,10 @@ import { addTypeErrorFindings, type TypeCheckResult } from "../../evaluate/type-
 import type { LoadedEnvironment } from "../../lib/environment";
 import { addStandbyWarnings } from "./standby-warnings";
 
-/** Adds deployment warnings, standby warnings and the program's type errors to the result of the policies. */
+/**
+ * Returns the policy evaluation with three additions: warnings about problems that would stop `up`, warnings about what
+ * a standby environment would lack after a failover, and the type errors of the Pulumi program.
+ */
 export function addWarningsAndTypeErrors(
   evaluation: StackEvaluation,
   loaded: LoadedEnvironment,

@@ -92,8 +92,9 @@ export function renderPreviewSummary(screen: PreviewSummaryInput): string {
 }
 
 /**
- * Renders the PASSED or FAILED line with the policy counts. It doesn't count advisory, lowered or suppressed results,
- * because the summary shows those in their own rows.
+ * Renders the PASSED or FAILED line, with the numbers of policies that passed, failed or are undecided. Some policies
+ * are not counted here, because the summary shows them in rows of their own: advisory policies with findings, policies
+ * that this environment lowers to advisory, and policies whose findings are suppressed.
  */
 function renderHeadline({ environment, facts }: Plan, { passed, counts }: StackEvaluation): string {
   const word = passed ? terminalColors.green("PASSED") : terminalColors.red("FAILED");
@@ -216,8 +217,9 @@ function summarizeReachability({
       ({ from }) => from,
     ),
   ];
-  // Publicly exposed AWS resources are taken from the failed findings of checklist item INF-23, including suppressed
-  // ones, because the network flows don't show what an AWS service exposes by itself.
+  // An AWS resource can be public through its own settings, which the analysis of network connections doesn't show. So
+  // the publicly exposed resources are taken from the failed findings of checklist item INF-23. Suppressed findings are
+  // included.
   const exposed = verdict.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
   const names = [...new Set(exposed.map(({ urn }) => getResourceNameFromUrn(urn)))];
   const isPublic = names.length > 0 || callers.some(([from]) => ["internet", "web-public-client"].includes(from));
@@ -238,8 +240,8 @@ function summarizeReachability({
 }
 
 /**
- * Describes egress, such as "443/tcp from control-plane, worker". Sources share an entry only if they reach the same
- * ports.
+ * Describes outgoing connections, such as "443/tcp from control-plane, worker". Sources that can reach exactly the same
+ * ports are listed together.
  */
 function describeEgress(flows: readonly ReachableFlow[]): string {
   const sources = [...groupByKey(flows, ({ from }) => from)].map(([from, own]) => ({

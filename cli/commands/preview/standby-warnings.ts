@@ -45,7 +45,10 @@ interface StandbyContext {
   readonly objects: readonly KubernetesObject[];
   /** The ECR images that the team's pods use. */
   readonly images: readonly EcrImageSource[];
-  /** The ECR sources that `applications.images` allows, including the primary's until the failover. */
+  /**
+   * The ECR locations from which the stack file's `applications.images` allows pods to pull images. Until the failover,
+   * the list also has the locations that the primary environment allows.
+   */
   readonly sources: readonly EcrImageSource[];
   /**
    * The prefixes of image references that the standby's admission policy rewrites, so that pods pull from the standby's
@@ -56,7 +59,10 @@ interface StandbyContext {
 
 type StandbyCheck = (standby: StandbyContext) => readonly string[];
 
-/** The checks for dependencies on the primary's region, which still apply after a failover. */
+/**
+ * The checks that warn if the standby environment depends on something in the primary environment's region. They run
+ * both before and after a failover.
+ */
 const REGION_DEPENDENCY_CHECKS: readonly StandbyCheck[] = [checkImageRegions, checkRegionNames];
 /** The checks that apply only until the failover. */
 const FAILOVER_READINESS_CHECKS: readonly StandbyCheck[] = [
@@ -136,7 +142,10 @@ function nameImage({ host, prefix }: EcrImageSource): string {
   return `${host}/${prefix}`;
 }
 
-/** Returns the ECR images of the program's pods, and each allowed source that none of those images comes from. */
+/**
+ * Returns the ECR images that the program's pods use. If `applications.images` allows an ECR prefix that no pod's image
+ * starts with, that prefix is returned too, followed by `*`.
+ */
 function listImages({ images, sources }: StandbyContext): readonly EcrImageSource[] {
   const isUsed = (source: EcrImageSource): boolean =>
     images.some(({ account, prefix }) => account === source.account && prefix.startsWith(source.prefix));
@@ -206,9 +215,11 @@ function checkRegionNames(standby: StandbyContext): readonly string[] {
 type ValuePath = readonly PropertyKey[];
 
 /**
- * Returns the paths of the strings in a value that contain `region`. If `mayBeImage` is true, it skips two kinds of
- * image references: those that the standby's admission policy rewrites, and those of containers, because
- * `checkImageRegions` reports them.
+ * Searches a nested value for strings that contain the name of `region`, and returns the path to each of them. If
+ * `mayBeImage` is true, two kinds of image references are skipped:
+ *
+ * - references that the standby's admission policy rewrites to the standby's own registry
+ * - the `image` field of a container, because `checkImageRegions` already reports it
  */
 function findPathsNamingRegion(
   standby: StandbyContext,
@@ -228,8 +239,8 @@ function findPathsNamingRegion(
 }
 
 /**
- * The settings that are compared with the primary's. A standby that differs in one of them may not run what the primary
- * runs.
+ * The settings that are compared between a standby environment and its primary. If one of them differs, the standby
+ * might be unable to run the primary's workloads.
  */
 const COMPARED_SETTINGS: Readonly<Record<string, (config: StackConfig) => unknown>> = {
   "kubernetes.version": ({ kubernetes }) => kubernetes.version,
@@ -272,10 +283,12 @@ const GLOBAL_NAME_INPUT_BY_TYPE: Readonly<Record<string, string>> = {
 };
 
 /**
- * Warns of IAM resources and S3 buckets that would have the same name as the primary's.
+ * Warns of IAM resources and S3 buckets in a standby environment that would have the same name as one in the primary
+ * environment. Their names are global, so they can't be created twice.
  *
- * A process can run the program only once, so the primary's resources are unknown here. A name is assumed to be the
- * same unless it contains something that differs between the two stacks.
+ * The primary's real names are unknown here, because a process can run the Pulumi program only once, and this one has
+ * run it for the standby. So the check assumes that the primary uses the same name, unless the name contains a value
+ * that differs between the two stacks, such as the environment's name or its region.
  */
 function checkGlobalNames({ config, oldRegion, primary, resources, stackFile }: StandbyContext): readonly string[] {
   const { environment, account } = config;
@@ -353,7 +366,10 @@ function checkGeneratedValues({ resources }: StandbyContext): readonly string[] 
   );
 }
 
-/** The Kubernetes types whose names decide which PVC a pod gets. */
+/**
+ * The Kubernetes resource types whose names determine which PVC a pod uses. `checkGeneratedNames` looks for resources
+ * of these types that have no explicit name.
+ */
 const TYPES_THAT_NAME_PVCS = ["core:Namespace", "core:PersistentVolumeClaim", "apps:StatefulSet"];
 
 function checkGeneratedNames({ resources }: StandbyContext): readonly string[] {

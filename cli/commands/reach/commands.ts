@@ -62,8 +62,9 @@ Exit codes:
 }
 
 /**
- * Throws `ExpectedError` with a corrected command if the project has environments and the first argument isn't one of
- * them. The user has then probably left out the environment, and begun with the connection's source.
+ * Throws `ExpectedError` if the first argument of `reach` is not the name of an environment. The user has then probably
+ * left out the environment and begun with the connection's source, so the error shows the command with the default
+ * environment inserted. The check is skipped if the project has no environments.
  */
 function rejectMissingEnvironment(words: readonly string[]): void {
   const [environment = ""] = words;

@@ -41,8 +41,8 @@ export interface ConnectionTrace {
   /** The steps of one connection that demonstrates the result. Empty if there is no route at all. */
   readonly steps: readonly NetworkPathStep[];
   /**
-   * The single example port that `steps` traces. It is set only if the traffic has other ports too, which may take
-   * other steps.
+   * The one port, chosen as an example, whose path through the network is listed in `steps`. It is set only if the
+   * traffic has other ports too, because other routes and rules may apply to those ports.
    */
   readonly packet?: TrafficSet;
   readonly pair: HostPair | undefined;
@@ -126,9 +126,9 @@ function tracePair(
 }
 
 /**
- * Explains what blocks the traffic, by tracing the connection that gets furthest. Connections through a load balancer
- * are used only if there is no direct one, because they show nothing about the ports that the load balancer doesn't
- * forward.
+ * Explains why traffic is blocked, by listing the routes and rules along the connection that gets furthest before it is
+ * stopped. Direct connections are preferred. A connection through a load balancer is used only if there is no direct
+ * one, because it can't explain what happens to ports that the load balancer doesn't forward.
  */
 function explainBlockedTraffic(
   network: ReachabilityAnalysis["network"],
@@ -145,7 +145,8 @@ function explainBlockedTraffic(
   const stopped = best?.steps.at(-1)?.traffic;
   const blocked = { state: "blocked", traffic: NO_TRAFFIC } as const;
   if (best === undefined) return { ...blocked, steps: [], pair: undefined };
-  // If the last step blocks all of the traffic, no example port is needed.
+  // If the last route or rule on the path blocks all of the requested ports, the path explains the whole result.
+  // Otherwise, one blocked port is picked below as an example, and its path is shown.
   if (stopped === undefined || trafficContains(stopped, traffic)) return { ...blocked, ...best };
   const packet = pickExamplePort(stopped);
   return { ...blocked, ...tracePair(network, best.pair, packet), packet };

@@ -67,8 +67,8 @@ export async function runReachCommand({ source, question, json }: ReachCommandOp
     port === undefined ? (declared ?? ALL_TRAFFIC) : parsePortArgument(port),
   );
   const { pair } = trace;
-  // If the user asked for a destination of the stack file, the output keeps that name. The traced host's own name could
-  // be a different one, such as "internet".
+  // If the user gave the name of a destination that the stack file defines, the output repeats that name. The network
+  // analysis may know the same host under another name, such as "internet".
   const asked = {
     from: pair === undefined ? from : getHostDisplayName(pair.from),
     to: pair === undefined || declared !== undefined ? to : getHostDisplayName(pair.to),

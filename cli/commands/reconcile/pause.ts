@@ -12,9 +12,11 @@ import { withProgress } from "../../lib/terminal";
 import { invokeEnvironmentLambda, readDeployedClusterTarget } from "../access/deployed";
 
 /**
- * Asks the reconcile Lambda function to pause automatic healing, and prints the result. If `minutes` is 0, it ends
- * every pause. The command doesn't store the pause itself, because a Lambda function from an earlier Palisade release
- * would end a pause that was stored this way too soon.
+ * Asks the reconcile Lambda function to pause automatic healing for `minutes`, and prints the result. If `minutes` is
+ * 0, every current pause ends.
+ *
+ * The command lets the Lambda function store the pause, instead of storing it directly. The deployed function may be
+ * from an earlier Palisade release, and would then end a directly stored pause too soon.
  */
 export async function requestAutoHealPause(selection: EnvironmentSelection, minutes: number): Promise<void> {
   const { plan } = loadEnvironmentLeniently(selection);

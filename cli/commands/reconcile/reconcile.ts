@@ -57,9 +57,11 @@ export async function runReconcileCommand(
 }
 
 /**
- * Invokes the reconcile Lambda function until the cluster is as planned or the time is over. Throws if the Lambda
- * function can't see the cluster. The command tries the Lambda function before it runs the same code locally, because
- * only the Lambda function can reach nodes in maintenance mode.
+ * Invokes the reconcile Lambda function repeatedly, until the cluster matches the plan or `seconds` have passed. Throws
+ * if the Lambda function reports no control plane nodes.
+ *
+ * The `reconcile` command tries this first, and runs the same code on the user's machine only as a fallback, because
+ * only the Lambda function can reach nodes in Talos maintenance mode.
  */
 async function reconcileThroughLambda(plan: Plan, seconds: number | undefined): Promise<ClusterStatus> {
   const end = Date.now() + (seconds ?? 0) * 1000;

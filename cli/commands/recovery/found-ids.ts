@@ -38,8 +38,8 @@ export function parseResourceIdFromLookupOutput(
       `${where}: is not an id of this type, got ${escapeControlCharacters(id)}; use what its command prints, such as ${known.example}`,
     );
   }
-  // This last check only rejects empty IDs, spaces and control characters, because nothing else is known about the IDs
-  // of types without a lookup command.
+  // For a resource type without a lookup command, the format of its IDs is unknown. So this last check only rejects an
+  // ID that is empty, or that contains spaces or control characters.
   if (/[\s\p{Cc}\p{Cf}]/u.test(id) || id === "") {
     throw new ExpectedError(
       `${where}: is not an id, got ${JSON.stringify(escapeControlCharacters(id))}; use one id without spaces`,

@@ -25,8 +25,9 @@ export interface ResourceLookupCommand extends Pick<TypeLookup, "identity" | "id
 }
 
 /**
- * The lookup for each AWS resource type, by Pulumi's type token. Types that leave nothing behind need no lookup: tls
- * and random values exist only in the state, and components and providers aren't real resources.
+ * The AWS CLI command that finds a resource of each AWS type, by Pulumi's type token. Some types need no command,
+ * because an interrupted run leaves nothing of them in AWS: `tls` and `random` resources exist only in the state, and
+ * components and providers aren't cloud resources.
  */
 export const RESOURCE_LOOKUPS_BY_TYPE: Readonly<Record<string, ResourceLookupCommand>> = Object.fromEntries(
   Object.entries(AWS_RESOURCE_TYPES).flatMap(([type, { lookup, id }]) =>

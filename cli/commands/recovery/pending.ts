@@ -18,7 +18,10 @@ export type PendingOperationStatus =
   | "made"
   /** The operation left nothing behind, so it is only removed from the state. */
   | "cleared"
-  /** The operation is not a creation, and the next run repeats it. */
+  /**
+   * The interrupted operation was not a creation, but for example an update or a deletion. The next Pulumi run repeats
+   * it.
+   */
   | "again";
 
 /** An operation that an interrupted Pulumi run left unfinished, with what the user needs to resolve it. */
@@ -37,9 +40,9 @@ export interface PendingOperation {
   /** The AWS account in which to run the lookup command. */
   readonly account?: string;
   /**
-   * The IDs that the state already has for resources with the same identifying inputs, such as the resource being
-   * replaced. The lookup command may print these IDs too, so the user is told not to take them for the pending
-   * resource's ID.
+   * The IDs of resources that are already in the state and that the lookup command may also find, because they have the
+   * same identifying inputs as the pending resource. An example is the old resource that the pending one replaces. The
+   * output warns the user not to mistake these IDs for the pending resource's ID.
    */
   readonly known: readonly string[];
 }
@@ -115,8 +118,10 @@ export function findProviderRegionAndAccount(
 }
 
 /**
- * Lists the IDs of the resources in the state that have the same type and identifying inputs as a pending resource. An
- * old resource that was already deleted for its replacement is left out if the new resource will have the same ID.
+ * Lists the IDs of the resources in the state that have the same type and identifying inputs as a pending resource.
+ *
+ * There is one exception. If Pulumi has already deleted the old resource in order to replace it, and the new resource
+ * will get the same ID (`successor`), that ID is left out.
  */
 function listIdsWithSameIdentity(
   { deployment }: ExportedState,

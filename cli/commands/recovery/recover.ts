@@ -50,8 +50,8 @@ export async function runRecoverCommand(environment: string, options: RecoverOpt
   }
   if (pending.length === 0) throw new ExpectedError("-o: nothing is pending, so there is nothing to repair");
   const repair = repairState(state, pending, { found, absent }, parseResourceIdFromLookupOutput);
-  // The file is marked as unencrypted, so that it isn't written to a disk without file permissions. A state that was
-  // exported with `--show-secrets` has its secrets in plain text.
+  // With `encrypted: false`, `writeNewPrivateFile` refuses to write to a disk that stores no file permissions. This
+  // matters because a state that was exported with `--show-secrets` has its secrets in plain text.
   writeNewPrivateFile(output, `${JSON.stringify(repair.state, null, 4)}\n`, { encrypted: false });
   const { adopted, cleared } = repair;
   const lines = [

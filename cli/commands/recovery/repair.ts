@@ -1,10 +1,10 @@
 /**
- * Builds a state without pending operations. It adopts the resources that were created, and clears the other
- * operations.
+ * Repairs a Pulumi state after an interrupted run. Resources that the run did create are added to the state, and the
+ * remaining pending operations are removed.
  *
- * `pulumi refresh --import-pending-creates` should do the same, but in CLI 3.259.0 it doesn't. It marks the operation
- * as an import, and the refresh then drops the operation, so the next run creates the resource a second time. This was
- * measured with test/rigs/mock-cloud, and nothing in Pulumi's pkg/v3 reads that mark.
+ * `pulumi refresh --import-pending-creates` should do the same, but in CLI 3.259.0 it doesn't. It marks the pending
+ * operation as an import, and the refresh then drops the operation, so the next run creates the resource a second time.
+ * This was observed with test/rigs/mock-cloud, and no code in Pulumi's pkg/v3 reads the import mark.
  */
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { type ExportedState, readProviderUrn, type StateResource } from "../../../model/state";
@@ -113,9 +113,12 @@ function rejectUnknownNames(
 }
 
 /**
- * Returns the resources to add to the state, by URN. These are the pending resources with an ID in `ids`, and the
- * pending components that they refer to, which have no ID. Throws `ExpectedError` if one of them depends on a resource
- * that is neither in the state nor adopted.
+ * Returns the resources to add to the state, by URN:
+ *
+ * - the pending resources that have an ID in `ids`
+ * - the pending component resources that they refer to, such as their parents (a component has no ID)
+ *
+ * Throws `ExpectedError` if an added resource depends on a resource that is neither in the state nor being added.
  */
 function collectAdoptedResources(state: ExportedState, ids: ReadonlyMap<string, string>): Map<string, StateResource> {
   const creations = new Map(

@@ -16,8 +16,9 @@ const EXPORTED_STATE_FILE = "../before.json";
 const REPAIRED_STATE_FILE = "../repaired.json";
 
 /**
- * Lists the steps that resolve the pending operations. If no operation can have left a resource behind, the state is
- * repaired with `pulumi refresh`. Otherwise, the user looks up the resources and imports a repaired state.
+ * Lists the steps that the user follows to clear the pending operations from the state. If none of the operations can
+ * have created a resource, `pulumi refresh` is enough for the repair. Otherwise, the user looks the resources up in
+ * AWS, and imports a repaired state.
  */
 export function listRecoverySteps(environment: string, pending: readonly PendingOperation[]): readonly RecoveryStep[] {
   if (pending.length === 0) return [];

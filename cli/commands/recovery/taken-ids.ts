@@ -44,8 +44,9 @@ export function rejectIdAlreadyInUse(
 }
 
 /**
- * Returns whether an ID in the state and a found ID name the same resource. The importer of a Client VPN association
- * takes "endpoint,association", but the state has only the association.
+ * Returns whether an ID in the state and an ID that the user found in AWS refer to the same resource. They can differ
+ * for a Client VPN association: its import ID has the form "<endpoint ID>,<association ID>", but the state has only the
+ * association ID.
  */
 function isSameId(knownId: string, foundId: string): boolean {
   return knownId === foundId || foundId.endsWith(`,${knownId}`);

@@ -112,8 +112,9 @@ function buildItemResult(
   const unsupported = UNSUPPORTED_CHECKLIST_ITEMS[item.id];
   if (unsupported !== undefined) return { ...item, result: "unsupported", rules, unsupported };
   const allResults = [...rules.map(({ result }) => result), ...(evidence === undefined ? [] : ["evidence" as const])];
-  // A policy that applies to no resource is ignored if the checklist item has other results. The exception is a policy
-  // in `POLICIES_REQUIRED_BY_CHECKLIST`, which then keeps the item from passing.
+  // A policy that has no resource to check normally doesn't affect the checklist item's result, as long as the item has
+  // other results. The policies in `POLICIES_REQUIRED_BY_CHECKLIST` are an exception: if one of them has no resource to
+  // check, the item can't pass.
   const isEssentialNotApplicable = rules.some(
     ({ policy, result }) => result === "no-subject" && POLICIES_REQUIRED_BY_CHECKLIST.has(policy),
   );

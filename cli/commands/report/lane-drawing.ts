@@ -47,7 +47,8 @@ export function toDiagramLane({ from, to, services }: NetworkFlowDiagramLane): D
   const [first] = services;
   const names = services.map(({ service }) => service);
   return {
-    // The title of a lane with several services has room only for the first word of each service.
+    // A lane is one vertical line in the network diagram. If it stands for several services, its title shows only the
+    // first word of each service's name, because there is no room for more.
     title:
       names.length === 1 ? (names[0] ?? "").split("-") : [...new Set(names.map((name) => name.split("-")[0] ?? ""))],
     labels: services.map(formatFlowPorts),

@@ -65,8 +65,9 @@ function splitLanesForPhone(lanes: readonly DiagramLane[]): readonly (readonly D
 }
 
 /**
- * Returns a lane for each of Session Manager and Client VPN that is enabled. The port matrix has no flows for them,
- * because users connect through AWS services and need no open port in the environment.
+ * Returns the diagram's vertical lines (lanes) that show how users connect: one for Session Manager and one for Client
+ * VPN, if they are enabled. These lanes can't be taken from the port matrix, because users connect through AWS services
+ * and need no open port in the environment.
  */
 function listAccessLanes({ access }: Plan): readonly DiagramLane[] {
   const buildLane = (title: readonly string[], label: string): DiagramLane => ({

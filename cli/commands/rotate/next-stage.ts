@@ -20,9 +20,9 @@ export interface RotateOptions extends ConfigFileOption {
 }
 
 /**
- * The lifetime of a pod's service account token, including a token for IRSA. `rotate` waits this long before it drops
- * the old signing key, because pods on control plane nodes may have got their tokens from an API server that still
- * signed with that key.
+ * The lifetime of a pod's service account token, including a token for IRSA. `rotate` waits this long before it removes
+ * the old service account signing key, so that the tokens signed with that key have expired. Pods on control plane
+ * nodes may have received such tokens from an API server that was still using the old key.
  */
 const TOKEN_LIFETIME_MILLISECONDS = 3_600_000;
 
@@ -60,10 +60,12 @@ export function listRotationBlockers(
 }
 
 /**
- * Returns the value of `backups.signers` (the trusted signing keys of backups) for the rotation's next stage, or
- * undefined if it stays the same. A rotation changes the signer, because the signer is derived from the secretbox key.
- * Without this setting, only the signer of the bucket's oldest backup is trusted, so both the old and the new signer
- * are listed. In the last stage, the old signer gets an expiry, because whoever has its key could forge a newer backup.
+ * Returns the value of `backups.signers` for the next stage of a key rotation, or undefined if the setting stays the
+ * same. The setting lists the keys whose signatures on backups are trusted.
+ *
+ * The key that signs backups is derived from the secretbox key, so a rotation changes it. By default, only the key that
+ * signed the bucket's oldest backup is trusted, so the setting must list both the old and the new key. In the last
+ * stage, the old key gets an expiry time, because anyone who has the old key could otherwise forge a newer backup.
  */
 export function chooseBackupSigners(
   { keys, backups }: StackConfig,

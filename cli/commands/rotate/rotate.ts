@@ -119,8 +119,9 @@ async function checkCluster(
   const status = parseClusterStatus(
     JSON.stringify(await invokeEnvironmentLambda(plan, plan.reconcile.name, { request: "look" })),
   );
-  // `--revert` skips the checks of the cluster's health, because it is used to repair a stage that has failed. The
-  // cluster only has to be at the stack file's stage, and to meet what `up` itself requires.
+  // `--revert` skips the checks of the cluster's health, because it is used to recover from a rotation stage that has
+  // failed. It checks only that the cluster is at the stage that the stack file names, and that `up` would not reject
+  // the change.
   if (options.revert) {
     if (status.rotation?.stored !== formatRotationStage(config.keys))
       return {
@@ -152,8 +153,9 @@ async function rewriteSecrets(plan: Plan): Promise<readonly string[]> {
 }
 
 /**
- * Sends a key rotation request to the reconcile Lambda function. Throws if the response is a cluster status, which is
- * how the Lambda function of an earlier release answers an unknown request.
+ * Sends a key rotation request to the reconcile Lambda function, and returns the response. A Lambda function from an
+ * earlier Palisade release doesn't know the request, and responds with the cluster's status instead. In that case, this
+ * function throws an error that tells the user to run `up` first.
  */
 async function sendRotationRequest<T extends object>(plan: Plan, request: object): Promise<T> {
   const answer = (await invokeEnvironmentLambda(plan, plan.reconcile.name, request)) as T | ClusterStatus;

@@ -68,8 +68,8 @@ export async function readAgeIdentities(
 }
 
 /**
- * The age identities that were read from pipes, by file name. They are cached because a pipe can be read only once, and
- * a command may open several snapshots.
+ * The contents of the age identity files (private keys) that were passed as pipes, by file name. They are cached
+ * because a pipe can be read only once, but a command may need the same identity to decrypt several snapshots.
  */
 const pipedIdentities = new Map<string, SecretInputContent>();
 

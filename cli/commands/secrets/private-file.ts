@@ -81,8 +81,9 @@ export function writeNewPrivateFile(file: string, text: string, { encrypted }: {
 }
 
 /**
- * Streams data that doesn't fit into memory to a new file that only its owner can read. Unlike `writeNewPrivateFile`, it
- * always rejects a disk that stores no file permissions. A signal or an error of `content` leaves no file behind.
+ * Streams data that is too large for memory to a new file that only its owner can read. It throws if the disk stores no
+ * file permissions, whereas `writeNewPrivateFile` accepts such a disk for encrypted text. No file is left behind if a
+ * signal stops the process, or if the stream `content` fails.
  */
 export async function streamToNewPrivateFile(file: string, content: ByteStream): Promise<void> {
   const target = resolveFromUserFolder(file);

@@ -45,8 +45,8 @@ export function listFilePermissionWarnings(file: string, { openMode }: SecretInp
 }
 
 async function readStandardInput(): Promise<SecretInputContent> {
-  // A terminal is rejected, because the command would wait for input that nobody expects to type, and a typed key would
-  // show on the screen.
+  // Standard input is rejected if it is a terminal. The command would wait for input although the user doesn't expect
+  // to type any, and a private key that the user typed would be visible on the screen.
   if (isatty(0))
     throw createInputFileError(
       STANDARD_INPUT_ARGUMENT,

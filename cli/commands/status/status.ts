@@ -40,8 +40,8 @@ export async function showStatus(environment: string, options: StatusOptions): P
         const { store, all, trust } = await openBackupCatalog(config, { region });
         return (await checkBackupSignatures(store, all, trust, 4)).filter(isBackupAccepted);
       },
-      // With `--role`, the backups' replica buckets aren't checked. The users' IAM roles may not read them, because the
-      // permissions boundary has no room for those permissions.
+      // With `--role`, the replica buckets of the backups aren't checked, because the users' IAM roles have no
+      // permission to read them. The permissions boundary of those roles has no space left for these permissions.
       readsReplicas: role === undefined,
       volumes: (region) => listVolumeSources(config, { region }),
       restoreTest: () => createBackupStore(config, {}).readTestRecord(),
@@ -61,9 +61,12 @@ export async function showStatus(environment: string, options: StatusOptions): P
 }
 
 /**
- * Checks that the caller is in the environment's AWS account, because another account may have a healthy environment of
- * the same name. With `--role`, it also signs the user in. If STS fails in the environment's own region, the backup
- * regions are tried, so that their backups can still be shown during an outage.
+ * Checks that the caller's credentials are for the environment's AWS account. Otherwise, `status` could report on a
+ * healthy environment of the same name in another account. With `--role`, this function also signs the user in to that
+ * role.
+ *
+ * If STS fails in the environment's own region, STS in each backup region is tried, so that `status` can still show the
+ * backups in those regions during an outage.
  */
 async function signIn(loaded: LoadedEnvironment, options: StatusOptions): Promise<void> {
   const { config } = loaded;

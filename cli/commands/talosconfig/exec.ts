@@ -11,8 +11,9 @@ import { resolveFromUserFolder } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
 
 /**
- * The script that runs the user's command. It keeps the talosconfig in a shell variable, and passes it to each call of
- * talosctl through a pipe on descriptor 3, so that standard input stays free.
+ * The shell script that runs the user's command. It keeps the talosconfig in a shell variable, and passes it to each
+ * call of talosctl through a pipe on file descriptor 3. Standard input isn't used for this, so that the user's command
+ * can still read from it.
  */
 const WRAPPER_SCRIPT = `palisade_talosconfig=$(cat <&3)
 exec 3<&-

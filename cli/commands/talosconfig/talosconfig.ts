@@ -1,4 +1,7 @@
-/** The `talosconfig` command creates a key on this machine, and has the environment's Lambda function sign it. */
+/**
+ * The `talosconfig` command issues short-lived Talos credentials. It creates a private key on the user's machine, and
+ * asks the environment's Lambda function for a client certificate for that key.
+ */
 import { isIPv4 } from "node:net";
 import { TALOS_ROLES, type TalosRole } from "../../../model/talos-roles";
 import { joinTrustedCaCertificates } from "../../../pki/bundle";

@@ -85,8 +85,8 @@ export function checkProgramTypes({ project, entry, tsconfig, isModule }: Progra
         message: `TS${code}: ${firstLine?.replace(/\.$/, "")}`,
       };
     });
-  // For a library, only its package.json is hashed instead of its source files, because some libraries have thousands
-  // of files.
+  // These files are hashed, so that a later run can tell whether the type check's result is still valid. For a package
+  // in node_modules, only its package.json is hashed, because some packages have thousands of source files.
   const sources = program
     .getSourceFiles()
     .map(({ fileName }) => fileName.replace(/^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\/.*/, "$1/package.json"));
@@ -116,9 +116,11 @@ function followImports(
   const paths = new Set(entries);
   let program = ts.createProgram([...paths, ...ambient], options);
   for (const path of paths) {
-    // If the compiler hasn't loaded this file, or treats it as a library, the `ts.Program` is created again with the
-    // file as a root. The compiler doesn't follow `require` calls, and it emits no code for a workspace package that
-    // isn't a root.
+    // The `ts.Program` is created again, with this file among its root files, in two cases:
+    //
+    // - The compiler hasn't loaded the file. This happens because it doesn't follow `require` calls.
+    // - The compiler treats the file as an external library, as with a workspace package. It emits no code for such a
+    //   file, and the emitted code is needed below to find the file's imports.
     const known = program.getSourceFile(path);
     if (known === undefined || program.isSourceFileFromExternalLibrary(known))
       program = ts.createProgram([...paths, ...ambient], options, undefined, program);

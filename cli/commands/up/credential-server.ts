@@ -69,8 +69,9 @@ export async function startCredentialServer({
       response.writeHead(403).end();
       return;
     }
-    // This call renews the session only if the timer has missed it, such as after the machine has slept. Normally the
-    // timer renews it in advance, because AWS clients wait only a second or two for a response.
+    // Normally a timer renews the deploy role's session in advance, because AWS clients wait only a second or two for
+    // this response. The call here is a fallback for when the timer didn't fire in time, for example because the
+    // machine was asleep.
     void renewIfDue(60_000).then(() => {
       const { accessKeyId, secretAccessKey, sessionToken, expiration } = current;
       const body = {

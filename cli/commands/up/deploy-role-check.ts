@@ -8,10 +8,12 @@ import { ExpectedError } from "../../lib/exit";
 import { describeUnfinishedBootstrap } from "../bootstrap/backend";
 
 /**
- * Throws if the deploy role's permissions are outdated, so that `up` doesn't fail in the middle of the update. Pulumi's
- * preview wouldn't notice, because it doesn't call AWS for a new resource. The test reads the environment's CloudWatch
- * dashboard, which is the newest permission that the role needs. Errors other than a denial, such as a dashboard that
- * doesn't exist yet, are ignored.
+ * Throws if the deploy role lacks permissions that this version of Palisade needs, so that `up` doesn't fail in the
+ * middle of the update. Pulumi's preview wouldn't detect this, because it doesn't call AWS for a new resource.
+ *
+ * As a test, the function calls `cloudwatch:GetDashboard`, which is the permission that was most recently added to the
+ * role. If the call is denied, the role is outdated. Other errors, such as a dashboard that doesn't exist yet, are
+ * ignored.
  */
 export async function requireUpToDateDeployRole(
   { account, environment, prefix }: Pick<Plan, "account" | "environment" | "prefix">,

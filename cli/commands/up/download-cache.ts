@@ -13,8 +13,9 @@ import { saveDownloadAtomically } from "../charts/charts";
 import { printWarningWithCiAnnotation } from "./warning";
 
 /**
- * Restores missing downloads from the state bucket to the project folder, and returns the downloads of which the bucket
- * has no good copy. A failure is only a warning, because the Pulumi program downloads what is still missing.
+ * Copies pinned downloads, such as Helm charts, from the cache in the state bucket to the project folder, if they are
+ * missing there. Returns the downloads that the bucket lacks, or whose copy could not be used. A failure only prints a
+ * warning, because the Pulumi program downloads any file that is still missing.
  */
 export async function restorePinnedFilesFromStateBucket(
   backend: S3StateBackend,

@@ -1,8 +1,10 @@
 /**
- * Lets `up` deploy although a suppression has expired, because an urgent repair must not wait for a review of the
- * suppression. In `up`, an expired suppression still covers the findings that the deployed stack already has, but no
- * new ones. Pulumi's engine doesn't show the state to a policy pack, so `up` evaluates the state itself and passes the
- * findings to the pack in a file.
+ * Lets `up` deploy although the suppression of a policy finding has expired, because an urgent repair must not wait for
+ * a review of the suppression. In `up`, an expired suppression still covers the findings that the deployed stack
+ * already has, but no new ones.
+ *
+ * The policy pack can't work out which findings already exist, because Pulumi's engine doesn't pass it the deployed
+ * state. So `up` evaluates the policies on that state itself, and passes the findings to the pack in a file.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -27,14 +29,18 @@ interface PulumiRunContext {
   readonly environment: string;
   /** All environment variables for the Pulumi CLI, including the backend and the credentials. */
   readonly env: NodeJS.ProcessEnv;
-  /** A private folder for the file of deployed findings. It must exist until Pulumi has ended. */
+  /**
+   * A private folder in which `up` writes the file that lists the deployed stack's policy findings. The folder must
+   * exist until Pulumi has ended, because the policy pack reads that file.
+   */
   readonly folder: string;
   readonly project?: string;
 }
 
 /**
- * Writes the deployed stack's findings to a file, and returns the environment variable that gives the policy pack the
- * file's path. If no suppression has expired or expires today, it writes nothing and returns the variable as unset.
+ * If a suppression has expired or expires today, writes the deployed stack's policy findings to a file, and returns the
+ * environment variable that gives the policy pack the file's path. Otherwise, it writes nothing, and returns that
+ * variable with the value undefined.
  */
 export async function saveFindingsIfSuppressionsExpire(
   run: PulumiRunContext,
@@ -49,8 +55,8 @@ export async function saveFindingsIfSuppressionsExpire(
       printWarningWithCiAnnotation(`The suppression of ${id} (line ${line}, ${owner}) expired on ${expires}`);
   }
   printNotice("Evaluating the deployed stack: an expired suppression covers only the findings that it has.");
-  // The state is exported with its secrets, because the engine gives them to the policy pack too. The secrets stay in
-  // memory, and no finding quotes a value.
+  // The state is exported with its secrets in plain text, so that the policies see the same values here as they get
+  // from Pulumi's engine. The secrets aren't written to disk: only the findings are, and findings don't quote values.
   const request = { stack: run.environment, cwd: run.project ?? PROJECT_FOLDER, env: run.env, showSecrets: true };
   const state = await exportState(request).then(selectResourcesForPolicies, () => {
     printWarningWithCiAnnotation("pulumi stack export --show-secrets failed, so expired suppressions cover nothing");

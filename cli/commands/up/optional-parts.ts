@@ -14,9 +14,12 @@ import { formatShellCommand, printNotice } from "../../lib/terminal";
 import type { S3StateBackend } from "../bootstrap/backend";
 
 /**
- * Returns whether `pulumi up` may run with `--continue-on-error`, which is only while there is no node that it could
- * replace. With that option, Pulumi 3.259 hangs if the deletion before a replacement fails (executeChain in
- * pkg/resource/deploy/step_executor.go). Also, a rolling replacement of nodes must stop at its first failure.
+ * Returns whether it is safe to run `pulumi up` with `--continue-on-error`. It is safe only while the stack has no
+ * nodes that the run could replace, for two reasons:
+ *
+ * - With that option, Pulumi 3.259 hangs if the deletion before a replacement fails (executeChain in
+ *   pkg/resource/deploy/step_executor.go).
+ * - A rolling replacement of nodes must stop at its first failure.
  */
 export function isContinueOnErrorFlagSafe(state: readonly StateResource[]): boolean {
   return (
@@ -34,8 +37,9 @@ function hasUpSucceeded(state: readonly StateResource[]): boolean {
 }
 
 /**
- * Prints the optional parts of the environment that failed to deploy in this run, and how to turn each off. A part that
- * existed after an earlier successful `up` is left out, because turning it off would delete its data.
+ * Prints which optional parts of the environment (features that the nodes don't need) failed to deploy in this run, and
+ * how to turn each of them off. A part isn't listed if it already existed after an earlier successful `up`, because
+ * turning it off would delete its data.
  *
  * @param before The resources in the state before this run.
  */

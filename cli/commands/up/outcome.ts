@@ -36,9 +36,9 @@ export async function reportUpOutcome(
   before?: readonly StateResource[],
 ): Promise<void> {
   const { environment } = loaded.config;
-  // A failure is diagnosed only if Pulumi logged error events and no policy was violated. A declined prompt or a
-  // failure before the preview logs no such events. Pulumi's own output already explains those failures and policy
-  // violations.
+  // A failed run is diagnosed only if Pulumi's event log has errors and no policy was violated. The log has no errors
+  // if the user declined the confirmation prompt, or if Pulumi failed before its preview. These cases and policy
+  // violations need no diagnosis, because Pulumi's own output explains them.
   const hasFailed = code !== 0 && errors.length > 0 && !violatesPolicy;
   const hasUpdated = code === 0 && !isPreview;
   if (isCancelled || !(hasUpdated || hasFailed)) return;
@@ -54,8 +54,9 @@ export async function reportUpOutcome(
   const { results, needsStateRecovery } = await runDiagnosis(loaded, run);
   process.stderr.write(`${renderDiagnosis(results)}\n`);
   printNotice(`For a bug report: ${formatCliCommand("diagnose", environment, "--out")} diagnosis.json`);
-  // The advice to turn off failed optional parts is left out if the state was unreadable or must be recovered first.
-  // Following that advice means running `up` again, which needs a complete state.
+  // The next call advises the user to turn off the optional parts that failed to deploy, and to run `up` again. Running
+  // `up` needs a complete Pulumi state, so the advice is skipped if the state could not be read or must first be
+  // repaired.
   if (before === undefined || needsStateRecovery) return;
   await reportFailedOptionalParts(environment, errors, before, new S3StateBackend(loaded.config));
 }

@@ -65,7 +65,10 @@ export function requireValidRevocationList({ access }: StackConfig): void {
 
 interface RevocationListComparison {
   readonly ClientVpnEndpointId: string | undefined;
-  /** How the endpoint's list compares with the stack file's. An endpoint without a list counts as "outdated". */
+  /**
+   * Whether the certificate revocation list on the Client VPN endpoint is the same as the list in the stack file, older
+   * or newer. An endpoint that has no list counts as "outdated".
+   */
   readonly state: "current" | "outdated" | "newer";
 }
 

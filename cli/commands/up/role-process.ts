@@ -53,8 +53,9 @@ export async function runAsDeployRole(options: DeployRoleProcessOptions): Promis
       process.removeAllListeners(signal).on(signal, () => {
         isSignalled = true;
         onSignal?.();
-        // Duplicate signals are not forwarded. A terminal sends Ctrl-C to the program itself, and npm and cli/start.mjs
-        // each repeat a signal to the process group.
+        // A signal isn't forwarded to the child process if the child has probably received it already. A terminal sends
+        // Ctrl-C directly to the child. Also, npm and cli/start.mjs each repeat a signal to the process group, so a
+        // signal within two seconds of the last forwarded one counts as a duplicate.
         if ((hasTerminal && signal === "SIGINT") || Date.now() - lastForwardedAt < 2000) return;
         lastForwardedAt = Date.now();
         child.kill(stopSignal);
@@ -68,9 +69,9 @@ export async function runAsDeployRole(options: DeployRoleProcessOptions): Promis
     );
   } finally {
     server?.close();
-    // The earlier signal listeners are restored, so that a signal can stop the caller's next steps. They aren't
-    // restored if a signal has already arrived, because a late duplicate of that signal would then end this process
-    // with another exit code than the program's.
+    // The previous signal listeners are restored, so that a signal can stop whatever the caller does next. They aren't
+    // restored if a signal arrived while the child process ran. A duplicate of that signal may still arrive, and the
+    // previous listeners would then end this process with an exit code that differs from the child's.
     if (!isSignalled) {
       for (const [signal, listeners] of formerListeners) {
         process.removeAllListeners(signal);

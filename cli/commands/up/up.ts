@@ -46,8 +46,9 @@ export interface UpOptions extends MfaOptions {
 }
 
 /**
- * Matches the Pulumi options that select another stack, folder or stack file. With them, Pulumi would deploy something
- * other than what the role, the backend and the policy levels were chosen for.
+ * Matches the Pulumi options that select another stack, folder or stack file. `up` rejects these options, because it
+ * has chosen the deploy role, the backend and the policy levels for one environment, and Pulumi would then deploy a
+ * different one.
  */
 const STACK_SELECTING_OPTION = /^(?:-[dejQy]*[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
 
@@ -136,8 +137,9 @@ export async function runUpCommand(
   if (isInterrupted && options.asStep) throw new ExpectedError("up was interrupted");
   if (isInterrupted) return code || ExitCode.failed;
   if (uncachedDownloads.length > 0) {
-    // The Pulumi program has now downloaded the files, such as Helm charts, that aren't cached in the state bucket yet.
-    // The deploy role's session is renewed before they are uploaded, because it may have expired during the update.
+    // By now, the Pulumi program has downloaded the files, such as Helm charts, that the state bucket's cache lacked.
+    // They are uploaded to the cache here. The deploy role's session is renewed first, because it may have expired
+    // during the update.
     const credentials = await session?.renew().catch(() => session.first);
     await withProgress(cachePinnedFilesInStateBucket(new S3StateBackend(config, credentials), uncachedDownloads));
   }
@@ -220,8 +222,9 @@ async function requireStackInBackend(backend: S3StateBackend, environment: strin
 }
 
 /**
- * Returns whether the run failed only with the error that a standby's Pulumi program throws on purpose, to hold back
- * the team's own resources until the failover.
+ * Returns whether the run's only errors are the intentional error of a standby environment. Until the failover, a
+ * standby's Pulumi program throws that error, so that the resources that the team has added to the program aren't
+ * created yet.
  */
 function isExpectedStandbyError(environment: string, { errors, violatesPolicy }: PulumiRunSummary): boolean {
   const expected = formatStandbyAwaitsFailover(environment);

@@ -10,8 +10,9 @@ import { createRenewingCredentialProvider, type DeployRoleSession } from "./role
 const POLL_INTERVAL_MILLISECONDS = 30_000;
 
 /**
- * Polls the workers' instance refreshes until they have ended, or only once if `waits` is false, and returns the exit
- * code. It needs no time limit, because a node that doesn't join or drain stops its refresh.
+ * Polls the instance refreshes of the workers' Auto Scaling groups until they have ended, and returns the exit code. If
+ * `waits` is false, it checks them only once. The loop needs no time limit, because a refresh stops by itself if a node
+ * fails to join the cluster or to drain.
  */
 export async function waitForWorkerInstanceRefreshes(
   plan: Plan,

@@ -35,8 +35,9 @@ export const UNDEPLOYED_CLUSTER_OBSERVATION: ClusterObservation = {
 };
 
 /**
- * Reads the cluster's status and the workers' instance refreshes. If there are no credentials or AWS is unreachable, it
- * returns an offline observation. Throws if a cluster may exist, but gives no answer to these credentials.
+ * Reads the cluster's status and the workers' instance refreshes. If there are no AWS credentials or AWS is
+ * unreachable, it returns the same result as for `--offline`, with the reason. It throws if the environment may be
+ * deployed, but its status can't be read with the caller's credentials.
  */
 export async function observeRunningCluster(plan: Plan): Promise<ClusterObservation> {
   try {
@@ -49,9 +50,10 @@ export async function observeRunningCluster(plan: Plan): Promise<ClusterObservat
     const status = parseClusterStatus(
       JSON.stringify(await invokeEnvironmentLambda(plan, plan.reconcile.name, { request: "look" })),
     );
-    // If etcd isn't running yet, a copy of `UNDEPLOYED_CLUSTER_OBSERVATION` is returned, because the caller treats only
-    // the constant itself as a new environment. This one isn't new: its nodes may exist, and `up` compares the stack
-    // file with them.
+    // If etcd isn't running yet, the result is a copy of `UNDEPLOYED_CLUSTER_OBSERVATION`, and not the constant itself.
+    // The caller compares the result with the constant by identity, to recognize an environment that was never
+    // deployed. An environment without etcd must not count as one, because its nodes may already exist, and `up` checks
+    // the stack file against them.
     if (status.cluster === "none") return { ...UNDEPLOYED_CLUSTER_OBSERVATION, reason: "etcd does not exist yet" };
     return { isSignedIn: true, status, refreshes: await listInstanceRefreshes(plan) };
   } catch (error) {

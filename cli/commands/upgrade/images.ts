@@ -24,8 +24,9 @@ export interface ConfiguredAmi {
 /** An AMI of the stack file, together with its counterparts for other Talos releases. */
 export interface AmiFamily extends ConfiguredAmi {
   /**
-   * The owner of the family's AMIs, and the text before and after the release in their names. It is missing if the
-   * current AMI is unknown, or if its name has no release.
+   * The pattern by which AMIs for other Talos releases are found: the AMI's owner, and the text before and after the
+   * Talos version in the AMI's name. It is missing if the current AMI could not be looked up, or if its name contains
+   * no Talos version.
    */
   readonly naming?: { readonly owner: string; readonly prefix: string; readonly suffix: string };
   /** The family's AMIs by Talos release, such as "v1.14.1". */
@@ -51,8 +52,9 @@ export function listConfiguredAmis({ talos, workers }: StackConfig): readonly Co
 export async function findAmiFamily(ec2: EC2 | undefined, use: ConfiguredAmi, release: string): Promise<AmiFamily> {
   const ami = ec2 !== undefined && "id" in use.image ? await findNewestAmi(ec2, use.image) : undefined;
   const { owner, name = "" } = "id" in use.image ? { owner: ami?.OwnerId, name: ami?.Name } : use.image;
-  // The AMI's name is first searched for the current Talos release, because a name may contain other versions too, such
-  // as a driver's. The second pattern matches a name that has another Talos release than the stack file.
+  // Find the Talos version in the AMI's name. The first pattern looks for the exact version that the stack file uses,
+  // because the name may contain other version numbers too, such as a driver's. The second pattern is a fallback for a
+  // name with a different Talos version.
   const match =
     new RegExp(`^(.*(?<!\\d))${release.slice(1).replaceAll(".", "\\.")}(?!\\d)(.*)$`).exec(name) ??
     /^(.*talos-v?)1\.\d+\.\d+(.*)$/i.exec(name);
@@ -76,8 +78,8 @@ export function listTalosReleasesInAllAmiFamilies(families: readonly AmiFamily[]
 }
 
 /**
- * Chooses the AMI that replaces one of the stack file's AMIs for another Talos release. Returns the edits to the stack
- * file, or a message that describes the problem.
+ * Chooses the AMI for another Talos release, to replace one of the AMIs in the stack file. Returns the edits to the
+ * stack file, or an error message if no suitable AMI was found.
  *
  * @param given The AMI's ID or name from `--image`.
  */

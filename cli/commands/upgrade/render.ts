@@ -55,7 +55,8 @@ export function formatSettingChange({ key, before, after }: SettingChange): stri
 }
 
 function formatSettingValue(value: unknown): string {
-  // The account ID of an AMI's owner is left out, because the owner doesn't change.
+  // An AMI setting can end in " of <account ID>", which names the AMI's owner. This ending is removed for display,
+  // because an upgrade doesn't change the owner.
   if (typeof value === "string") return value.replace(/ of \d{12}$/, "");
   return value === null ? "not set" : JSON.stringify(value);
 }

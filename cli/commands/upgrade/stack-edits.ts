@@ -19,14 +19,18 @@ export interface StackFileEdit {
 /** The text of a stack file after edits. */
 export interface EditedStackText {
   readonly text: string;
-  /** The settings of Pulumi.yaml that the stack file now overrides. */
+  /** The settings that were inherited from Pulumi.yaml before the edits, and that the stack file now sets itself. */
   readonly overridden: readonly string[];
 }
 
 /**
- * Applies edits to the text of a stack file. A YAML alias is edited at its anchor. A value that is inherited from
- * Pulumi.yaml is first copied into the stack file, because every environment shares Pulumi.yaml. A value in another
- * form, such as JSON in a string, stays unchanged without an error, so the caller must check the result.
+ * Applies edits to the text of a stack file. There are three special cases:
+ *
+ * - If the value is a YAML alias, the value at its anchor is edited.
+ * - If the value is inherited from Pulumi.yaml, it is copied into the stack file and edited there, because every
+ *   environment shares Pulumi.yaml.
+ * - If the value is written in a form that can't be edited, such as JSON in a string, it stays unchanged and no error
+ *   is thrown. So the caller must check the result.
  */
 export function applyStackFileEdits(
   originalText: string,

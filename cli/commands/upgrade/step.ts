@@ -43,8 +43,9 @@ export interface PreparedStackEdit extends EditedStackText {
 }
 
 /**
- * The resource types that launch instances. The deploy role's permissions for these types name the allowed AMIs, so the
- * types are needed to detect that a new AMI changes those permissions.
+ * The resource types that launch EC2 instances. The deploy role's IAM permissions for these types list the allowed
+ * AMIs. So the comparison of the old and the new configuration must include these types, to detect that a new AMI
+ * changes the role's permissions.
  */
 const INSTANCE_LAUNCHING_TYPES = ["aws:ec2/instance:Instance", "aws:autoscaling/group:Group"];
 

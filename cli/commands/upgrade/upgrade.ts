@@ -168,8 +168,8 @@ function describeObservation({ reason, refreshes }: ClusterObservation): readonl
       `The running versions are unknown (${reason}). This starts from the stack file: deploy each step before the next.`,
     ];
   }
-  // A stopped instance refresh is reported but doesn't block the upgrade, because the next step may be the fix, and the
-  // workers may have been replaced in another way.
+  // An instance refresh that failed or was cancelled causes a notice, but doesn't block the upgrade. The next upgrade
+  // step may be what fixes the failure, and the workers may already have been replaced in another way.
   const stopped = refreshes.filter(({ status }) => STOPPED_REFRESH_STATES.includes(status)).map(({ group }) => group);
   if (stopped.length === 0) return [];
   return [

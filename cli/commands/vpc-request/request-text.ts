@@ -93,8 +93,8 @@ function describeSubnets({ account, network: { subnets = [] } }: StackConfig, is
 }
 
 /**
- * Joins the names of subnet tiers. "provisioning" is added after "management", because the provisioning subnets need
- * what the management subnets need.
+ * Joins the names of subnet tiers with commas. If the list has "management", "provisioning" is added after it, because
+ * the provisioning subnets have the same network requirements as the management subnets.
  */
 function joinTierNames(tiers: readonly SubnetTier[]): string {
   return [...new Set(tiers)].flatMap((name) => (name === "management" ? [name, "provisioning"] : name)).join(", ");

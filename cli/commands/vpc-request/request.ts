@@ -124,9 +124,9 @@ export function planWithProposedSubnets(stackFile: StackFile, given: string | un
     return validateAndPlanEnvironment({ ...stackFile, values: { ...stackFile.values, ...Object.fromEntries(values) } });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    // Validation problems of the proposed subnets are hidden, because those subnets aren't in the user's stack file.
-    // Their only possible problem is that the worker subnets are too small, which is reported as a range that is too
-    // small.
+    // Validation errors about the proposed subnets aren't shown, because the user's stack file doesn't contain those
+    // subnets. The only error that they can have is that the worker subnets are too small. If there are no other
+    // errors, the user is told instead that the CIDR range is too small.
     const own = error.problems.filter(({ path }) => !path.startsWith(`${CONFIG_NAMESPACE}:network.subnets[`));
     throw own.length > 0 ? new ConfigError(error.subject, own) : tooSmall("the max of the worker pools");
   }

@@ -87,8 +87,9 @@ function listMonthlyFees(
     case "aws:dynamodb/table:Table":
       return inputs["billingMode"] === "PAY_PER_REQUEST" ? [] : [{ what: type, count: 1, each: undefined }];
     default:
-      // No fixed fee is assumed for components, for Palisade's own resources that have no price above, or for the types
-      // that are known to be free.
+      // These resources are treated as having no hourly or monthly fee: component resources, Palisade's own resources
+      // whose type has no case above, and the types in `TYPES_WITHOUT_FIXED_FEE`. Any other resource is reported as
+      // having an unknown price.
       if (custom !== true || isFromStackFile(urn) || TYPES_WITHOUT_FIXED_FEE.some((types) => types.test(type)))
         return [];
       return [{ what: type, count: 1, each: undefined }];
@@ -109,9 +110,10 @@ const TYPES_WITHOUT_FIXED_FEE: readonly RegExp[] = [
 ];
 
 /**
- * Matches the instance sizes up to `large`, for which extra gp3 IOPS or throughput is wasted money. These sizes can
- * sustain only 3600 IOPS and 650 Mbit/s (81 MB/s) on their disks, and more for half an hour a day (AWS' table of
- * EBS-optimized instances, m7i.large). Every gp3 volume provides about as much without an extra fee.
+ * Matches the EC2 instance sizes up to `large`, on which paying for extra gp3 IOPS or throughput is wasted money. These
+ * sizes can sustain only 3600 IOPS and 650 Mbit/s (81 MB/s) to EBS, and can exceed that for just half an hour a day
+ * (see m7i.large in AWS' table of EBS-optimized instances). A gp3 volume already provides about the sustained rates
+ * without an extra fee.
  */
 const SMALL_INSTANCE_SIZES = /\.(?:small|medium|large)$/;
 

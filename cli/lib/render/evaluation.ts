@@ -34,8 +34,8 @@ const OUTCOMES_WITHOUT_FINDINGS: ReadonlySet<PolicySummary["outcome"]> = new Set
 ]);
 
 /**
- * Formats a policy evaluation as a table of policies followed by the findings. With "with-findings", which the gate
- * uses, the table omits the policies that passed, didn't apply or are disabled.
+ * Formats a policy evaluation as a table of policies followed by the findings. If `selection` is "with-findings", as in
+ * the `gate` command, the table omits the policies that passed, didn't apply or are disabled.
  */
 export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "all" | "with-findings"): string {
   const shown =

@@ -14,8 +14,9 @@ export interface FindingGroup<GroupedFinding extends EvaluationFinding = Evaluat
   /** The message that the findings share, without a leading location such as "control-plane-a: ". */
   readonly what: string;
   /**
-   * The distinct display names of the affected resources. A name includes the location from the finding's message, if
-   * there is one. A machine configuration is named after its nodes instead, such as "pool general".
+   * The distinct names under which the affected resources are shown. If a finding's message begins with a location,
+   * such as "control-plane-a: ", the name includes that location. A resource that holds a Talos machine configuration
+   * is shown under the name of the nodes that use it, such as "pool general".
    */
   readonly names: readonly string[];
 }
