@@ -20,7 +20,7 @@ import { createNetworkAcls } from "./network/network-acls";
 import { createSecurityGroups, type SecurityGroups } from "./network/security-groups";
 import { createWebLoadBalancers, type GatewayLoadBalancerOutputs } from "./network/web-load-balancer";
 import { createMachineConfigsAndSecrets, type Machines, type MachinesArgs } from "./nodes/machines";
-import { createNodesAfterClusterCheck } from "./nodes/nodes";
+import { createNodesOnceClusterStatusKnown } from "./nodes/nodes";
 import { createTokenIssuer } from "./nodes/token-issuer";
 import { policyFacts } from "./policy-facts";
 import type { ClusterWatch } from "./run/cluster-watch";
@@ -149,7 +149,7 @@ export class Environment extends Component {
     // nodes, because the backup schedule waits for the nodes. So `this.backups` is read in a promise callback, which
     // runs after the constructor has finished.
     const backupFunction = Promise.resolve().then(() => this.backups?.function);
-    const nodes = createNodesAfterClusterCheck(base, { machines, web, watch, backupFunction }, child);
+    const nodes = createNodesOnceClusterStatusKnown(base, { machines, web, watch, backupFunction }, child);
     const clusterReady = Promise.resolve(nodes).then(async ({ ready }) => void (await ready));
 
     const bastion = createBastion(base, awsApiPaths, child);

@@ -1,7 +1,7 @@
 /** Loads the configuration of the running Pulumi program. No other file in config/ uses Pulumi. */
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { CONFIG_NAMESPACE, type ConfigValues, checkConfig, type PlanCheck } from "./read/check";
+import { CONFIG_NAMESPACE, type ConfigValues, checkConfig, type PlanValidator } from "./read/check";
 import type { SecretConfigKey, StackConfig } from "./schema/schema";
 
 /**
@@ -24,7 +24,7 @@ export interface ConfigSource extends ConfigValues {
  */
 export function loadConfig(
   source: ConfigSource,
-  planProblems: PlanCheck,
+  planProblems: PlanValidator,
 ): { readonly config: StackConfig; readonly secrets: StackSecrets } {
   const { config, secretKeys } = checkConfig(source, planProblems);
   const secrets = Object.fromEntries(secretKeys.map((name) => [name, source.secret(`${CONFIG_NAMESPACE}:${name}`)]));

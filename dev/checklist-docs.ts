@@ -8,7 +8,11 @@ import {
   KUBE_BENCH_BENCHMARK_VERSIONS,
   KUBE_BENCH_RESULT_HEADINGS,
 } from "../model/add-ons/kube-bench-results";
-import { formatFieldLocation, HARDENING_MEASURES, type HardeningMeasure } from "../model/machine/hardening";
+import {
+  formatMachineConfigFieldReference,
+  HARDENING_MEASURES,
+  type HardeningMeasure,
+} from "../model/machine/hardening";
 import { POLICIES } from "../policy/catalogue";
 import {
   CHECKLIST,
@@ -106,7 +110,7 @@ function describeMeasure({ measure, role, items, at, setting }: HardeningMeasure
     setting === undefined ? measure : `${measure} (\`${setting}\`)`,
     role === "node" ? "all" : "control plane",
     ...[at["1.13"], at["1.14"]].map((location) =>
-      "own" in location ? `No setting: ${location.own}` : `\`${formatFieldLocation(location)}\``,
+      "own" in location ? `No setting: ${location.own}` : `\`${formatMachineConfigFieldReference(location)}\``,
     ),
     items.join(", ") || "none",
   ];

@@ -4,9 +4,9 @@ import { parse, stringify } from "yaml";
 import { z } from "zod";
 import { getObjectShape, isObject, listChildSchemas, listUnionOptions, unwrapSchema } from "../config/read/schema-walk";
 import { NETWORK_ACL_CIDR_LIMIT_DOC_TEXT } from "../config/schema/access-schema";
-import { getKeyDocumentation, type KeyDocumentation } from "../config/schema/key-declaration";
-import { SECRET_CONFIG_KEYS, SECRET_KEY_DECLARATIONS, stackConfigSchema } from "../config/schema/schema";
-import { hasChildKeysWithEffects, summarizeKeyEffects } from "../model/change/key-effects";
+import { getStackFileKeyDocumentation, type StackFileKeyDocumentation } from "../config/schema/key-declaration";
+import { SECRET_CONFIG_KEY_DECLARATIONS, SECRET_CONFIG_KEYS, stackConfigSchema } from "../config/schema/schema";
+import { hasNestedSettingsWithChangeEffects, summarizeStackFileKeyEffects } from "../model/change/key-effects";
 import { CONFIG_PAGE_LAYOUT, type ConfigSectionLayout } from "./config-examples";
 import { toHeadingAnchor } from "./markdown";
 
@@ -17,7 +17,7 @@ export interface DocumentedConfigKey {
   readonly type: string;
   /** The key's default as YAML, or "required", or "optional", or a description of what happens without the key. */
   readonly fallback: string;
-  readonly doc: KeyDocumentation | undefined;
+  readonly doc: StackFileKeyDocumentation | undefined;
 }
 
 function describeType(schema: z.ZodType): string {
@@ -32,7 +32,7 @@ function describeType(schema: z.ZodType): string {
   return inner instanceof z.ZodBoolean ? "boolean" : inner.type;
 }
 
-function describeDefault(schema: z.ZodType, doc: KeyDocumentation | undefined): string {
+function describeDefault(schema: z.ZodType, doc: StackFileKeyDocumentation | undefined): string {
   if (schema instanceof z.ZodDefault) {
     const inner = unwrapSchema(schema);
     // A map with only optional keys shows no default value, because each of its keys shows its own default.
@@ -57,7 +57,7 @@ export function listDocumentedKeys(schema: z.ZodType, path = ""): readonly Docum
   const isInEveryForm = (name: string): boolean => forms.every((form) => getObjectShape(form).has(name));
   return [...listChildSchemas(inner)].flatMap(([name, child]) => {
     const childPath = path === "" ? name : `${path}.${name}`;
-    const doc = getKeyDocumentation(child);
+    const doc = getStackFileKeyDocumentation(child);
     const fallback = describeDefault(child, doc);
     const isAlternative = fallback === "required" && !isInEveryForm(name);
     return [
@@ -126,8 +126,8 @@ export function renderConfigurationReference(): string {
     return `- ${main}${topics.length === 0 ? "" : `: ${topics.join(", ")}`}`;
   });
   const secrets = SECRET_CONFIG_KEYS.flatMap((name) => [
-    `- **\`palisade:${name}\`**: ${SECRET_KEY_DECLARATIONS[name].meaning}`,
-    `  - Change: ${summarizeKeyEffects(name)}.`,
+    `- **\`palisade:${name}\`**: ${SECRET_CONFIG_KEY_DECLARATIONS[name].meaning}`,
+    `  - Change: ${summarizeStackFileKeyEffects(name)}.`,
   ]);
   return `${[
     INTRODUCTION,
@@ -199,10 +199,10 @@ function renderKey(row: DocumentedConfigKey, all: readonly DocumentedConfigKey[]
 }
 
 function listDetails({ path, type, doc }: DocumentedConfigKey): readonly string[] {
-  const change = summarizeKeyEffects(path);
+  const change = summarizeStackFileKeyEffects(path);
   const added = type.startsWith("list") ? "an entry" : "it";
   // If the keys below a key have their own effects, the gate compares only whether the key itself is present.
-  const when = hasChildKeysWithEffects(path) ? `Adding or removing ${added}` : "Change";
+  const when = hasNestedSettingsWithChangeEffects(path) ? `Adding or removing ${added}` : "Change";
   // The rules about prefix bits and the shared limit are shortened here, because the page states them once. The schema
   // repeats them at each key for error messages.
   const limits = doc?.limits
@@ -240,8 +240,13 @@ function listOwnChanges(
   all: readonly DocumentedConfigKey[],
 ): readonly string[] {
   return listBelow(row, all)
-    .filter(({ path }) => summarizeKeyEffects(row.path + path) !== summarizeKeyEffects(twin.path + path))
-    .map(({ path }) => `Change of \`${path.replace(/^(?:\[\])?\./, "")}\`: ${summarizeKeyEffects(row.path + path)}.`);
+    .filter(
+      ({ path }) => summarizeStackFileKeyEffects(row.path + path) !== summarizeStackFileKeyEffects(twin.path + path),
+    )
+    .map(
+      ({ path }) =>
+        `Change of \`${path.replace(/^(?:\[\])?\./, "")}\`: ${summarizeStackFileKeyEffects(row.path + path)}.`,
+    );
 }
 
 /** Lists the keys below a key, with paths relative to it, such as ".id" or "[].name". */

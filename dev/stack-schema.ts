@@ -4,8 +4,8 @@
  */
 import { z } from "zod";
 import { CONFIG_NAMESPACE } from "../config/read/namespace";
-import type { KeyDocumentation } from "../config/schema/key-declaration";
-import { SECRET_CONFIG_KEYS, SECRET_KEY_DECLARATIONS, stackConfigSchema } from "../config/schema/schema";
+import type { StackFileKeyDocumentation } from "../config/schema/key-declaration";
+import { SECRET_CONFIG_KEY_DECLARATIONS, SECRET_CONFIG_KEYS, stackConfigSchema } from "../config/schema/schema";
 
 type Schema = Record<string, unknown>;
 
@@ -36,7 +36,7 @@ export function generateStackSchema(): Schema {
   const secrets = SECRET_CONFIG_KEYS.map((name) => [
     `${CONFIG_NAMESPACE}:${name}`,
     {
-      ...describe(SECRET_KEY_DECLARATIONS[name]),
+      ...describe(SECRET_CONFIG_KEY_DECLARATIONS[name]),
       ...(name === "registryPasswords"
         ? { anyOf: [{ type: "object", additionalProperties: SECURE }, SECURE] }
         : SECURE),
@@ -63,7 +63,7 @@ export function generateStackSchema(): Schema {
 
 /** Adapts the JSON Schema that zod generated for one key, in place, for use in editors. */
 function adaptForEditors(schema: Schema, definition: object): void {
-  const doc = schema["key"] as KeyDocumentation | undefined;
+  const doc = schema["key"] as StackFileKeyDocumentation | undefined;
   // The default appears only in the description, because an editor's completion would insert the defaults of all keys
   // below a section, and so pin them.
   const fallback = schema["default"];
@@ -76,7 +76,7 @@ function adaptForEditors(schema: Schema, definition: object): void {
   for (const name of ["key", "onChange", "required", "oneOf", "default"]) delete schema[name];
 }
 
-function describe({ meaning, limits, absent, example }: KeyDocumentation): Schema {
+function describe({ meaning, limits, absent, example }: StackFileKeyDocumentation): Schema {
   const parts = [
     meaning,
     limits && `Limits: ${limits}.`,

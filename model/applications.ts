@@ -8,7 +8,7 @@ import type { StackConfig, WorkerPool } from "../config/schema/schema";
 import { getStandbyStage } from "../config/schema/standby-schema";
 import { GATEWAY_LOAD_BALANCER_SUFFIXES } from "./control-plane/cluster-target";
 import { getPhysicalName } from "./names";
-import { getServicePort, type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "./network/ports";
+import { getPortMatrixServicePort, type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "./network/ports";
 import type { SubnetTier } from "./network/subnet-tiers";
 
 export interface GatewayPlan extends ConfiguredGateway {
@@ -84,7 +84,7 @@ export function planGateways(config: StackConfig): readonly GatewayPlan[] {
         deletionProtection: protection.deletionProtection,
       },
       pool,
-      gatewayPort: getServicePort(gateway.isFirst ? "gateway" : "second-gateway"),
+      gatewayPort: getPortMatrixServicePort(gateway.isFirst ? "gateway" : "second-gateway"),
       recordSetId: `${getPhysicalName(config)}-${account.region}-${account.id}`,
     };
   });

@@ -23,7 +23,7 @@ export const KMS_KEY_PURPOSES = [
   "forensics",
 ] as const;
 
-export type LogGroupKey =
+export type LogGroupShortName =
   | "flow-logs"
   | "trail"
   | "sessions"
@@ -31,24 +31,29 @@ export type LogGroupKey =
   | "nodes"
   | "gateway"
   | "kubernetes-audit"
-  | AlertLogGroupKey
-  | LambdaFunctionKey;
+  | AlertLogGroupShortName
+  | LambdaFunctionShortName;
 
 /** The log groups in which every line raises the alarm of the same name. */
-export const ALERT_LOG_GROUP_KEYS = ["alert-talos-api", "alert-kernel", "alert-falco", "alert-kube-bench"] as const;
-export type AlertLogGroupKey = (typeof ALERT_LOG_GROUP_KEYS)[number];
+export const ALERT_LOG_GROUP_SHORT_NAMES = [
+  "alert-talos-api",
+  "alert-kernel",
+  "alert-falco",
+  "alert-kube-bench",
+] as const;
+export type AlertLogGroupShortName = (typeof ALERT_LOG_GROUP_SHORT_NAMES)[number];
 
 /**
  * The Lambda functions that are scheduled jobs. The `reconcile` function isn't listed, because its triggers are planned
  * separately.
  */
-export const SCHEDULED_LAMBDA_KEYS = ["etcd-backup", "restore-test", "certificate-monitor"] as const;
-export type ScheduledLambdaKey = (typeof SCHEDULED_LAMBDA_KEYS)[number];
+export const SCHEDULED_LAMBDA_SHORT_NAMES = ["etcd-backup", "restore-test", "certificate-monitor"] as const;
+export type ScheduledLambdaShortName = (typeof SCHEDULED_LAMBDA_SHORT_NAMES)[number];
 
-export const LAMBDA_FUNCTION_KEYS = ["reconcile", "talosconfig", ...SCHEDULED_LAMBDA_KEYS] as const;
-export type LambdaFunctionKey = (typeof LAMBDA_FUNCTION_KEYS)[number];
+export const LAMBDA_FUNCTION_SHORT_NAMES = ["reconcile", "talosconfig", ...SCHEDULED_LAMBDA_SHORT_NAMES] as const;
+export type LambdaFunctionShortName = (typeof LAMBDA_FUNCTION_SHORT_NAMES)[number];
 
-export type IamRoleKey =
+export type IamRoleShortName =
   | "control-plane"
   | "worker"
   | "bastion"
@@ -57,7 +62,7 @@ export type IamRoleKey =
   | "backup-replication"
   | "event-forwarding"
   | "provisioning"
-  | ScheduledLambdaKey
+  | ScheduledLambdaShortName
   | "volume-snapshots"
   | "talosconfig"
   | `talos-${TalosRole}`
@@ -71,8 +76,8 @@ export type IamRoleKey =
  * The key of an EventBridge rule that raises an alarm or forwards events to the home region. The audit plan describes
  * the alarms.
  */
-export type EventRuleKey =
-  | (typeof HOME_REGION_EVENT_RULE_KEYS)[number]
+export type EventRuleShortName =
+  | (typeof HOME_REGION_EVENT_RULE_SHORT_NAMES)[number]
   | "account-sign-in-forwarding"
   | "key-change-forwarding";
 
@@ -82,8 +87,8 @@ export const ETCD_STARTED_MARKERS_S3_PREFIX = "cluster/";
  * The prefix of the etcd backups in the backups bucket. Each generation has a folder below it, with a lifecycle rule.
  */
 export const BACKUPS_S3_PREFIX = "etcd/";
-export const BACKUP_GENERATIONS = ["recent", "monthly"] as const;
-export type BackupGeneration = (typeof BACKUP_GENERATIONS)[number];
+export const BACKUP_RETENTION_CLASSES = ["recent", "monthly"] as const;
+export type BackupRetentionClass = (typeof BACKUP_RETENTION_CLASSES)[number];
 /** The prefix of the S3 objects that the incident commands write as records. */
 export const INCIDENTS_S3_PREFIX = "incidents/";
 
@@ -97,8 +102,8 @@ export const RESTORE_TEST_KMS_CONDITION = {
 } as const;
 
 /** Lists the scheduled Lambda functions that the configuration has. */
-export function listScheduledLambdas(config: StackConfig): readonly ScheduledLambdaKey[] {
-  return config.backups === undefined ? ["certificate-monitor"] : SCHEDULED_LAMBDA_KEYS;
+export function listScheduledLambdas(config: StackConfig): readonly ScheduledLambdaShortName[] {
+  return config.backups === undefined ? ["certificate-monitor"] : SCHEDULED_LAMBDA_SHORT_NAMES;
 }
 
 /**
@@ -129,11 +134,11 @@ export function getKmsKeyAlias(config: StackConfig, purpose: KmsKeyPurpose): str
  * Returns the name of one of the environment's IAM roles. It stays within IAM's limit of 64 characters for environment
  * names of up to 30 characters.
  */
-export function getRoleName(config: StackConfig, key: IamRoleKey): string {
+export function getRoleName(config: StackConfig, key: IamRoleShortName): string {
   return getPhysicalName(config, key);
 }
 
-export function getRoleArn(config: StackConfig, key: IamRoleKey): string {
+export function getRoleArn(config: StackConfig, key: IamRoleShortName): string {
   return buildRoleArn(config, getRoleName(config, key));
 }
 
@@ -170,12 +175,12 @@ export function getAutoScalingRoleArn(config: StackConfig): string {
   return buildRoleArn(config, `aws-service-role/autoscaling.amazonaws.com/${name}`);
 }
 
-export function getLogGroupName(config: StackConfig, key: LogGroupKey): string {
+export function getLogGroupName(config: StackConfig, key: LogGroupShortName): string {
   return getLogGroupOrSecretName(config, key);
 }
 
 /** Returns the ARN of a log group itself, without the ":*" that matches its streams. */
-export function getLogGroupArn(config: StackConfig, key: LogGroupKey): string {
+export function getLogGroupArn(config: StackConfig, key: LogGroupShortName): string {
   return buildArn(config, "logs", `log-group:${getLogGroupName(config, key)}`);
 }
 
@@ -203,16 +208,16 @@ export function getAlarmTopicArn(config: StackConfig): string {
  * Returns the name of an EventBridge rule. It stays within EventBridge's limit of 64 characters for environment names
  * of up to 27 characters.
  */
-export function getEventRuleName(config: StackConfig, key: EventRuleKey): string {
+export function getEventRuleName(config: StackConfig, key: EventRuleShortName): string {
   return getPhysicalName(config, key);
 }
 
 /** Returns the name of one of the environment's Lambda functions. Lambda allows at most 64 characters. */
-export function getLambdaFunctionName(config: StackConfig, key: LambdaFunctionKey): string {
+export function getLambdaFunctionName(config: StackConfig, key: LambdaFunctionShortName): string {
   return getPhysicalName(config, key);
 }
 
-export function getLambdaFunctionArn(config: StackConfig, key: LambdaFunctionKey): string {
+export function getLambdaFunctionArn(config: StackConfig, key: LambdaFunctionShortName): string {
   return buildArn(config, "lambda", `function:${getLambdaFunctionName(config, key)}`);
 }
 
@@ -248,7 +253,7 @@ export function hasBackupReplicas(config: StackConfig): boolean {
  * The keys of the EventBridge rules that raise alarms, which are in the home region. The rules that forward events
  * aren't listed, because they are in the regions that the events come from.
  */
-export const HOME_REGION_EVENT_RULE_KEYS = [
+export const HOME_REGION_EVENT_RULE_SHORT_NAMES = [
   "root-use",
   "console-sign-in-without-mfa",
   "key-change",

@@ -6,10 +6,10 @@ import type { StackConfig } from "../config/schema/schema";
 import { ADD_ON_CHARTS, ADD_ONS } from "./add-ons/catalog";
 import { type AddOnsPlan, listHelmReleases } from "./add-ons/plan";
 import type { PinnedChart } from "./add-ons/release";
-import { type BackupsPlan, ETCD_RELEASE } from "./backups/backups";
+import { type BackupsPlan, PINNED_ETCD_DOWNLOAD } from "./backups/backups";
 import { getCanonicalRepository } from "./registries";
 
-export const PINNED_DOWNLOADS: readonly PinnedChart[] = [...ADD_ON_CHARTS, ETCD_RELEASE];
+export const PINNED_DOWNLOADS: readonly PinnedChart[] = [...ADD_ON_CHARTS, PINNED_ETCD_DOWNLOAD];
 
 /** Lists the pinned files that one plan needs. */
 export function listDownloads(plan: {

@@ -13,7 +13,7 @@ import { getKubernetesComponentImage } from "./machine/api-server";
 import { getKubeletImage } from "./machine/kubelet";
 import { DISCOVERY_SERVICE_URL } from "./machine/network";
 import { getDiscoveryMode } from "./machine/plan";
-import { planEndpoints } from "./network/endpoints";
+import { planVpcEndpoints } from "./network/endpoints";
 import { chooseImageReferenceToPull } from "./registries";
 
 /** An image, chart or endpoint that the environment depends on. */
@@ -123,7 +123,7 @@ function splitRegistry(reference: string): readonly [registry: string, path: str
 }
 
 function listEndpoints(config: StackConfig, containers: readonly ImageReference[]): readonly ImageReference[] {
-  const { interfaces, s3 } = planEndpoints(config);
+  const { interfaces, s3 } = planVpcEndpoints(config);
   const { siem } = config.logs;
   return [
     ...interfaces.map(({ serviceName, reason }) => describeEndpoint(serviceName, reason, "interface endpoint")),

@@ -6,20 +6,20 @@ import { getKmsKeyAlias, type KmsKeyPurpose } from "./arns";
 import type { PolicyDocument } from "./iam/iam-document";
 import {
   buildAlarmsKeyPolicy,
+  buildBackupReplicaKmsKeyPolicy,
   buildBackupsKeyPolicy,
   buildLogsKeyPolicy,
   buildMachineConfigsKeyPolicy,
-  buildReplicaKeyPolicy,
   buildSecretsKeyPolicy,
   buildSnapshotKeyPolicy,
   buildVolumesKeyPolicy,
 } from "./iam/key-policies";
 import { getBucketName } from "./names";
 import {
-  BUNDLE_SECRET_PREFIX,
-  listBundleReaderArns,
   listMachineConfigReaderArns,
+  listSecretsBundleReaderArns,
   MACHINE_CONFIG_SECRET_PREFIX,
+  SECRETS_BUNDLE_NAME_PREFIX,
 } from "./secrets";
 
 export interface KmsKeyPlan {
@@ -71,7 +71,11 @@ export function planSnapshotCopyKmsKey(config: StackConfig, region: string): Kms
 export function planKmsKeys(config: StackConfig): readonly KmsKeyPlan[] {
   return [
     planKey(config, "volumes", buildVolumesKeyPolicy(config)),
-    planKey(config, "secrets", buildSecretsKeyPolicy(config, BUNDLE_SECRET_PREFIX, listBundleReaderArns(config))),
+    planKey(
+      config,
+      "secrets",
+      buildSecretsKeyPolicy(config, SECRETS_BUNDLE_NAME_PREFIX, listSecretsBundleReaderArns(config)),
+    ),
     planKey(
       config,
       "machine-configs",
@@ -88,7 +92,7 @@ export function planKmsKeys(config: StackConfig): readonly KmsKeyPlan[] {
  * Plans the KMS key of the backup replica in another region. The replica never uses the home region's key, so that
  * losing one region's key loses only one copy.
  */
-export function planReplicaKey(config: StackConfig, region: string): KmsKeyPlan {
+export function planBackupReplicaKmsKey(config: StackConfig, region: string): KmsKeyPlan {
   const bucket = getBucketName(config, "backups", region);
-  return planKey(config, "backups", buildReplicaKeyPolicy(config, bucket, region), `, replica in ${region}`);
+  return planKey(config, "backups", buildBackupReplicaKmsKeyPolicy(config, bucket, region), `, replica in ${region}`);
 }

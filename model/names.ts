@@ -68,7 +68,7 @@ export function getBaseTags(config: StackConfig): Readonly<Record<string, string
 }
 
 /** Returns the domain of the private DNS names that EC2 gives instances, which are also the nodes' names. */
-export function getNodeDomain(region: string): string {
+export function getEc2PrivateDnsDomain(region: string): string {
   return region === "us-east-1" ? "ec2.internal" : `${region}.compute.internal`;
 }
 

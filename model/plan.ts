@@ -16,14 +16,14 @@ import { getAutoScalingRoleSuffix } from "./arns";
 import { type BackupsPlan, planBackups } from "./backups/backups";
 import { getMinorVersion } from "./control-plane/cluster-target";
 import { planReconcileLambda, type ReconcileLambdaPlan } from "./control-plane/reconcile";
-import { describeDeployRole } from "./deploy-role/team-permissions";
+import { describeDeployRoleForPolicyPack } from "./deploy-role/team-permissions";
 import { findPinOverrideProblems } from "./downloads";
 import { findIamProblems } from "./iam/iam-problems";
 import { planRoles, type RolePlan } from "./iam/roles";
 import { type ImageReference, planImages } from "./images";
 import { type KmsKeyPlan, planKmsKeys } from "./keys";
 import type { MetricsScraperConfig } from "./kubernetes/scraper";
-import { SSO_NAME_PREFIX } from "./kubernetes/user-permissions";
+import { SSO_USER_AND_GROUP_PREFIX } from "./kubernetes/user-permissions";
 import { buildMachineConfigDocuments } from "./machine/documents";
 import { type NodeAmiSummary, summarizeNodeAmis } from "./machine/node-images";
 import { checkPatchPrerequisites } from "./machine/patch-prerequisites";
@@ -35,7 +35,7 @@ import { type LogAlarmPlan, planLogAlarms } from "./monitoring/log-alarms";
 import { getBaseTags, getClusterTags, getPhysicalName, PROJECT_NAME } from "./names";
 import { type ApiLoadBalancerPlan, planApiLoadBalancers } from "./network/api-load-balancer";
 import { type DnsPlan, planDns } from "./network/dns";
-import { type EndpointsPlan, planEndpoints } from "./network/endpoints";
+import { planVpcEndpoints, type VpcEndpointsPlan } from "./network/endpoints";
 import { type HostFirewallDocument, planBootFirewall } from "./network/host-firewall";
 import { findProvisioningCidrProblems, type NetworkPlan, planNetwork } from "./network/network";
 import { type NetworkAclPlan, planNetworkAcls } from "./network/network-acl";
@@ -97,7 +97,7 @@ export interface Plan {
   /** The inputs of the machine configurations, without their secrets. */
   readonly machines: MachinePlan;
   readonly secrets: SecretsPlan;
-  readonly endpoints: EndpointsPlan;
+  readonly endpoints: VpcEndpointsPlan;
   readonly keys: readonly KmsKeyPlan[];
   readonly roles: readonly RolePlan[];
   readonly storage: StoragePlan;
@@ -243,7 +243,7 @@ export function planOnDemand(config: StackConfig): Plan {
     bootFirewall: () => planBootFirewall(config, plan.network, plan.flows),
     machines: () => planMachines(config, plan.network, plan.flows),
     secrets: () => planSecrets(config),
-    endpoints: () => planEndpoints(config),
+    endpoints: () => planVpcEndpoints(config),
     keys: () => planKmsKeys(config),
     roles: () => planRoles(config).filter(isKept),
     storage: () => planStorage(config),
@@ -292,8 +292,8 @@ function planPolicyInputs(config: StackConfig, disabledParts: readonly OptionalP
     networks: Object.fromEntries(peerCidrs.filter(([, cidrs]) => cidrs.length > 0)),
     segments: Object.fromEntries(listActiveSecurityGroupRoles(config).map((role) => [role, SUBNET_TIER_BY_ROLE[role]])),
     deletionProtection: config.protection.deletionProtection,
-    administratorGroups: administrators.map((name) => `${SSO_NAME_PREFIX}${name}`),
-    deployRole: describeDeployRole(config),
+    administratorGroups: administrators.map((name) => `${SSO_USER_AND_GROUP_PREFIX}${name}`),
+    deployRole: describeDeployRoleForPolicyPack(config),
     nodeImages: summarizeNodeAmis(config),
     requirements: config.requirements.version,
     ...omitUndefined({ pins: config.pins }),

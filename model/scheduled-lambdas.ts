@@ -1,7 +1,7 @@
 /** Plans the Lambda functions that run on a schedule. Each has a role, a log group and an alarm of the same name. */
 import { NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB } from "../config/schema/backups-schema";
 import type { StackConfig } from "../config/schema/schema";
-import { getLambdaFunctionName, getLogGroupName, type ScheduledLambdaKey } from "./arns";
+import { getLambdaFunctionName, getLogGroupName, type ScheduledLambdaShortName } from "./arns";
 import { buildArn } from "./names";
 
 interface ScheduledLambdaSettings {
@@ -21,7 +21,7 @@ interface ScheduledLambdaSettings {
 }
 
 export interface ScheduledLambdaPlan extends ScheduledLambdaSettings {
-  readonly key: ScheduledLambdaKey;
+  readonly key: ScheduledLambdaShortName;
   readonly name: string;
   readonly ruleArn: string;
   readonly memoryMiB: number;
@@ -30,7 +30,7 @@ export interface ScheduledLambdaPlan extends ScheduledLambdaSettings {
 /** Plans a scheduled Lambda function from its settings, and adds the name of its log group to the alarm's text. */
 export function planScheduledLambda(
   config: StackConfig,
-  key: ScheduledLambdaKey,
+  key: ScheduledLambdaShortName,
   settings: ScheduledLambdaSettings,
 ): ScheduledLambdaPlan {
   const name = getLambdaFunctionName(config, key);

@@ -13,7 +13,7 @@ import { planControlPlane } from "./nodes";
  * The name prefix of the Secrets Manager secret that holds the secrets bundle, below "/palisade/<environment>/". This
  * prefix and `MACHINE_CONFIG_SECRET_PREFIX` must not begin with each other, because secrets are matched by prefix.
  */
-export const BUNDLE_SECRET_PREFIX = "talos-secrets";
+export const SECRETS_BUNDLE_NAME_PREFIX = "talos-secrets";
 export const MACHINE_CONFIG_SECRET_PREFIX = "machine-config";
 
 export interface SecretPlan {
@@ -47,7 +47,7 @@ export interface SecretsPlan {
  * Lists the ARNs of the roles that may read the secrets bundle. The deploy roles read it back, the backup Lambda
  * function saves it, and the talosconfig Lambda function signs kubectl certificates with it.
  */
-export function listBundleReaderArns(config: StackConfig): readonly string[] {
+export function listSecretsBundleReaderArns(config: StackConfig): readonly string[] {
   return [
     ...listDeployRoleArns(config),
     ...(config.backups === undefined ? [] : [getRoleArn(config, "etcd-backup")]),
@@ -65,10 +65,10 @@ export function planSecrets(config: StackConfig): SecretsPlan {
   return {
     bundle: planSecret(
       config,
-      BUNDLE_SECRET_PREFIX,
+      SECRETS_BUNDLE_NAME_PREFIX,
       "secrets",
       "Talos secrets bundle of the cluster",
-      listBundleReaderArns(config),
+      listSecretsBundleReaderArns(config),
     ),
     machineConfigs: Object.fromEntries(
       nodes.map(({ identity }) => [

@@ -14,7 +14,7 @@ export interface PrefixReplacement {
 }
 
 /** The replacements that point a pod's images and environment variables at the standby instead of the primary. */
-export interface StandbyPodValueRewrites {
+export interface StandbyPodImageAndEnvRewrites {
   readonly images: readonly PrefixReplacement[];
   /** The replacements in the values of the environment variables that `names` lists. */
   readonly variables: readonly (PrefixReplacement & { readonly names: readonly string[] })[];
@@ -27,12 +27,12 @@ export interface StandbyPodValueRewrites {
  * Palisade's `up` command treats this error as a success. It recognizes the error by this text, because Pulumi's event
  * log carries only messages.
  */
-export function formatStandbyAwaitsFailover(environment: string): string {
+export function formatAwaitingFailoverMessage(environment: string): string {
   return `${environment} is a standby: its cluster is deployed, and the program's own resources wait for the failover`;
 }
 
 /** Plans the replacements for the primary's ECR registries, pod roles and region, which pods may refer to. */
-export function planStandbyPodValueRewrites(config: StackConfig): StandbyPodValueRewrites {
+export function planStandbyPodImageAndEnvRewrites(config: StackConfig): StandbyPodImageAndEnvRewrites {
   const { account, standby } = config;
   const region = standby?.region === account.region ? undefined : standby?.region;
   const namePodRoles = (environment: string): string => buildRoleArn(config, getPhysicalName({ environment }, "pod-"));
@@ -77,7 +77,7 @@ function planImageRedirections(config: StackConfig, oldRegion: string): readonly
  * hosted zone count as "none". It reads the configuration instead of the plan, because a standby's plan has no records
  * until the standby is active.
  */
-export function groupGatewayNamesByRecordOwner({
+export function groupGatewayDnsNamesByRecordOwner({
   applications,
 }: StackConfig): Readonly<Record<ConfiguredGateway["dnsRecord"], readonly string[]>> {
   const sorted = { owned: [] as string[], shared: [] as string[], none: [] as string[] };

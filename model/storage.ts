@@ -9,7 +9,7 @@ import { BACKUPS_S3_PREFIX, hasOwnCloudTrail } from "./arns";
 import { planSecondAccount, type SecondAccountPlan } from "./backups/second-account";
 import { buildAuditBucketPolicy, buildBackupsBucketPolicy, buildIssuerBucketPolicy } from "./iam/bucket-policies";
 import type { PolicyDocument } from "./iam/iam-document";
-import { type KmsKeyPlan, planReplicaKey } from "./keys";
+import { type KmsKeyPlan, planBackupReplicaKmsKey } from "./keys";
 import { buildBucketArn, getBucketName } from "./names";
 import { omitUndefined } from "./optional-properties";
 
@@ -145,7 +145,7 @@ export function planStorage(config: StackConfig): StoragePlan {
     replicas: config.account.backupRegions.map((region, index) => ({
       region,
       bucket: planBackupsBucket(config, region),
-      key: planReplicaKey(config, region),
+      key: planBackupReplicaKmsKey(config, region),
       priority: index + 1,
     })),
     ...omitUndefined({ secondAccount: planSecondAccount(config) }),

@@ -6,7 +6,11 @@ import { findGatewayForHost, listGateways } from "../config/schema/gateways";
 import { isWithinDomain, PRIVATE_DOMAIN_PATTERN } from "../config/schema/host-schema";
 import { isRequirementEnforced } from "../config/schema/requirements";
 import type { StackConfig } from "../config/schema/schema";
-import { findConnectionBlocker, type PlannedNetwork, parseConnectionTarget } from "./machine/blocked-connections";
+import {
+  findConnectionBlocker,
+  type NodeConnectivityContext,
+  parseConnectionTarget,
+} from "./machine/blocked-connections";
 import { planNetwork } from "./network/network";
 import { planNetworkFlows } from "./network/ports";
 
@@ -49,7 +53,10 @@ export function checkHostReachability(
   return { problems, warnings };
 }
 
-function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: OutboundHost): Obstacle | undefined {
+function findObstacle(
+  planned: NodeConnectivityContext,
+  { name, url, caller, hasCidrs }: OutboundHost,
+): Obstacle | undefined {
   const { applications, network } = planned.config;
   const address = parseConnectionTarget(url.replace(/^oci:/, "https:"));
   if (address === undefined || hasCidrs || isWithinDomain(name, "localhost")) return undefined;

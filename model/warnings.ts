@@ -10,7 +10,7 @@ import { OLDEST_KUBERNETES_MINOR } from "../config/schema/add-ons-schema";
 import { listGateways } from "../config/schema/gateways";
 import { KEY_ROTATION_RUNBOOK_LINK, parseKeyRotation } from "../config/schema/keys-schema";
 import { listHostnameWarnings } from "../config/schema/namespace-args";
-import { NEWEST_REQUIREMENTS_PIN } from "../config/schema/requirements";
+import { NEWEST_REQUIREMENTS_VERSION } from "../config/schema/requirements";
 import type { StackConfig } from "../config/schema/schema";
 import { formatDocsPath } from "../policy/spelling";
 import { listAddOnValueWarnings } from "./add-ons/plan";
@@ -22,7 +22,7 @@ import { listDnsReplicaWarnings } from "./kubernetes/cluster-dns";
 import { checkPatchPrerequisites } from "./machine/patch-prerequisites";
 import type { MachinePlan } from "./machine/plan";
 import { listMachineConfigWarnings } from "./machine/warnings";
-import { listDnsDestinationNames } from "./network/dns";
+import { listDnsServerDestinationNames } from "./network/dns";
 import { checkPodFit } from "./pod-fit";
 import { warnOfCustomAmis } from "./registries";
 import { warnOfUnknownRegionsAndTypes } from "./unknown-names";
@@ -67,7 +67,7 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
 function warnOfHiddenNames(config: StackConfig): readonly Problem[] {
   const location = { path: "palisade:network.dnsZone", got: JSON.stringify(config.network.dnsZone) };
   const fix = "use a host outside the zone, or before the first up another zone";
-  return findShadowedDnsNames(config, NEWEST_REQUIREMENTS_PIN).map(({ wrong }) => ({
+  return findShadowedDnsNames(config, NEWEST_REQUIREMENTS_VERSION).map(({ wrong }) => ({
     ...location,
     message: wrong,
     fix,
@@ -75,7 +75,10 @@ function warnOfHiddenNames(config: StackConfig): readonly Problem[] {
 }
 
 function warnOfDnsServers(config: StackConfig): readonly Problem[] {
-  if (listDnsDestinationNames(config).length === listDnsDestinationNames(config, NEWEST_REQUIREMENTS_PIN).length)
+  if (
+    listDnsServerDestinationNames(config).length ===
+    listDnsServerDestinationNames(config, NEWEST_REQUIREMENTS_VERSION).length
+  )
     return [];
   const message = "open port 53 only to workers, but CoreDNS also runs on control plane nodes";
   return [{ path: "palisade:network.destinations", message, fix: "raise requirements.version to 0.4.0" }];

@@ -10,7 +10,7 @@ import { AwsTargetGroups } from "./reconcile/api-targets";
  * Returns whether every gateway's target group has a healthy target and no failing one, and a summary of the targets.
  * Targets that are registering or draining don't count as failing, because every rolling update has them.
  */
-export async function checkGatewayTargets(
+export async function checkGatewayTargetHealth(
   region: string,
   gateways: Plan["gateways"],
 ): Promise<readonly [isOk: boolean, detail: string]> {

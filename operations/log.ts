@@ -8,13 +8,13 @@ import type { OperationStep } from "./step-error";
  * The value of a log entry's `what` field that announces that a change is about to be made. The incident commands, such
  * as `rebuild`, don't print entries with this value.
  */
-export const STEP_BEGINS = "begins";
+export const STARTED_LOG_MESSAGE = "begins";
 
 /** One entry of an operation's log: the step, the node that it concerns, what happened, and any further details. */
 export interface LogEntry {
   readonly step: OperationStep;
   readonly node?: string | undefined;
-  /** What happened in the step. `STEP_BEGINS` is logged before a change, and "done" after it. */
+  /** What happened in the step. `STARTED_LOG_MESSAGE` is logged before a change, and "done" after it. */
   readonly what: string;
   readonly [detail: string]: unknown;
 }

@@ -11,7 +11,7 @@ export interface HostAndPort {
  * A function that returns the host and port through which an address in the environment can be reached. It rejects if
  * the address can't be reached.
  */
-export type EndpointResolver = (address: string, port: number) => Promise<HostAndPort>;
+export type ReachableAddressLookup = (address: string, port: number) => Promise<HostAndPort>;
 
 /** Returns the address and port unchanged, for code that needs no tunnel, such as a Lambda function in the VPC. */
-export const resolveWithoutTunnel: EndpointResolver = async (host, port) => ({ host, port });
+export const getDirectHostAndPort: ReachableAddressLookup = async (host, port) => ({ host, port });

@@ -43,7 +43,7 @@ export class StateExportError extends ExpectedError {
 }
 
 /** Runs `pulumi stack export` and returns the stack's state. Rejects with a `StateExportError`. */
-export async function exportState(request: StateExportOptions): Promise<ExportedState> {
+export async function exportPulumiStackState(request: StateExportOptions): Promise<ExportedState> {
   const { stack, cwd, env = process.env, showSecrets, isInteractive } = request;
   const flags = [...(showSecrets ? ["--show-secrets"] : []), ...(isInteractive ? [] : ["--non-interactive"])];
   const child = spawn("pulumi", ["stack", "export", "--stack", stack, ...flags], {

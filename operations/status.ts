@@ -24,7 +24,7 @@ import { createClient, SLOW_CALL_OPTIONS, type TemporaryCredentials } from "./aw
 import { toAwsError } from "./aws-error";
 import { formatBackupAge } from "./backup/source";
 import type { Backup, RestoreTestRecord } from "./backup/store";
-import { checkGatewayTargets } from "./gateways";
+import { checkGatewayTargetHealth } from "./gateways";
 import { abbreviateList, computeBasicHealthMetrics } from "./health-readings";
 import type { HealthCheckResult } from "./reconcile/health";
 import { checkSnapshotAges, describeSnapshotCopies, type SnapshotAges } from "./snapshot-ages";
@@ -196,7 +196,7 @@ function describeRotation({ stored, nodes }: NonNullable<ClusterStatus["rotation
 async function describeGateways({ account, gateways }: Plan): Promise<StatusRow> {
   return {
     name: "gateways",
-    ...toRowResult(...(await checkGatewayTargets(account.region, gateways)), GATEWAY_RUNBOOK),
+    ...toRowResult(...(await checkGatewayTargetHealth(account.region, gateways)), GATEWAY_RUNBOOK),
   };
 }
 

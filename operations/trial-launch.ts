@@ -13,7 +13,12 @@ import { formatErrorMessage } from "./step-error";
  * Returns the reason why EC2 wouldn't launch a replacement for the instance `id` from the AMI, or undefined if it
  * would. Rejects with an `AwsError` if an AWS call fails in a way that doesn't answer this question.
  */
-export async function findLaunchProblem(ec2: EC2, plan: Plan, ami: string, id: string): Promise<string | undefined> {
+export async function explainWhyEc2LaunchWouldFail(
+  ec2: EC2,
+  plan: Plan,
+  ami: string,
+  id: string,
+): Promise<string | undefined> {
   const { architecture, instanceType, volume } = plan.controlPlane;
   const missingAmiMessage = `palisade:talos.image: ${ami} is not available in ${plan.account.region}; use an AMI of this region`;
   try {

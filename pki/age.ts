@@ -4,7 +4,7 @@
  */
 import { bech32 } from "@scure/base";
 import { tryOrUndefined } from "./attempt";
-import type { BundleProblemWithoutPath } from "./bundle-problem";
+import type { BundleIssueWithoutFieldPath } from "./bundle-problem";
 
 /** The error for an invalid age recipient, identity or file. It indicates wrong input, and not a bug in the program. */
 export class AgeError extends Error {
@@ -171,7 +171,7 @@ export function createAgeEncrypter(recipients: readonly string[]): AgeEncrypter 
  * Adds a recipient to an encrypter. If that isn't possible, it returns what is wrong with the recipient and how to fix
  * it.
  */
-function addRecipient(encrypter: AgeEncrypter, text: string): BundleProblemWithoutPath | undefined {
+function addRecipient(encrypter: AgeEncrypter, text: string): BundleIssueWithoutFieldPath | undefined {
   if (/^AGE-(?:SECRET-KEY|PLUGIN)-/i.test(text)) {
     return {
       message: "is an identity: a secret, which is now in the history of your shell",

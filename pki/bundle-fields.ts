@@ -3,7 +3,7 @@
  * read differently than a person, such as an alias or a tag, is rejected.
  */
 import { isAlias, isMap, isScalar, LineCounter, type Node, type ParsedNode, parseDocument, type YAMLError } from "yaml";
-import { type BundleProblem, toBundleProblem } from "./bundle-problem";
+import { addFieldPathToBundleIssue, type BundleValidationIssue } from "./bundle-problem";
 
 export const REQUIRED_BUNDLE_FIELDS = [
   "cluster.id",
@@ -36,7 +36,7 @@ const SECRETBOX_FIELD: BundleFieldPath = "secrets.secretboxencryptionsecret";
 
 export interface ParsedBundleFields {
   readonly texts: ReadonlyMap<BundleFieldPath, string>;
-  readonly problems: readonly BundleProblem[];
+  readonly problems: readonly BundleValidationIssue[];
 }
 
 const MAX_BUNDLE_LENGTH = 1024 * 1024;
@@ -45,8 +45,12 @@ const MAX_BUNDLE_LENGTH = 1024 * 1024;
  * Reads the text of each field from a secrets bundle's YAML, and reports missing, duplicate and unknown fields. Returns
  * `noBundle` if the text is not a readable secrets bundle at all.
  */
-export function parseBundleFields(text: string): ParsedBundleFields | { readonly noBundle: readonly BundleProblem[] } {
-  const reject = (message: string, fix: string) => ({ noBundle: [toBundleProblem("the text", { message, fix })] });
+export function parseBundleFields(
+  text: string,
+): ParsedBundleFields | { readonly noBundle: readonly BundleValidationIssue[] } {
+  const reject = (message: string, fix: string) => ({
+    noBundle: [addFieldPathToBundleIssue("the text", { message, fix })],
+  });
   if (text.length > MAX_BUNDLE_LENGTH)
     return reject("is larger than 1 MiB", "use a secrets bundle, which has about 9 kilobytes");
   const lineCounter = new LineCounter();
@@ -76,13 +80,13 @@ export function parseBundleFields(text: string): ParsedBundleFields | { readonly
  * Converts YAML errors into problems, at most one for each line. Only the library's error codes are shown, because its
  * messages may quote a line, which may be a secret.
  */
-function toSyntaxProblems(errors: readonly YAMLError[], lineCounter: LineCounter): readonly BundleProblem[] {
-  const lines = new Map<number, BundleProblem>();
+function toSyntaxProblems(errors: readonly YAMLError[], lineCounter: LineCounter): readonly BundleValidationIssue[] {
+  const lines = new Map<number, BundleValidationIssue>();
   for (const { pos, code } of errors) {
     const { line } = lineCounter.linePos(pos[0]);
     const reason = code.toLowerCase().replaceAll("_", " ");
     const fault = { message: `is not valid YAML (${reason})`, fix: "correct the line or the one above it" };
-    if (!lines.has(line)) lines.set(line, toBundleProblem(`line ${line}`, fault));
+    if (!lines.has(line)) lines.set(line, addFieldPathToBundleIssue(`line ${line}`, fault));
   }
   return [...lines.values()];
 }
@@ -110,7 +114,7 @@ const PLAIN_TAGS: readonly string[] = ["tag:yaml.org,2002:str", "tag:yaml.org,20
 /** Walks the YAML of a secrets bundle, and collects the texts of its fields and the problems in its structure. */
 class BundleFieldReader {
   readonly texts = new Map<BundleFieldPath, string>();
-  readonly problems: BundleProblem[] = [];
+  readonly problems: BundleValidationIssue[] = [];
   /** Whether the YAML has at least one key that belongs to a secrets bundle. */
   hasKnownField = false;
   readonly #seen = new Set<string>();
@@ -134,13 +138,15 @@ class BundleFieldReader {
    * Returns a problem for each missing field. Only the outermost missing path is reported: "certs.os", and not both of
    * its fields.
    */
-  listMissingFields(): readonly BundleProblem[] {
+  listMissingFields(): readonly BundleValidationIssue[] {
     const absentPaths = [...KNOWN_PATHS].filter((path) => path !== AESCBC_FIELD && !this.#seen.has(path));
     return absentPaths
       .filter((path) => !path.startsWith("rotation"))
       .filter((path) => path !== SECRETBOX_FIELD || !this.#seen.has(AESCBC_FIELD))
       .filter((path) => this.#maps.has(path.slice(0, Math.max(path.lastIndexOf("."), 0))))
-      .map((path) => toBundleProblem(path, { message: "is missing", fix: "copy it from the original bundle" }));
+      .map((path) =>
+        addFieldPathToBundleIssue(path, { message: "is missing", fix: "copy it from the original bundle" }),
+      );
   }
 
   #readMap(items: readonly { readonly key: ParsedNode; readonly value: ParsedNode | null }[], path: string): void {
@@ -186,6 +192,6 @@ class BundleFieldReader {
   }
 
   #report(path: string, message: string, fix: string): void {
-    this.problems.push(toBundleProblem(path === "" ? "the text" : path, { message, fix }));
+    this.problems.push(addFieldPathToBundleIssue(path === "" ? "the text" : path, { message, fix }));
   }
 }

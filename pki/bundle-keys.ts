@@ -5,7 +5,11 @@
 import type { KeyObject } from "node:crypto";
 import { decodeBase64 } from "./base64";
 import type { BundleFieldPath } from "./bundle-fields";
-import { type BundleProblem, type BundleProblemWithoutPath, toBundleProblem } from "./bundle-problem";
+import {
+  addFieldPathToBundleIssue,
+  type BundleIssueWithoutFieldPath,
+  type BundleValidationIssue,
+} from "./bundle-problem";
 import {
   type CertificateSummary,
   type ExtendedKeyUsage,
@@ -60,8 +64,8 @@ export interface BundleKeyValidation {
   /** The PEM text of each key and certificate that could be parsed. */
   readonly pem: ReadonlyMap<BundleFieldPath, string>;
   readonly facts: readonly BundleKeySummary[];
-  readonly problems: readonly BundleProblem[];
-  readonly warnings: readonly BundleProblem[];
+  readonly problems: readonly BundleValidationIssue[];
+  readonly warnings: readonly BundleValidationIssue[];
 }
 
 /**
@@ -79,8 +83,8 @@ export function validateBundleKeys(texts: ReadonlyMap<BundleFieldPath, string>, 
 class KeyPairValidator {
   readonly pem = new Map<BundleFieldPath, string>();
   readonly facts: BundleKeySummary[] = [];
-  readonly problems: BundleProblem[] = [];
-  readonly warnings: BundleProblem[] = [];
+  readonly problems: BundleValidationIssue[] = [];
+  readonly warnings: BundleValidationIssue[] = [];
   /** Maps each public key (its DER in base64) to the path at which it first appears in the bundle. */
   readonly #owners = new Map<string, string>();
   readonly #texts: ReadonlyMap<BundleFieldPath, string>;
@@ -105,7 +109,9 @@ class KeyPairValidator {
       for (const fault of findCaCertificateProblems(certificate, uses, this.#now)) this.#report(reportedField, fault);
     }
     if (details)
-      this.warnings.push(...listCaExpiryWarnings(details).map((fault) => toBundleProblem(reportedField, fault)));
+      this.warnings.push(
+        ...listCaExpiryWarnings(details).map((fault) => addFieldPathToBundleIssue(reportedField, fault)),
+      );
     if (!isKeyAlgorithmAccepted(purpose, algorithm)) {
       const fix = purpose === "serviceAccount" ? "use another key" : "use another CA";
       this.#report(reportedField, {
@@ -128,7 +134,7 @@ class KeyPairValidator {
    */
   #parseField<T extends object>(
     field: BundleFieldPath,
-    parse: (block: PemBlock) => T | { readonly fault: BundleProblemWithoutPath },
+    parse: (block: PemBlock) => T | { readonly fault: BundleIssueWithoutFieldPath },
   ): T | undefined {
     const text = this.#texts.get(field);
     if (text === undefined) return undefined;
@@ -154,8 +160,8 @@ class KeyPairValidator {
     if (owner !== pairPath) this.#report(field, { message, fix: "give each a key of its own" });
   }
 
-  #report(field: BundleFieldPath, fault: BundleProblemWithoutPath): undefined {
-    this.problems.push(toBundleProblem(field, fault));
+  #report(field: BundleFieldPath, fault: BundleIssueWithoutFieldPath): undefined {
+    this.problems.push(addFieldPathToBundleIssue(field, fault));
     return undefined;
   }
 }
@@ -163,17 +169,17 @@ class KeyPairValidator {
 /** The placeholder that talosctl writes for a redacted key. */
 const REDACTED = "******";
 
-const REDACTED_FAULT: BundleProblemWithoutPath = {
+const REDACTED_FAULT: BundleIssueWithoutFieldPath = {
   message: "is redacted (******)",
   fix: "copy it from a configuration that is not",
 };
 
-const INVALID_BASE64_FAULT: BundleProblemWithoutPath = {
+const INVALID_BASE64_FAULT: BundleIssueWithoutFieldPath = {
   message: "must be base64 in one line, with its padding",
   fix: "use the base64 of the PEM text, as base64 -w0 writes it",
 };
 
-const DAMAGED_KEY_FAULT: BundleProblemWithoutPath = {
+const DAMAGED_KEY_FAULT: BundleIssueWithoutFieldPath = {
   message: "does not verify what it signs: its public and private halves differ",
   fix: "copy it again from the original",
 };

@@ -1,5 +1,5 @@
 /** A problem in a secrets bundle. It never contains a secret from the bundle. */
-export interface BundleProblem {
+export interface BundleValidationIssue {
   /**
    * The field with the problem, as the file names it, such as `certs.os.key`. For a YAML syntax error it is a line,
    * such as `line 3`.
@@ -14,9 +14,9 @@ export interface BundleProblem {
 }
 
 /** A problem in a key, certificate or other value, without the path, which the caller adds. */
-export type BundleProblemWithoutPath = Omit<BundleProblem, "path">;
+export type BundleIssueWithoutFieldPath = Omit<BundleValidationIssue, "path">;
 
-export function toBundleProblem(path: string, fault: BundleProblemWithoutPath): BundleProblem {
+export function addFieldPathToBundleIssue(path: string, fault: BundleIssueWithoutFieldPath): BundleValidationIssue {
   return { path, ...fault };
 }
 

@@ -8,14 +8,14 @@ import { decodeBase64, decodeUrlBase64 } from "./base64";
 import type { SecretsBundle } from "./bundle";
 import { type BundleFieldPath, parseBundleFields } from "./bundle-fields";
 import { type BundleKeySummary, type BundleKeyValidation, validateBundleKeys } from "./bundle-keys";
-import { type BundleProblem, toBundleProblem } from "./bundle-problem";
+import { addFieldPathToBundleIssue, type BundleValidationIssue } from "./bundle-problem";
 import { CERTIFICATE_EXPIRED_MESSAGE } from "./ca-certificate";
 
 interface BundleReport {
   /** The public details of each key that could be parsed, whether it is valid or not. */
   readonly keys: readonly BundleKeySummary[];
   /** The warnings about CAs that are still valid, but expire soon. */
-  readonly warnings: readonly BundleProblem[];
+  readonly warnings: readonly BundleValidationIssue[];
 }
 
 export interface ValidBundleResult extends BundleReport {
@@ -24,7 +24,7 @@ export interface ValidBundleResult extends BundleReport {
 
 export interface InvalidBundleResult extends BundleReport {
   /** The list of all problems that make the bundle invalid. */
-  readonly problems: readonly BundleProblem[];
+  readonly problems: readonly BundleValidationIssue[];
   /**
    * Whether the text is a secrets bundle at all. It is false, for example, if the text is not YAML or has no field of a
    * bundle.
@@ -54,7 +54,7 @@ export function parseSecretsBundle(
   const keyProblems = problems.filter(({ message }) => !(mayBeExpired && message === CERTIFICATE_EXPIRED_MESSAGE));
   const isAcceptedDamaged = accepted !== undefined && "problems" in accepted;
   const rotationProblems = isAcceptedDamaged
-    ? [toBundleProblem("rotation.accepted", { message: "is damaged", fix: COPY_AGAIN })]
+    ? [addFieldPathToBundleIssue("rotation.accepted", { message: "is damaged", fix: COPY_AGAIN })]
     : [];
   const allProblems = [...parts.problems, ...findValueProblems(parts.texts), ...keyProblems, ...rotationProblems];
   const report = { keys: facts, warnings: mayBeExpired ? [] : warnings };
@@ -161,9 +161,9 @@ const FIELD_CHECKS: readonly (readonly [BundleFieldPath, FieldCheck])[] = [
   ],
 ];
 
-function findValueProblems(texts: ReadonlyMap<BundleFieldPath, string>): readonly BundleProblem[] {
+function findValueProblems(texts: ReadonlyMap<BundleFieldPath, string>): readonly BundleValidationIssue[] {
   return FIELD_CHECKS.flatMap(([part, { isValid, message }]) => {
     const text = texts.get(part);
-    return text === undefined || isValid(text) ? [] : [toBundleProblem(part, { message, fix: COPY_AGAIN })];
+    return text === undefined || isValid(text) ? [] : [addFieldPathToBundleIssue(part, { message, fix: COPY_AGAIN })];
   });
 }

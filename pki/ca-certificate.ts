@@ -1,7 +1,7 @@
 /** Checks whether Talos and Kubernetes can issue certificates with a CA's certificate, and when it expires. */
 import type { X509Certificate } from "node:crypto";
 import { tryOrUndefined } from "./attempt";
-import { type BundleProblemWithoutPath, formatUtcDate } from "./bundle-problem";
+import { type BundleIssueWithoutFieldPath, formatUtcDate } from "./bundle-problem";
 import { isSingleDerElement, readSignatureAlgorithmOid } from "./der";
 import { identifyKeyAlgorithm } from "./key-algorithm";
 import { type PemBlock, parseCertificate } from "./pem";
@@ -27,7 +27,7 @@ export type ExtendedKeyUsage = "serverAuth" | "clientAuth";
 export function parseCertificateBlock({
   label,
   der,
-}: PemBlock): X509Certificate | { readonly fault: BundleProblemWithoutPath } {
+}: PemBlock): X509Certificate | { readonly fault: BundleIssueWithoutFieldPath } {
   if (label !== "CERTIFICATE") {
     return {
       fault: { message: "must be a certificate", got: `"${label}"`, fix: "use the base64 of the certificate's PEM" },
@@ -94,7 +94,7 @@ export function* findCaCertificateProblems(
   certificate: X509Certificate,
   uses: readonly ExtendedKeyUsage[],
   now: Date,
-): Iterable<BundleProblemWithoutPath> {
+): Iterable<BundleIssueWithoutFieldPath> {
   // The `ca` property is OpenSSL's result, which covers both the CA flag and, if the certificate has a key usage,
   // certSign.
   if (!certificate.ca) {
@@ -112,7 +112,7 @@ export function* findCaCertificateProblems(
 function* findKeyUsageFaults(
   certificate: X509Certificate,
   uses: readonly ExtendedKeyUsage[],
-): Iterable<BundleProblemWithoutPath> {
+): Iterable<BundleIssueWithoutFieldPath> {
   // If a certificate in a chain lists extended key usages, Go requires the usage that it needs to be among them. This
   // also applies to the certificate of a CA.
   const listedUsages = (certificate.keyUsage as string[] | undefined) ?? [];
@@ -126,7 +126,7 @@ function* findKeyUsageFaults(
   }
 }
 
-function* findSignatureFaults(certificate: X509Certificate): Iterable<BundleProblemWithoutPath> {
+function* findSignatureFaults(certificate: X509Certificate): Iterable<BundleIssueWithoutFieldPath> {
   // The CA's own signature algorithm matters, because Talos signs each new certificate with that same algorithm.
   const oid = readSignatureAlgorithmOid(certificate.raw) ?? "";
   const signature = SUPPORTED_SIGNATURES.get(oid);
@@ -146,7 +146,7 @@ function* findSignatureFaults(certificate: X509Certificate): Iterable<BundleProb
   }
 }
 
-function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<BundleProblemWithoutPath> {
+function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<BundleIssueWithoutFieldPath> {
   const { notBefore, notAfter } = summarizeCertificate(certificate, now);
   // A start date that can't be parsed counts as not started, because every comparison with an invalid date is false.
   const hasStarted = now >= notBefore;
@@ -168,7 +168,10 @@ function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<
 const EXPIRY_WARNING_DAYS = 365;
 
 /** Returns a warning if a CA's certificate is still valid, but expires within a year. */
-export function listCaExpiryWarnings({ daysLeft, notAfter }: CertificateSummary): readonly BundleProblemWithoutPath[] {
+export function listCaExpiryWarnings({
+  daysLeft,
+  notAfter,
+}: CertificateSummary): readonly BundleIssueWithoutFieldPath[] {
   if (daysLeft < 0 || daysLeft >= EXPIRY_WARNING_DAYS) return [];
   return [
     {

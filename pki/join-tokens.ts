@@ -73,7 +73,7 @@ export function renderConfigWithControlPlaneToken(
  * Reads the second pair of bootstrap tokens, which the cluster also accepts during a key rotation, from a control plane
  * node's configuration. Returns undefined if no rotation is in progress.
  */
-export function readSecondaryRotationJoinTokens(
+export function readExtraJoinTokensDuringRotation(
   configuration: string,
 ): Readonly<Record<"controlPlane" | "worker", string>> | undefined {
   const [, controlPlane, worker] = ACCEPTED_COMMENT.exec(configuration) ?? [];

@@ -61,14 +61,17 @@ export function listChangedSecretPaths(
     ...(isRenewed &&
       Object.fromEntries(BUNDLE_CA_NAMES.map((name) => [`certs.${name.toLowerCase()}.key`, bundle.certs[name].key]))),
   });
-  return listDifferingDigestPaths(planned, running);
+  return listSecretPathsWithDifferentDigests(planned, running);
 }
 
 /**
  * Returns the paths whose digests differ, among the paths that both sides have. If both sides have the digest of a CA's
  * private key, that is compared instead of the CA's certificate.
  */
-export function listDifferingDigestPaths(left: SecretDigestsByPath, right: SecretDigestsByPath): readonly string[] {
+export function listSecretPathsWithDifferentDigests(
+  left: SecretDigestsByPath,
+  right: SecretDigestsByPath,
+): readonly string[] {
   const shared = Object.keys(left).filter((path) => path in right);
   return shared.filter((path) => !shared.includes(`${path}.key`) && left[path] !== right[path]);
 }

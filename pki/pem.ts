@@ -6,7 +6,7 @@
 import { X509Certificate } from "node:crypto";
 import { tryOrUndefined } from "./attempt";
 import { decodeBase64 } from "./base64";
-import type { BundleProblemWithoutPath } from "./bundle-problem";
+import type { BundleIssueWithoutFieldPath } from "./bundle-problem";
 
 export interface PemBlock {
   /** The label in the block's BEGIN line, such as "CERTIFICATE" or "EC PRIVATE KEY". */
@@ -18,7 +18,7 @@ const SINGLE_BLOCK_PATTERN =
   /^-----BEGIN ([A-Z0-9 ]{1,40})-----\n((?:[A-Za-z0-9+/=]{1,200}\n)+)-----END ([A-Z0-9 ]{1,40})-----\n$/;
 
 /** Parses a text that must be exactly one PEM block. If it isn't, it returns what is wrong as `fault`. */
-export function parsePemBlock(text: string): PemBlock | { readonly fault: BundleProblemWithoutPath } {
+export function parsePemBlock(text: string): PemBlock | { readonly fault: BundleIssueWithoutFieldPath } {
   const [, label, lines, end] = SINGLE_BLOCK_PATTERN.exec(text) ?? [];
   if (label === undefined || lines === undefined || label !== end) return { fault: describePemFault(text) };
   const der = decodeBase64(lines.replaceAll("\n", ""));
@@ -31,13 +31,13 @@ export function encodePemBlock(label: string, der: Buffer): string {
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ""].join("\n");
 }
 
-const DAMAGED_PEM_FAULT: BundleProblemWithoutPath = {
+const DAMAGED_PEM_FAULT: BundleIssueWithoutFieldPath = {
   message: "is PEM with damaged base64",
   fix: "copy it again from the original",
 };
 
 /** Explains why a text is not exactly one well-formed PEM block. */
-function describePemFault(text: string): BundleProblemWithoutPath {
+function describePemFault(text: string): BundleIssueWithoutFieldPath {
   const blocks = text.split("-----BEGIN ").length - 1;
   if (blocks === 0) return { message: "is not PEM", fix: "use the base64 of a PEM text" };
   if (text.includes("\r")) {

@@ -4,7 +4,7 @@
  */
 import { createPrivateKey, type KeyObject } from "node:crypto";
 import { tryOrUndefined } from "./attempt";
-import type { BundleProblemWithoutPath } from "./bundle-problem";
+import type { BundleIssueWithoutFieldPath } from "./bundle-problem";
 import { isSingleDerElement } from "./der";
 import type { PemBlock } from "./pem";
 
@@ -29,7 +29,7 @@ const KEY_FORMATS_BY_HEADER: ReadonlyMap<string, KeyFormat> = new Map<string, Ke
 export function parsePrivateKeyBlock({
   label,
   der,
-}: PemBlock): KeyObject | { readonly fault: BundleProblemWithoutPath } {
+}: PemBlock): KeyObject | { readonly fault: BundleIssueWithoutFieldPath } {
   const header = KEY_FORMATS_BY_HEADER.get(label);
   if (header === undefined) return { fault: describeUnsupportedHeader(label) };
   const key = isSingleDerElement(der) ? parseKeyInFormat(der, header) : undefined;
@@ -42,7 +42,7 @@ export function parsePrivateKeyBlock({
   };
 }
 
-function describeUnsupportedHeader(label: string): BundleProblemWithoutPath {
+function describeUnsupportedHeader(label: string): BundleIssueWithoutFieldPath {
   if (label === "ENCRYPTED PRIVATE KEY") {
     return { message: "is encrypted with a passphrase", fix: "use the key without one: Talos can't ask for it" };
   }

@@ -31,17 +31,20 @@ export interface PolicyResult {
 /**
  * Prefixes a finding's message with the name of the part of the resource that it is about, such as one node in
  * "control-plane-a: ...". The name goes into the message instead of a separate field, because the policy SDK and stored
- * reports carry only the message. `splitMessagePrefix` parses this format, so change both functions together.
+ * reports carry only the message. `splitSubjectNameFromMessage` parses this format, so change both functions together.
  */
-export function prefixMessageWithPart(part: string, message: string): string {
+export function prefixMessageWithSubjectName(part: string, message: string): string {
   return `${part}: ${message}`;
 }
 
 /**
- * Splits a finding's message into the prefix that `prefixMessageWithPart` added, if there is one, and the remaining
+ * Splits a finding's message into the prefix that `prefixMessageWithSubjectName` added, if there is one, and the remaining
  * text. For example, "control-plane-a: ..." has the prefix "control-plane-a".
  */
-export function splitMessagePrefix(message: string): { readonly part: string | undefined; readonly what: string } {
+export function splitSubjectNameFromMessage(message: string): {
+  readonly part: string | undefined;
+  readonly what: string;
+} {
   const [, part, what = message] = /^([\w.-]+): (.+)$/s.exec(message) ?? [];
   return { part, what };
 }
@@ -150,7 +153,7 @@ export function defineResourcePolicy({
  * Defines a stack policy that checks each resource of `types`, except those of an existing VPC, which the stack doesn't
  * manage. Use it instead of `defineResourcePolicy` if the check needs other resources, or the outputs that AWS assigns.
  */
-export function defineStackPolicyForEach({
+export function defineStackPolicyPerResource({
   types,
   check,
   ...metadata
@@ -202,7 +205,7 @@ export function toPolicyResults(urn: string, checks: readonly CheckResult[]): re
  * Returns the checks of the best candidate, for requirements that one good candidate is enough to meet. A candidate
  * that passes is better than an undecided one, which is better than one that fails.
  */
-export function pickChecksOfBestCandidate(candidates: readonly (readonly CheckResult[])[]): readonly CheckResult[] {
+export function pickCheckListClosestToPassing(candidates: readonly (readonly CheckResult[])[]): readonly CheckResult[] {
   return [...candidates].sort((a, b) => rankWorstOutcome(a) - rankWorstOutcome(b))[0] ?? [];
 }
 

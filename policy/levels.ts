@@ -43,7 +43,7 @@ export function getEnforcementLevel(
  * Returns whether a level is less strict than the policy's definition: the policy is disabled, or is mandatory by
  * definition but only advisory here.
  */
-export function isLevelLowered(
+export function isEnforcementLevelLowered(
   { level: definedLevel }: Pick<PolicyMetadata, "level">,
   level: PolicyEnforcementLevel,
 ): boolean {
@@ -56,13 +56,13 @@ export function isLevelLowered(
  * this policy, or if that file's default level (`all`) lowers the policy's level. A default level that is stricter than
  * the policy's own doesn't change the result.
  */
-export function isDeferredByRequirementsPin(
+export function onlyWarnsUnderPinnedRequirements(
   definition: PolicyMetadata,
   pin: RequirementsVersion,
   levels: EnforcementLevels,
 ): boolean {
   if (isEnforcedUnderRequirementsPin(definition.since, pin) || levels.policies.has(definition.name)) return false;
-  return !isLevelLowered(definition, getEnforcementLevel(levels, definition));
+  return !isEnforcementLevelLowered(definition, getEnforcementLevel(levels, definition));
 }
 
 export type EnforcementLevelsOrProblems = EnforcementLevels | { readonly problems: readonly string[] };
@@ -132,7 +132,7 @@ export function parseEnforcementLevels(
     else if (level === undefined)
       problems.push(`${name}: must be a level, got ${JSON.stringify(given)}; use ${ENFORCEMENT_LEVELS.join(", ")}`);
     else policies.set(name, level);
-    if (level !== undefined && definition?.severity === "critical" && isLevelLowered(definition, level))
+    if (level !== undefined && definition?.severity === "critical" && isEnforcementLevelLowered(definition, level))
       problems.push(`${name}: is critical and cannot be lowered, got "${level}"; use mandatory`);
   }
   const all = policies.get("all");
@@ -143,7 +143,7 @@ export function parseEnforcementLevels(
       isEnforcedUnderRequirementsPin(definition.since, pin) &&
       !policies.has(definition.name) &&
       definition.severity === "critical" &&
-      isLevelLowered(definition, getEnforcementLevel(levels, definition)),
+      isEnforcementLevelLowered(definition, getEnforcementLevel(levels, definition)),
   );
   if (lowered.length > 0) {
     const names = lowered.map(({ name }) => name).join(", ");

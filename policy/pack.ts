@@ -10,7 +10,7 @@ import { describeNetworkAssumptions, listNetworkAssumptions } from "./assumption
 import { describeTypesWithoutPolicies, findTypesWithoutPolicies } from "./coverage";
 import { evaluateSafely, type PolicyDefinition, type PolicyMetadata, type PolicyResult } from "./definition";
 import { listLegacyDigestWarnings, upgradeLegacyChartDigests } from "./kubernetes/earlier-digests";
-import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels, isDeferredByRequirementsPin } from "./levels";
+import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels, onlyWarnsUnderPinnedRequirements } from "./levels";
 import { findRemediationChanges, writePropertyChanges } from "./remediation";
 import type { RequirementsVersion } from "./requirements";
 import { formatCliCommand } from "./spelling";
@@ -63,7 +63,7 @@ export function toCrossGuardPolicies(
     loadLevels(stack.resources[0]?.urn.split(":")[2] ?? "", readRequirementsPin(stack)),
   );
   const isDeferredInStack = (definition: PolicyDefinition, stack: StackView): boolean =>
-    isDeferredByRequirementsPin(definition, readRequirementsPin(stack), getLevels(stack));
+    onlyWarnsUnderPinnedRequirements(definition, readRequirementsPin(stack), getLevels(stack));
   return all.map((definition) => {
     const metadata = {
       name: definition.name,

@@ -64,7 +64,7 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** The stack file keys that configure a component's resources, by the component's name. */
-export const STACK_FILE_KEYS_BY_COMPONENT: Readonly<Record<string, string>> = {
+export const STACK_FILE_KEYS_BY_PULUMI_COMPONENT: Readonly<Record<string, string>> = {
   AddOns: "palisade:addOns, palisade:applications and palisade:gitOps",
   Alarms: "palisade:logs",
   ApiLoadBalancer: "palisade:access",
@@ -97,12 +97,12 @@ export const STACK_FILE_KEYS_BY_COMPONENT: Readonly<Record<string, string>> = {
  * - undefined, if the team's own code created the resource
  * - else the policy's entry in `STACK_FILE_ADVICE`, if it has one
  * - else the policy's general remediation text, followed by the stack file keys that configure the resource's component
- * - undefined, if `STACK_FILE_KEYS_BY_COMPONENT` lists no keys for that component
+ * - undefined, if `STACK_FILE_KEYS_BY_PULUMI_COMPONENT` lists no keys for that component
  */
 export function findStackFileAdvice(policy: string, urn: string): string | undefined {
   if (!isFromStackFile(urn)) return undefined;
   const component = /:Environment\$palisade:\w+:(\w+)/.exec(urn)?.[1] ?? "";
-  const keys = STACK_FILE_KEYS_BY_COMPONENT[component];
+  const keys = STACK_FILE_KEYS_BY_PULUMI_COMPONENT[component];
   const general = POLICIES.find(({ name }) => name === policy)?.remediation;
   if (policy in STACK_FILE_ADVICE || keys === undefined || general === undefined) return STACK_FILE_ADVICE[policy];
   return `${general} The stack file configures this resource in ${keys}.`;

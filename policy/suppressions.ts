@@ -464,7 +464,7 @@ export function createSuppressionsFilePolicy(suppressions: Suppressions): StackS
  * for any other message. The number has to be parsed from the message, because the released format of policy reports
  * has no field for a line number.
  */
-export function findSuppressionProblemLine(message: string): number | undefined {
+export function parseLineNumberFromSuppressionError(message: string): number | undefined {
   const [, file, line] = /^([^:]+):(\d+): /.exec(message) ?? [];
   return file === SUPPRESSIONS_FILE ? Number(line) : undefined;
 }

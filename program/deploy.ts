@@ -16,11 +16,11 @@ import { PalisadeError } from "../components/palisade-error";
 import { prepareDeployment, startClusterWatch } from "../components/run/preparation";
 import { ReadyCluster } from "../components/run/ready-cluster";
 import { stopIfStandbyAwaitsFailover } from "../components/run/standby";
-import { failIfUnfinished } from "../components/run/unfinished";
-import { collectProgramBuckets } from "../components/storage/team-buckets";
+import { failIfProcessExitsBeforeDone } from "../components/run/unfinished";
+import { trackBucketsCreatedByProgram } from "../components/storage/team-buckets";
 import { ConfigError } from "../config/error";
 import { loadConfig, pulumiConfigSource } from "../config/load";
-import { buildNamespaceContext } from "../model/add-ons/plan";
+import { buildClusterContextForNamespaces } from "../model/add-ons/plan";
 import { planIgnoredTags } from "../model/aws-provider";
 import { selectPodBoundary } from "../model/deploy-role/pod-boundary";
 import { buildServiceAccountTrustPolicy } from "../model/iam/pod-identity";
@@ -137,7 +137,7 @@ export interface Cluster extends ApplicationClusterContext {
  * ```
  */
 export function deploy(): Promise<Cluster> {
-  return failIfUnfinished(createCluster);
+  return failIfProcessExitsBeforeDone(createCluster);
 }
 
 async function createCluster(): Promise<Cluster> {
@@ -198,7 +198,7 @@ async function createCluster(): Promise<Cluster> {
     aws: provider,
     kubernetes: environment.kubernetesOptions,
     applications: {
-      surroundings: buildNamespaceContext(config, plan.network),
+      surroundings: buildClusterContextForNamespaces(config, plan.network),
       region: plan.account.region,
       rolePrefix: `${plan.prefix}-pod-`,
       roleArn: (name) => buildRoleArn(config, name),
@@ -212,7 +212,7 @@ async function createCluster(): Promise<Cluster> {
       },
       addsRoles: supportsMutatingAdmissionPolicies(config),
       endpoints: plan.endpoints,
-      buckets: collectProgramBuckets(provider, plan.account.region),
+      buckets: trackBucketsCreatedByProgram(provider, plan.account.region),
       deployPermissions: config.account.deployPermissions,
       // `PodRole` uses `requirements.version` to decide how to report a permission that the policy of the S3 VPC
       // endpoint blocks: from 0.4.0, this can be an error instead of a warning. The version is left out for an existing

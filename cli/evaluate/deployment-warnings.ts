@@ -26,7 +26,7 @@ export function addDeploymentWarnings(
 ): StackEvaluation {
   const recipients = findSampleAgeRecipientProblem(plan);
   const warnings = [
-    ...describeMissingPermissions(config, state),
+    ...describeMissingDeployPermissions(config, state),
     ...[describeConflictingBackend(config) ?? []].flat().map(escapeControlCharacters),
     ...(recipients === undefined ? [] : [`up would fail: ${recipients}`]),
   ];
@@ -37,7 +37,7 @@ export function addDeploymentWarnings(
  * Returns a warning for each resource type for which the deploy role has no IAM permissions. Each type gets its own
  * warning, so that the gate can tell which types are new when it compares the warnings with those of an earlier commit.
  */
-export function describeMissingPermissions(
+export function describeMissingDeployPermissions(
   config: StackConfig,
   { deployment }: PulumiStateForPolicies,
 ): readonly string[] {

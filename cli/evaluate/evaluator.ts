@@ -11,8 +11,8 @@ import {
   DEFAULT_ENFORCEMENT_LEVELS,
   type EnforcementLevels,
   getEnforcementLevel,
-  isDeferredByRequirementsPin,
-  isLevelLowered,
+  isEnforcementLevelLowered,
+  onlyWarnsUnderPinnedRequirements,
   type PolicyEnforcementLevel,
 } from "../../policy/levels";
 import { findRemediationChanges } from "../../policy/remediation";
@@ -98,7 +98,7 @@ function evaluateOnePolicy(definition: PolicyDefinition, context: EvaluationCont
     findings,
     result: remedied.length === 0 ? result : { ...result, remedied },
   };
-  return isDeferredByRequirementsPin(definition, pin, levels) ? markDeferred(evaluation, definition) : evaluation;
+  return onlyWarnsUnderPinnedRequirements(definition, pin, levels) ? markDeferred(evaluation, definition) : evaluation;
 }
 
 /** The views of a state that policies evaluate: `inputs` for resource policies, and `stack` for stack policies. */
@@ -120,7 +120,7 @@ function getCachedViews(state: PulumiStateForPolicies): StateViews {
  * Returns the view of a state that stack policies evaluate. The same object is returned for the same state, because
  * policies cache and share their analyses by view object.
  */
-export function getPolicyStackViewFromState(state: PulumiStateForPolicies): StackView {
+export function getStackViewForPolicies(state: PulumiStateForPolicies): StackView {
   return getCachedViews(state).stack;
 }
 
@@ -279,7 +279,7 @@ function summarizePolicy(
     statement: definition.statement,
     level: toFindingLevel(level),
     outcome: level === "disabled" ? level : overallOutcome,
-    ...(level === "advisory" && isLevelLowered(definition, level) ? { lowered: true } : {}),
+    ...(level === "advisory" && isEnforcementLevelLowered(definition, level) ? { lowered: true } : {}),
     checked: outcomes.length,
     passed: isAssumed ? 0 : count("pass"),
     failed: count("fail"),

@@ -35,7 +35,7 @@ export function findPolicyAndCostCoverageGaps(
 }
 
 /** Returns a sentence that lists the outside values which were not read offline, or nothing if there are none. */
-export function describeValuesNotReadOffline({ values }: PolicyAndCostCoverageGaps): readonly string[] {
+export function describeUnreadExternalValues({ values }: PolicyAndCostCoverageGaps): readonly string[] {
   return values ? [`Not read offline, so resources may differ or be missing: ${values.join(", ")}`] : [];
 }
 
@@ -45,5 +45,5 @@ export function describeValuesNotReadOffline({ values }: PolicyAndCostCoverageGa
  */
 export function describePolicyAndCostCoverageGaps(notEvaluated: PolicyAndCostCoverageGaps): readonly string[] {
   const prices = notEvaluated.costs.length === 0 ? [] : [`No price for ${notEvaluated.costs.join(", ")}`];
-  return [...describeValuesNotReadOffline(notEvaluated), ...describeTypesWithoutPolicies(notEvaluated), ...prices];
+  return [...describeUnreadExternalValues(notEvaluated), ...describeTypesWithoutPolicies(notEvaluated), ...prices];
 }

@@ -16,7 +16,7 @@ import type { StackExport } from "../offline/deployment";
 import { loadPulumiSdkLazily } from "../offline/lazy-sdk";
 import type { RecordedStack, RecordingOptions } from "../offline/recorder";
 import { unwrapSecrets } from "../offline/secret-marks";
-import type { ThrowAwayKeys } from "../offline/throw-away-keys";
+import type { PreviewPrivateKeyGenerator } from "../offline/throw-away-keys";
 import { loadProgram } from "./program-loader";
 import { readProgramLoadSettings } from "./program-mode";
 
@@ -31,7 +31,7 @@ const BUNDLE_IDENTITY_KEY = "palisade:secretsBundleIdentity";
 export async function recordProgramResourcesOffline(
   stackFile: StackFile,
   ids: RecordingOptions["ids"] = "recorded",
-  keys?: ThrowAwayKeys,
+  keys?: PreviewPrivateKeyGenerator,
   sources?: string,
 ): Promise<RecordedStack> {
   requireHoistedPulumiSdk(PROJECT_FOLDER);

@@ -18,7 +18,7 @@ export function formatStandbyWarning(text: string): string {
  * as one block. Standby warnings are recognized by the prefix "Standby: ", which is removed. They have no field of
  * their own, because the JSON reports' released format has all warnings in one list of strings.
  */
-export function separateStandbyWarnings(
+export function splitStandbyFromOtherWarnings(
   warnings: readonly string[],
 ): Readonly<Record<"standby" | "others", readonly string[]>> {
   return {

@@ -6,12 +6,12 @@ import { readFileText } from "../../config/read/file-text";
 import { PROJECT_FILE_NAME, readProjectFile } from "../../config/read/project-file";
 import { formatRedactedValue } from "../../config/read/redacted-text";
 import { parseStackFile, readStackFile, type StackFile } from "../../config/read/stack-file";
-import { addPrimarySecretPlaceholders } from "../../config/read/standby-secrets";
-import { readConfigDespiteProblems } from "../../config/read/usable-config";
+import { addStandbySecretPlaceholders } from "../../config/read/standby-secrets";
+import { readPartiallyValidConfig } from "../../config/read/usable-config";
 import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan, type Plan, planOnDemand, planProblems } from "../../model/plan";
 import { ExpectedError } from "./exit";
-import { PROJECT_FOLDER, resolveFromUserFolder } from "./root";
+import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "./root";
 
 /** The environment that a command was asked to work on, and optionally the stack file to read for it. */
 export interface EnvironmentSelection {
@@ -49,7 +49,7 @@ export function loadEnvironmentLeniently(selection: EnvironmentSelection): Loade
     return validateAndPlanEnvironment(stackFile);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const config = readConfigDespiteProblems(
+    const config = readPartiallyValidConfig(
       { ...stackFile, isSecret: (key) => stackFile.secretKeys.includes(key) },
       error,
     );
@@ -68,7 +68,7 @@ export function readSelectedStackFile({ environment, file }: EnvironmentSelectio
  * the stack file of its primary environment is read from `folder`.
  */
 export function validateAndPlanEnvironment(written: StackFile, folder: string = PROJECT_FOLDER): LoadedEnvironment {
-  const stackFile = addPrimarySecretPlaceholders(written, folder);
+  const stackFile = addStandbySecretPlaceholders(written, folder);
   const { environment, values, secretKeys, inherited = [] } = stackFile;
   try {
     const { config } = checkConfig({ environment, values, isSecret: (key) => secretKeys.includes(key) }, planProblems);
@@ -104,7 +104,7 @@ export function loadEnvironmentFromText(file: string, environment: string, text:
 
 /** Reads the stack file that the `--config` option names. */
 function readAlternativeStackFile(environment: string, file: string): StackFile {
-  const path = resolveFromUserFolder(file);
+  const path = toAbsolutePathFromUserCwd(file);
   const read = readFileText(path);
   if ("fault" in read) {
     const { wrong, fix } = read.fault;

@@ -3,7 +3,7 @@ import { readFileSync, readSync, statSync } from "node:fs";
 import { isatty } from "node:tty";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import { ExpectedError } from "./exit";
-import { resolveFromUserFolder } from "./root";
+import { toAbsolutePathFromUserCwd } from "./root";
 import { getSystemErrorCode } from "./system";
 
 /** The file name that stands for standard input. */
@@ -37,7 +37,7 @@ export function readFileOrStandardInput(file: string, fix: string): string {
   }
   try {
     if (file === STANDARD_INPUT_ARGUMENT) return decodeText(readStandardInput());
-    const path = resolveFromUserFolder(file);
+    const path = toAbsolutePathFromUserCwd(file);
     if (!statSync(path).isFile()) throw new ExpectedError(`${name}: is not a regular file; ${fix}`);
     return decodeText(readFileSync(path));
   } catch (error) {

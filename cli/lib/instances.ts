@@ -16,7 +16,7 @@ export interface PlannedInstances {
 }
 
 /** The `key` of a bastion's entry in the list of planned instances. */
-export const BASTION_CONFIG_KEY = "access.bastion";
+export const BASTION_SETTING_PATH = "access.bastion";
 
 /** Returns one entry for each control plane node, worker group and bastion instance of the plan. */
 export function listPlannedInstances({ account, controlPlane, workers, access }: Plan): readonly PlannedInstances[] {
@@ -25,14 +25,12 @@ export function listPlannedInstances({ account, controlPlane, workers, access }:
   const bastions =
     bastion === undefined
       ? []
-      : [bastion.zoneKey, bastion.standbyZoneKey ?? []]
-          .flat()
-          .map((zoneKey) => ({
-            ...bastion,
-            ...singleInstance,
-            key: BASTION_CONFIG_KEY,
-            zone: account.region + zoneKey,
-          }));
+      : [bastion.zoneKey, bastion.standbyZoneKey ?? []].flat().map((zoneKey) => ({
+          ...bastion,
+          ...singleInstance,
+          key: BASTION_SETTING_PATH,
+          zone: account.region + zoneKey,
+        }));
   return [
     ...controlPlane.nodes.map(({ zone }) => ({ ...controlPlane, ...singleInstance, key: "controlPlane", zone })),
     ...workers.map((group) => ({ ...group, key: `workers[${group.pool}]` })),

@@ -31,7 +31,7 @@ export function locateNpmrc(project: string): string {
 }
 
 /** Warns if the project installs Palisade as a package, and its .npmrc lets npx download a package of that name. */
-export function warnOfNpxDownloads(project: string): void {
+export function warnIfNpxMayDownloadPalisade(project: string): void {
   const file = locateNpmrc(project);
   if (!existsSync(join(dirname(file), "node_modules", "palisade"))) return;
   const read = readFileText(file);

@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { InvalidArgumentError } from "commander";
 import { omitUndefined } from "../../model/optional-properties";
 import { SERVICE_ACCOUNT_KEY_BITS } from "../../pki/bundle";
-import type { ThrowAwayKeys } from "../offline/throw-away-keys";
+import type { PreviewPrivateKeyGenerator } from "../offline/throw-away-keys";
 import type { EnvironmentSelection } from "./environment";
 import { ExpectedError } from "./exit";
 import { PROJECT_FOLDER } from "./root";
@@ -31,7 +31,7 @@ export const OPTIONAL_ENVIRONMENT_ARGUMENT = ["[environment]", ENVIRONMENT_HELP,
  * also takes `--state`. The default environment appears only in the help text. If commander filled it in, the command
  * would reject every use of `--state`, because an environment and `--state` can't be given together.
  */
-export const ENVIRONMENT_OR_STATE_ARGUMENT = [
+export const ENVIRONMENT_ARGUMENT_NO_DEFAULT = [
   "[environment]",
   `${ENVIRONMENT_HELP} (default: "${DEFAULT_ENVIRONMENT}")`,
 ] as const;
@@ -59,7 +59,7 @@ export function toEnvironmentSelection(environment: string, { config }: ConfigFi
   return { environment, ...omitUndefined({ file: config }) };
 }
 
-export interface StackSourceOptions extends ConfigFileOption {
+export interface StateOrConfigFileOptions extends ConfigFileOption {
   readonly state?: string;
 }
 
@@ -67,18 +67,23 @@ export interface StackSourceOptions extends ConfigFileOption {
  * The source of the resources that a command inspects: an exported state, or an offline preview of an environment's
  * program.
  */
-export type StackSource = { readonly state: string } | (EnvironmentSelection & { readonly keys: ThrowAwayKeys });
+export type StateFileOrEnvironment =
+  | { readonly state: string }
+  | (EnvironmentSelection & { readonly keys: PreviewPrivateKeyGenerator });
 
 /**
  * Returns the source of resources that a command's argument and options select. Throws `ExpectedError` if `--state` is
  * given together with an environment or `--config`.
  */
-export function resolveStackSource(
+export function selectStateFileOrEnvironment(
   environment: string | undefined,
-  { state, config }: StackSourceOptions,
-): StackSource {
+  { state, config }: StateOrConfigFileOptions,
+): StateFileOrEnvironment {
   if (state === undefined) {
-    return { ...toEnvironmentSelection(environment ?? DEFAULT_ENVIRONMENT, { config }), keys: prepareThrowAwayKeys() };
+    return {
+      ...toEnvironmentSelection(environment ?? DEFAULT_ENVIRONMENT, { config }),
+      keys: startPreviewPrivateKeyGenerator(),
+    };
   }
   if (environment === undefined && config === undefined) return { state };
   throw new ExpectedError("--state: replaces the environment; leave out the environment and --config");
@@ -88,8 +93,9 @@ export function resolveStackSource(
  * Creates the generator of the temporary private keys that an offline preview uses. It starts the RSA key at once in
  * the background, because that key takes longest, and the main thread can load the program meanwhile.
  */
-export function prepareThrowAwayKeys(): ThrowAwayKeys {
-  const { ThrowAwayKeys: Keys } = require("../offline/throw-away-keys") as typeof import("../offline/throw-away-keys");
+export function startPreviewPrivateKeyGenerator(): PreviewPrivateKeyGenerator {
+  const { PreviewPrivateKeyGenerator: Keys } =
+    require("../offline/throw-away-keys") as typeof import("../offline/throw-away-keys");
   const keys = new Keys();
   keys.prepare(SERVICE_ACCOUNT_KEY_BITS);
   return keys;

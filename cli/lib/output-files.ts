@@ -22,8 +22,8 @@ import { dirname, join } from "node:path";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import { tryOrUndefined } from "../../pki/attempt";
 import { ExpectedError } from "./exit";
-import { resolveFromUserFolder } from "./root";
-import { rememberWrittenPath } from "./run-command";
+import { toAbsolutePathFromUserCwd } from "./root";
+import { recordWrittenFileForErrorMessage } from "./run-command";
 import {
   getSystemErrorCode,
   isProcessRunning,
@@ -74,7 +74,7 @@ export function writePreviewFiles(root: string, environment: string, files: Prev
     discard(fresh);
     throw toWriteError(`${PREVIEW_FOLDER}/${environment}:`, error, "check the folder");
   }
-  rememberWrittenPath(target);
+  recordWrittenFileForErrorMessage(target);
   return target;
 }
 
@@ -84,7 +84,7 @@ export function writePreviewFiles(root: string, environment: string, files: Prev
  * option that gave the path.
  */
 export function writeOutputFile(option: string, file: string, text: string): void {
-  const path = resolveFromUserFolder(file);
+  const path = toAbsolutePathFromUserCwd(file);
   let fresh: string | undefined;
   try {
     const former = statSync(path, { throwIfNoEntry: false });
@@ -107,7 +107,7 @@ export function writeOutputFile(option: string, file: string, text: string): voi
       "name a file in a folder that you can write to",
     );
   }
-  rememberWrittenPath(file);
+  recordWrittenFileForErrorMessage(file);
 }
 
 function isLink(path: string): boolean {

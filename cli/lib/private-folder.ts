@@ -3,8 +3,8 @@ import { lstatSync, mkdtempSync, readdirSync, renameSync, rmSync, type Stats, st
 import { basename, dirname, join } from "node:path";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import { ExpectedError } from "./exit";
-import { resolveFromUserFolder } from "./root";
-import { rememberWrittenPath } from "./run-command";
+import { toAbsolutePathFromUserCwd } from "./root";
+import { recordWrittenFileForErrorMessage } from "./run-command";
 import {
   DISK_LACKS_FILE_MODES_ADVICE,
   DISK_LACKS_FILE_MODES_MESSAGE,
@@ -23,7 +23,7 @@ import {
  * if the target isn't empty, is readable by others, is the user's current folder, or can't be written.
  */
 export function writePrivateFolder(folder: string, files: Readonly<Record<string, string>>): void {
-  const target = resolveFromUserFolder(folder);
+  const target = toAbsolutePathFromUserCwd(folder);
   let fresh: string | undefined;
   try {
     checkTarget(folder, target);
@@ -38,7 +38,7 @@ export function writePrivateFolder(folder: string, files: Readonly<Record<string
     // A rename can replace an empty folder, but fails if the target folder has any content.
     renameSync(fresh, target);
     fresh = undefined;
-    rememberWrittenPath(folder);
+    recordWrittenFileForErrorMessage(folder);
   } catch (error) {
     throw toWriteError(folder, error);
   } finally {
@@ -71,7 +71,7 @@ function checkTarget(folder: string, target: string): void {
     const fix = `remove that permission (chmod 700), or ${NEW_FOLDER_FIX}`;
     throw createFolderError(folder, `can be read by others than its owner, got mode ${formatFileMode(status)}`, fix);
   }
-  if (isSameFile(status, statSync(resolveFromUserFolder("."), { throwIfNoEntry: false }))) {
+  if (isSameFile(status, statSync(toAbsolutePathFromUserCwd("."), { throwIfNoEntry: false }))) {
     throw createFolderError(folder, "is your current folder, which would be replaced", NEW_FOLDER_FIX);
   }
   // The target folder must not be a mount point. The secret files are first written to a temporary folder beside the

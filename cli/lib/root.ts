@@ -15,6 +15,6 @@ export const PROJECT_FOLDER = process.cwd();
  * Resolves a path relative to the folder in which the user typed the command. npm runs scripts in the project's folder,
  * and passes the user's folder as INIT_CWD.
  */
-export function resolveFromUserFolder(path: string): string {
+export function toAbsolutePathFromUserCwd(path: string): string {
   return resolve(process.env["INIT_CWD"] ?? process.cwd(), path);
 }

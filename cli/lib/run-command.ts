@@ -150,7 +150,7 @@ let outputIsOnlyCopy = false;
  * Records the path of a file or folder that the command has written. If writing to standard output fails later, the
  * error message lists these paths. `path` is shown unchanged, so pass it in a form that the user recognizes.
  */
-export function rememberWrittenPath(path: string): void {
+export function recordWrittenFileForErrorMessage(path: string): void {
   written.push(path);
 }
 

@@ -6,7 +6,7 @@ import { listSnapshotCopyRegions } from "../../model/iam/backup-policies";
  * Returns a message with the fix if the primary doesn't copy its backups and volume snapshots to the standby's
  * `region`, or undefined if nothing is missing.
  */
-export function describeMissingBackupCopies(primary: StackConfig, region: string): string | undefined {
+export function describeMissingBackupReplication(primary: StackConfig, region: string): string | undefined {
   const { account, backups, environment } = primary;
   if (backups === undefined)
     return `${environment} has no backups, so a failover has nothing to restore. Add palisade:backups.`;

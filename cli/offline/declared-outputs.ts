@@ -76,7 +76,7 @@ const CREDENTIAL_OUTPUT = /secret|password|token|privateKey/i;
  * Kubernetes object gets only its metadata, with a generated name if it has none. The types of other providers get no
  * outputs.
  */
-export function mockDeclaredOutputs(type: string, resource: MockResourceOutputContext): PropertyMap {
+export function mockOutputsOfUnmodeledResource(type: string, resource: MockResourceOutputContext): PropertyMap {
   const [, service, kind] = /^aws:([a-z0-9]+)\/(\w+):/.exec(type) ?? [];
   const { urn, inputs, hex, partition, region, account } = resource;
   const { metadata = {} } = inputs;

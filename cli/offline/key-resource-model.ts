@@ -5,10 +5,14 @@
  */
 import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, randomInt, webcrypto } from "node:crypto";
 import type { PropertyMap, PropertyValue } from "../../model/state";
-import type { PrivateKeyRequest, ThrowAwayKeys } from "./throw-away-keys";
+import type { PreviewPrivateKeyGenerator, PrivateKeyRequest } from "./throw-away-keys";
 
 /** Computes the outputs of one resource type. */
-type OutputsMock = (urn: string, inputs: PropertyMap, keys: ThrowAwayKeys) => Promise<PropertyMap> | PropertyMap;
+type OutputsMock = (
+  urn: string,
+  inputs: PropertyMap,
+  keys: PreviewPrivateKeyGenerator,
+) => Promise<PropertyMap> | PropertyMap;
 
 const MOCKS_BY_TYPE: Readonly<Record<string, OutputsMock>> = {
   "tls:index/privateKey:PrivateKey": mockPrivateKey,
@@ -23,23 +27,27 @@ const MOCKS_BY_TYPE: Readonly<Record<string, OutputsMock>> = {
 };
 
 /** The resource types of the `tls` and `random` providers that have a mock. */
-export const MOCKED_KEY_RESOURCE_TYPES: readonly string[] = Object.keys(MOCKS_BY_TYPE);
+export const MOCKED_TLS_AND_RANDOM_TYPES: readonly string[] = Object.keys(MOCKS_BY_TYPE);
 
 /**
  * Computes the outputs of a `tls` or `random` resource. Returns undefined for a type that has no mock here. `inputs`
  * must have their secrets in plain text.
  */
-export function mockKeyResourceOutputs(
+export function mockTlsOrRandomResourceOutputs(
   type: string,
   urn: string,
   inputs: PropertyMap,
-  keys: ThrowAwayKeys,
+  keys: PreviewPrivateKeyGenerator,
 ): Promise<PropertyMap> | undefined {
   const model = MOCKS_BY_TYPE[type];
   return model === undefined ? undefined : Promise.resolve(model(urn, inputs, keys));
 }
 
-async function mockPrivateKey(urn: string, inputs: PropertyMap, keys: ThrowAwayKeys): Promise<PropertyMap> {
+async function mockPrivateKey(
+  urn: string,
+  inputs: PropertyMap,
+  keys: PreviewPrivateKeyGenerator,
+): Promise<PropertyMap> {
   const pem = await keys.privateKey(urn, inputs as unknown as PrivateKeyRequest);
   return {
     privateKeyPem: pem,

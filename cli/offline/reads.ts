@@ -4,7 +4,7 @@
  * mock, or is unknown.
  */
 import { isDeepStrictEqual } from "node:util";
-import { formatMockedReadName, getMockFileName, type OfflineMock } from "../../config/read/mock-file";
+import { getMockFileName, labelLookupAsMocked, type OfflineMock } from "../../config/read/mock-file";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { PropertyMap } from "../../model/state";
 import { listFunctionResultFields } from "./declared-outputs";
@@ -15,7 +15,7 @@ import { unwrapSecrets } from "./secret-marks";
 const UNKNOWN_AS_TEXT = /\[object Object\]|__pulumiUnknown/;
 
 /** Looks up the mocks for a program's reads from outside its stack, and keeps a list of those reads. */
-export class ExternalReadMocker {
+export class StackReferenceAndLookupMocks {
   /**
    * The names of the reads so far. Their arguments aren't kept, because the SDK passes secret arguments in plain text.
    */
@@ -58,8 +58,7 @@ export class ExternalReadMocker {
     const mock = this.#mocks.find(
       ({ read, args = {} }) => read === name && Object.entries(args).every(matchesArgument),
     );
-    if (mock !== undefined || !hasBuiltInResult)
-      this.#names.add(mock === undefined ? name : formatMockedReadName(name));
+    if (mock !== undefined || !hasBuiltInResult) this.#names.add(mock === undefined ? name : labelLookupAsMocked(name));
     return mock?.outputs;
   }
 

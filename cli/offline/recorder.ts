@@ -26,11 +26,11 @@ import {
   readProviderAccountAndRegion,
 } from "./aws-resource-model";
 import { type RecordedResource, type StackExport, UNKNOWN_VALUE_MARKER } from "./deployment";
-import { mockKeyResourceOutputs } from "./key-resource-model";
-import { ExternalReadMocker } from "./reads";
-import { runWithPatchedSdk } from "./sdk-bookkeeping";
+import { mockTlsOrRandomResourceOutputs } from "./key-resource-model";
+import { StackReferenceAndLookupMocks } from "./reads";
+import { runWithPatchedPulumiSdk } from "./sdk-bookkeeping";
 import { markSecretOutputs, redactSecretProperties, unwrapSecrets } from "./secret-marks";
-import { ThrowAwayKeys } from "./throw-away-keys";
+import { PreviewPrivateKeyGenerator } from "./throw-away-keys";
 import {
   applyInvokeTransforms,
   applyResourceTransforms,
@@ -54,7 +54,7 @@ export interface RecordingOptions {
    */
   readonly ids?: "recorded" | "unknown";
   /** The keys for the mock `tls` provider. By default, the recording creates new keys. */
-  readonly keys?: ThrowAwayKeys;
+  readonly keys?: PreviewPrivateKeyGenerator;
   /** The program's folder. If it is set, each recorded resource has the position in the source code that created it. */
   readonly sources?: string;
   /** The project's mocks for what the program reads from outside its stack. */
@@ -91,7 +91,7 @@ export async function recordResources(options: RecordingOptions, program: () => 
   const onLookup = (token: string): void => void monitor.reads.lookups.add(token);
   try {
     await withRejectionsReported(() =>
-      runWithPatchedSdk(
+      runWithPatchedPulumiSdk(
         async () => {
           await pulumi.runtime.runInPulumiStack(captured.run);
           // The SDK's callback server must finish starting before the disconnect. If the server is stopped while it
@@ -173,7 +173,7 @@ class RecordingMonitor {
   private readonly resources: Mutable<RecordedResource>[] = [];
   private readonly byUrn = new Map<string, Mutable<RecordedResource>>();
   private readonly options: RecordingOptions;
-  private readonly keys: ThrowAwayKeys;
+  private readonly keys: PreviewPrivateKeyGenerator;
   private readonly turns = new OrderedResults();
   /**
    * The resources that the program only reads, by URN: stack references and resources from `.get()`. Those from
@@ -184,7 +184,7 @@ class RecordingMonitor {
   private readonly transforms = new Map<string, readonly Transform[]>();
   private readonly stackTransforms: Transform[] = [];
   private readonly invokeTransforms: Transform[] = [];
-  readonly reads: ExternalReadMocker;
+  readonly reads: StackReferenceAndLookupMocks;
   /**
    * The first error that occurred while the program's resources were being recorded. The error is stored here, and the
    * SDK's request still gets a normal response. An error response would make the SDK reject the promise of each of the
@@ -194,8 +194,8 @@ class RecordingMonitor {
 
   constructor(options: RecordingOptions) {
     this.options = options;
-    this.reads = new ExternalReadMocker(options.mocks);
-    this.keys = options.keys ?? new ThrowAwayKeys();
+    this.reads = new StackReferenceAndLookupMocks(options.mocks);
+    this.keys = options.keys ?? new PreviewPrivateKeyGenerator();
   }
 
   recorded(): RecordedStack {
@@ -404,7 +404,7 @@ class RecordingMonitor {
       };
     };
     const later = hasMockOutputs
-      ? mockKeyResourceOutputs(type, urn, unwrapSecrets(inputs) as PropertyMap, this.keys)
+      ? mockTlsOrRandomResourceOutputs(type, urn, unwrapSecrets(inputs) as PropertyMap, this.keys)
       : undefined;
     return { answer, later };
   }

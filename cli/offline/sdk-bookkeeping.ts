@@ -17,7 +17,7 @@ import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
 import { AWS_RESOURCE_TYPES } from "../../model/aws/services";
-import { SDK_OVERRIDES } from "./sdk-overrides";
+import { PULUMI_SDK_PATCHES } from "./sdk-overrides";
 
 interface SdkPatchOptions {
   /** Whether to keep the position in the source code that creates each resource. */
@@ -37,7 +37,7 @@ interface SdkPatchOptions {
 /**
  * Runs `work` with the Pulumi SDK patched for an offline preview, and restores the SDK afterwards, even after an error.
  */
-export async function runWithPatchedSdk<T>(
+export async function runWithPatchedPulumiSdk<T>(
   work: () => Promise<T>,
   { callSites, onSkip, onLookup }: SdkPatchOptions = {},
 ): Promise<T> {
@@ -47,7 +47,7 @@ export async function runWithPatchedSdk<T>(
     replaceProperty(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
     replaceProperty(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
     ...(onSkip ? [watchApplies(onSkip)] : []),
-    ...SDK_OVERRIDES.map(({ owner, name, replacement }) => replaceProperty(owner, name, replacement)),
+    ...PULUMI_SDK_PATCHES.map(({ owner, name, replacement }) => replaceProperty(owner, name, replacement)),
     ...(onLookup ? (["invoke", "invokeOutput"] as const).map((name) => watchLookups(name, onLookup)) : []),
     ...(process.env["PALISADE_DEBUG"] === undefined ? [replaceProperty(Error, "stackTraceLimit", 0)] : []),
   ];

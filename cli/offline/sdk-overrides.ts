@@ -73,7 +73,7 @@ const { invoke } = pulumi.runtime;
 
 /**
  * Replaces `pulumi.runtime.invoke`, because the SDK returns `{}` for an awaited function that has an unknown argument.
- * The replacement converts unknown arguments to text, so that the call reaches the monitor. `ExternalReadMocker` later marks
+ * The replacement converts unknown arguments to text, so that the call reaches the monitor. `StackReferenceAndLookupMocks` later marks
  * such text as unknown again.
  */
 const UNKNOWN_ARGUMENTS: SdkOverride = {
@@ -86,8 +86,8 @@ const UNKNOWN_ARGUMENTS: SdkOverride = {
   },
 };
 
-/** The replacements that `runWithPatchedSdk` installs for the duration of an offline preview. */
-export const SDK_OVERRIDES: readonly SdkOverride[] = [
+/** The replacements that `runWithPatchedPulumiSdk` installs for the duration of an offline preview. */
+export const PULUMI_SDK_PATCHES: readonly SdkOverride[] = [
   ...LOGS_TO_STDERR,
   AWAITED_OUTPUTS,
   MISSING_OUTPUTS,

@@ -19,7 +19,7 @@ export interface PrivateKeyRequest {
  * Generates private keys for offline previews, and caches them by URN and request. The recordings of a process should
  * share one instance, so that a second recording generates no new keys.
  */
-export class ThrowAwayKeys {
+export class PreviewPrivateKeyGenerator {
   private readonly keysByRequest = new Map<string, Promise<string>>();
   private readonly prepared: { readonly rsaBits: number; readonly key: Promise<string> }[] = [];
 

@@ -1,6 +1,6 @@
 import * as iam from "@pulumi/aws/iam";
 import type * as pulumi from "@pulumi/pulumi";
-import type { IamRoleKey } from "../../model/arns";
+import type { IamRoleShortName } from "../../model/arns";
 import type { RolePlan } from "../../model/iam/roles";
 import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
@@ -26,22 +26,22 @@ export interface RolesArgs {
  */
 export class Roles extends Component {
   /** ARNs of the IAM roles, by key. Roles that aren't in the plan have no entry. */
-  readonly arns: Readonly<Partial<Record<IamRoleKey, pulumi.Output<string>>>>;
+  readonly arns: Readonly<Partial<Record<IamRoleShortName, pulumi.Output<string>>>>;
   /** Names of the instance profiles, by role key. Only the roles that EC2 instances use have one. */
-  readonly instanceProfileNames: Readonly<Partial<Record<IamRoleKey, pulumi.Output<string>>>>;
+  readonly instanceProfileNames: Readonly<Partial<Record<IamRoleShortName, pulumi.Output<string>>>>;
   /**
    * The inline IAM policies of each role, for `dependsOn`. They must exist before the role is passed to a service that
    * checks its permissions.
    */
-  readonly policies: Readonly<Partial<Record<IamRoleKey, readonly pulumi.Resource[]>>>;
+  readonly policies: Readonly<Partial<Record<IamRoleShortName, readonly pulumi.Resource[]>>>;
   /** The environment's own Auto Scaling service-linked role. */
   readonly autoscalingServiceRole: iam.ServiceLinkedRole;
 
   constructor(name: string, args: RolesArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Roles", name, opts);
-    const arns: Partial<Record<IamRoleKey, pulumi.Output<string>>> = {};
-    const profiles: Partial<Record<IamRoleKey, pulumi.Output<string>>> = {};
-    const policies: Partial<Record<IamRoleKey, readonly pulumi.Resource[]>> = {};
+    const arns: Partial<Record<IamRoleShortName, pulumi.Output<string>>> = {};
+    const profiles: Partial<Record<IamRoleShortName, pulumi.Output<string>>> = {};
+    const policies: Partial<Record<IamRoleShortName, readonly pulumi.Resource[]>> = {};
     for (const plan of args.roles) {
       const tags = tagged(args.tags, plan.name, { "palisade:role": plan.key });
       const role = this.createRole(plan, tags);

@@ -2,7 +2,7 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import type { LambdaFunctionKey } from "../../model/arns";
+import type { LambdaFunctionShortName } from "../../model/arns";
 import type { ReconcileTriggerPlan } from "../../model/control-plane/reconcile";
 import { planned, tagged } from "../component";
 import type { BaseInfrastructure } from "../foundation";
@@ -92,7 +92,7 @@ export function createEventBridgeTrigger(
  */
 export function buildLambdaFunctionSettings(
   base: BaseInfrastructure,
-  key: LambdaFunctionKey,
+  key: LambdaFunctionShortName,
   files: pulumi.asset.AssetMap = {},
 ): LambdaFunctionSettings {
   const { plan, network, roles } = base;

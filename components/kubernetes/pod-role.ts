@@ -2,9 +2,9 @@ import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
 import { IAM_LIMITS } from "../../model/iam/iam-document";
 import {
-  adviseStackFileYamlForPodRole,
   findPodRoleProblems,
   findPodRoleWarnings,
+  suggestStackFileYamlForPodRole,
 } from "../../model/iam/pod-role-problems";
 import { AWS_ROLE_CONFIG_MAP_LABEL } from "../../model/kubernetes/admission";
 import { buildPodAwsIdentity, type PodAwsIdentity } from "../../model/kubernetes/aws-identity";
@@ -73,7 +73,7 @@ export class PodRole extends Component {
       const text = toText(resolvedPolicy);
       const problems = findPodRoleProblems(text, isSecret, cluster.applications);
       if (problems.length === 0) return text;
-      const entries = isSecret ? [] : adviseStackFileYamlForPodRole(text, cluster.applications);
+      const entries = isSecret ? [] : suggestStackFileYamlForPodRole(text, cluster.applications);
       throw createPulumiRunError([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
     };
     // An IAM policy that contains no Pulumi output is validated at once, so that an invalid one fails before the role

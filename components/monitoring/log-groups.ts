@@ -1,6 +1,6 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
-import type { LogGroupKey } from "../../model/arns";
+import type { LogGroupShortName } from "../../model/arns";
 import type { LogGroupPlan } from "../../model/monitoring/audit";
 import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
@@ -36,20 +36,20 @@ export interface LogGroupIds {
  * them. Whether the others exist depends on the stack file.
  */
 export type LogGroupsByKey = Readonly<
-  Record<"gateway" | "kubernetes-audit" | "nodes", LogGroupIds> & Partial<Record<LogGroupKey, LogGroupIds>>
+  Record<"gateway" | "kubernetes-audit" | "nodes", LogGroupIds> & Partial<Record<LogGroupShortName, LogGroupIds>>
 >;
 
 /** The environment's CloudWatch log groups, encrypted with a KMS key and with the retention periods of the plan. */
 export class LogGroups extends Component {
   /** ARNs of the log groups, by key. */
-  readonly arns: Readonly<Partial<Record<LogGroupKey, pulumi.Output<string>>>>;
+  readonly arns: Readonly<Partial<Record<LogGroupShortName, pulumi.Output<string>>>>;
   /** Names of the log groups, by key. */
-  readonly names: Readonly<Partial<Record<LogGroupKey, pulumi.Output<string>>>>;
+  readonly names: Readonly<Partial<Record<LogGroupShortName, pulumi.Output<string>>>>;
 
   constructor(name: string, args: LogGroupsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:LogGroups", name, opts);
-    const arns: Partial<Record<LogGroupKey, pulumi.Output<string>>> = {};
-    const names: Partial<Record<LogGroupKey, pulumi.Output<string>>> = {};
+    const arns: Partial<Record<LogGroupShortName, pulumi.Output<string>>> = {};
+    const names: Partial<Record<LogGroupShortName, pulumi.Output<string>>> = {};
     for (const plan of args.logGroups) {
       const group = new cloudwatch.LogGroup(
         `${name}-${plan.key}`,
@@ -73,7 +73,7 @@ export class LogGroups extends Component {
   listByKey(): LogGroupsByKey {
     const entries = Object.entries(this.names).map(([key, name]) => [
       key,
-      { name, arn: this.arns[key as LogGroupKey] },
+      { name, arn: this.arns[key as LogGroupShortName] },
     ]);
     return Object.fromEntries(entries) as LogGroupsByKey;
   }

@@ -1,6 +1,6 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
-import { type SubnetPlan, type SubnetTier, toSubnetKey } from "../../model/network/subnet-tiers";
+import { formatSubnetTierAndZone, type SubnetPlan, type SubnetTier } from "../../model/network/subnet-tiers";
 import type { Plan } from "../../model/plan";
 import { Component } from "../component";
 
@@ -37,7 +37,7 @@ export class ExistingNetwork extends Component implements ClusterNetwork {
     this.#subnets = network.segments.flatMap(({ subnets }) => subnets);
     this.vpcId = pulumi.output(vpcId);
     this.subnetIds = Object.fromEntries(
-      this.#subnets.map((subnet) => [toSubnetKey(subnet), getExistingSubnetId(subnet)]),
+      this.#subnets.map((subnet) => [formatSubnetTierAndZone(subnet), getExistingSubnetId(subnet)]),
     );
     this.provisioningSubnetIds = network.provisioning.subnets.map(getExistingSubnetId);
     this.s3PrefixListId = ec2.getPrefixListOutput({ name: endpoints.s3.serviceName }, { parent: this }).id;

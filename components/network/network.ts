@@ -2,9 +2,9 @@ import * as ec2 from "@pulumi/aws/ec2";
 import * as ec2transitgateway from "@pulumi/aws/ec2transitgateway";
 import type * as pulumi from "@pulumi/pulumi";
 import type { PolicyDocument } from "../../model/iam/iam-document";
-import { toCidrResourceKey } from "../../model/network/cidr";
+import { formatCidrForResourceName } from "../../model/network/cidr";
 import type { NetworkPlan, RoutePlan, RouteTablePlan } from "../../model/network/network";
-import { type SubnetPlan, type SubnetTier, toSubnetKey } from "../../model/network/subnet-tiers";
+import { formatSubnetTierAndZone, type SubnetPlan, type SubnetTier } from "../../model/network/subnet-tiers";
 import type { Plan } from "../../model/plan";
 import type { Roles } from "../access/roles";
 import { Component, planned, tagged } from "../component";
@@ -142,8 +142,8 @@ export class Network extends Component {
     const planned = this.args.network.segments.flatMap((segment) => segment.subnets);
     return Object.fromEntries(
       planned.map((subnet) => [
-        toSubnetKey(subnet),
-        this.createSubnet(toSubnetKey(subnet), subnet, this.buildLoadBalancerTags(subnet)).id,
+        formatSubnetTierAndZone(subnet),
+        this.createSubnet(formatSubnetTierAndZone(subnet), subnet, this.buildLoadBalancerTags(subnet)).id,
       ]),
     );
   }
@@ -194,7 +194,7 @@ export class Network extends Component {
         this.child(),
       );
       for (const zoneKey of plan.zoneKeys) {
-        const key = toSubnetKey({ segment: plan.segment, zoneKey });
+        const key = formatSubnetTierAndZone({ segment: plan.segment, zoneKey });
         this.associateRouteTable(key, table.id, getCreatedResource(this.subnetIds, key));
       }
       return { plan, table };
@@ -208,7 +208,7 @@ export class Network extends Component {
     for (const { plan, table } of routeTables) {
       for (const route of plan.routes) {
         new ec2.Route(
-          `${this.name}-${plan.key}-${toCidrResourceKey(route.cidr)}`,
+          `${this.name}-${plan.key}-${formatCidrForResourceName(route.cidr)}`,
           { routeTableId: table.id, destinationCidrBlock: route.cidr, ...this.resolveTarget(route, nat) },
           // A route to the transit gateway waits for the VPC attachment, which it needs but doesn't refer to.
           this.child({ dependsOn: route.target.kind === "transit-gateway" ? attachment : [] }),
@@ -294,7 +294,7 @@ export class Network extends Component {
     return this.args.network.segments
       .filter((candidate) => candidate.name === segment)
       .flatMap((candidate) =>
-        candidate.subnets.map((subnet) => getCreatedResource(this.subnetIds, toSubnetKey(subnet))),
+        candidate.subnets.map((subnet) => getCreatedResource(this.subnetIds, formatSubnetTierAndZone(subnet))),
       );
   }
 }

@@ -3,11 +3,11 @@ import * as vpc from "@pulumi/aws/vpc";
 import type * as pulumi from "@pulumi/pulumi";
 import { isDestinationPeer } from "../../model/network/peers";
 import {
+  formatSecurityGroupOwnerForName,
   type SecurityGroupOwner,
   type SecurityGroupPlan,
   type SecurityGroupRulePeer,
   type SecurityGroupRulePlan,
-  toSecurityGroupKey,
 } from "../../model/network/security-groups";
 import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
@@ -71,7 +71,7 @@ export class SecurityGroups extends Component {
 
   private createGroup(plan: SecurityGroupPlan, args: SecurityGroupsArgs): ec2.SecurityGroup {
     return new ec2.SecurityGroup(
-      `${this.name}-${toSecurityGroupKey(plan.role)}`,
+      `${this.name}-${formatSecurityGroupOwnerForName(plan.role)}`,
       {
         name: plan.name,
         description: plan.description,
@@ -95,7 +95,7 @@ export class SecurityGroups extends Component {
       ...this.toPeerInputs(rule.peer, args),
       tags: tagged(args.tags, `${plan.name}-${rule.direction}-${rule.key}`),
     };
-    const logicalName = `${this.name}-${toSecurityGroupKey(plan.role)}-${rule.direction}-${rule.key}`;
+    const logicalName = `${this.name}-${formatSecurityGroupOwnerForName(plan.role)}-${rule.direction}-${rule.key}`;
     if (rule.direction === "ingress") new vpc.SecurityGroupIngressRule(logicalName, inputs, this.child());
     else new vpc.SecurityGroupEgressRule(logicalName, inputs, this.child());
   }

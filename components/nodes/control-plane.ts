@@ -6,7 +6,7 @@ import type { ControlPlaneNodePlan, ControlPlanePlan } from "../../model/nodes";
 import { omitUndefined } from "../../model/optional-properties";
 import { encodeUserData, renderCanonicalDocuments } from "../../model/user-data";
 import { Component, planned, tagged } from "../component";
-import { describeDeferredPropertyChanges, pairDeployedAndPlannedVolume } from "./held-changes";
+import { describeDeferredPropertyChanges, pairDeployedAndPlannedEbsSettings } from "./held-changes";
 import { getSubnetId, INSTANCE_METADATA_OPTIONS, resolveAmiId, type SubnetIdsByTierAndZone } from "./instance";
 
 export interface ControlPlaneArgs {
@@ -283,7 +283,7 @@ function describeHeldNodeChanges(
   return describeDeferredPropertyChanges(`control plane node ${identity}`, {
     "machine configuration": [running, args.digests?.[identity]],
     "instance type": [instance.instanceType, instanceType],
-    ...pairDeployedAndPlannedVolume(instance.rootBlockDevice, volume),
+    ...pairDeployedAndPlannedEbsSettings(instance.rootBlockDevice, volume),
     subnet: [subnetId, getSubnetId(args.subnetIds, "control-plane", zoneKey)],
     // The AMI and the user data are compared only if there are several nodes, because a single control plane node is
     // never replaced, and so never gets new ones.

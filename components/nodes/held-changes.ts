@@ -9,7 +9,7 @@ type Volume = Partial<Record<"volumeSize" | "iops" | "throughput", number | unde
  * Returns the deployed and the planned size, IOPS and throughput of an EBS volume, as pairs for
  * `describeDeferredPropertyChanges`.
  */
-export function pairDeployedAndPlannedVolume(
+export function pairDeployedAndPlannedEbsSettings(
   deployed: pulumi.Output<Volume | undefined>,
   planned: ControlPlanePlan["volume"],
 ) {

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { AgeError, decryptAgeFile, isAgeFile } from "../../pki/age";
-import { retireSecondaryRotationKeys, type SecretsBundle } from "../../pki/bundle";
-import type { BundleProblem } from "../../pki/bundle-problem";
+import { removeSecondKeySetFromBundle, type SecretsBundle } from "../../pki/bundle";
+import type { BundleValidationIssue } from "../../pki/bundle-problem";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { PalisadeError } from "../palisade-error";
 
@@ -26,7 +26,7 @@ export function readImportedSecretsBundle(
     pulumi.all([text, identity ?? pulumi.output("")]).apply(async ([file, key]) => {
       const yaml = await decryptIfEncrypted(file, key);
       const bundle = await requireValidSecretsBundle("secretsBundle", parseSecretsBundle(yaml, now, mayBeExpired));
-      return retireSecondaryRotationKeys(bundle);
+      return removeSecondKeySetFromBundle(bundle);
     }),
   );
 }
@@ -50,7 +50,7 @@ export async function requireValidSecretsBundle(
   );
 }
 
-function formatBundleProblem({ path, message, got, fix }: BundleProblem): string {
+function formatBundleProblem({ path, message, got, fix }: BundleValidationIssue): string {
   return `${path} ${message}${got === undefined ? "" : `, got ${got}`}; ${fix}`;
 }
 

@@ -1,7 +1,7 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import type { AmiSelector } from "../../config/schema/schema";
-import { type SubnetTier, toSubnetKey } from "../../model/network/subnet-tiers";
+import { formatSubnetTierAndZone, type SubnetTier } from "../../model/network/subnet-tiers";
 
 /** Subnet IDs by tier and zone letter, such as `worker-a`. */
 export type SubnetIdsByTierAndZone = Readonly<Record<string, pulumi.Input<string>>>;
@@ -25,7 +25,7 @@ export function getSubnetId(
   segment: SubnetTier,
   zoneKey: string,
 ): pulumi.Input<string> {
-  const id = subnetIds[toSubnetKey({ segment, zoneKey })];
+  const id = subnetIds[formatSubnetTierAndZone({ segment, zoneKey })];
   if (id === undefined) throw new Error(`subnets: the plan has none for ${segment}-${zoneKey}`);
   return id;
 }

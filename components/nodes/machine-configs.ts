@@ -3,9 +3,9 @@ import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 import { buildMachineConfigDocuments, renderMachineConfig } from "../../model/machine/documents";
 import {
+  type ControlPlaneOrWorkerMachinePlan,
   getMachineConfigCacheKey,
   listAllMachinePlans,
-  type MachineNodePlan,
   type MachinePlan,
 } from "../../model/machine/plan";
 import { mapSecretsBundleValues, PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
@@ -107,13 +107,18 @@ export class MachineConfigs extends Component {
 }
 
 /** Renders every machine configuration with `render`, and returns the results by configuration name. */
-function renderAllConfigurations(machines: MachinePlan, render: (node: MachineNodePlan) => string): MachineConfigTexts {
+function renderAllConfigurations(
+  machines: MachinePlan,
+  render: (node: ControlPlaneOrWorkerMachinePlan) => string,
+): MachineConfigTexts {
   const renderOnce = oncePerConfiguration(render);
   return Object.fromEntries(listAllMachinePlans(machines).map((node) => [node.name, renderOnce(node)]));
 }
 
 /** Memoizes `compute`, so that it is called only once for nodes with the same machine configuration. */
-function oncePerConfiguration<T>(compute: (node: MachineNodePlan) => T): (node: MachineNodePlan) => T {
+function oncePerConfiguration<T>(
+  compute: (node: ControlPlaneOrWorkerMachinePlan) => T,
+): (node: ControlPlaneOrWorkerMachinePlan) => T {
   const cache = new Map<string, T>();
   return (node) => {
     const key = getMachineConfigCacheKey(node);

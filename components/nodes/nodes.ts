@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { AddOnsPlan } from "../../model/add-ons/plan";
-import type { IamRoleKey, KmsKeyPurpose } from "../../model/arns";
+import type { IamRoleShortName, KmsKeyPurpose } from "../../model/arns";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
@@ -67,7 +67,7 @@ export interface NodeComponents {
  */
 export function createNodeComponents(args: NodeComponentsArgs, opts: pulumi.ComponentResourceOptions): NodeComponents {
   const { machines, network, plan, roles, securityGroups, watch } = args;
-  const getInstanceProfileName = (key: IamRoleKey) =>
+  const getInstanceProfileName = (key: IamRoleShortName) =>
     planned(roles.instanceProfileNames[key], `instance profile ${key}`);
   const shared = {
     subnetIds: network.subnetIds,
@@ -169,7 +169,7 @@ interface NodeSources extends Pick<NodeComponentsArgs, "machines" | "backupFunct
 }
 
 /** Calls `createNodeComponents` as soon as the status of the running cluster is known. */
-export function createNodesAfterClusterCheck(
+export function createNodesOnceClusterStatusKnown(
   base: BaseInfrastructure,
   { web, watch, ...sources }: NodeSources,
   opts: pulumi.ComponentResourceOptions,

@@ -6,7 +6,7 @@ import { getLaunchLifecycleHookName } from "../../model/control-plane/cluster-ta
 import { DRAIN_HOOK_TIMEOUT_SECONDS, WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/reconcile";
 import type { WorkerGroupPlan } from "../../model/nodes";
 import { Component, planned, tagged } from "../component";
-import { describeDeferredPropertyChanges, pairDeployedAndPlannedVolume } from "./held-changes";
+import { describeDeferredPropertyChanges, pairDeployedAndPlannedEbsSettings } from "./held-changes";
 import { getSubnetId, INSTANCE_METADATA_OPTIONS, resolveAmiId, type SubnetIdsByTierAndZone } from "./instance";
 
 type Tags = Readonly<Record<string, string>>;
@@ -131,7 +131,7 @@ export class Workers extends Component {
     return describeDeferredPropertyChanges(`pool ${plan.pool}`, {
       "machine configuration": [template.userData, userData],
       AMI: [template.imageId, this.getAmiId(plan)],
-      ...pairDeployedAndPlannedVolume(
+      ...pairDeployedAndPlannedEbsSettings(
         template.blockDeviceMappings.apply((mappings) => mappings?.[0]?.ebs),
         plan.volume,
       ),

@@ -19,8 +19,8 @@ import {
   describeOutage,
   describeUnreadyNode,
   findNodeStatus,
-  formatClusterProblem,
-  hasNodeRejoinedBeforeRepair,
+  formatReconcileLambdaFailure,
+  hasNodeRecoveredWithoutRepair,
   hasReplacementFailedToBoot,
   ignoreTransientUnreadiness,
   isKubeletNewerThanApiServer,
@@ -34,7 +34,7 @@ import {
 import {
   type ClusterStatusResponse,
   changesControlPlaneInstanceType,
-  type ExistingNodeManagement,
+  type ExistingNodesManagedOrUnmanaged,
   findOldestApiServerVersion,
   listPlannedControlPlaneNodes,
   listReasonsToRejectDeployment,
@@ -43,12 +43,12 @@ import {
   selectAddOnsForApiServerVersion,
 } from "../../model/control-plane/run-start";
 import type { Plan } from "../../model/plan";
-import { listDifferingDigestPaths } from "../../pki/key-digests";
+import { listSecretPathsWithDifferentDigests } from "../../pki/key-digests";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { NodeUpdateDependency } from "../nodes/control-plane";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import type { SoleControlPlaneNodeUpdater } from "./single-node";
-import { failAtEnd } from "./unfinished";
+import { failPulumiRunAtExit } from "./unfinished";
 
 type ReconcileRequest =
   | { readonly request: "look" }
@@ -97,7 +97,7 @@ const UNREADY_GRACE_MINUTES = 1.5;
  * The environment variable that skips the check of the running cluster, so that a run can overwrite stored machine
  * configurations that are lost or wrong.
  */
-export const SKIP_CLUSTER_CHECK_VARIABLE = "PALISADE_SKIP_CLUSTER_CHECK";
+export const SKIP_CLUSTER_CHECK_ENV_VAR = "PALISADE_SKIP_CLUSTER_CHECK";
 const UNCHANGED_OUTCOME = "no node or secret was changed";
 
 interface InitialState {
@@ -187,7 +187,7 @@ export class ClusterWatch {
     if (pulumi.runtime.isDryRun() || skipCheck) throwIfDeploymentRejected((await listUndeployable?.(false)) ?? []);
     if (pulumi.runtime.isDryRun()) return new ClusterWatch(plan, planClusterCreation(plan.controlPlane.nodes), opts);
     if (skipCheck) {
-      const reason = `${SKIP_CLUSTER_CHECK_VARIABLE} is set: this run replaces no node, and stores the stack's secrets unchecked`;
+      const reason = `${SKIP_CLUSTER_CHECK_ENV_VAR} is set: this run replaces no node, and stores the stack's secrets unchecked`;
       await pulumi.log.warn(reason);
       return new ClusterWatch(plan, planUpdateWithoutClusterStatus(plan, reason), opts, { deployed });
     }
@@ -342,7 +342,7 @@ export class ClusterWatch {
           ? `run ${formatCliCommand("up", this.plan.environment, "--refresh")} (${formatDocsPath("docs/runbooks/lost-node.md")})`
           : `repair the node, or fix or revert the last change (${formatDocsPath("docs/guides/troubleshooting.md#while-a-node-is-down")})`;
       if (isUnavailable) await pulumi.log.warn(`${text}; see ${formatDocsPath("docs/runbooks/lost-zone.md")}`);
-      else failAtEnd(createPulumiRunError(`${text}; ${next}`));
+      else failPulumiRunAtExit(createPulumiRunError(`${text}; ${next}`));
     }
   }
 
@@ -357,7 +357,9 @@ export class ClusterWatch {
       const lines = new Set(found.flat());
       const next = `${this.roll.reason} (${formatDocsPath("docs/guides/troubleshooting.md#while-a-node-is-down")})`;
       if (lines.size > 0)
-        failAtEnd(createPulumiRunError(["the stack file is not fully deployed:", ...lines, next].join("\n  ")));
+        failPulumiRunAtExit(
+          createPulumiRunError(["the stack file is not fully deployed:", ...lines, next].join("\n  ")),
+        );
     });
   }
 
@@ -409,7 +411,7 @@ export class ClusterWatch {
     // next node, which was down at the start, has rejoined etcd and the cluster now needs its vote.
     if (
       roll.reason !== undefined &&
-      hasNodeRejoinedBeforeRepair(next, now, listPlannedControlPlaneNodes(plan, this.deployed))
+      hasNodeRecoveredWithoutRepair(next, now, listPlannedControlPlaneNodes(plan, this.deployed))
     ) {
       throw createPulumiRunError(
         `control plane node ${next} was not changed: it votes again, and the cluster can't spare it (${describeProgress(now)}); run ${formatCliCommand("up", plan.environment)} again`,
@@ -426,7 +428,7 @@ export class ClusterWatch {
     const last = this.lastKeys ?? this.initialStatus ?? this.rechecked;
     if (last === undefined || now.keys === undefined || selectIfClusterExists(last, this.plan) === undefined) return;
     const isSameStage = now.rotation?.stored === last.rotation?.stored;
-    const changed = isSameStage ? listDifferingDigestPaths(last.keys ?? {}, now.keys) : [];
+    const changed = isSameStage ? listSecretPathsWithDifferentDigests(last.keys ?? {}, now.keys) : [];
     if (changed.length > 0) {
       throw createPulumiRunError(
         `stopped, because something else has changed the cluster's keys during this run (${changed.join(", ")}); after the command revoke, set palisade:talosAuthority (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
@@ -570,7 +572,7 @@ function selectIfClusterExists(status: ClusterStatus, plan: Plan): ClusterStatus
 async function findExistingNodesKind(
   { target }: ReconcileLambdaPlan,
   opts: pulumi.InvokeOptions,
-): Promise<ExistingNodeManagement> {
+): Promise<ExistingNodesManagedOrUnmanaged> {
   const filters = [
     { name: "tag:palisade:environment", values: [target.environment] },
     { name: "tag:palisade:role", values: ["control-plane", "worker"] },
@@ -604,7 +606,8 @@ function findProblem(
     };
   if (!isStatus(answer)) return { about: "function", text: `the Lambda function does not answer: ${answer.failure}` };
   const { problem } = answer;
-  if (problem !== undefined) return { about: `${problem.node} ${problem.step}`, text: formatClusterProblem(problem) };
+  if (problem !== undefined)
+    return { about: `${problem.node} ${problem.step}`, text: formatReconcileLambdaFailure(problem) };
   const alreadyDown = listNodesStillDown(initialStatus, answer);
   const others = answer.controlPlanes.filter((node) => !alreadyDown.includes(node));
   // A node that isn't Ready is reported as a problem only once every control plane node votes in etcd and serves the

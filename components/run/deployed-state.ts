@@ -13,7 +13,7 @@ import {
 import { type DeployedEnvironment, readDeployedEnvironment } from "../../model/change/deployed";
 import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import type { Plan } from "../../model/plan";
-import { exportState, StateExportError } from "../../operations/state";
+import { exportPulumiStackState, StateExportError } from "../../operations/state";
 import { formatDocsPath } from "../../policy/spelling";
 
 /**
@@ -21,7 +21,7 @@ import { formatDocsPath } from "../../policy/spelling";
  * would normally reject them. It is for cases where the Pulumi state no longer matches AWS, such as after a manual
  * repair.
  */
-export const ACCEPT_CHANGES_VARIABLE = "PALISADE_ACCEPT_CHANGES";
+export const FORCE_ACCEPT_CHANGES_ENV_VAR = "PALISADE_ACCEPT_CHANGES";
 
 /**
  * Exports the stack's state and returns what it records as deployed. Secrets stay encrypted. Returns undefined, with a
@@ -35,20 +35,20 @@ export async function readDeployedState(): Promise<DeployedEnvironment | undefin
   // A stack in a self-managed backend is addressed by its plain name. Pulumi reports the organization of every such
   // stack as "organization".
   const name = organization === "organization" ? stack : `${organization}/${pulumi.getProject()}/${stack}`;
-  if (process.env[ACCEPT_CHANGES_VARIABLE]) {
+  if (process.env[FORCE_ACCEPT_CHANGES_ENV_VAR]) {
     await pulumi.log.warn(
-      `${ACCEPT_CHANGES_VARIABLE} is set: this run doesn't reject a change of ${readAcceptedKeys().join(", ")}`,
+      `${FORCE_ACCEPT_CHANGES_ENV_VAR} is set: this run doesn't reject a change of ${readAcceptedKeys().join(", ")}`,
     );
   }
   try {
-    const { deployment } = await exportState({ stack: name, cwd: isAbsolute(root) ? root : undefined });
+    const { deployment } = await exportPulumiStackState({ stack: name, cwd: isAbsolute(root) ? root : undefined });
     return readDeployedEnvironment(deployment.resources ?? []);
   } catch (error) {
     const { message, reason } =
       error instanceof StateExportError ? error : new StateExportError("its state cannot be read");
     if (reason !== undefined && !readAcceptedKeys().includes("state")) {
       throw new pulumi.RunError(
-        `nothing was changed: ${message}; run up again, or set ${ACCEPT_CHANGES_VARIABLE}=state to deploy without comparing the change with the state`,
+        `nothing was changed: ${message}; run up again, or set ${FORCE_ACCEPT_CHANGES_ENV_VAR}=state to deploy without comparing the change with the state`,
       );
     }
     await pulumi.log.warn(`The change is not compared with what is deployed, because ${message}`);
@@ -90,7 +90,7 @@ export async function warnAboutOutages({ configuration }: DeployedEnvironment, p
  * be rejected, because it would create every resource a second time. The result is a list with that one message, or an
  * empty list if the user has overridden the check by listing `account.stateBucket` in `PALISADE_ACCEPT_CHANGES`.
  */
-export function listClusterWithoutStateErrors(): readonly string[] {
+export function describeEmptyStateForLiveCluster(): readonly string[] {
   if (readAcceptedKeys().includes("account.stateBucket")) return [];
   return [
     `palisade:account.stateBucket: the environment's cluster exists, but the stack's state is empty; restore the value, or copy the state with pulumi stack export and import. If it is lost, see ${formatDocsPath("docs/runbooks/lost-region.md")}`,
@@ -98,5 +98,7 @@ export function listClusterWithoutStateErrors(): readonly string[] {
 }
 
 function readAcceptedKeys(): readonly string[] {
-  return (process.env[ACCEPT_CHANGES_VARIABLE] ?? "").split(",").map((key) => key.trim().replace(/^palisade:/, ""));
+  return (process.env[FORCE_ACCEPT_CHANGES_ENV_VAR] ?? "")
+    .split(",")
+    .map((key) => key.trim().replace(/^palisade:/, ""));
 }

@@ -38,7 +38,7 @@ export async function checkControlPlaneCanLaunch(
   const trial = require("../../operations/trial-launch") as typeof import("../../operations/trial-launch");
   const client = createClient(EC2, plan.account, SLOW_CALL_OPTIONS);
   const problem = await trial
-    .findLaunchProblem(client, plan, ami, instance)
+    .explainWhyEc2LaunchWouldFail(client, plan, ami, instance)
     .catch((error: Error) => pulumi.log.warn(`The launch of control plane nodes is not checked: ${error.message}`))
     .finally(() => client.destroy());
   if (typeof problem === "string")

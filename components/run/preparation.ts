@@ -12,10 +12,10 @@ import { getLambdaBundlePath } from "../../operations/bundle-file";
 import { isChartIntact } from "../../operations/downloads";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
-import { ClusterWatch, SKIP_CLUSTER_CHECK_VARIABLE, throwIfDeploymentRejected } from "./cluster-watch";
+import { ClusterWatch, SKIP_CLUSTER_CHECK_ENV_VAR, throwIfDeploymentRejected } from "./cluster-watch";
 import { checkClusterAccess, downloadHelmCharts, getCliEntryPath, waitForKubernetesApi } from "./commands";
 import {
-  listClusterWithoutStateErrors,
+  describeEmptyStateForLiveCluster,
   listUndeployableChanges,
   readDeployedState,
   warnAboutOutages,
@@ -26,7 +26,7 @@ import { warnWithoutPolicyPack } from "./policy-pack-warning";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
 import { SKIP_BACKUP_ENV_VAR, SoleControlPlaneNodeUpdater } from "./single-node";
 import { warnIfTalosChangesWithoutNewAmis } from "./unchanged-amis";
-import { failIfUnfinished } from "./unfinished";
+import { failIfProcessExitsBeforeDone } from "./unfinished";
 import { checkUnknownInstanceTypes } from "./unknown-instance-types";
 
 const STANDBY_NEEDS_DEPLOY =
@@ -76,12 +76,12 @@ export async function startClusterWatch(
     deployed,
     listUndeployable: async (clusterExists) => {
       if (deployed === undefined || !(clusterExists || deployed.hasCluster)) return [];
-      if (deployed.isEmpty) return listClusterWithoutStateErrors();
+      if (deployed.isEmpty) return describeEmptyStateForLiveCluster();
       await warnIfTalosChangesWithoutNewAmis(deployed.images, plan, opts);
       const ami = await fetchAmiId(plan.controlPlane.image, plan.controlPlane.architecture, opts);
       return listUndeployableChanges(deployed.configuration, plan, hasSecretsBundle, ami);
     },
-    skipCheck: process.env[SKIP_CLUSTER_CHECK_VARIABLE] === "true",
+    skipCheck: process.env[SKIP_CLUSTER_CHECK_ENV_VAR] === "true",
     openSingle: (status) =>
       SoleControlPlaneNodeUpdater.open(plan, status, opts, process.env[SKIP_BACKUP_ENV_VAR] === "true"),
   });
@@ -119,7 +119,7 @@ export function addDefaultEnvironmentArgs<Args extends PartialEnvironmentArgs>(
     functionCode: args.functionCode ?? new pulumi.asset.FileAsset(getLambdaBundlePath()),
     watch:
       args.watch ??
-      failIfUnfinished(async () => {
+      failIfProcessExitsBeforeDone(async () => {
         if (plan.standby?.stage === "waiting") throw createPulumiRunError(STANDBY_NEEDS_DEPLOY);
         const deployed = await prepareDeployment(plan);
         return await startClusterWatch(plan, getInvokeOptions(), deployed, args.imported !== undefined);

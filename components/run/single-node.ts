@@ -14,7 +14,7 @@ import {
 } from "../../model/change/config-snapshot";
 import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
-import { formatClusterProblem } from "../../model/control-plane/rolling-update";
+import { formatReconcileLambdaFailure } from "../../model/control-plane/rolling-update";
 import {
   type SoleControlPlaneNodeStatus,
   soleControlPlaneNodeStatusSchema,
@@ -198,7 +198,9 @@ export class SoleControlPlaneNodeUpdater {
       const report = soleControlPlaneNodeStatusSchema.safeParse(JSON.parse(result));
       if (report.success) return report.data;
       const { problem } = parseClusterStatus(result);
-      return problem === undefined ? "the Lambda function did not report on the node" : formatClusterProblem(problem);
+      return problem === undefined
+        ? "the Lambda function did not report on the node"
+        : formatReconcileLambdaFailure(problem);
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       if (message.includes("Resource monitor is terminating")) throw error;

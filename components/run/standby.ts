@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { StackConfig } from "../../config/schema/schema";
 import { getStandbyStage } from "../../config/schema/standby-schema";
-import { formatStandbyAwaitsFailover } from "../../model/standby";
+import { formatAwaitingFailoverMessage } from "../../model/standby";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 
 /**
@@ -17,5 +17,5 @@ import { createPulumiRunError } from "../nodes/imported-secrets";
 export async function stopIfStandbyAwaitsFailover(config: StackConfig, last: pulumi.Resource): Promise<void> {
   if (getStandbyStage(config) !== "waiting" || pulumi.runtime.isDryRun()) return;
   await new Promise((resolve) => last.urn.apply(resolve));
-  throw createPulumiRunError(formatStandbyAwaitsFailover(config.environment));
+  throw createPulumiRunError(formatAwaitingFailoverMessage(config.environment));
 }

@@ -4,7 +4,7 @@
  * This guards against a promise that never settles. Node.js then runs out of work and exits with code 0. The Pulumi
  * engine would take that for a successful program, and delete every resource that the program had not yet registered.
  */
-export async function failIfUnfinished<T>(work: () => Promise<T>): Promise<T> {
+export async function failIfProcessExitsBeforeDone<T>(work: () => Promise<T>): Promise<T> {
   // The handler sets a failing exit code. Without one, the Pulumi SDK would report the program as successful when the
   // event loop becomes empty for the second time.
   const fail = (code: number) => {
@@ -29,6 +29,6 @@ export async function failIfUnfinished<T>(work: () => Promise<T>): Promise<T> {
  * an error once every resource is registered. The engine then deletes nothing. `log.error` alone would not fail the run
  * (pulumi/pulumi#5085).
  */
-export function failAtEnd(error: Error): void {
+export function failPulumiRunAtExit(error: Error): void {
   void Promise.reject(error);
 }

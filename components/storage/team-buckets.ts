@@ -6,7 +6,10 @@ import type { TeamBucket } from "../../model/iam/pod-role-problems";
  * registered. A bucket is recorded only if its name is a plain string and it uses either `provider` or no explicit
  * provider. `provider` is the AWS provider for `homeRegion`.
  */
-export function collectProgramBuckets(provider: pulumi.ProviderResource, homeRegion: string): readonly TeamBucket[] {
+export function trackBucketsCreatedByProgram(
+  provider: pulumi.ProviderResource,
+  homeRegion: string,
+): readonly TeamBucket[] {
   const buckets: TeamBucket[] = [];
   pulumi.runtime.registerStackTransformation(({ type, props: { bucket: name, region = homeRegion }, opts }) => {
     if (!/^aws:s3\/bucket(?:V2)?:/.test(type) || typeof name !== "string" || opts.id !== undefined) return;

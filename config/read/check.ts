@@ -20,13 +20,13 @@ import { readAwsSettings } from "./aws-settings";
 import { parseConfigValue } from "./json-text";
 import { CONFIG_NAMESPACE } from "./namespace";
 import { findSecretPaths, formatConfigPath, formatNestedConfigKeyPath, formatRedactedValue } from "./redacted-text";
-import { findPasswordProblems } from "./registry-passwords";
+import { validateRegistryPasswords } from "./registry-passwords";
 import { findProtoKeyPaths, RESERVED_KEY_NAME_FAULT } from "./reserved-key-names";
 import { getObjectShape, getOwnProperty, getSchemaAndValueAt } from "./schema-walk";
 import { isSecretConfigKey, SECRET_PLACEHOLDER, type SecretValue, validateSecretValues } from "./secret-values";
 import { suggestFixForUnknownKey } from "./suggestion";
-import { extractValidParts } from "./valid-part";
-import { suggestParentSection, ZodIssueConverter } from "./zod-issues";
+import { keepSchemaValidFields } from "./valid-part";
+import { suggestIndentingUnderSection, ZodIssueConverter } from "./zod-issues";
 
 export { CONFIG_NAMESPACE };
 
@@ -56,7 +56,7 @@ export interface ValidatedConfig {
 /**
  * A function that finds the problems that only show in the plan. It receives a configuration that is otherwise valid.
  */
-export type PlanCheck = (config: StackConfig) => readonly Problem[];
+export type PlanValidator = (config: StackConfig) => readonly Problem[];
 
 const VALIDATION_RULES: readonly ValidationRule[] = [
   ...ACCOUNT_VALIDATION_RULES,
@@ -151,7 +151,7 @@ function parseKeys({ values, isSecret, now }: ConfigValues): ParsedKeys {
         path: formatConfigPath([name]),
         message: "is not a known key",
         fix:
-          suggestParentSection(stackConfigSchema, [], name) ??
+          suggestIndentingUnderSection(stackConfigSchema, [], name) ??
           suggestFixForUnknownKey(name, [...SECTION_NAMES, ...SECRET_CONFIG_KEYS]),
       });
     } else if (isSecret(fullKey)) {
@@ -274,12 +274,12 @@ function removeDuplicateProblems(
  * Validates a stack's configuration and returns it parsed. Throws a `ConfigError` with the problems that it finds.
  * `planProblems` runs only if the configuration has no problems outside its Talos patches.
  */
-export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () => []): ValidatedConfig {
+export function checkConfig(source: ConfigValues, planProblems: PlanValidator = () => []): ValidatedConfig {
   const subject = `configuration of stack ${formatRedactedValue(source.environment)}`;
   const { input, secretKeys, problems: keyProblems, unreadable } = parseKeys(source);
   const plainText = findPlainTextSecrets(input);
   const result = stackConfigSchema.safeParse(input);
-  const sections: ValidConfigSections = result.success ? result.data : extractValidParts(stackConfigSchema, input);
+  const sections: ValidConfigSections = result.success ? result.data : keepSchemaValidFields(stackConfigSchema, input);
   const reportedPaths = new Set([...keyProblems.map((problem) => problem.path), ...unreadable]);
   const schemaProblems = result.success
     ? []
@@ -294,7 +294,10 @@ export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () =
       ...schemaProblems.filter((problem) => !reportedPaths.has(problem.path)),
       ...runValidationRules(sections, input),
       ...checkAlarmRecipients(sections, secretKeys),
-      ...findPasswordProblems(sections.registryLogins ?? [], source.values[`${CONFIG_NAMESPACE}:registryPasswords`]),
+      ...validateRegistryPasswords(
+        sections.registryLogins ?? [],
+        source.values[`${CONFIG_NAMESPACE}:registryPasswords`],
+      ),
       ...checkAwsRegionKey(source, sections.account?.region),
     ],
     plainText,

@@ -8,7 +8,7 @@ import { formatDocsPath } from "../../policy/spelling";
 export const MAX_NESTING_DEPTH = 32;
 
 /** A mistake in a JSON value: what is wrong, how to fix it, and its path inside the value. */
-export interface JsonValueFault {
+export interface JsonValueValidationError {
   readonly wrong: string;
   readonly fix: string;
   readonly at: readonly PropertyKey[];
@@ -31,7 +31,7 @@ interface Container {
  * Finds a duplicate key, or nesting deeper than `MAX_NESTING_DEPTH`, in valid JSON. It scans the text, because
  * `JSON.parse` would silently keep the last of two equal keys.
  */
-function findJsonFault(json: string): JsonValueFault | undefined {
+function findJsonFault(json: string): JsonValueValidationError | undefined {
   const open: Container[] = [];
   for (const [token, text] of json.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")\s*:|"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],]/gs)) {
     const container = open.at(-1);
@@ -54,7 +54,9 @@ function findJsonFault(json: string): JsonValueFault | undefined {
  * Parses a configuration value that is a JSON map or list, and returns any other text unchanged. Returns a fault for a
  * duplicate key or too deep nesting.
  */
-export function parseConfigValue(text: string): { readonly value: unknown } | { readonly fault: JsonValueFault } {
+export function parseConfigValue(
+  text: string,
+): { readonly value: unknown } | { readonly fault: JsonValueValidationError } {
   if (!/^\s*[[{]/.test(text)) return { value: text };
   let value: unknown;
   try {

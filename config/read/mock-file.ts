@@ -33,7 +33,7 @@ export function getMockFileName(environment: string): string {
  * The wording must not change, because gate reports from earlier releases contain this label, and the `gate` command
  * searches for it when it compares with such a report.
  */
-export function formatMockedReadName(read: string): string {
+export function labelLookupAsMocked(read: string): string {
   return `${read} (mocked)`;
 }
 

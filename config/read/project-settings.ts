@@ -7,7 +7,7 @@ import { isObject } from "./schema-walk";
 type PathPart = string | number;
 
 /** A stack's configuration values after the settings of `Pulumi.yaml` have been added. */
-export interface MergedSettings {
+export interface MergedProjectAndStackConfig {
   /** The merged values, by their key with its namespace. */
   readonly values: ReadonlyMap<string, unknown>;
   /** The paths whose values come from `Pulumi.yaml`, in the format of `Problem.path`. */
@@ -27,7 +27,7 @@ const MAX_LIST_INDEX = 1000;
 export function mergeProjectSettings(
   stack: ReadonlyMap<string, unknown>,
   settings: readonly ProjectSetting[],
-): MergedSettings {
+): MergedProjectAndStackConfig {
   const values = new Map(stack);
   const inherited: string[] = [];
   const problems: Problem[] = [];

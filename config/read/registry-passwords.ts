@@ -30,7 +30,7 @@ export function parseRegistryPasswords(text: string): Readonly<Record<string, st
  * Checks that each registry login has a valid password, and that each password belongs to a login.
  * @param text The value of the secret `registryPasswords`, if it is set.
  */
-export function findPasswordProblems(
+export function validateRegistryPasswords(
   logins: readonly ({ readonly registry?: string | undefined } | undefined)[],
   text: string | undefined,
 ): readonly Problem[] {

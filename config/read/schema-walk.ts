@@ -3,7 +3,7 @@
  * union that the user meant.
  */
 import { z } from "zod";
-import { getKeyDocumentation, type KeyDocumentation } from "../schema/key-declaration";
+import { getStackFileKeyDocumentation, type StackFileKeyDocumentation } from "../schema/key-declaration";
 
 /** Returns whether a value is an object other than null or an array. */
 export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -88,18 +88,18 @@ export function getOwnProperty(value: unknown, part: PropertyKey): unknown {
 export interface SchemaAndValue {
   readonly schema: z.ZodType | undefined;
   readonly value: unknown;
-  readonly doc: KeyDocumentation | undefined;
+  readonly doc: StackFileKeyDocumentation | undefined;
 }
 
 /** Follows a path through a schema and a value together, and returns what both have at its end. */
 export function getSchemaAndValueAt(schema: z.ZodType, value: unknown, path: readonly PropertyKey[]): SchemaAndValue {
-  let current: SchemaAndValue = { schema, value, doc: getKeyDocumentation(schema) };
+  let current: SchemaAndValue = { schema, value, doc: getStackFileKeyDocumentation(schema) };
   for (const part of path) {
     const child = current.schema === undefined ? undefined : getChildSchema(current.schema, part, current.value);
     current = {
       schema: child,
       value: getOwnProperty(current.value, part),
-      doc: child === undefined ? undefined : getKeyDocumentation(child),
+      doc: child === undefined ? undefined : getStackFileKeyDocumentation(child),
     };
   }
   return current;

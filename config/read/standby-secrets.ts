@@ -38,7 +38,7 @@ export function readPrimaryStackFile({ values }: StackFile, directory: string): 
 /**
  * Returns the configuration keys of the secrets that the primary environment has and that its standby needs, but has
  * not set. A secret counts as set only if the standby's stack file has an encrypted value for it, so a placeholder from
- * `addPrimarySecretPlaceholders` doesn't count.
+ * `addStandbySecretPlaceholders` doesn't count.
  */
 export function listMissingSecrets(standby: StackFile, primary: StackFile): readonly string[] {
   return primary.secretKeys.filter((key) => !isClusterSpecificSecret(key) && standby.digests?.[key] === undefined);
@@ -49,7 +49,7 @@ export function listMissingSecrets(standby: StackFile, primary: StackFile): read
  * commands can run a program that requires those secrets. Placeholders are added only while the standby has no secrets
  * provider, because it can't store a secret until `bootstrap` has created its KMS key.
  */
-export function addPrimarySecretPlaceholders(stackFile: StackFile, directory: string): StackFile {
+export function addStandbySecretPlaceholders(stackFile: StackFile, directory: string): StackFile {
   const hasSecretsProvider = stackFile.digests?.["secretsprovider"] !== undefined;
   if (hasSecretsProvider) return stackFile;
   const primary = readPrimaryStackFile(stackFile, directory);

@@ -24,7 +24,7 @@ type Path = readonly PropertyKey[];
  *
  * @param error The error that `checkConfig` threw.
  */
-export function readConfigDespiteProblems(source: ConfigValues, error: ConfigError): StackConfig {
+export function readPartiallyValidConfig(source: ConfigValues, error: ConfigError): StackConfig {
   if (validateEnvironmentName(source.environment).length > 0) throw error;
   const input = readUnvalidatedSections(source);
   const { issues = [] } = stackConfigSchema.safeParse(input).error ?? {};

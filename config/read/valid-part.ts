@@ -6,15 +6,18 @@ import { z } from "zod";
 import { findClosestUnionOption, getObjectShape, getOwnProperty, isObject, unwrapSchema } from "./schema-walk";
 
 /** The valid parts of a value of type `T`: any key may be missing, and an invalid list element is undefined. */
-export type ValidPartsOf<T> = T extends string | number | boolean | undefined
+export type DeepPartialValidFields<T> = T extends string | number | boolean | undefined
   ? T
   : T extends readonly (infer E)[]
-    ? readonly (ValidPartsOf<E> | undefined)[]
-    : { readonly [K in keyof T]?: ValidPartsOf<T[K]> | undefined };
+    ? readonly (DeepPartialValidFields<E> | undefined)[]
+    : { readonly [K in keyof T]?: DeepPartialValidFields<T[K]> | undefined };
 
 /** Returns the parts of a value that pass the schema. Invalid keys and list elements become undefined. */
-export function extractValidParts<S extends z.ZodType>(schema: S, value: unknown): ValidPartsOf<z.output<S>> {
-  return extractValid(schema, value) as ValidPartsOf<z.output<S>>;
+export function keepSchemaValidFields<S extends z.ZodType>(
+  schema: S,
+  value: unknown,
+): DeepPartialValidFields<z.output<S>> {
+  return extractValid(schema, value) as DeepPartialValidFields<z.output<S>>;
 }
 
 function extractValid(schema: z.ZodType, value: unknown): unknown {

@@ -78,7 +78,8 @@ export class ZodIssueConverter {
     return {
       path: formatConfigPath([...path, name]),
       message: "is not a known key",
-      fix: suggestParentSection(schema, path, name) ?? suggestFixForUnknownKey(name, listKnownKeys(schema, value)),
+      fix:
+        suggestIndentingUnderSection(schema, path, name) ?? suggestFixForUnknownKey(name, listKnownKeys(schema, value)),
     };
   }
 
@@ -168,7 +169,11 @@ export class ZodIssueConverter {
  * Returns the fix for an unknown key that probably lacks indentation: the advice to move it below a section that has a
  * key of that name. Returns undefined if no section has one.
  */
-export function suggestParentSection(schema: z.ZodType | undefined, path: Path, name: string): string | undefined {
+export function suggestIndentingUnderSection(
+  schema: z.ZodType | undefined,
+  path: Path,
+  name: string,
+): string | undefined {
   const parents = listObjectKeys(schema).filter(([, child]) => listObjectKeys(child).some(([known]) => known === name));
   if (parents.length === 0) return undefined;
   return `it belongs to ${parents.map(([parent]) => formatConfigPath([...path, parent])).join(" or ")}: indent it below that`;

@@ -3,7 +3,7 @@
  */
 
 import { formatConfigPath } from "../read/redacted-text";
-import { validateTrafficAllowEntries } from "../schema/allow";
+import { validateNetworkAllowRules } from "../schema/allow";
 import { MAX_ADDITIONAL_DNS_NAMES } from "../schema/applications-schema";
 import { isHostCoveredByCertificate, listGatewayKinds, listGateways } from "../schema/gateways";
 import { validateRoutingAgainstGateways } from "../schema/hostnames";
@@ -186,7 +186,7 @@ const checkRepositories: ValidationRule = ({ applications = {}, gitOps, network 
   const destinations = valid?.length === declared?.length ? valid : undefined;
   return (gitOps?.repositories ?? []).flatMap((repository, index) =>
     [
-      ...validateTrafficAllowEntries(repository?.allow, { namespace: repository?.namespace, destinations }),
+      ...validateNetworkAllowRules(repository?.allow, { namespace: repository?.namespace, destinations }),
       ...validateRoutingAgainstGateways(
         namespaceRoutingSchema.safeParse(repository).data ?? {},
         listGateways(applications),

@@ -13,7 +13,7 @@ import {
   parsedCidrsOverlap,
 } from "../schema/cidr";
 import { isEcrHost } from "../schema/ecr";
-import { getEndpointHost, getHttpsEndpointPort, parseHostAsCidr } from "../schema/host-schema";
+import { getHttpsEndpointPort, getLowercaseUrlHost, parseHostAsCidr } from "../schema/host-schema";
 import {
   type ConfiguredCidr,
   listClusterCidrs,
@@ -94,7 +94,7 @@ const checkMirrorEndpoints: ValidationRule = ({ network, registryMirrors }) =>
     const hasCidrs = mirror.cidrs.length > 0;
     return [
       ...violationIf(
-        isEcrHost(getEndpointHost(endpoint)),
+        isEcrHost(getLowercaseUrlHost(endpoint)),
         [...path, "endpoint"],
         "is ECR, whose logins expire after 12 hours",
         "use another registry as the mirror (registryLogins takes its login), and list your own ECR repositories in applications.images",
@@ -126,7 +126,7 @@ const checkIpAddressHosts: ValidationRule = ({ logs, network, registryMirrors })
     ),
   ];
   return hosts.flatMap(([path, endpoint, cidrs]) => {
-    const address = endpoint === undefined ? undefined : parseHostAsCidr(getEndpointHost(endpoint));
+    const address = endpoint === undefined ? undefined : parseHostAsCidr(getLowercaseUrlHost(endpoint));
     const blocks = cidrs?.map(parseCidr);
     if (address === undefined || blocks === undefined || blocks.includes(undefined)) return [];
     const cidrsPath = [...path, "cidrs"];

@@ -5,9 +5,9 @@
 
 import { formatConfigPath } from "../read/redacted-text";
 import { listGateways } from "../schema/gateways";
-import { getEndpointHost, isWithinDomain } from "../schema/host-schema";
+import { getLowercaseUrlHost, isWithinDomain } from "../schema/host-schema";
 import { REGISTRIES_REQUIRING_MIRRORS } from "../schema/registry-schema";
-import { DEFAULT_REQUIREMENTS_PIN, isRequirementEnforced, type RequirementsVersion } from "../schema/requirements";
+import { DEFAULT_REQUIREMENTS_VERSION, isRequirementEnforced, type RequirementsVersion } from "../schema/requirements";
 import type { RuleViolation, ValidationRule, ValidConfigSections } from "./validation-rule";
 
 interface Domain {
@@ -62,7 +62,16 @@ export function listOutboundHosts(sections: ValidConfigSections): readonly Outbo
   ) =>
     url === undefined
       ? []
-      : [{ name: getEndpointHost(url), role: `the host of ${formatConfigPath(path)}`, path, url, caller, hasCidrs }];
+      : [
+          {
+            name: getLowercaseUrlHost(url),
+            role: `the host of ${formatConfigPath(path)}`,
+            path,
+            url,
+            caller,
+            hasCidrs,
+          },
+        ];
   const describeRegistry = (path: OutboundHost["path"], source = "") => {
     const [registry = ""] = source.split("/");
     const url = `https://${registry}`;
@@ -129,5 +138,5 @@ export function findShadowedDnsNames(
 
 /** The validation rules for `network.dnsZone`. */
 export const PRIVATE_ZONE_VALIDATION_RULES: readonly ValidationRule[] = [
-  (sections) => findShadowedDnsNames(sections, sections.requirements?.version ?? DEFAULT_REQUIREMENTS_PIN),
+  (sections) => findShadowedDnsNames(sections, sections.requirements?.version ?? DEFAULT_REQUIREMENTS_VERSION),
 ];

@@ -3,7 +3,7 @@
  * used.
  */
 import { isEcrHost, listEcrImageSources } from "../schema/ecr";
-import { getEndpointHost } from "../schema/host-schema";
+import { getLowercaseUrlHost } from "../schema/host-schema";
 import { getArnPartition, validateRegionName } from "../schema/regions";
 import { type RuleViolation, type ValidationRule, violationIf } from "./validation-rule";
 
@@ -46,7 +46,13 @@ const checkLogins: ValidationRule = ({ registryLogins, registryMirrors }) => {
   const mirrors = (registryMirrors ?? []).flatMap((mirror) =>
     mirror?.endpoint === undefined
       ? []
-      : [{ registry: mirror.registry, name: getEndpointHost(mirror.endpoint), address: mirror.endpoint.split("/")[2] }],
+      : [
+          {
+            registry: mirror.registry,
+            name: getLowercaseUrlHost(mirror.endpoint),
+            address: mirror.endpoint.split("/")[2],
+          },
+        ],
   );
   return (registryLogins ?? []).flatMap((login, index) => {
     const registry = login?.registry;

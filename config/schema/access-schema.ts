@@ -16,10 +16,10 @@ import {
   REPLACES_CONTROL_PLANE,
 } from "./effects";
 import {
-  defaultMapToItsKeyDefaults,
-  defineKey,
-  findDuplicateFaults,
+  defineStackFileKey,
+  useFieldDefaultsWhenOmitted,
   type ValidationFault,
+  validateNoDuplicates,
   withConstraint,
 } from "./key-declaration";
 import { SIGN_ON_CHANGE_EFFECTS, singleSignOnSchema } from "./sign-on-schema";
@@ -30,7 +30,7 @@ import {
   createArnSchema,
   createCidrSchema,
   createPatternSchema,
-  defineAmiKey,
+  defineAmiStackFileKey,
   describeCidrLimits,
   instanceTypeSchema,
 } from "./value-schema";
@@ -104,13 +104,13 @@ export function createCidrListSchema(limits: CidrLimits, minLength: number, maxL
 }
 
 export const clientVpnSchema = z.strictObject({
-  clientCidr: defineKey(createCidrSchema(CLIENT_VPN_CIDR_LIMITS), {
+  clientCidr: defineStackFileKey(createCidrSchema(CLIENT_VPN_CIDR_LIMITS), {
     meaning: "Addresses that clients get. Inside the VPC they are translated to addresses of the management subnets.",
     limits: `${describeCidrLimits(CLIENT_VPN_CIDR_LIMITS)}; must not overlap the other networks`,
     example: "10.30.0.0/22",
     onChange: [defineAccessChangeEffect("replaces the Client VPN endpoint: users need a new profile")],
   }),
-  serverCertificateArn: defineKey(
+  serverCertificateArn: defineStackFileKey(
     createArnSchema("acm", "[a-z0-9-]+:\\d{12}:certificate/[0-9a-f-]{36}", "an ACM certificate"),
     {
       meaning: "ACM certificate of the endpoint. It needs a domain name.",
@@ -119,7 +119,7 @@ export const clientVpnSchema = z.strictObject({
       onChange: [defineAccessChangeEffect("needs new profiles for users, unless the certificate has the same CA")],
     },
   ),
-  clientCaCertificateArn: defineKey(
+  clientCaCertificateArn: defineStackFileKey(
     createArnSchema("acm", "[a-z0-9-]+:\\d{12}:certificate/[0-9a-f-]{36}", "an ACM certificate"),
     {
       meaning: "ACM certificate of the CA that signs client certificates (mutual TLS).",
@@ -128,7 +128,7 @@ export const clientVpnSchema = z.strictObject({
       onChange: [defineAccessChangeEffect("replaces the Client VPN endpoint, with another CA")],
     },
   ),
-  samlProviderArn: defineKey(
+  samlProviderArn: defineStackFileKey(
     createArnSchema("iam:", "\\d{12}:saml-provider/[\\w+=,.@-]{1,128}", "an IAM SAML provider").optional(),
     {
       meaning:
@@ -139,7 +139,7 @@ export const clientVpnSchema = z.strictObject({
       onChange: [defineAccessChangeEffect("replaces the Client VPN endpoint, with another sign-in")],
     },
   ),
-  accessGroupId: defineKey(
+  accessGroupId: defineStackFileKey(
     createPatternSchema(
       /^[\w.@:/+=, -]{1,255}$/,
       "must be a group id",
@@ -154,7 +154,7 @@ export const clientVpnSchema = z.strictObject({
       onChange: [defineAccessChangeEffect("changes who can connect to the Client VPN")],
     },
   ),
-  revocationList: defineKey(
+  revocationList: defineStackFileKey(
     createPatternSchema(
       /^\s*-----BEGIN X509 CRL-----\r?\n[A-Za-z0-9+/=\s]+\n-----END X509 CRL-----\s*$/,
       "must be one certificate revocation list in PEM",
@@ -172,7 +172,7 @@ export const clientVpnSchema = z.strictObject({
       ],
     },
   ),
-  sessionHours: defineKey(z.literal([8, 10, 12, 24]).default(8), {
+  sessionHours: defineStackFileKey(z.literal([8, 10, 12, 24]).default(8), {
     meaning: "Hours until a client has to sign in again.",
     limits: "8, 10, 12, 24",
     example: 8,
@@ -181,12 +181,12 @@ export const clientVpnSchema = z.strictObject({
 });
 
 export const bastionSchema = z.strictObject({
-  image: defineAmiKey(
+  image: defineAmiStackFileKey(
     "AMI of the bastion. It must include the SSM agent, as Amazon Linux does.",
     bastionAmiSelectorSchema,
     [REPLACES_BASTION, MAY_NEED_BOOTSTRAP_COMMAND],
   ),
-  instanceType: defineKey(instanceTypeSchema.default("t3.micro"), {
+  instanceType: defineStackFileKey(instanceTypeSchema.default("t3.micro"), {
     meaning: "EC2 instance type of the bastion, which only forwards ports.",
     limits: "an EC2 instance type with the image's architecture; a Nitro family, with a warning if it is unknown",
     example: "t3.micro",
@@ -198,7 +198,7 @@ const apiClientCidrsSchema = createCidrListSchema(API_CLIENT_CIDR_LIMITS, 1, NET
 
 export const apiAccessSchema = z.discriminatedUnion("exposure", [
   z.strictObject({
-    exposure: defineKey(z.literal("private"), {
+    exposure: defineStackFileKey(z.literal("private"), {
       meaning:
         "`private`: only clients inside the VPC can reach the API. `allow-list`: so can the networks in `cidrs`, through an internet-facing load balancer; not possible when isolated.",
       limits: "`private`, `allow-list`",
@@ -213,7 +213,7 @@ export const apiAccessSchema = z.discriminatedUnion("exposure", [
   }),
   z.strictObject({
     exposure: z.literal("allow-list"),
-    cidrs: defineKey(apiClientCidrsSchema, {
+    cidrs: defineStackFileKey(apiClientCidrsSchema, {
       meaning:
         "Networks that may reach port 6443 of the internet-facing load balancer. Only with `exposure: allow-list`.",
       limits: `1 to ${NETWORK_ACL_CIDR_CAPACITY.sources} blocks; each ${describeCidrLimits(API_CLIENT_CIDR_LIMITS)}; no overlaps; ${NETWORK_ACL_CIDR_LIMIT_DOC_TEXT}`,
@@ -225,7 +225,7 @@ export const apiAccessSchema = z.discriminatedUnion("exposure", [
 
 /** The `access` section, which needs at least one access method: `bastion` (SSM) or `clientVpn`. */
 export const accessSchema = z.strictObject({
-  bastion: defineKey(bastionSchema.optional(), {
+  bastion: defineStackFileKey(bastionSchema.optional(), {
     meaning:
       "Bastion that users reach through SSM Session Manager, without an open port and with encrypted session logs. At least one of `bastion` and `clientVpn` is needed.",
     absent: "no bastion",
@@ -236,7 +236,7 @@ export const accessSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  clientVpn: defineKey(clientVpnSchema.optional(), {
+  clientVpn: defineStackFileKey(clientVpnSchema.optional(), {
     meaning: "AWS Client VPN endpoint with mutual TLS and optional SAML.",
     absent: "no Client VPN",
     onChange: [
@@ -245,7 +245,7 @@ export const accessSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  adminCidrs: defineKey(createCidrListSchema(ADMIN_CIDR_LIMITS, 0, 4).default([]), {
+  adminCidrs: defineStackFileKey(createCidrListSchema(ADMIN_CIDR_LIMITS, 0, 4).default([]), {
     meaning: "Private networks of administrators that reach the VPC through the transit gateway.",
     limits: `at most 4; each ${describeCidrLimits(ADMIN_CIDR_LIMITS)}; must not overlap the other networks; needs \`transitGatewayId\` or \`network.vpcId\`; ${NETWORK_ACL_CIDR_LIMIT_DOC_TEXT}`,
     example: ["10.200.10.0/24"],
@@ -255,7 +255,7 @@ export const accessSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  transitGatewayId: defineKey(createEc2IdSchema("tgw", "a transit gateway id").optional(), {
+  transitGatewayId: defineStackFileKey(createEc2IdSchema("tgw", "a transit gateway id").optional(), {
     meaning:
       "Transit gateway that connects the VPC with `adminCidrs`, and with private networks of `network.destinations`, of the log collector and of registry mirrors. It must be shared with the account, and accept attachments automatically.",
     limits: '"tgw-" and 8 or 17 hexadecimal digits; needs one of these networks, or `network.nat: transit-gateway`',
@@ -263,13 +263,13 @@ export const accessSchema = z.strictObject({
     example: "tgw-0a1b2c3d4e5f60718",
     onChange: [defineAccessChangeEffect("changes the network that the VPC is attached to"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
-  podRoleVpcArns: defineKey(
+  podRoleVpcArns: defineStackFileKey(
     withConstraint(
       z.array(createArnSchema("ec2", "[a-z0-9-]+:\\d{12}:vpc/vpc-[0-9a-f]{8}(?:[0-9a-f]{9})?", "a VPC")),
       (arns) =>
         arns.length === 0 || arns.length > 5
           ? { wrong: "must name 1 to 5 VPCs", fix: "list those that have the STS endpoint, or remove the key" }
-          : findDuplicateFaults(arns),
+          : validateNoDuplicates(arns),
     ).optional(),
     {
       meaning:
@@ -283,12 +283,14 @@ export const accessSchema = z.strictObject({
       ],
     },
   ),
-  api: defineKey(apiAccessSchema.default({ exposure: "private" }), { meaning: "Who may reach the Kubernetes API." }),
-  talos: defineKey(defaultMapToItsKeyDefaults(talosAccessSchema), {
+  api: defineStackFileKey(apiAccessSchema.default({ exposure: "private" }), {
+    meaning: "Who may reach the Kubernetes API.",
+  }),
+  talos: defineStackFileKey(useFieldDefaultsWhenOmitted(talosAccessSchema), {
     meaning: "Who gets a short-lived talosconfig, by role.",
     absent: "only the deploy role",
   }),
-  singleSignOn: defineKey(singleSignOnSchema.optional(), {
+  singleSignOn: defineStackFileKey(singleSignOnSchema.optional(), {
     meaning: "Single sign-on (OIDC) for the Kubernetes API.",
     limits: "not when isolated, because the API server cannot reach the identity provider",
     absent: "only client certificates",

@@ -4,21 +4,21 @@
  */
 import { z } from "zod";
 import {
-  IF_ENTRY_REMOVED,
+  IF_LIST_ELEMENT_REMOVED,
   IF_REMOVED,
   IF_SET_AFTER_CHANGE,
   IF_SET_BEFORE_CHANGE,
   ON_ANY_CHANGE,
-  type SettingsByKey,
+  type SettingsByKeyPath,
   type SettingValue,
   toSettingList,
 } from "./change-conditions";
 import {
   defineAccessChangeEffect,
   defineCapacityLossEffect,
-  defineImmutableKeyEffects,
-  defineKeyChangeEffect,
+  defineImmutableSettingEffects,
   defineProtectionLossEffect,
+  defineStackFileKeyChangeEffect,
   MAY_DELETE_LOAD_BALANCER,
   MAY_DELETE_PROTECTED_DATA,
   MAY_NEED_BOOTSTRAP_COMMAND,
@@ -26,7 +26,7 @@ import {
   MAY_REPLACE_CONTROL_PLANE,
   MAY_TERMINATE_WORKERS,
 } from "./effects";
-import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import { defineStackFileKey, validateNoDuplicates, withConstraint } from "./key-declaration";
 import { bucketNameSchema, managesInternetEgress } from "./network-schema";
 import { validateRegionName } from "./regions";
 import { ACCOUNT_ID_PATTERN, createArnSchema, createPatternSchema } from "./value-schema";
@@ -48,7 +48,7 @@ const boundaryArnSchema = createArnSchema(
 /** Creates the schema of a list that has at least one entry and no duplicates. */
 function createNonEmptyListSchema(entry: z.ZodString): z.ZodArray<z.ZodString> {
   return withConstraint(z.array(entry), (entries) =>
-    entries.length === 0 ? { wrong: "must not be empty", fix: "add an entry" } : findDuplicateFaults(entries),
+    entries.length === 0 ? { wrong: "must not be empty", fix: "add an entry" } : validateNoDuplicates(entries),
   );
 }
 
@@ -72,7 +72,7 @@ const iamConditionSchema = withConstraint(z.record(z.string(), z.record(z.string
 );
 
 const iamPermissionSchema = z.strictObject({
-  actions: defineKey(
+  actions: defineStackFileKey(
     createNonEmptyListSchema(
       createPatternSchema(
         /^[a-z0-9-]+:[A-Za-z0-9*?-]+$/,
@@ -82,7 +82,7 @@ const iamPermissionSchema = z.strictObject({
     ),
     { meaning: "IAM actions.", limits: "at least one; wildcards only after the colon", example: ["s3:PutObject"] },
   ),
-  resources: defineKey(
+  resources: defineStackFileKey(
     createNonEmptyListSchema(
       createPatternSchema(
         /^(?:\*|arn:(?:[a-z0-9*?-]*:){4}[ -~]+)$/,
@@ -96,7 +96,7 @@ const iamPermissionSchema = z.strictObject({
       example: ["arn:aws:s3:::example-uploads/*"],
     },
   ),
-  condition: defineKey(iamConditionSchema.optional(), {
+  condition: defineStackFileKey(iamConditionSchema.optional(), {
     meaning: "The statement's `Condition`, as IAM writes it.",
     limits: "values are text, or lists of text",
     absent: "no condition",
@@ -104,7 +104,7 @@ const iamPermissionSchema = z.strictObject({
   }),
 });
 
-function findFirstAvailableZone(settings: SettingsByKey): SettingValue | undefined {
+function findFirstAvailableZone(settings: SettingsByKeyPath): SettingValue | undefined {
   return toSettingList(settings["account.zones"] ?? null).find((name) => name !== settings["account.unavailableZone"]);
 }
 
@@ -125,27 +125,27 @@ const MOVES_NAT_GATEWAY = defineCapacityLossEffect(
 );
 
 export const accountSchema = z.strictObject({
-  id: defineKey(
+  id: defineStackFileKey(
     createPatternSchema(ACCOUNT_ID_PATTERN, "must be an account id of 12 digits", "write 12 digits in quotes"),
     {
       meaning:
         "AWS account of the environment. The provider rejects credentials of any other account, and every ARN in the plan contains it.",
       limits: "12 digits, in quotes",
       example: "111122223333",
-      onChange: defineImmutableKeyEffects("moves every resource to another account, without its data"),
+      onChange: defineImmutableSettingEffects("moves every resource to another account, without its data"),
     },
   ),
-  region: defineKey(regionSchema, {
+  region: defineStackFileKey(regionSchema, {
     meaning: "Home region. If `aws:region` is set too, it must be the same.",
     limits: "an AWS region; one that Palisade doesn't know gets a warning",
     example: "eu-central-1",
-    onChange: defineImmutableKeyEffects("moves every resource to another region, without its data"),
+    onChange: defineImmutableSettingEffects("moves every resource to another region, without its data"),
   }),
-  zones: defineKey(
+  zones: defineStackFileKey(
     withConstraint(z.array(zoneSchema), (zones) => {
       if (zones.length < 1 || zones.length > 8)
         return { wrong: "must name 1 to 8 zones", fix: "use 2 or 3 zones of the region" };
-      const faults = findDuplicateFaults(zones);
+      const faults = validateNoDuplicates(zones);
       if (faults.length > 0) return faults;
       const sorted = [...zones].sort();
       return sorted.every((name, index) => name === zones[index])
@@ -168,19 +168,19 @@ export const accountSchema = z.strictObject({
         MOVES_NAT_GATEWAY,
         defineCapacityLossEffect(
           "deletes what the environment has in a zone, and pods with an EBS volume there stay Pending",
-          IF_ENTRY_REMOVED,
+          IF_LIST_ELEMENT_REMOVED,
         ),
       ],
     },
   ),
-  deployRoleArns: defineKey(
+  deployRoleArns: defineStackFileKey(
     withConstraint(
       z.array(createArnSchema("iam:", "\\d{12}:role/[\\w+=,.@/-]{1,512}", "an IAM role")).optional(),
       (roles) => {
         if (roles === undefined) return undefined;
         if (roles.length < 1 || roles.length > 5)
           return { wrong: "must name 1 to 5 roles", fix: "name the roles that run Pulumi, or remove the key" };
-        return findDuplicateFaults(roles);
+        return validateNoDuplicates(roles);
       },
     ),
     {
@@ -195,7 +195,7 @@ export const accountSchema = z.strictObject({
       ],
     },
   ),
-  deployPermissions: defineKey(z.array(iamPermissionSchema).optional(), {
+  deployPermissions: defineStackFileKey(z.array(iamPermissionSchema).optional(), {
     meaning:
       "More IAM permissions of the deploy role, for [your own AWS resources](../guides/iam.md#your-own-aws-resources). After a change, an administrator runs `bootstrap`.",
     limits: "at most 10,240 characters as an IAM policy",
@@ -203,7 +203,7 @@ export const accountSchema = z.strictObject({
     example: [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:111122223333:shop-*"] }],
     onChange: [defineAccessChangeEffect("changes what the deploy role may do"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
-  deployBoundaryArn: defineKey(boundaryArnSchema.optional(), {
+  deployBoundaryArn: defineStackFileKey(boundaryArnSchema.optional(), {
     meaning:
       "[Your organization's permissions boundary](../guides/iam.md#your-organizations-boundary) for the deploy role. `bootstrap` sets it, and never removes one.",
     limits: "an existing policy of `account.id`, with at most 128 characters after `policy/`; none of Palisade's own",
@@ -214,7 +214,7 @@ export const accountSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  permissionsBoundaryArn: defineKey(boundaryArnSchema.optional(), {
+  permissionsBoundaryArn: defineStackFileKey(boundaryArnSchema.optional(), {
     meaning:
       "Permissions boundary for every role that Palisade creates. The deploy role may then only create and change roles with this boundary. `npx palisade deploy-role` prints its document. Set it before the first run, or in a separate change.",
     limits: "an existing policy of `account.id`, with at most 128 characters after `policy/`",
@@ -226,7 +226,7 @@ export const accountSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  podBoundaryArn: defineKey(boundaryArnSchema.optional(), {
+  podBoundaryArn: defineStackFileKey(boundaryArnSchema.optional(), {
     meaning:
       "Permissions boundary for the roles of applications (`PodRole`). Its document allows `account.podPermissions`.",
     limits: "like `account.permissionsBoundaryArn`, which must be set to another policy",
@@ -234,7 +234,7 @@ export const accountSchema = z.strictObject({
     example: "arn:aws:iam::111122223333:policy/palisade-staging-pod-boundary",
     onChange: [defineAccessChangeEffect("changes the most that pods can be allowed"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
-  podPermissions: defineKey(z.array(iamPermissionSchema).optional(), {
+  podPermissions: defineStackFileKey(z.array(iamPermissionSchema).optional(), {
     meaning:
       "The most that a `PodRole` can be allowed. It grants nothing. After a change, an administrator runs `bootstrap`.",
     limits: "needs `account.podBoundaryArn`; at most 6,144 characters as an IAM policy",
@@ -242,7 +242,7 @@ export const accountSchema = z.strictObject({
     example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],
     onChange: [defineAccessChangeEffect("changes the most that pods can be allowed"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
-  unavailableZone: defineKey(zoneSchema.optional(), {
+  unavailableZone: defineStackFileKey(zoneSchema.optional(), {
     meaning: "A zone with an outage. Workers and NAT move to the others: see [a lost zone](../runbooks/lost-zone.md).",
     limits: "one of `account.zones`, but not the only one",
     absent: "all zones are used",
@@ -250,20 +250,20 @@ export const accountSchema = z.strictObject({
     onChange: [
       MAY_TERMINATE_WORKERS,
       MOVES_NAT_GATEWAY,
-      defineKeyChangeEffect(
+      defineStackFileKeyChangeEffect(
         "nodes",
         "applies to the zone's instances what was held back, which may replace them",
         IF_SET_BEFORE_CHANGE,
       ),
     ],
   }),
-  stateBucket: defineKey(bucketNameSchema.optional(), {
+  stateBucket: defineStackFileKey(bucketNameSchema.optional(), {
     meaning: "Bucket of Pulumi's state, for `bootstrap`, `doctor` and `up`. Changing it moves no state.",
     limits: "a bucket of `account.id` in `account.region`",
     absent: "`palisade-state-<environment>-<account>`",
     example: "example-pulumi-state",
     onChange: [
-      defineKeyChangeEffect(
+      defineStackFileKeyChangeEffect(
         "rejected",
         "moves no state, so every resource would be created again",
         ON_ANY_CHANGE,
@@ -272,9 +272,9 @@ export const accountSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  backupRegions: defineKey(
+  backupRegions: defineStackFileKey(
     withConstraint(z.array(regionSchema), (regions) =>
-      regions.length > 4 ? { wrong: "must name at most 4 regions", fix: "remove some" } : findDuplicateFaults(regions),
+      regions.length > 4 ? { wrong: "must name at most 4 regions", fix: "remove some" } : validateNoDuplicates(regions),
     ).default([]),
     {
       meaning: "Regions for replicas of the backups. Each gets its own bucket and key.",

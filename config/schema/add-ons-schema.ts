@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { checkReservedKeyName } from "../read/reserved-key-names";
 import { getAtDottedPath, isObject } from "../read/schema-walk";
-import { defineKey, type ValidationFault, withConstraint } from "./key-declaration";
+import { defineStackFileKey, type ValidationFault, withConstraint } from "./key-declaration";
 import { OPTIONAL_ADD_ONS, OPTIONAL_PARTS, type OptionalPartName } from "./optional-parts";
 
 /** The oldest Kubernetes minor version that has add-ons in model/add-ons/: 34 stands for 1.34. */
@@ -29,7 +29,7 @@ function findValueFaults(value: unknown, at: readonly PropertyKey[] = []): reado
   });
 }
 
-const helmValuesKey = defineKey(
+const helmValuesKey = defineStackFileKey(
   withConstraint(z.record(z.string(), z.custom<NonNullable<unknown>>()), (helmValues) =>
     JSON.stringify(helmValues).length > MAX_VALUES_KIB * 1024
       ? { wrong: `must have at most ${MAX_VALUES_KIB} KiB`, fix: "list only the values that you change" }
@@ -43,13 +43,13 @@ const helmValuesKey = defineKey(
   },
 );
 
-const enabledKey = defineKey(z.boolean().optional(), {
+const enabledKey = defineStackFileKey(z.boolean().optional(), {
   meaning: "`false` removes the add-on and its alarms, which a policy reports.",
   absent: "`true`",
   example: false,
 });
 
-const alwaysEnabledKey = defineKey(
+const alwaysEnabledKey = defineStackFileKey(
   withConstraint(z.boolean(), (value) =>
     value
       ? undefined
@@ -65,27 +65,31 @@ const optionalChartSchema = z.strictObject({ enabled: enabledKey, values: helmVa
 const requiredChartSchema = z.strictObject({ enabled: alwaysEnabledKey, values: helmValuesKey }).optional();
 
 export const addOnsSchema = z.strictObject({
-  "aws-cloud-controller-manager": defineKey(requiredChartSchema, {
+  "aws-cloud-controller-manager": defineStackFileKey(requiredChartSchema, {
     meaning: "Sets the zones and provider IDs of nodes.",
   }),
-  "aws-ebs-csi-driver": defineKey(optionalChartSchema, { meaning: "The EBS CSI driver." }),
-  "cert-manager": defineKey(requiredChartSchema, { meaning: "Installed with `applications.hostedZoneId`." }),
-  cilium: defineKey(requiredChartSchema, { meaning: "The CNI plugin." }),
-  "cluster-autoscaler": defineKey(optionalChartSchema, { meaning: "Installed if a pool has `min` below `max`." }),
-  falco: defineKey(optionalChartSchema, {
+  "aws-ebs-csi-driver": defineStackFileKey(optionalChartSchema, { meaning: "The EBS CSI driver." }),
+  "cert-manager": defineStackFileKey(requiredChartSchema, { meaning: "Installed with `applications.hostedZoneId`." }),
+  cilium: defineStackFileKey(requiredChartSchema, { meaning: "The CNI plugin." }),
+  "cluster-autoscaler": defineStackFileKey(optionalChartSchema, {
+    meaning: "Installed if a pool has `min` below `max`.",
+  }),
+  falco: defineStackFileKey(optionalChartSchema, {
     meaning: "Runtime threat detection. A policy (MON-08) requires Falco or Tetragon.",
   }),
-  flux: defineKey(requiredChartSchema, { meaning: "Installed with `gitOps.repositories`." }),
-  "kube-bench": defineKey(z.strictObject({ enabled: enabledKey }).optional(), {
+  flux: defineStackFileKey(requiredChartSchema, { meaning: "Installed with `gitOps.repositories`." }),
+  "kube-bench": defineStackFileKey(z.strictObject({ enabled: enabledKey }).optional(), {
     meaning: "The daily CIS benchmark. It has no chart.",
   }),
-  logs: defineKey(z.strictObject({ enabled: enabledKey }).optional(), {
+  logs: defineStackFileKey(z.strictObject({ enabled: enabledKey }).optional(), {
     meaning: "Fluent Bit, the log forwarder. It has no chart.",
   }),
-  "metrics-server": defineKey(optionalChartSchema, {
+  "metrics-server": defineStackFileKey(optionalChartSchema, {
     meaning: "Metrics for `kubectl top` and HorizontalPodAutoscalers.",
   }),
-  "snapshot-controller": defineKey(optionalChartSchema, { meaning: "The controller and CRDs of VolumeSnapshots." }),
+  "snapshot-controller": defineStackFileKey(optionalChartSchema, {
+    meaning: "The controller and CRDs of VolumeSnapshots.",
+  }),
 });
 
 export type AddOnSettings = z.infer<typeof addOnsSchema>;

@@ -58,7 +58,7 @@ export type Allowed =
   | { readonly from?: Pods; readonly to: "aws" | "internet" | "kubernetes-api" | "dns" };
 
 /** The namespace and the declared destinations against which `allow` entries are validated. */
-export interface TrafficAllowValidationContext {
+export interface AllowRuleValidationContext {
   readonly namespace: string | undefined;
   /** The entries of `network.destinations`, or undefined if that list is itself invalid. */
   readonly destinations: readonly { readonly name: string; readonly ports: readonly number[] }[] | undefined;
@@ -100,16 +100,16 @@ const ADDRESS_KEY = /^(?:cidrs?|ips?|ipBlock|hosts?|fqdns?)$/;
  * Validates a namespace's `allow` setting, and returns all faults with paths that begin at `allow`. The value may have
  * any type, because Pulumi runs programs without a type check.
  */
-export function validateTrafficAllowEntries(
+export function validateNetworkAllowRules(
   allow: unknown,
-  context: TrafficAllowValidationContext,
+  context: AllowRuleValidationContext,
 ): readonly ValidationFault[] {
   if (allow === undefined) return [];
   if (!isObject(allow)) return [{ at: ["allow"], wrong: "must be a map", fix: `write { api: ${EXAMPLE} }` }];
   return Object.entries(allow).flatMap(([name, entry]) =>
     prefixFaultPaths(
       ["allow", name],
-      [...checkName(name, allow, context), ...validateTrafficAllowEntry(entry, context)],
+      [...checkName(name, allow, context), ...validateNetworkAllowRule(entry, context)],
     ),
   );
 }
@@ -126,11 +126,7 @@ function prefixFaultPaths(
  * Checks that the network policies for an `allow` entry get valid and unique names. Their names are derived from the
  * entry's name, as in `allow-NAME` and `allow-NAME-out`.
  */
-function checkName(
-  name: string,
-  allow: Entry,
-  { namespace }: TrafficAllowValidationContext,
-): readonly ValidationFault[] {
+function checkName(name: string, allow: Entry, { namespace }: AllowRuleValidationContext): readonly ValidationFault[] {
   if (!SUBDOMAIN.test(`allow-${name}-out`) || !SUBDOMAIN.test(`allow-${name}`)) {
     return [{ wrong: "has a name that no network policy can have", fix: "use lower-case letters, digits and dashes" }];
   }
@@ -152,9 +148,9 @@ function isInOtherNamespace(side: unknown, namespace: string | undefined): boole
 }
 
 /** Validates one entry of `allow`, and returns its faults with paths relative to the entry. */
-export function validateTrafficAllowEntry(
+export function validateNetworkAllowRule(
   entry: unknown,
-  context: TrafficAllowValidationContext,
+  context: AllowRuleValidationContext,
 ): readonly ValidationFault[] {
   if (!isObject(entry)) return [{ wrong: "must be a map", fix: `write for example ${EXAMPLE}` }];
   const unknownKeys = Object.keys(entry).filter((name) => !ENTRY_KEYS.includes(name));
@@ -172,7 +168,7 @@ export function validateTrafficAllowEntry(
 }
 
 /** Checks that an entry has `from` or `to`, and that at least one side is pods of the entry's own namespace. */
-function checkSides({ from, to }: Entry, { namespace }: TrafficAllowValidationContext): readonly ValidationFault[] {
+function checkSides({ from, to }: Entry, { namespace }: AllowRuleValidationContext): readonly ValidationFault[] {
   if (from === undefined && to === undefined) {
     return [{ wrong: "has neither from nor to", fix: `write for example ${EXAMPLE}` }];
   }
@@ -186,7 +182,7 @@ function checkSides({ from, to }: Entry, { namespace }: TrafficAllowValidationCo
 function checkSide(
   side: "from" | "to",
   value: unknown,
-  { destinations }: TrafficAllowValidationContext,
+  { destinations }: AllowRuleValidationContext,
 ): readonly ValidationFault[] {
   if (value === undefined || NAMED_PEERS[side].includes(value as string)) return [];
   if (!isObject(value)) {
@@ -201,7 +197,7 @@ function checkSide(
 /** Checks that a `to` of the form `{ destination }` has no other keys, and names a declared destination. */
 function checkDestination(
   value: Entry,
-  destinations: TrafficAllowValidationContext["destinations"],
+  destinations: AllowRuleValidationContext["destinations"],
 ): readonly ValidationFault[] {
   const names = destinations?.map(({ name }) => name);
   const { destination, ...labels } = value;
@@ -257,7 +253,7 @@ function checkLabel(key: string, value: unknown): readonly ValidationFault[] {
 
 function checkPorts(
   { from, to, ports }: Entry,
-  { namespace, destinations = [] }: TrafficAllowValidationContext,
+  { namespace, destinations = [] }: AllowRuleValidationContext,
 ): readonly ValidationFault[] {
   const name = isObject(to) ? to["destination"] : undefined;
   if (ports === undefined) {

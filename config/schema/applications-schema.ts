@@ -6,7 +6,7 @@ import { z } from "zod";
 import { createCidrListSchema, findOverlappingCidrFaults } from "./access-schema";
 import {
   type ChangeCondition,
-  IF_ENTRY_REMOVED,
+  IF_LIST_ELEMENT_REMOVED,
   IF_NEWLY_SET,
   IF_REMOVED,
   IF_SET_AFTER_CHANGE,
@@ -25,15 +25,15 @@ import {
   defineCapacityLossEffect,
   defineDataLossEffect,
   defineProtectionLossEffect,
-  type KeyChangeEffect,
   MAY_DELETE_LOAD_BALANCER,
   MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_CONTROL_PLANE,
   MAY_REPLACE_WORKERS,
   REPLACES_ALL_NODES,
   REPLACES_WORKERS,
+  type StackFileKeyChangeEffect,
 } from "./effects";
-import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import { defineStackFileKey, validateNoDuplicates, withConstraint } from "./key-declaration";
 import {
   type CidrLimits,
   createCidrSchema,
@@ -66,7 +66,7 @@ const imageSourceSchema = createPatternSchema(
 const imageSourcesSchema = withConstraint(z.array(imageSourceSchema), (sources) =>
   sources.length > MAX_IMAGE_SOURCES
     ? { wrong: `must name at most ${MAX_IMAGE_SOURCES} sources`, fix: "name a registry instead of its single paths" }
-    : findDuplicateFaults(sources),
+    : validateNoDuplicates(sources),
 );
 
 const dnsLabelSchema = createPatternSchema(
@@ -76,14 +76,8 @@ const dnsLabelSchema = createPatternSchema(
 );
 
 /** The cluster components whose metrics `applications.scraper` can be allowed to read. */
-export const METRICS_SCRAPE_COMPONENTS = [
-  "etcd",
-  "kube-controller-manager",
-  "kube-scheduler",
-  "cilium",
-  "envoy",
-] as const;
-export type MetricsScrapeComponent = (typeof METRICS_SCRAPE_COMPONENTS)[number];
+export const METRICS_SCRAPE_TARGETS = ["etcd", "kube-controller-manager", "kube-scheduler", "cilium", "envoy"] as const;
+export type MetricsScrapeTarget = (typeof METRICS_SCRAPE_TARGETS)[number];
 
 /**
  * Defines the stack file keys `namespace` and `serviceAccount`, which together identify pods. `owner` names those pods
@@ -93,16 +87,16 @@ function defineServiceAccountKeys(
   owner: string,
   namespace: string,
   serviceAccount: string,
-  onChange?: readonly KeyChangeEffect[],
+  onChange?: readonly StackFileKeyChangeEffect[],
 ): Record<"namespace" | "serviceAccount", typeof dnsLabelSchema> {
   return {
-    namespace: defineKey(dnsLabelSchema, {
+    namespace: defineStackFileKey(dnsLabelSchema, {
       meaning: `Namespace of ${owner}'s pods.`,
       limits: "DNS label, 1 to 63 characters",
       example: namespace,
       onChange,
     }),
-    serviceAccount: defineKey(
+    serviceAccount: defineStackFileKey(
       withConstraint(dnsLabelSchema, (name) =>
         name === "default"
           ? { wrong: "is the account of every pod that names none", fix: `give ${owner} a service account of its own` }
@@ -124,18 +118,21 @@ const scraperSchema = z.strictObject({
   ...defineServiceAccountKeys("the scraper", "monitoring", "prometheus", [
     defineAccessChangeEffect("changes which pods read kubelets and metrics"),
   ]),
-  components: defineKey(withConstraint(z.array(z.enum(METRICS_SCRAPE_COMPONENTS)), findDuplicateFaults).optional(), {
-    meaning:
-      "Cluster components whose metrics the scraper may read too. They then listen on their nodes' addresses. Changing the list replaces the nodes that run the component. `envoy` is the gateway's proxy on the workers.",
-    limits: METRICS_SCRAPE_COMPONENTS.map((name) => `\`${name}\``).join(", "),
-    absent: "none",
-    example: [...METRICS_SCRAPE_COMPONENTS],
-    onChange: [
-      defineAccessChangeEffect("changes whose metrics the scraper reads"),
-      MAY_REPLACE_CONTROL_PLANE,
-      MAY_REPLACE_WORKERS,
-    ],
-  }),
+  components: defineStackFileKey(
+    withConstraint(z.array(z.enum(METRICS_SCRAPE_TARGETS)), validateNoDuplicates).optional(),
+    {
+      meaning:
+        "Cluster components whose metrics the scraper may read too. They then listen on their nodes' addresses. Changing the list replaces the nodes that run the component. `envoy` is the gateway's proxy on the workers.",
+      limits: METRICS_SCRAPE_TARGETS.map((name) => `\`${name}\``).join(", "),
+      absent: "none",
+      example: [...METRICS_SCRAPE_TARGETS],
+      onChange: [
+        defineAccessChangeEffect("changes whose metrics the scraper reads"),
+        MAY_REPLACE_CONTROL_PLANE,
+        MAY_REPLACE_WORKERS,
+      ],
+    },
+  ),
 });
 
 /**
@@ -162,7 +159,7 @@ function removesImageSource({ before, after }: SettingChange): boolean {
 export const MAX_ADDITIONAL_DNS_NAMES = 10;
 
 const additionalNameSchema = z.strictObject({
-  name: defineKey(
+  name: defineStackFileKey(
     withConstraint(z.string(), (name) =>
       DNS_NAME_PATTERN.test(name.replace(/^\*\./, ""))
         ? undefined
@@ -174,7 +171,7 @@ const additionalNameSchema = z.strictObject({
       example: "example.com",
     },
   ),
-  hostedZoneId: defineKey(hostedZoneIdSchema.optional(), {
+  hostedZoneId: defineStackFileKey(hostedZoneIdSchema.optional(), {
     meaning: "Public Route 53 zone of the name, in the same account.",
     limits: "id of a hosted zone; needs the gateway's `hostedZoneId`",
     absent: "the gateway's zone",
@@ -190,7 +187,7 @@ const additionalNamesSchema = withConstraint(z.array(additionalNameSchema), ({ l
 
 /** The keys that configure a gateway. The first gateway and `secondGateway` both have them. */
 const gatewayKeys = {
-  domain: defineKey(
+  domain: defineStackFileKey(
     createPatternSchema(
       DNS_NAME_PATTERN,
       "must be a DNS name in lower case",
@@ -211,7 +208,7 @@ const gatewayKeys = {
       ],
     },
   ),
-  hostedZoneId: defineKey(hostedZoneIdSchema.optional(), {
+  hostedZoneId: defineStackFileKey(hostedZoneIdSchema.optional(), {
     meaning:
       "Public Route 53 zone with `domain`, in the same account. The stack writes the record that leads to the load balancer, and cert-manager gets certificates from Let's Encrypt through it.",
     limits: "id of a hosted zone; not when isolated, because neither Route 53 nor Let's Encrypt can be reached",
@@ -229,16 +226,16 @@ const gatewayKeys = {
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  additionalNames: defineKey(additionalNamesSchema.optional(), {
+  additionalNames: defineStackFileKey(additionalNamesSchema.optional(), {
     meaning: "More names for the gateway's certificate and DNS records.",
     limits: `at most ${MAX_ADDITIONAL_DNS_NAMES}`,
     absent: "only the names below `domain`",
     onChange: [
-      defineCapacityLossEffect("stops serving a removed name", restrictToExposedApplications(IF_ENTRY_REMOVED)),
+      defineCapacityLossEffect("stops serving a removed name", restrictToExposedApplications(IF_LIST_ELEMENT_REMOVED)),
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  dnsRecord: defineKey(z.enum(["owned", "shared", "none"]).optional(), {
+  dnsRecord: defineStackFileKey(z.enum(["owned", "shared", "none"]).optional(), {
     meaning:
       "The records that the stack writes for the gateway's names. `owned`: simple records. `shared`: weighted ones, beside those of another cluster while [a domain moves](../runbooks/new-cluster.md#8-switch-over). `none`: no record, but still a certificate.",
     limits: "`owned`, `shared`, `none`; needs `hostedZoneId`",
@@ -246,7 +243,7 @@ const gatewayKeys = {
     example: "shared",
     onChange: [defineCapacityLossEffect("deletes the gateway's DNS records", ifChangedTo("none"))],
   }),
-  redirectHttp: defineKey(z.boolean().optional(), {
+  redirectHttp: defineStackFileKey(z.boolean().optional(), {
     meaning: "Opens port 80, which redirects every request to HTTPS. Teams' routes can't use it.",
     absent: "port 80 is closed",
     example: true,
@@ -288,13 +285,13 @@ const prefixListIdSchema = createPatternSchema(
 
 const allowListSchema = withConstraint(
   z.strictObject({
-    cidrs: defineKey(publicClientCidrsSchema.optional(), {
+    cidrs: defineStackFileKey(publicClientCidrsSchema.optional(), {
       meaning: "Networks on the internet. Pods reach the gateway only if the list has their NAT addresses.",
       limits: `1 to ${MAX_PUBLIC_CLIENT_CIDRS}; each ${describeCidrLimits(PUBLIC_CLIENT_CIDR_LIMITS)}`,
       absent: "`prefixListId` decides",
       example: ["203.0.113.0/24"],
     }),
-    prefixListId: defineKey(prefixListIdSchema.optional(), {
+    prefixListId: defineStackFileKey(prefixListIdSchema.optional(), {
       meaning:
         "An IPv4 managed prefix list, such as CloudFront's. The policies and `reach` can't read it, and assume the whole internet.",
       limits: "its maximum size counts against the security group's 60 rules, twice with `redirectHttp`",
@@ -309,7 +306,7 @@ const allowListSchema = withConstraint(
 );
 
 export const applicationsSchema = z.strictObject({
-  exposure: defineKey(z.enum(["none", "networks", "internet"]).default("none"), {
+  exposure: defineStackFileKey(z.enum(["none", "networks", "internet"]).default("none"), {
     meaning:
       "Who may reach applications, by HTTPS on port 443. `none`: nobody outside the cluster. `networks`: clients inside the VPC and the networks in `cidrs`. `internet`: everybody, or the networks of `allowList`.",
     limits: "`none`, `networks`, `internet`; not `internet` when isolated",
@@ -321,13 +318,13 @@ export const applicationsSchema = z.strictObject({
       MAY_DELETE_LOAD_BALANCER,
     ],
   }),
-  cidrs: defineKey(createCidrListSchema(PRIVATE_CLIENT_CIDR_LIMITS, 0, MAX_PRIVATE_CLIENT_CIDRS).default([]), {
+  cidrs: defineStackFileKey(createCidrListSchema(PRIVATE_CLIENT_CIDR_LIMITS, 0, MAX_PRIVATE_CLIENT_CIDRS).default([]), {
     meaning: "Your own private networks behind the transit gateway that may reach applications.",
     limits: `at most ${MAX_PRIVATE_CLIENT_CIDRS}; each ${describeCidrLimits(PRIVATE_CLIENT_CIDR_LIMITS)}; may contain the cluster's networks, but not be a part of one; only with an internal gateway; needs \`access.transitGatewayId\` or \`network.vpcId\``,
     example: ["10.220.0.0/16"],
     onChange: [defineAccessChangeEffect("changes who reaches applications")],
   }),
-  images: defineKey(imageSourcesSchema.default([]), {
+  images: defineStackFileKey(imageSourcesSchema.default([]), {
     meaning:
       "Where images of applications may come from. Kubernetes rejects every other source, except in kube-system. Without a list it only warns.",
     limits: `at most ${MAX_IMAGE_SOURCES}; registry and path, with a slash at the end`,
@@ -336,7 +333,7 @@ export const applicationsSchema = z.strictObject({
       defineAccessChangeEffect("changes where images may come from", IF_SET_AFTER_CHANGE),
       defineProtectionLossEffect("admits images from every registry", IF_REMOVED),
       defineCapacityLossEffect("rejects new pods with images from a removed source", {
-        ...IF_ENTRY_REMOVED,
+        ...IF_LIST_ELEMENT_REMOVED,
         isMet: removesImageSource,
       }),
       defineCapacityLossEffect("rejects new pods with images from other sources", IF_NEWLY_SET),
@@ -344,7 +341,7 @@ export const applicationsSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  ecrCredentialProvider: defineKey(z.boolean().optional(), {
+  ecrCredentialProvider: defineStackFileKey(z.boolean().optional(), {
     meaning:
       "Whether workers sign in to the ECR registries in `images` with their IAM role, for which a custom AMI needs an extension. With `false`, pods need `imagePullSecrets`.",
     absent: "as `true`, with a warning for a custom AMI",
@@ -355,7 +352,7 @@ export const applicationsSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  pool: defineKey(z.string().optional(), {
+  pool: defineStackFileKey(z.string().optional(), {
     meaning:
       "Worker pool that takes the traffic. Its nodes are the load balancer's targets, and no other node listens for requests. Changing it replaces the nodes of both pools.",
     limits: "the name of a pool in `workers`; needed unless `exposure` is `none`",
@@ -370,7 +367,7 @@ export const applicationsSchema = z.strictObject({
     ],
   }),
   ...gatewayKeys,
-  allowList: defineKey(allowListSchema.optional(), {
+  allowList: defineStackFileKey(allowListSchema.optional(), {
     meaning: "Who may reach the public gateway.",
     limits: "either `cidrs` or `prefixListId`; needs a public gateway",
     absent: "everybody",
@@ -380,7 +377,7 @@ export const applicationsSchema = z.strictObject({
       defineAccessChangeEffect("opens the public gateway to everybody", IF_REMOVED),
     ],
   }),
-  secondGateway: defineKey(z.strictObject(gatewayKeys).optional(), {
+  secondGateway: defineStackFileKey(z.strictObject(gatewayKeys).optional(), {
     meaning:
       "A gateway with the other exposure and a load balancer of its own, on the same pool: public beside `networks`, internal beside `internet`.",
     limits: "not when isolated",
@@ -393,13 +390,13 @@ export const applicationsSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  nodeAgents: defineKey(z.array(nodeAgentSchema).optional(), {
+  nodeAgents: defineStackFileKey(z.array(nodeAgentSchema).optional(), {
     meaning:
       "Service accounts whose pods may [run on control plane nodes](../guides/applications.md#placement), set `nodeName` and have a system priority class. Whoever may create pods in the namespace can use the account.",
     absent: "only the add-ons",
     onChange: [defineAccessChangeEffect("changes whose pods may run on control plane nodes")],
   }),
-  scraper: defineKey(scraperSchema.optional(), {
+  scraper: defineStackFileKey(scraperSchema.optional(), {
     meaning:
       "The one metrics scraper, such as Prometheus, that may reach kubelets (10250) and node exporters (9100) on every node, and container ports named `metrics` or `http-metrics` in all namespaces. It gets the ClusterRole `palisade:monitoring`.",
     absent: "only metrics-server reaches kubelets",

@@ -11,7 +11,7 @@ import {
   MAY_NEED_BOOTSTRAP_COMMAND,
   UPDATES_IN_PLACE,
 } from "./effects";
-import { defineKey, type ValidationFault, withConstraint } from "./key-declaration";
+import { defineStackFileKey, type ValidationFault, withConstraint } from "./key-declaration";
 import { createIntegerRangeSchema } from "./value-schema";
 
 /**
@@ -84,7 +84,7 @@ const signersSchema = withConstraint(z.array(signerSchema), ({ length }) => {
 
 const SAMPLE_KEY_ARN = "arn:aws:kms:eu-north-1:444455556666:key/1234abcd-12ab-34cd-56ef-1234567890ab";
 const secondAccountSchema = z.strictObject({
-  keyArn: defineKey(
+  keyArn: defineStackFileKey(
     withConstraint(z.string(), (text) =>
       /^arn:aws(?:-us-gov)?:kms:[a-z]{2}-[a-z-]{4,9}-\d:\d{12}:key\/[0-9a-f-]{36}$/.test(text)
         ? undefined
@@ -117,19 +117,19 @@ const snapshotIntervalSchema = withConstraint(z.int(), (hours) =>
 );
 
 const backupSettingsSchema = z.strictObject({
-  recipients: defineKey(recipientsSchema, {
+  recipients: defineStackFileKey(recipientsSchema, {
     meaning: "age recipients of etcd snapshots. The identity of any one of them restores a snapshot.",
     limits: `1 to ${MAX_RECIPIENTS}, as age-keygen prints them`,
     example: [SAMPLE_AGE_RECIPIENTS.snapshots],
     onChange: [defineAccessChangeEffect("changes who can decrypt new backups of etcd")],
   }),
-  secretsRecipients: defineKey(recipientsSchema, {
+  secretsRecipients: defineStackFileKey(recipientsSchema, {
     meaning: "age recipients of the secrets bundle, which gives full control of the cluster.",
     limits: `1 to ${MAX_RECIPIENTS}, none of \`recipients\``,
     example: [SAMPLE_AGE_RECIPIENTS.secrets],
     onChange: [defineAccessChangeEffect("changes who can decrypt new backups of the cluster's keys")],
   }),
-  signers: defineKey(signersSchema.optional(), {
+  signers: defineStackFileKey(signersSchema.optional(), {
     meaning:
       "Public keys whose [signatures](../guides/backups.md#signatures) a restore accepts. `rotate` adds ` until TIME` to an old one.",
     limits: `1 to ${MAX_SIGNERS}, as \`backups --now\` prints them`,
@@ -137,7 +137,7 @@ const backupSettingsSchema = z.strictObject({
     example: [`ed25519-${"0123456789abcdef".repeat(4)}`],
     onChange: [defineAccessChangeEffect("changes whose backups a restore accepts")],
   }),
-  secondAccount: defineKey(secondAccountSchema.optional(), {
+  secondAccount: defineStackFileKey(secondAccountSchema.optional(), {
     meaning:
       "Replicates backups to [a second account](../guides/backups.md#a-second-account), where the deploy role cannot change them.",
     absent: "all copies are in one account",
@@ -148,32 +148,32 @@ const backupSettingsSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  everyHours: defineKey(createIntegerRangeSchema(1, 24, "hours").default(1), {
+  everyHours: defineStackFileKey(createIntegerRangeSchema(1, 24, "hours").default(1), {
     meaning: "Hours between two backups of etcd. A rebuild loses what was written since the last one.",
     limits: "1 to 24",
     example: 6,
     onChange: [defineProtectionLossEffect("loses more writes in a rebuild", IF_RAISED)],
   }),
-  volumesEveryHours: defineKey(snapshotIntervalSchema.default(24), {
+  volumesEveryHours: defineStackFileKey(snapshotIntervalSchema.default(24), {
     meaning:
       "Hours between two [snapshots of each PVC's volume](../guides/backups.md#volumes). A restore loses what was written since the last one. More snapshots cost more storage and transfer.",
     limits: INTERVAL_LIST,
     example: 4,
     onChange: [defineProtectionLossEffect("loses more data when a volume is restored", IF_RAISED)],
   }),
-  keepDays: defineKey(createIntegerRangeSchema(30, 365, "days").default(30), {
+  keepDays: defineStackFileKey(createIntegerRangeSchema(30, 365, "days").default(30), {
     meaning: "Days that every backup, and every snapshot of a volume, is kept.",
     limits: "30 to 365",
     example: 60,
     onChange: [defineDataLossEffect("expires older backups and volume snapshots", IF_LOWERED)],
   }),
-  keepMonths: defineKey(createIntegerRangeSchema(12, 120, "months").default(12), {
+  keepMonths: defineStackFileKey(createIntegerRangeSchema(12, 120, "months").default(12), {
     meaning: "Months that the first backup of each month is kept.",
     limits: "12 to 120",
     example: 24,
     onChange: [defineDataLossEffect("expires older monthly backups", IF_LOWERED)],
   }),
-  memoryMiB: defineKey(
+  memoryMiB: defineStackFileKey(
     createIntegerRangeSchema(NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB, 10_240, "MiB").default(ONE_VCPU_MEMORY_MIB),
     {
       meaning:

@@ -18,7 +18,7 @@ export type SettingValue =
  * The values of a configuration, indexed by key path, such as "network.vpcCidr" or "workers[general].max". If a key is
  * missing from the record, its value is unknown.
  */
-export type SettingsByKey = Readonly<Record<string, SettingValue>>;
+export type SettingsByKeyPath = Readonly<Record<string, SettingValue>>;
 
 /** The old and the new value of a stack file key that has changed. */
 export interface SettingChange {
@@ -35,7 +35,7 @@ export interface ChangeCondition {
   /** The wording of the condition in the configuration reference, such as "if removed". It may be empty. */
   readonly label: string;
   /** Returns whether the change meets the condition. `after` has all settings of the new configuration. */
-  isMet(change: SettingChange, after: SettingsByKey): boolean;
+  isMet(change: SettingChange, after: SettingsByKeyPath): boolean;
 }
 
 /** Returns whether a setting is not set, or is an empty list. */
@@ -67,14 +67,15 @@ export const IF_RAISED: ChangeCondition = {
   label: "if higher",
   isMet: ({ before, after }) => Number(after) > Number(before),
 };
-export const IF_ENTRY_REMOVED: ChangeCondition = {
+export const IF_LIST_ELEMENT_REMOVED: ChangeCondition = {
   label: "if an entry is removed",
   isMet: ({ before, after }) =>
     toSettingList(before).some((entry) => !toSettingList(after).some((kept) => isDeepStrictEqual(kept, entry))),
 };
-export const IF_ENTRY_ADDED: ChangeCondition = {
+export const IF_LIST_ELEMENT_ADDED: ChangeCondition = {
   label: "",
-  isMet: ({ key, before, after }, settings) => IF_ENTRY_REMOVED.isMet({ key, before: after, after: before }, settings),
+  isMet: ({ key, before, after }, settings) =>
+    IF_LIST_ELEMENT_REMOVED.isMet({ key, before: after, after: before }, settings),
 };
 
 /** Returns a condition that matches if the key's new value is `value`. */
@@ -87,7 +88,7 @@ export const IF_TURNED_OFF = ifChangedTo(false);
 /** Returns a narrower condition, which matches only if the new configuration's settings also pass `applies`. */
 export function narrowChangeCondition(
   condition: ChangeCondition,
-  applies: (after: SettingsByKey) => boolean,
+  applies: (after: SettingsByKeyPath) => boolean,
 ): ChangeCondition {
   return { label: condition.label, isMet: (change, after) => applies(after) && condition.isMet(change, after) };
 }

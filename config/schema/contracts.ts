@@ -3,14 +3,14 @@
  * supports. Talos calls such a version a "contract". The ranges follow the support matrix that Talos publishes with
  * every release: six Kubernetes minor versions, moving up by one with each Talos minor version.
  */
-export interface SupportedTalosContract {
+export interface TalosKubernetesCompatibility {
   /** The Talos minor version, such as "1.14". */
   readonly talos: string;
   /** The lowest and highest supported Kubernetes minor version, both inclusive. 31 stands for 1.31. */
   readonly kubernetes: { readonly lowest: number; readonly highest: number };
 }
 
-export const SUPPORTED_TALOS_CONTRACTS: readonly SupportedTalosContract[] = [
+export const SUPPORTED_TALOS_CONTRACTS: readonly TalosKubernetesCompatibility[] = [
   { talos: "1.13", kubernetes: { lowest: 31, highest: 36 } },
   { talos: "1.14", kubernetes: { lowest: 32, highest: 37 } },
 ];
@@ -34,7 +34,7 @@ export const AMAZON_LINUX_OWNER_ACCOUNT_ID = "137112412989";
  * Returns the version contract of a Talos release such as "v1.14.1", or undefined if Palisade doesn't support the
  * release.
  */
-export function findSupportedTalosContract(talosVersion: string): SupportedTalosContract | undefined {
+export function findSupportedTalosContract(talosVersion: string): TalosKubernetesCompatibility | undefined {
   const minor = /^v(\d+\.\d+)\.\d+$/.exec(talosVersion)?.[1];
   return SUPPORTED_TALOS_CONTRACTS.find((contract) => contract.talos === minor);
 }

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { defineAccessChangeEffect, UPDATES_IN_PLACE } from "./effects";
-import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
+import { defineStackFileKey, type ValidationFault, validateNoDuplicates, withConstraint } from "./key-declaration";
 import {
   type CidrLimits,
   createCidrSchema,
@@ -39,7 +39,7 @@ const MAX_ENTRIES = 20;
 function createLimitedListSchema<S extends z.ZodType>(element: S, noun: string): z.ZodArray<S> {
   return withConstraint(z.array(element), (values): ValidationFault | readonly ValidationFault[] => {
     if (values.length === 0) return { wrong: `must name at least one ${noun}`, fix: `add a ${noun}` };
-    if (values.length <= MAX_ENTRIES) return findDuplicateFaults(values);
+    if (values.length <= MAX_ENTRIES) return validateNoDuplicates(values);
     return { wrong: `must have at most ${MAX_ENTRIES} entries`, fix: `remove ${values.length - MAX_ENTRIES}` };
   });
 }
@@ -57,7 +57,7 @@ const hostNameSchema = withConstraint(z.string(), (value) => {
 export const DESTINATION_CHANGE_EFFECTS = [defineAccessChangeEffect("changes where pods may connect")];
 
 const destinationSchema = z.strictObject({
-  name: defineKey(
+  name: defineStackFileKey(
     createPatternSchema(
       /^[a-z](?:[a-z0-9-]{0,38}[a-z0-9])?$/,
       "must be a name of 1 to 40 characters",
@@ -70,7 +70,7 @@ const destinationSchema = z.strictObject({
       onChange: DESTINATION_CHANGE_EFFECTS,
     },
   ),
-  reason: defineKey(
+  reason: defineStackFileKey(
     createPatternSchema(
       /^(?=.*\S)[^\p{C}]{1,200}$/u,
       "must be one line of 1 to 200 characters",
@@ -83,19 +83,19 @@ const destinationSchema = z.strictObject({
       onChange: UPDATES_IN_PLACE,
     },
   ),
-  ports: defineKey(createLimitedListSchema(createIntegerRangeSchema(1, 65535, ""), "port"), {
+  ports: defineStackFileKey(createLimitedListSchema(createIntegerRangeSchema(1, 65535, ""), "port"), {
     meaning: "Ports that the destination listens on.",
     limits: `1 to ${MAX_ENTRIES} ports, each from 1 to 65535; at most ${MAX_DESTINATION_RULES} in all destinations, counted once for each CIDR block`,
     example: [5432],
     onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  protocol: defineKey(z.enum(["tcp", "udp"]).default("tcp"), {
+  protocol: defineStackFileKey(z.enum(["tcp", "udp"]).default("tcp"), {
     meaning: "Protocol of the ports.",
     limits: "`tcp`, `udp`",
     example: "udp",
     onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  subnets: defineKey(z.enum(["database", "endpoints"]).optional(), {
+  subnets: defineStackFileKey(z.enum(["database", "endpoints"]).optional(), {
     meaning:
       "For resources in this VPC: the subnets that they are in. Palisade creates a security group for them. `database`: private subnets for RDS, ElastiCache, EFS and MSK, created with the first such destination. `endpoints`: the subnets of interface endpoints and internal load balancers.",
     limits: "`database`, `endpoints`; exactly one of `subnets`, `cidrs` and `hosts`",
@@ -103,22 +103,25 @@ const destinationSchema = z.strictObject({
     example: "database",
     onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  cidrs: defineKey(createLimitedListSchema(createCidrSchema(DESTINATION_CIDR_LIMITS), "CIDR block").optional(), {
-    meaning:
-      "Networks outside this VPC. Private ones are routed to `peeringConnectionId`, or else to `access.transitGatewayId`. Public ones take the default route.",
-    limits: `at most ${MAX_DESTINATION_CIDRS} different blocks in all destinations; each ${describeCidrLimits(DESTINATION_CIDR_LIMITS)}; must not overlap the cluster's networks`,
-    absent: "no networks",
-    example: ["10.50.0.0/24"],
-    onChange: DESTINATION_CHANGE_EFFECTS,
-  }),
-  peeringConnectionId: defineKey(createEc2IdSchema("pcx", "the ID of a VPC peering connection").optional(), {
+  cidrs: defineStackFileKey(
+    createLimitedListSchema(createCidrSchema(DESTINATION_CIDR_LIMITS), "CIDR block").optional(),
+    {
+      meaning:
+        "Networks outside this VPC. Private ones are routed to `peeringConnectionId`, or else to `access.transitGatewayId`. Public ones take the default route.",
+      limits: `at most ${MAX_DESTINATION_CIDRS} different blocks in all destinations; each ${describeCidrLimits(DESTINATION_CIDR_LIMITS)}; must not overlap the cluster's networks`,
+      absent: "no networks",
+      example: ["10.50.0.0/24"],
+      onChange: DESTINATION_CHANGE_EFFECTS,
+    },
+  ),
+  peeringConnectionId: defineStackFileKey(createEc2IdSchema("pcx", "the ID of a VPC peering connection").optional(), {
     meaning: "Active VPC peering connection that leads to `cidrs`.",
     limits: '"pcx-" and 8 or 17 hexadecimal digits; only with private `cidrs`',
     absent: "the transit gateway",
     example: "pcx-0a1b2c3d4e5f60718",
     onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  hosts: defineKey(createLimitedListSchema(hostNameSchema, "host").optional(), {
+  hosts: defineStackFileKey(createLimitedListSchema(hostNameSchema, "host").optional(), {
     meaning:
       "DNS names on the internet. Only network policies filter by name: security groups and network ACLs open the ports to every address.",
     limits: `1 to ${MAX_ENTRIES} names in lower case, each with an optional \`*.\` (one label) or \`**.\` (one or more) in front; not when isolated`,

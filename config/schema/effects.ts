@@ -2,7 +2,7 @@
  * Defines the effects that a key's `onChange` can list, which describe what changing the key does to a running
  * environment. The gate, `up` and the configuration reference print them.
  */
-import { type ChangeCondition, ON_ANY_CHANGE, type SettingChange, type SettingsByKey } from "./change-conditions";
+import { type ChangeCondition, ON_ANY_CHANGE, type SettingChange, type SettingsByKeyPath } from "./change-conditions";
 
 /** The label of each kind of effect, as the configuration reference prints it. */
 export const EFFECT_KIND_LABELS = {
@@ -30,7 +30,7 @@ export type AffectedEnvironmentPart =
   | "permissions";
 
 /** One effect that changing a stack file key can have on a running environment. */
-export interface KeyChangeEffect {
+export interface StackFileKeyChangeEffect {
   readonly kind: EffectKind;
   /** The short description of the effect in the configuration reference. */
   readonly summary: string;
@@ -40,16 +40,16 @@ export interface KeyChangeEffect {
    */
   readonly subject?: AffectedEnvironmentPart;
   /** Describes the effect of one specific change, or returns undefined if that change doesn't have the effect. */
-  readonly describe?: (change: SettingChange, after: SettingsByKey) => { text: string; fix?: string } | undefined;
+  readonly describe?: (change: SettingChange, after: SettingsByKeyPath) => { text: string; fix?: string } | undefined;
 }
 
 /** Creates an effect that reports `text`, and optionally `fix`, for each change that meets `condition`. */
-export function defineKeyChangeEffect(
+export function defineStackFileKeyChangeEffect(
   kind: EffectKind,
   text: string,
   condition = ON_ANY_CHANGE,
   fix?: string,
-): KeyChangeEffect {
+): StackFileKeyChangeEffect {
   return {
     kind,
     summary: `${EFFECT_KIND_LABELS[kind]} ${condition.label}`.trim(),
@@ -57,14 +57,14 @@ export function defineKeyChangeEffect(
   };
 }
 
-export const defineAccessChangeEffect = (text: string, condition = ON_ANY_CHANGE): KeyChangeEffect =>
-  defineKeyChangeEffect("access", text, condition);
-export const defineProtectionLossEffect = (text: string, condition: ChangeCondition): KeyChangeEffect =>
-  defineKeyChangeEffect("protection", text, condition);
-export const defineDataLossEffect = (text: string, condition: ChangeCondition): KeyChangeEffect =>
-  defineKeyChangeEffect("data", text, condition);
-export const defineCapacityLossEffect = (text: string, condition = ON_ANY_CHANGE): KeyChangeEffect =>
-  defineKeyChangeEffect("capacity", text, condition);
+export const defineAccessChangeEffect = (text: string, condition = ON_ANY_CHANGE): StackFileKeyChangeEffect =>
+  defineStackFileKeyChangeEffect("access", text, condition);
+export const defineProtectionLossEffect = (text: string, condition: ChangeCondition): StackFileKeyChangeEffect =>
+  defineStackFileKeyChangeEffect("protection", text, condition);
+export const defineDataLossEffect = (text: string, condition: ChangeCondition): StackFileKeyChangeEffect =>
+  defineStackFileKeyChangeEffect("data", text, condition);
+export const defineCapacityLossEffect = (text: string, condition = ON_ANY_CHANGE): StackFileKeyChangeEffect =>
+  defineStackFileKeyChangeEffect("capacity", text, condition);
 
 const IMMUTABLE_KEY_ADVICE = "restore the value, or create a new environment";
 
@@ -75,47 +75,58 @@ const IMMUTABLE_KEY_ADVICE = "restore the value, or create a new environment";
  * @param subjects The parts of the environment, such as the workers, that the change affects if the user overrides the
  * rejection.
  */
-export function defineImmutableKeyEffects(
+export function defineImmutableSettingEffects(
   text: string,
   ...subjects: readonly AffectedEnvironmentPart[]
-): readonly KeyChangeEffect[] {
-  const rejection = defineKeyChangeEffect("rejected", text, ON_ANY_CHANGE, IMMUTABLE_KEY_ADVICE);
+): readonly StackFileKeyChangeEffect[] {
+  const rejection = defineStackFileKeyChangeEffect("rejected", text, ON_ANY_CHANGE, IMMUTABLE_KEY_ADVICE);
   return [rejection, ...subjects.map((subject) => ({ kind: rejection.kind, summary: rejection.summary, subject }))];
 }
 
-export const REPLACES_CONTROL_PLANE: KeyChangeEffect = {
+export const REPLACES_CONTROL_PLANE: StackFileKeyChangeEffect = {
   kind: "nodes",
   subject: "control-plane",
   summary: "replaces control plane nodes",
 };
-export const REPLACES_WORKERS: KeyChangeEffect = { kind: "nodes", subject: "workers", summary: "replaces workers" };
-export const CONTROL_PLANE_AND_WORKER_PARTS: readonly AffectedEnvironmentPart[] = ["control-plane", "workers"];
+export const REPLACES_WORKERS: StackFileKeyChangeEffect = {
+  kind: "nodes",
+  subject: "workers",
+  summary: "replaces workers",
+};
+export const AFFECTS_CONTROL_PLANE_AND_WORKERS: readonly AffectedEnvironmentPart[] = ["control-plane", "workers"];
 export const REPLACES_ALL_NODES = [REPLACES_CONTROL_PLANE, REPLACES_WORKERS].map((effect) => ({
   ...effect,
   summary: "replaces all nodes",
 }));
-export const MAY_REPLACE_CONTROL_PLANE: KeyChangeEffect = {
+export const MAY_REPLACE_CONTROL_PLANE: StackFileKeyChangeEffect = {
   ...REPLACES_CONTROL_PLANE,
   summary: "may replace control plane nodes",
 };
-export const MAY_REPLACE_WORKERS: KeyChangeEffect = { ...REPLACES_WORKERS, summary: "may replace workers" };
-export const MAY_REPLACE_ALL_NODES: readonly KeyChangeEffect[] = REPLACES_ALL_NODES.map((effect) => ({
+export const MAY_REPLACE_WORKERS: StackFileKeyChangeEffect = { ...REPLACES_WORKERS, summary: "may replace workers" };
+export const MAY_REPLACE_ALL_NODES: readonly StackFileKeyChangeEffect[] = REPLACES_ALL_NODES.map((effect) => ({
   ...effect,
   summary: "may replace all nodes",
 }));
-export const REPLACES_BASTION: KeyChangeEffect = { kind: "nodes", subject: "bastion", summary: "replaces the bastion" };
-export const MAY_REPLACE_BASTION: KeyChangeEffect = { ...REPLACES_BASTION, summary: "may replace the bastion" };
-export const MAY_TERMINATE_WORKERS: KeyChangeEffect = {
+export const REPLACES_BASTION: StackFileKeyChangeEffect = {
+  kind: "nodes",
+  subject: "bastion",
+  summary: "replaces the bastion",
+};
+export const MAY_REPLACE_BASTION: StackFileKeyChangeEffect = {
+  ...REPLACES_BASTION,
+  summary: "may replace the bastion",
+};
+export const MAY_TERMINATE_WORKERS: StackFileKeyChangeEffect = {
   kind: "capacity",
   subject: "groups",
   summary: "may terminate workers",
 };
-export const MAY_NEED_BOOTSTRAP_COMMAND: KeyChangeEffect = {
+export const MAY_NEED_BOOTSTRAP_COMMAND: StackFileKeyChangeEffect = {
   kind: "bootstrap",
   subject: "permissions",
   summary: "may need `bootstrap`",
 };
-export const REJECTED_ON_SINGLE_NODE: KeyChangeEffect = {
+export const REJECTED_ON_SINGLE_NODE: StackFileKeyChangeEffect = {
   kind: "rejected",
   subject: "single-node",
   summary: "cannot be deployed to a single node",
@@ -125,10 +136,13 @@ export const REJECTED_ON_SINGLE_NODE: KeyChangeEffect = {
  * only adds a note to the key's documentation, and reports nothing for a specific change. Actual deletions are detected
  * by comparing the resource names of the old and the new plan.
  */
-export const MAY_DELETE_PROTECTED_DATA: KeyChangeEffect = { kind: "data", summary: "may delete protected data" };
-export const MAY_DELETE_LOAD_BALANCER: KeyChangeEffect = {
+export const MAY_DELETE_PROTECTED_DATA: StackFileKeyChangeEffect = {
+  kind: "data",
+  summary: "may delete protected data",
+};
+export const MAY_DELETE_LOAD_BALANCER: StackFileKeyChangeEffect = {
   kind: "capacity",
   summary: "may delete a protected load balancer",
 };
 /** The empty list of effects, for a key whose change is applied in place. */
-export const UPDATES_IN_PLACE: readonly KeyChangeEffect[] = [];
+export const UPDATES_IN_PLACE: readonly StackFileKeyChangeEffect[] = [];

@@ -1,7 +1,7 @@
 /** Lists the gateways that `palisade:applications` declares, and the DNS names that each gateway serves. */
 
 import type { z } from "zod";
-import type { ValidPartsOf } from "../read/valid-part";
+import type { DeepPartialValidFields } from "../read/valid-part";
 import type { applicationsSchema } from "./applications-schema";
 
 export const GATEWAY_KINDS = ["internal", "public"] as const;
@@ -13,7 +13,7 @@ export const GATEWAY_DEFAULTS = { dnsRecord: "owned", redirectHttp: false } as c
  * The `applications` section, in which any key may be missing, because validation rules also read a stack file that has
  * errors.
  */
-export type PartialApplicationsConfig = ValidPartsOf<z.output<typeof applicationsSchema>>;
+export type PartialApplicationsConfig = DeepPartialValidFields<z.output<typeof applicationsSchema>>;
 
 /** A DNS name that a gateway serves. */
 export interface GatewayDnsName {
@@ -82,7 +82,7 @@ export function findGateway(
 }
 
 /** Returns the gateways' DNS names that have a Route 53 zone. cert-manager obtains the certificates of these names. */
-export function listRoute53GatewayNames(
+export function listGatewayDnsNamesInRoute53(
   applications?: PartialApplicationsConfig,
 ): readonly (GatewayDnsName & { hostedZoneId: string })[] {
   return listGateways(applications)

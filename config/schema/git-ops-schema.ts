@@ -10,7 +10,7 @@ import { getOwnProperty } from "../read/schema-walk";
 import type { Allowed } from "./allow";
 import {
   type ChangeCondition,
-  IF_ENTRY_REMOVED,
+  IF_LIST_ELEMENT_REMOVED,
   IF_REMOVED,
   IF_SET_AFTER_CHANGE,
   IF_TURNED_OFF,
@@ -22,13 +22,13 @@ import {
   defineAccessChangeEffect,
   defineCapacityLossEffect,
   defineDataLossEffect,
-  defineKeyChangeEffect,
+  defineStackFileKeyChangeEffect,
   UPDATES_IN_PLACE,
 } from "./effects";
-import { reachableGatewaysSchema, validateRouteHostnames } from "./hostnames";
-import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
+import { namespaceGatewaySelectionSchema, validateRouteHostnames } from "./hostnames";
+import { defineStackFileKey, type ValidationFault, validateNoDuplicates, withConstraint } from "./key-declaration";
 import { quotaSchema } from "./quota-schema";
-import { createPatternSchema, DNS_LABEL_PATTERN, defineBooleanKey } from "./value-schema";
+import { createPatternSchema, DNS_LABEL_PATTERN, defineBooleanStackFileKey } from "./value-schema";
 
 /** Matches the namespaces that belong to Kubernetes or to an add-on, which a repository can't use. */
 const RESERVED_NAMESPACE = /^(?:cert-manager|cilium-secrets|default|flux-system|gateway|kube-.*)$/;
@@ -77,7 +77,7 @@ function checkVariables(variables: Readonly<Record<string, string>>): readonly V
 /** Defines a stack file key whose value is the name of a Kubernetes object in the GitOps repository's namespace. */
 function defineObjectNameKey(meaning: string, example: string) {
   const fix = "use up to 63 lower-case letters, digits and dashes; the object must be in the repository's namespace";
-  return defineKey(createPatternSchema(DNS_LABEL_PATTERN, "must be the name of an object", fix), {
+  return defineStackFileKey(createPatternSchema(DNS_LABEL_PATTERN, "must be the name of an object", fix), {
     meaning,
     limits: "DNS label, 1 to 63 characters",
     example,
@@ -85,8 +85,8 @@ function defineObjectNameKey(meaning: string, example: string) {
 }
 
 const decryptionSchema = z.strictObject({
-  provider: defineKey(z.enum(["sops"]).default("sops"), { meaning: "Flux has no other.", example: "sops" }),
-  secretRef: defineKey(
+  provider: defineStackFileKey(z.enum(["sops"]).default("sops"), { meaning: "Flux has no other.", example: "sops" }),
+  secretRef: defineStackFileKey(
     z.strictObject({
       name: defineObjectNameKey("Secret with the age key, in an entry whose name ends with `.agekey`.", "sops-age"),
     }),
@@ -95,19 +95,19 @@ const decryptionSchema = z.strictObject({
 });
 
 const variableSourceSchema = z.strictObject({
-  kind: defineKey(z.enum(["ConfigMap", "Secret"]), { meaning: "Kind of the object.", example: "ConfigMap" }),
+  kind: defineStackFileKey(z.enum(["ConfigMap", "Secret"]), { meaning: "Kind of the object.", example: "ConfigMap" }),
   name: defineObjectNameKey("Name of the object.", "settings"),
-  optional: defineBooleanKey(false, { meaning: "Whether the object may be missing.", example: true }),
+  optional: defineBooleanStackFileKey(false, { meaning: "Whether the object may be missing.", example: true }),
 });
 
 const postBuildSchema = z.strictObject({
-  substitute: defineKey(withConstraint(z.record(z.string(), z.string()), checkVariables).optional(), {
+  substitute: defineStackFileKey(withConstraint(z.record(z.string(), z.string()), checkVariables).optional(), {
     meaning: "Variables by name. They override those of `substituteFrom`.",
     limits: "strings of one line; no secrets",
     absent: "none",
     example: { stage: "prod" },
   }),
-  substituteFrom: defineKey(z.array(variableSourceSchema).optional(), {
+  substituteFrom: defineStackFileKey(z.array(variableSourceSchema).optional(), {
     meaning: "Objects in the namespace whose entries are variables. A later one overrides an earlier one.",
     absent: "none",
   }),
@@ -137,7 +137,7 @@ const IF_QUOTA_LOWERED: ChangeCondition = {
  * because a separate effect reports it.
  */
 const IF_GATEWAY_REMOVED: ChangeCondition = {
-  label: IF_ENTRY_REMOVED.label,
+  label: IF_LIST_ELEMENT_REMOVED.label,
   isMet: ({ before, after }, settings) => {
     const first = settings["applications.exposure"] === "internet" ? "public" : "internal";
     const kindsBefore = before === true ? [first] : toSettingList(before);
@@ -147,7 +147,7 @@ const IF_GATEWAY_REMOVED: ChangeCondition = {
 };
 
 const repositorySchema = z.strictObject({
-  namespace: defineKey(
+  namespace: defineStackFileKey(
     withConstraint(
       createPatternSchema(
         DNS_LABEL_PATTERN,
@@ -166,7 +166,7 @@ const repositorySchema = z.strictObject({
       onChange: [defineDataLossEffect("deletes the namespace, with its PVCs and Secrets", ON_ANY_CHANGE)],
     },
   ),
-  url: defineKey(
+  url: defineStackFileKey(
     createPatternSchema(
       new RegExp(`^(?:${HTTPS_URL.source}|${OCI_URL.source})$`),
       "must be an https or oci address without a user name or a tag",
@@ -179,7 +179,7 @@ const repositorySchema = z.strictObject({
       onChange: SOURCE_CHANGE_EFFECTS,
     },
   ),
-  branch: defineKey(
+  branch: defineStackFileKey(
     createPatternSchema(GIT_REF, "must be the name of a branch", 'write for example "main"').optional(),
     {
       meaning: "Git branch that is applied. Set at most one of `branch`, `tag`, `semver`, `commit` and `digest`.",
@@ -189,17 +189,20 @@ const repositorySchema = z.strictObject({
       onChange: SOURCE_CHANGE_EFFECTS,
     },
   ),
-  tag: defineKey(createPatternSchema(GIT_TAG, "must be the name of a tag", 'write for example "v1.2.0"').optional(), {
-    meaning: "Git or OCI tag that is applied.",
-    example: "v1.2.0",
-    onChange: REVISION_CHANGE_EFFECTS,
-  }),
-  semver: defineKey(withConstraint(z.string(), checkSemverRange).optional(), {
+  tag: defineStackFileKey(
+    createPatternSchema(GIT_TAG, "must be the name of a tag", 'write for example "v1.2.0"').optional(),
+    {
+      meaning: "Git or OCI tag that is applied.",
+      example: "v1.2.0",
+      onChange: REVISION_CHANGE_EFFECTS,
+    },
+  ),
+  semver: defineStackFileKey(withConstraint(z.string(), checkSemverRange).optional(), {
     meaning: "Range of versions. The highest tag in it is applied.",
     example: "1.x",
     onChange: REVISION_CHANGE_EFFECTS,
   }),
-  commit: defineKey(
+  commit: defineStackFileKey(
     createPatternSchema(/^[0-9a-f]{40}$/, "must be a full commit ID", "write all 40 hexadecimal digits").optional(),
     {
       meaning: "Git commit that is applied.",
@@ -208,7 +211,7 @@ const repositorySchema = z.strictObject({
       onChange: REVISION_CHANGE_EFFECTS,
     },
   ),
-  digest: defineKey(
+  digest: defineStackFileKey(
     createPatternSchema(
       /^sha256:[0-9a-f]{64}$/,
       "must be a digest",
@@ -221,7 +224,7 @@ const repositorySchema = z.strictObject({
       onChange: REVISION_CHANGE_EFFECTS,
     },
   ),
-  path: defineKey(
+  path: defineStackFileKey(
     createPatternSchema(
       /^\.(?:\/(?!\.\.?(?:\/|$))[\w.-]+)*\/?$/,
       "must be a folder of the repository",
@@ -234,7 +237,7 @@ const repositorySchema = z.strictObject({
       onChange: REVISION_CHANGE_EFFECTS,
     },
   ),
-  signIn: defineKey(
+  signIn: defineStackFileKey(
     createPatternSchema(
       DNS_LABEL_PATTERN,
       "must be the name of a Secret",
@@ -249,19 +252,21 @@ const repositorySchema = z.strictObject({
       onChange: UPDATES_IN_PLACE,
     },
   ),
-  decryption: defineKey(decryptionSchema.optional(), {
+  decryption: defineStackFileKey(decryptionSchema.optional(), {
     meaning: "Decrypts files that SOPS encrypted.",
     absent: "an encrypted Secret fails the Kustomization",
-    onChange: [defineKeyChangeEffect("in-place", "stops Flux if the repository has an encrypted Secret", IF_REMOVED)],
+    onChange: [
+      defineStackFileKeyChangeEffect("in-place", "stops Flux if the repository has an encrypted Secret", IF_REMOVED),
+    ],
   }),
-  postBuild: defineKey(postBuildSchema.optional(), {
+  postBuild: defineStackFileKey(postBuildSchema.optional(), {
     meaning: "Replaces variables in the manifests.",
     absent: "nothing is replaced",
     onChange: [
       defineDataLossEffect("lets Flux delete objects whose names had another value, including PVCs", ON_ANY_CHANGE),
     ],
   }),
-  reachable: defineKey(reachableGatewaysSchema, {
+  reachable: defineStackFileKey(namespaceGatewaySelectionSchema, {
     meaning: "The gateways that routes of the namespace may use, so that clients outside the cluster reach it.",
     limits: "`true`, `false`, or a list of `internal` and `public`; with two gateways, the public one must be named",
     example: true,
@@ -274,7 +279,7 @@ const repositorySchema = z.strictObject({
       defineCapacityLossEffect("takes the namespace's routes off a gateway", IF_GATEWAY_REMOVED),
     ],
   }),
-  hostnames: defineKey(z.array(z.string()).optional(), {
+  hostnames: defineStackFileKey(z.array(z.string()).optional(), {
     meaning:
       "The only host names that routes of the namespace may use. No other namespace may use them, unless it lists them too.",
     limits:
@@ -286,19 +291,19 @@ const repositorySchema = z.strictObject({
   }),
   // The schema accepts any `allow` entry. config/rules/applications.ts validates the entries, together with the
   // destinations that they name.
-  allow: defineKey(z.record(z.string(), z.custom<Allowed>()).optional(), {
+  allow: defineStackFileKey(z.record(z.string(), z.custom<Allowed>()).optional(), {
     meaning: "Traffic that the namespace's default deny lets through, by a name for each entry.",
     limits: `each entry has \`from\`, \`to\` and \`ports\`, as in ${formatDocsPath("docs/guides/applications.md")}`,
     absent: "only DNS, and what the repository's own NetworkPolicies allow",
     example: { api: { from: { app: "web" }, to: "kubernetes-api" } },
     onChange: [defineAccessChangeEffect("changes the namespace's network policies")],
   }),
-  quota: defineKey(quotaSchema.optional(), {
+  quota: defineStackFileKey(quotaSchema.optional(), {
     meaning: "Limits for all pods of the namespace together.",
     absent: "the defaults of its keys",
     onChange: [defineCapacityLossEffect("keeps pods above the quota from being created again", IF_QUOTA_LOWERED)],
   }),
-  wait: defineBooleanKey(true, {
+  wait: defineBooleanStackFileKey(true, {
     meaning: "Whether the Kustomization is Ready only when everything that it applied is healthy.",
     example: false,
     onChange: UPDATES_IN_PLACE,
@@ -339,14 +344,14 @@ const validatedRepositorySchema = withConstraint(repositorySchema, (entry) => [
 ]);
 
 const repositoriesSchema = withConstraint(z.array(validatedRepositorySchema), (list) =>
-  findDuplicateFaults(
+  validateNoDuplicates(
     list.map(({ namespace }) => namespace),
     (index) => [index, "namespace"],
   ),
 );
 
 export const gitOpsSchema = z.strictObject({
-  repositories: defineKey(repositoriesSchema.default([]), {
+  repositories: defineStackFileKey(repositoriesSchema.default([]), {
     meaning: "Repositories that Flux applies, each to a namespace of its own. Flux is only installed if there is one.",
     limits: "not when isolated, because Git hosts cannot be reached",
     onChange: [
@@ -354,7 +359,7 @@ export const gitOpsSchema = z.strictObject({
       defineDataLossEffect("deletes the namespace, with its PVCs and Secrets", IF_REMOVED),
     ],
   }),
-  helmController: defineBooleanKey(false, {
+  helmController: defineBooleanStackFileKey(false, {
     meaning: "Installs Flux's Helm controller, and lets each repository have HelmReleases and their sources.",
     limits: "needs `repositories`",
     example: true,

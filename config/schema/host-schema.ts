@@ -59,7 +59,7 @@ export function isValidPort(port: number): boolean {
 }
 
 /** Returns the host of `tls://host:port` or `https://host:port/path`, in lower case. */
-export function getEndpointHost(endpoint: string): string {
+export function getLowercaseUrlHost(endpoint: string): string {
   return (/^[a-z]+:\/\/([^/:]*)/.exec(endpoint)?.[1] ?? "").toLowerCase();
 }
 
@@ -71,7 +71,7 @@ export function getHttpsEndpointPort(endpoint: string): number {
 export const logCollectorEndpointSchema = withConstraint(z.string(), (value) => {
   const port = Number(/^tls:\/\/[A-Za-z0-9.-]{1,253}:(\d{1,5})$/.exec(value)?.[1] ?? 0);
   return isValidPort(port)
-    ? checkHost(getEndpointHost(value))
+    ? checkHost(getLowercaseUrlHost(value))
     : {
         wrong: "must be tls://host:port",
         fix: "write a host and a port from 1 to 65535; logs never leave without TLS",
@@ -87,7 +87,7 @@ export const httpsEndpointSchema = withConstraint(z.string(), (value) => {
   if (!isValidPort(getHttpsEndpointPort(value)))
     return { wrong: "has no valid port", fix: "use a port from 1 to 65535, or none for 443" };
   if (/\/\.{1,2}(?:\/|$)/.test(value)) return { wrong: "has . or .. in its path", fix: "write the path without them" };
-  return checkHost(getEndpointHost(value));
+  return checkHost(getLowercaseUrlHost(value));
 });
 
 /**

@@ -22,7 +22,7 @@ import { DNS_LABEL_PATTERN, DNS_NAME_PATTERN } from "./value-schema";
  */
 export type NamespaceGatewaySelection = boolean | readonly GatewayKind[];
 
-export const reachableGatewaysSchema = withConstraint(z.custom<NamespaceGatewaySelection>(), (value) =>
+export const namespaceGatewaySelectionSchema = withConstraint(z.custom<NamespaceGatewaySelection>(), (value) =>
   z.union([z.boolean(), z.array(z.enum(GATEWAY_KINDS)).min(1)]).safeParse(value).success
     ? undefined
     : {
@@ -68,7 +68,7 @@ export function selectNamespaceGateways(
 }
 
 /** Returns a fault for each fully qualified host name that doesn't resolve to one of the namespace's gateways. */
-export function findUnservedHostnameFaults(
+export function validateHostnamesServedByGateways(
   routing: NamespaceRouting,
   gateways: readonly ConfiguredGateway[],
 ): readonly ValidationFault[] {
@@ -106,7 +106,7 @@ export function validateRoutingAgainstGateways(
     const fix = `add "${first.kind}", or set applications.secondGateway`;
     return [{ at, wrong: "names no gateway of this environment", fix }];
   }
-  const unserved = findUnservedHostnameFaults(routing, gateways);
+  const unserved = validateHostnamesServedByGateways(routing, gateways);
   return unserved.length === routing.hostnames?.length ? unserved : [];
 }
 

@@ -3,10 +3,10 @@
  * constraints that report what is wrong and how to fix it.
  */
 import type { z } from "zod";
-import type { KeyChangeEffect } from "./effects";
+import type { StackFileKeyChangeEffect } from "./effects";
 
 /** The documentation of a stack file key, as the configuration reference prints it. */
-export interface KeyDocumentation {
+export interface StackFileKeyDocumentation {
   /** The explanation of the key, with its units. */
   readonly meaning: string;
   /** The allowed values of the key, in the words that the documentation prints. */
@@ -18,7 +18,7 @@ export interface KeyDocumentation {
 }
 
 /** The documentation of a stack file key, together with the effects of changing it. */
-export interface KeyDeclaration extends KeyDocumentation {
+export interface StackFileKeyDeclaration extends StackFileKeyDocumentation {
   /**
    * The effects of changing the stack file key, or `UPDATES_IN_PLACE` if there are none.
    *
@@ -30,32 +30,32 @@ export interface KeyDeclaration extends KeyDocumentation {
    * - The key is a map that always exists.
    * - The key's parent is compared as one value, so that the parent's effects apply.
    */
-  readonly onChange?: readonly KeyChangeEffect[] | undefined;
+  readonly onChange?: readonly StackFileKeyChangeEffect[] | undefined;
 }
 
 /**
  * Attaches a stack file key's documentation and change effects to its schema. Call this function last, because schemas
  * that are derived from the result don't inherit the metadata.
  */
-export function defineKey<S extends z.ZodType>(schema: S, { onChange, ...doc }: KeyDeclaration): S {
+export function defineStackFileKey<S extends z.ZodType>(schema: S, { onChange, ...doc }: StackFileKeyDeclaration): S {
   return schema.meta({ description: doc.meaning, key: doc, onChange }) as S;
 }
 
-/** Returns the documentation that `defineKey` attached to a schema, if any. */
-export function getKeyDocumentation(schema: z.ZodType): KeyDocumentation | undefined {
-  return schema.meta()?.["key"] as KeyDocumentation | undefined;
+/** Returns the documentation that `defineStackFileKey` attached to a schema, if any. */
+export function getStackFileKeyDocumentation(schema: z.ZodType): StackFileKeyDocumentation | undefined {
+  return schema.meta()?.["key"] as StackFileKeyDocumentation | undefined;
 }
 
-/** Returns the change effects that `defineKey` attached to a schema, if any. */
-export function getKeyChangeEffects(schema: z.ZodType): KeyDeclaration["onChange"] {
-  return schema.meta()?.["onChange"] as KeyDeclaration["onChange"];
+/** Returns the change effects that `defineStackFileKey` attached to a schema, if any. */
+export function getStackFileKeyChangeEffects(schema: z.ZodType): StackFileKeyDeclaration["onChange"] {
+  return schema.meta()?.["onChange"] as StackFileKeyDeclaration["onChange"];
 }
 
 /**
  * Lets the stack file omit a map in which every key is optional. If the map is omitted, each of its keys gets its own
  * default.
  */
-export function defaultMapToItsKeyDefaults<S extends z.ZodObject>(schema: S): z.ZodDefault<S> {
+export function useFieldDefaultsWhenOmitted<S extends z.ZodObject>(schema: S): z.ZodDefault<S> {
   return schema.default(() => schema.parse({}) as z.core.util.NoUndefined<z.output<S>>);
 }
 
@@ -101,7 +101,7 @@ export function withConstraint<S extends z.ZodType>(
 /**
  * Returns a fault for each element of a list that repeats an earlier element. `at` maps an index to the fault's path.
  */
-export function findDuplicateFaults(
+export function validateNoDuplicates(
   values: readonly unknown[],
   at: (index: number) => readonly PropertyKey[] = (index) => [index],
 ): readonly ValidationFault[] {

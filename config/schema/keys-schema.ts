@@ -7,11 +7,11 @@ import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { ChangeCondition } from "./change-conditions";
 import {
   defineAccessChangeEffect,
-  defineKeyChangeEffect,
+  defineStackFileKeyChangeEffect,
   REJECTED_ON_SINGLE_NODE,
   REPLACES_ALL_NODES,
 } from "./effects";
-import { defineKey, withConstraint } from "./key-declaration";
+import { defineStackFileKey, withConstraint } from "./key-declaration";
 
 const ROTATION_STAGES = ["accept", "issue", "drop"] as const;
 export type KeyRotationStage = (typeof ROTATION_STAGES)[number];
@@ -96,7 +96,7 @@ export function formatKeyRotation(position: number): string | undefined {
  * - "2-reverted" can't be undone, because that would delete new keys that have already been used.
  * - "2-drop" can't be undone, because the old keys have been dropped.
  */
-export function findRevertingRotationValue(from: unknown): { readonly rotation: string | undefined } | undefined {
+export function findSettingToRevertKeyRotation(from: unknown): { readonly rotation: string | undefined } | undefined {
   const { generation, stage, position, isUnused } = parseKeyRotation(from);
   if (stage === "issue") return { rotation: `${generation}-reverted` };
   return isUnused ? { rotation: formatKeyRotation(position - 1) } : undefined;
@@ -107,7 +107,7 @@ export function findRevertingRotationValue(from: unknown): { readonly rotation: 
  * or the revert of the current stage.
  */
 export function isAllowedRotationChange(from: unknown, to: unknown): boolean {
-  const revert = findRevertingRotationValue(from);
+  const revert = findSettingToRevertKeyRotation(from);
   const allowed = [from, formatKeyRotation(parseKeyRotation(from).position + 1), ...(revert ? [revert.rotation] : [])];
   const target = ROTATION_PATTERN.exec(String(to))?.[0];
   return allowed.some((value) => ROTATION_PATTERN.exec(String(value))?.[0] === target);
@@ -131,13 +131,13 @@ const dateSchema = withConstraint(z.string(), (text) =>
 );
 
 export const keyRotationSettingsSchema = z.strictObject({
-  rotation: defineKey(rotationSchema.optional(), {
+  rotation: defineStackFileKey(rotationSchema.optional(), {
     meaning: "The number of the last rotation, and its stage. Keep it after the rotation: it selects the keys.",
     limits: "1 to 99, then `-accept`, `-issue`, `-drop` or `-reverted`; needs Talos 1.14 and Kubernetes 1.36",
     absent: "the cluster has its first keys",
     example: "1-accept",
     onChange: [
-      defineKeyChangeEffect(
+      defineStackFileKeyChangeEffect(
         "rejected",
         "skips a stage of the key rotation, or reverts one unsafely",
         IF_STAGE_OUT_OF_ORDER,
@@ -159,7 +159,7 @@ export const keyRotationSettingsSchema = z.strictObject({
       REJECTED_ON_SINGLE_NODE,
     ],
   }),
-  renewedOn: defineKey(dateSchema.optional(), {
+  renewedOn: defineStackFileKey(dateSchema.optional(), {
     meaning: "Renews the self-signed CAs for ten years from this date, with the same keys. Keep it afterwards.",
     absent: "CAs keep their first certificates",
     example: "2026-12-01",

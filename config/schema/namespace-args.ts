@@ -7,13 +7,13 @@ import type { Problem } from "../error";
 import { formatConfigPath, formatRedactedValue } from "../read/redacted-text";
 import { getSchemaAndValueAt } from "../read/schema-walk";
 import { ZodIssueConverter } from "../read/zod-issues";
-import { type TrafficAllowValidationContext, validateTrafficAllowEntries } from "./allow";
+import { type AllowRuleValidationContext, validateNetworkAllowRules } from "./allow";
 import type { ConfiguredGateway } from "./gateways";
 import {
   findHostnamesWithoutCertificate,
-  findUnservedHostnameFaults,
   type NamespaceRouting,
-  reachableGatewaysSchema,
+  namespaceGatewaySelectionSchema,
+  validateHostnamesServedByGateways,
   validateRouteHostnames,
   validateRoutingAgainstGateways,
 } from "./hostnames";
@@ -21,7 +21,7 @@ import type { ValidationFault } from "./key-declaration";
 import { quotaSchema } from "./quota-schema";
 import { createPatternSchema, DNS_LABEL_PATTERN } from "./value-schema";
 
-const routingShape = { reachable: reachableGatewaysSchema, hostnames: z.array(z.string()).optional() };
+const routingShape = { reachable: namespaceGatewaySelectionSchema, hostnames: z.array(z.string()).optional() };
 export const namespaceRoutingSchema = z.object(routingShape);
 const argsSchema = z.strictObject({
   name: createPatternSchema(
@@ -38,12 +38,12 @@ const argsSchema = z.strictObject({
 /** Returns all problems in the arguments of an `ApplicationNamespace`. */
 export function checkNamespaceArgs(
   args: { readonly name: string; readonly allow?: unknown },
-  destinations: TrafficAllowValidationContext["destinations"],
+  destinations: AllowRuleValidationContext["destinations"],
   gateways: readonly ConfiguredGateway[] = [],
 ): readonly Problem[] {
   const parsedRouting = namespaceRoutingSchema.safeParse(args).data ?? {};
   const faults = [
-    ...validateTrafficAllowEntries(args.allow, { namespace: args.name, destinations }),
+    ...validateNetworkAllowRules(args.allow, { namespace: args.name, destinations }),
     ...validateRouteHostnames(parsedRouting),
     ...validateRoutingAgainstGateways(parsedRouting, gateways),
   ];
@@ -61,7 +61,7 @@ export function listHostnameWarnings(
   args: NamespaceRouting,
   gateways: readonly ConfiguredGateway[],
 ): readonly Problem[] {
-  const unserved = findUnservedHostnameFaults(args, gateways).map((fault) => toArgumentProblem(args, fault));
+  const unserved = validateHostnamesServedByGateways(args, gateways).map((fault) => toArgumentProblem(args, fault));
   return [...unserved.map(removePrefix), ...findHostnamesWithoutCertificate(args, gateways)];
 }
 

@@ -6,25 +6,25 @@ import { z } from "zod";
 import { createCidrListSchema } from "./access-schema";
 import {
   type ChangeCondition,
-  IF_ENTRY_REMOVED,
+  IF_LIST_ELEMENT_REMOVED,
   IF_NEWLY_SET,
   ifChangedTo,
   narrowChangeCondition,
   ON_ANY_CHANGE,
-  type SettingsByKey,
+  type SettingsByKeyPath,
 } from "./change-conditions";
 import { DESTINATION_CHANGE_EFFECTS, destinationsSchema } from "./destination-schema";
 import {
-  CONTROL_PLANE_AND_WORKER_PARTS,
+  AFFECTS_CONTROL_PLANE_AND_WORKERS,
   defineAccessChangeEffect,
   defineCapacityLossEffect,
-  defineImmutableKeyEffects,
+  defineImmutableSettingEffects,
   defineProtectionLossEffect,
   MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_ALL_NODES,
   REPLACES_CONTROL_PLANE,
 } from "./effects";
-import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import { defineStackFileKey, validateNoDuplicates, withConstraint } from "./key-declaration";
 import {
   ACCOUNT_ID_PATTERN,
   type CidrLimits,
@@ -81,30 +81,30 @@ const restrictToOwnVpc = (condition: ChangeCondition): ChangeCondition =>
  * Returns whether Palisade manages the environment's route to the internet, which it does unless the environment is
  * isolated or in an existing VPC.
  */
-export function managesInternetEgress(settings: SettingsByKey): boolean {
+export function managesInternetEgress(settings: SettingsByKeyPath): boolean {
   return settings["network.mode"] !== "isolated" && !settings["network.vpcId"];
 }
 
 export const networkSchema = z.strictObject({
-  vpcCidr: defineKey(createCidrSchema(VPC_CIDR_LIMITS), {
+  vpcCidr: defineStackFileKey(createCidrSchema(VPC_CIDR_LIMITS), {
     meaning:
       "Address block of the VPC. Subnets are computed from it. With `vpcId`, the VPC's primary or secondary block that contains all `subnets`.",
     limits: `${describeCidrLimits(VPC_CIDR_LIMITS)}; at least /20 without \`vpcId\`, and /19 with \`access.clientVpn\``,
     example: "10.20.0.0/16",
-    onChange: defineImmutableKeyEffects(
+    onChange: defineImmutableSettingEffects(
       "replaces the VPC with everything in it, including etcd",
-      ...CONTROL_PLANE_AND_WORKER_PARTS,
+      ...AFFECTS_CONTROL_PLANE_AND_WORKERS,
     ),
   }),
-  vpcId: defineKey(vpcIdSchema.optional(), {
+  vpcId: defineStackFileKey(vpcIdSchema.optional(), {
     meaning:
       "[An existing VPC](../guides/network.md#an-existing-vpc), also one that is shared with the account. Palisade creates no subnet, route, network ACL, gateway or endpoint in it.",
     limits: '"vpc-" and 8 or 17 hexadecimal digits; needs `subnets`',
     absent: "Palisade creates a VPC",
     example: "vpc-0a1b2c3d4e5f60718",
-    onChange: defineImmutableKeyEffects("moves every node to another VPC, without etcd", "permissions"),
+    onChange: defineImmutableSettingEffects("moves every node to another VPC, without etcd", "permissions"),
   }),
-  subnets: defineKey(existingSubnetsSchema.optional(), {
+  subnets: defineStackFileKey(existingSubnetsSchema.optional(), {
     meaning:
       "Subnets of `vpcId`. Each zone of `account.zones` needs one of the tiers `control-plane`, `provisioning`, `worker`, `management` and `endpoints`. Only the last two may be the same subnet.",
     absent: "computed from `vpcCidr`",
@@ -115,14 +115,14 @@ export const networkSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  endpointCidrs: defineKey(createCidrListSchema(ENDPOINT_CIDR_LIMITS, 1, 8).optional(), {
+  endpointCidrs: defineStackFileKey(createCidrListSchema(ENDPOINT_CIDR_LIMITS, 1, 8).optional(), {
     meaning: "Networks with the interface endpoints that `vpcId` uses, for example in a central VPC.",
     limits: `at most 8; each ${describeCidrLimits(ENDPOINT_CIDR_LIMITS)}; needs \`vpcId\``,
     absent: "the subnets of the tier `endpoints`",
     example: ["10.1.0.0/24"],
     onChange: [defineAccessChangeEffect("changes the networks in which nodes and pods reach AWS services")],
   }),
-  hostedZoneId: defineKey(hostedZoneIdSchema.optional(), {
+  hostedZoneId: defineStackFileKey(hostedZoneIdSchema.optional(), {
     meaning:
       "Route 53 zone of this account that `vpcId` resolves, and in which Palisade creates the record `api.<dnsZone>`. A shared VPC needs it, because only its owner can associate a private zone with it.",
     limits: "needs `vpcId`; the zone's name is `dnsZone`, or a parent of it",
@@ -136,7 +136,7 @@ export const networkSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  mode: defineKey(z.enum(["public-egress", "isolated"]).default("public-egress"), {
+  mode: defineStackFileKey(z.enum(["public-egress", "isolated"]).default("public-egress"), {
     meaning:
       "`public-egress`: nodes reach the internet as `nat` says. `isolated`: no internet or NAT gateway and no public subnets; images come from `registryMirrors`.",
     limits: "`public-egress`, `isolated`",
@@ -148,7 +148,7 @@ export const networkSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  nat: defineKey(z.enum(["per-zone", "single", "transit-gateway"]).default("per-zone"), {
+  nat: defineStackFileKey(z.enum(["per-zone", "single", "transit-gateway"]).default("per-zone"), {
     meaning:
       "One NAT gateway for each zone, or a single one. That is cheaper, but if its zone fails, no zone can reach the internet. `transit-gateway`: [central egress](../guides/network.md#central-egress) through `access.transitGatewayId`. Ignored when isolated, and with `vpcId`.",
     limits: "`per-zone`, `single`, `transit-gateway`",
@@ -168,7 +168,7 @@ export const networkSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  endpoints: defineKey(z.enum(["all", "s3"]).default("all"), {
+  endpoints: defineStackFileKey(z.enum(["all", "s3"]).default("all"), {
     meaning:
       "Private connections to AWS. `all`: an interface endpoint for each service that nodes, the bastion and Lambda functions call. Each costs money by the hour in every zone, and limits calls to this account. `s3`: only the endpoint of S3, which is free. Calls to other services go through the NAT gateways. With `vpcId` it says what the VPC has, and creates nothing.",
     limits: "`all`, `s3`; an isolated environment needs `all`, and so does `access.clientVpn`",
@@ -185,25 +185,25 @@ export const networkSchema = z.strictObject({
       }),
     ],
   }),
-  podCidr: defineKey(createCidrSchema(POD_CIDR_LIMITS).default("10.244.0.0/16"), {
+  podCidr: defineStackFileKey(createCidrSchema(POD_CIDR_LIMITS).default("10.244.0.0/16"), {
     meaning: "Addresses of pods in the overlay network. Each node gets a /24.",
     limits: `${describeCidrLimits(POD_CIDR_LIMITS)}; large enough for a /24 for each control plane node and each worker, with every pool at its \`max\``,
     example: "10.244.0.0/16",
-    onChange: defineImmutableKeyEffects(
+    onChange: defineImmutableSettingEffects(
       "leaves existing nodes outside the pod network, which stops the controller manager",
-      ...CONTROL_PLANE_AND_WORKER_PARTS,
+      ...AFFECTS_CONTROL_PLANE_AND_WORKERS,
     ),
   }),
-  serviceCidr: defineKey(createCidrSchema(SERVICE_CIDR_LIMITS).default("10.96.0.0/12"), {
+  serviceCidr: defineStackFileKey(createCidrSchema(SERVICE_CIDR_LIMITS).default("10.96.0.0/12"), {
     meaning: "Addresses of Kubernetes services.",
     limits: describeCidrLimits(SERVICE_CIDR_LIMITS),
     example: "10.96.0.0/12",
-    onChange: defineImmutableKeyEffects(
+    onChange: defineImmutableSettingEffects(
       "leaves existing Services with addresses outside the range",
-      ...CONTROL_PLANE_AND_WORKER_PARTS,
+      ...AFFECTS_CONTROL_PLANE_AND_WORKERS,
     ),
   }),
-  provisioningCidr: defineKey(createCidrSchema(PROVISIONING_CIDR_LIMITS).optional(), {
+  provisioningCidr: defineStackFileKey(createCidrSchema(PROVISIONING_CIDR_LIMITS).optional(), {
     meaning:
       "Addresses of the `reconcile` function's subnets, which alone reach a node in maintenance mode. Set it if subnets of your own are in the way.",
     limits: `${describeCidrLimits(PROVISIONING_CIDR_LIMITS)}; in the management block (the VPC's third sixteenth), outside the zones' subnets`,
@@ -211,9 +211,9 @@ export const networkSchema = z.strictObject({
     example: "10.20.40.0/24",
     onChange: [REPLACES_CONTROL_PLANE],
   }),
-  workloadBuckets: defineKey(
+  workloadBuckets: defineStackFileKey(
     withConstraint(z.array(bucketNameSchema), (names) =>
-      names.length > 50 ? { wrong: "must name at most 50 buckets", fix: "remove some" } : findDuplicateFaults(names),
+      names.length > 50 ? { wrong: "must name at most 50 buckets", fix: "remove some" } : validateNoDuplicates(names),
     ).default([]),
     {
       meaning:
@@ -223,29 +223,35 @@ export const networkSchema = z.strictObject({
       onChange: [defineAccessChangeEffect("changes which buckets the VPC reaches", restrictToOwnVpc(ON_ANY_CHANGE))],
     },
   ),
-  destinations: defineKey(destinationsSchema.optional(), {
+  destinations: defineStackFileKey(destinationsSchema.optional(), {
     meaning:
       "What pods may connect to outside the cluster. Security groups, network ACLs and routes follow from this list, and a namespace's `allow` [names its entries](../guides/network.md).",
     absent: "only HTTPS to the internet and to AWS services",
     onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  databaseZones: defineKey(withConstraint(z.array(z.string()), (zones) => findDuplicateFaults(zones)).optional(), {
-    meaning:
-      "Availability Zones of the database subnets. An RDS subnet group needs two, even for a Single-AZ instance.",
-    limits: "at least 2 zones of `account.region`; needs a destination with `subnets: database`",
-    absent: "`account.zones`, and if that is one zone, also the first other zone of the region",
-    example: ["eu-central-1a", "eu-central-1b"],
-    onChange: [
-      defineCapacityLossEffect("deletes a database subnet, which fails while a database uses it", IF_ENTRY_REMOVED),
-    ],
-  }),
-  workloadAccounts: defineKey(
+  databaseZones: defineStackFileKey(
+    withConstraint(z.array(z.string()), (zones) => validateNoDuplicates(zones)).optional(),
+    {
+      meaning:
+        "Availability Zones of the database subnets. An RDS subnet group needs two, even for a Single-AZ instance.",
+      limits: "at least 2 zones of `account.region`; needs a destination with `subnets: database`",
+      absent: "`account.zones`, and if that is one zone, also the first other zone of the region",
+      example: ["eu-central-1a", "eu-central-1b"],
+      onChange: [
+        defineCapacityLossEffect(
+          "deletes a database subnet, which fails while a database uses it",
+          IF_LIST_ELEMENT_REMOVED,
+        ),
+      ],
+    },
+  ),
+  workloadAccounts: defineStackFileKey(
     withConstraint(
       z.array(
         createPatternSchema(ACCOUNT_ID_PATTERN, "must be an account id of 12 digits", "write 12 digits in quotes"),
       ),
       (ids) =>
-        ids.length > 50 ? { wrong: "must name at most 50 accounts", fix: "remove some" } : findDuplicateFaults(ids),
+        ids.length > 50 ? { wrong: "must name at most 50 accounts", fix: "remove some" } : validateNoDuplicates(ids),
     ).optional(),
     {
       meaning:
@@ -258,7 +264,7 @@ export const networkSchema = z.strictObject({
       ],
     },
   ),
-  dnsZone: defineKey(
+  dnsZone: defineStackFileKey(
     createPatternSchema(
       DNS_NAME_PATTERN,
       "must be a DNS name in lower case",
@@ -271,9 +277,9 @@ export const networkSchema = z.strictObject({
         "DNS name, 3 to 200 characters, lower case, no dot at the end, the last label not a number. It must not hide a name that nodes look up: a name of AWS, of Kubernetes or of a registry, or the host of the log collector or of a mirror",
       absent: "a name based on the stack's name",
       example: "prod.palisade.internal",
-      onChange: defineImmutableKeyEffects(
+      onChange: defineImmutableSettingEffects(
         "renames the Kubernetes API, whose name is in certificates and tokens",
-        ...CONTROL_PLANE_AND_WORKER_PARTS,
+        ...AFFECTS_CONTROL_PLANE_AND_WORKERS,
         "permissions",
       ),
     },

@@ -6,25 +6,25 @@ import { createPatchListSchema } from "../talos/patch-schema";
 import { type ChangeCondition, IF_LOWERED, IF_RAISED, IF_TURNED_OFF, toSettingList } from "./change-conditions";
 import {
   defineCapacityLossEffect,
-  defineKeyChangeEffect,
   defineProtectionLossEffect,
-  type KeyChangeEffect,
+  defineStackFileKeyChangeEffect,
   MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_WORKERS,
   MAY_TERMINATE_WORKERS,
   REPLACES_CONTROL_PLANE,
   REPLACES_WORKERS,
+  type StackFileKeyChangeEffect,
   UPDATES_IN_PLACE,
 } from "./effects";
 import { isWithinDomain } from "./host-schema";
 import { isNanoOrMicroInstance } from "./instance-type";
-import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
+import { defineStackFileKey, type ValidationFault, validateNoDuplicates, withConstraint } from "./key-declaration";
 import {
   amiSelectorSchema,
   createIntegerRangeSchema,
   createPatternSchema,
   DNS_LABEL_PATTERN,
-  defineBooleanKey,
+  defineBooleanStackFileKey,
   instanceTypeSchema,
 } from "./value-schema";
 
@@ -77,22 +77,25 @@ const LABEL_VALUE_FAULT: ValidationFault = {
  * @param onResize The effects of changing `sizeGiB`.
  * @param onTuning The effects of changing `iops` or `throughputMiBps`.
  */
-function createVolumeSchema(onResize: readonly KeyChangeEffect[], onTuning: readonly KeyChangeEffect[]) {
+function createVolumeSchema(
+  onResize: readonly StackFileKeyChangeEffect[],
+  onTuning: readonly StackFileKeyChangeEffect[],
+) {
   return withConstraint(
     z.strictObject({
-      sizeGiB: defineKey(createIntegerRangeSchema(20, 16384, "GiB"), {
+      sizeGiB: defineStackFileKey(createIntegerRangeSchema(20, 16384, "GiB"), {
         meaning: "Size in GiB.",
         limits: "20 to 16384",
         example: 100,
         onChange: onResize,
       }),
-      iops: defineKey(createIntegerRangeSchema(3000, 16000, "IOPS"), {
+      iops: defineStackFileKey(createIntegerRangeSchema(3000, 16000, "IOPS"), {
         meaning: "Provisioned IOPS of the gp3 volume.",
         limits: "3000 to 16000, at most 500 per GiB",
         example: 4000,
         onChange: onTuning,
       }),
-      throughputMiBps: defineKey(createIntegerRangeSchema(125, 1000, "MiB/s"), {
+      throughputMiBps: defineStackFileKey(createIntegerRangeSchema(125, 1000, "MiB/s"), {
         meaning: "Provisioned throughput of the gp3 volume in MiB/s.",
         limits: "125 to 1000, at most a quarter of `iops`",
         example: 250,
@@ -159,7 +162,7 @@ const etcdQuotaSchema = withConstraint(z.number(), (gib) => {
 });
 
 export const controlPlaneSchema = z.strictObject({
-  count: defineKey(z.literal([1, 3, 5]).default(3), {
+  count: defineStackFileKey(z.literal([1, 3, 5]).default(3), {
     meaning: "Control plane nodes, each an etcd member. 3 survive the loss of one, 5 of two.",
     limits: "3 or 5; 1 only with `protection.disposable`",
     example: 3,
@@ -168,17 +171,17 @@ export const controlPlaneSchema = z.strictObject({
       defineProtectionLossEffect("lets etcd survive fewer failures", IF_LOWERED),
     ],
   }),
-  instanceType: defineKey(nodeTypeSchema, {
+  instanceType: defineStackFileKey(nodeTypeSchema, {
     meaning:
       "EC2 instance type of the control plane nodes. AWS throttles T families under load, and then etcd loses its leader.",
     limits: `${NODE_TYPE_LIMITS}; no T family unless \`protection.disposable\``,
     example: "m7i.large",
     onChange: [{ ...REPLACES_CONTROL_PLANE, summary: "restarts control plane nodes" }],
   }),
-  volume: defineKey(controlPlaneVolumeSchema.default({ sizeGiB: 100, iops: 4000, throughputMiBps: 250 }), {
+  volume: defineStackFileKey(controlPlaneVolumeSchema.default({ sizeGiB: 100, iops: 4000, throughputMiBps: 250 }), {
     meaning: "System volume (gp3, encrypted). etcd stores its data there, and waits for every write.",
   }),
-  autoHeal: defineBooleanKey(true, {
+  autoHeal: defineBooleanStackFileKey(true, {
     meaning:
       "Start or reboot a failed control plane node while etcd has a quorum, and defragment etcd. See [Monitoring](../guides/monitoring.md).",
     example: false,
@@ -187,7 +190,7 @@ export const controlPlaneSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  etcdQuotaGiB: defineKey(etcdQuotaSchema.optional(), {
+  etcdQuotaGiB: defineStackFileKey(etcdQuotaSchema.optional(), {
     meaning:
       "Database size in GiB at which etcd rejects writes. An alarm fires at 70%. Never lower it below the database's size.",
     limits: "2, 3 or 4: the restore test cannot handle a larger backup",
@@ -198,7 +201,7 @@ export const controlPlaneSchema = z.strictObject({
       defineCapacityLossEffect("stops all writes if the database is larger", IF_LOWERED),
     ],
   }),
-  placement: defineKey(z.array(z.string()).optional(), {
+  placement: defineStackFileKey(z.array(z.string()).optional(), {
     meaning:
       "Zone of each control plane node, in the order of their identities a, b, c. Set it to keep them in their zones when you add a zone.",
     limits:
@@ -213,7 +216,7 @@ export const controlPlaneSchema = z.strictObject({
 });
 
 export const taintSchema = z.strictObject({
-  key: defineKey(
+  key: defineStackFileKey(
     withConstraint(z.string(), (name) => checkQualifiedName(name) ?? checkReservedDomain(name, [])),
     {
       meaning: "Taint key.",
@@ -221,7 +224,7 @@ export const taintSchema = z.strictObject({
       example: "example.com/dedicated",
     },
   ),
-  value: defineKey(
+  value: defineStackFileKey(
     withConstraint(z.string(), (value) => (LABEL_VALUE.test(value) ? undefined : LABEL_VALUE_FAULT)).default(""),
     {
       meaning: "Taint value.",
@@ -229,7 +232,7 @@ export const taintSchema = z.strictObject({
       example: "ingress",
     },
   ),
-  effect: defineKey(z.enum(["NoSchedule", "PreferNoSchedule", "NoExecute"]), {
+  effect: defineStackFileKey(z.enum(["NoSchedule", "PreferNoSchedule", "NoExecute"]), {
     meaning: "What happens to pods that do not tolerate the taint.",
     limits: "`NoSchedule`, `PreferNoSchedule`, `NoExecute`",
     example: "NoSchedule",
@@ -278,7 +281,7 @@ function checkPoolSize(size: number, min: number, max: number): readonly Validat
 
 export const workerPoolSchema = withConstraint(
   z.strictObject({
-    name: defineKey(
+    name: defineStackFileKey(
       createPatternSchema(
         new RegExp(`^(?=.{1,20}$)${DNS_LABEL_PATTERN.source.slice(1)}`),
         "must be a DNS label of at most 20 characters",
@@ -291,13 +294,13 @@ export const workerPoolSchema = withConstraint(
         onChange: [MAY_TERMINATE_WORKERS],
       },
     ),
-    instanceType: defineKey(nodeTypeSchema, {
+    instanceType: defineStackFileKey(nodeTypeSchema, {
       meaning: "EC2 instance type of the pool.",
       limits: NODE_TYPE_LIMITS,
       example: "m7i.xlarge",
       onChange: [REPLACES_WORKERS],
     }),
-    additionalInstanceTypes: defineKey(
+    additionalInstanceTypes: defineStackFileKey(
       withConstraint(z.array(nodeTypeSchema), ({ length }) =>
         length > 19 ? { wrong: "must name at most 19 types", fix: `remove ${length - 19}` } : undefined,
       ).optional(),
@@ -310,38 +313,38 @@ export const workerPoolSchema = withConstraint(
         onChange: [MAY_REPLACE_WORKERS],
       },
     ),
-    architecture: defineKey(z.enum(["amd64", "arm64"]).optional(), {
+    architecture: defineStackFileKey(z.enum(["amd64", "arm64"]).optional(), {
       meaning: "Architecture of the pool's nodes. Images of applications must have it, too.",
       limits: "`amd64`, `arm64`; another one than `talos.architecture` needs an `image`",
       absent: "`talos.architecture`",
       example: "arm64",
       onChange: [REPLACES_WORKERS, defineCapacityLossEffect("stops the pods whose images lack this architecture")],
     }),
-    image: defineKey(amiSelectorSchema.optional(), {
+    image: defineStackFileKey(amiSelectorSchema.optional(), {
       meaning: "AMI of the pool's nodes, with the release `talos.version`.",
       limits: "either `id`, or `owner` and `name`",
       absent: "`talos.image`",
       onChange: [REPLACES_WORKERS, MAY_NEED_BOOTSTRAP_COMMAND],
     }),
-    spot: defineKey(createIntegerRangeSchema(0, 100, "percent").default(0), {
+    spot: defineStackFileKey(createIntegerRangeSchema(0, 100, "percent").default(0), {
       meaning:
         "Share of the pool's nodes that are spot instances, in percent. It counts in each zone, and AWS rounds it down. AWS may take these nodes back at any time; they are then drained within two minutes.",
       limits: "0 to 100",
       example: 50,
       onChange: [MAY_REPLACE_WORKERS, defineCapacityLossEffect("lets AWS take back more nodes at any time", IF_RAISED)],
     }),
-    size: defineKey(createIntegerRangeSchema(0, MAX_POOL_SIZE, "nodes"), {
+    size: defineStackFileKey(createIntegerRangeSchema(0, MAX_POOL_SIZE, "nodes"), {
       meaning: "Number of nodes at the start, in all zones together.",
       limits: "`min` to `max`",
       example: 3,
       onChange: [
         {
-          ...defineKeyChangeEffect("in-place", "changes no existing group; set min instead"),
+          ...defineStackFileKeyChangeEffect("in-place", "changes no existing group; set min instead"),
           summary: "affects only new Auto Scaling groups",
         },
       ],
     }),
-    min: defineKey(createIntegerRangeSchema(0, MAX_POOL_SIZE, "nodes"), {
+    min: defineStackFileKey(createIntegerRangeSchema(0, MAX_POOL_SIZE, "nodes"), {
       meaning: "Smallest number of nodes, in all zones together.",
       limits: `0 to ${MAX_POOL_SIZE}, at most \`size\``,
       example: 3,
@@ -350,17 +353,17 @@ export const workerPoolSchema = withConstraint(
         MAY_NEED_BOOTSTRAP_COMMAND,
       ],
     }),
-    max: defineKey(createIntegerRangeSchema(1, MAX_POOL_SIZE, "nodes"), {
+    max: defineStackFileKey(createIntegerRangeSchema(1, MAX_POOL_SIZE, "nodes"), {
       meaning:
         "Largest number of nodes, in all zones together. The networks must have enough pod and subnet addresses for it.",
       limits: `1 to ${MAX_POOL_SIZE}, at least \`size\`; all pools and control plane nodes together at most ${MAX_CLUSTER_NODES}`,
       example: 9,
       onChange: [MAY_TERMINATE_WORKERS, MAY_NEED_BOOTSTRAP_COMMAND],
     }),
-    volume: defineKey(workerVolumeSchema.default({ sizeGiB: 100, iops: 3000, throughputMiBps: 125 }), {
+    volume: defineStackFileKey(workerVolumeSchema.default({ sizeGiB: 100, iops: 3000, throughputMiBps: 125 }), {
       meaning: "System volume (gp3, encrypted).",
     }),
-    labels: defineKey(nodeLabelsSchema.default({}), {
+    labels: defineStackFileKey(nodeLabelsSchema.default({}), {
       meaning: "Kubernetes labels of the pool's nodes.",
       limits:
         "Kubernetes label syntax; from kubernetes.io and k8s.io only node.kubernetes.io and kubelet.kubernetes.io",
@@ -370,7 +373,7 @@ export const workerPoolSchema = withConstraint(
         defineCapacityLossEffect("keeps pods that select a removed label off the new nodes", IF_LABEL_REMOVED),
       ],
     }),
-    taints: defineKey(taintListSchema.default([]), {
+    taints: defineStackFileKey(taintListSchema.default([]), {
       meaning: "Kubernetes taints of the pool's nodes.",
       limits:
         "at most 50; each pair of key and effect once; at least one pool with a `size` above 0 must have no `NoSchedule` or `NoExecute` taint",
@@ -385,7 +388,7 @@ export const workerPoolSchema = withConstraint(
   }),
   ({ size, min, max, taints }) => [
     ...checkPoolSize(size, min, max),
-    ...findDuplicateFaults(
+    ...validateNoDuplicates(
       taints.map((taint) => `${taint.key}:${taint.effect}`),
       (index) => ["taints", index],
     ),

@@ -2,24 +2,24 @@
  * Defines the `pins` section of the stack file, which overrides the charts and images that a release of Palisade pins.
  */
 import { z } from "zod";
-import { defineKey } from "./key-declaration";
+import { defineStackFileKey } from "./key-declaration";
 import { createPatternSchema } from "./value-schema";
 
 const EXAMPLE_DIGEST = "0123456789abcdef".repeat(4);
 
 const chartPinSchema = z.strictObject({
-  name: defineKey(z.string(), {
+  name: defineStackFileKey(z.string(), {
     meaning: "The chart's name, or `etcd` for the restore test's archive.",
     example: "falco",
   }),
-  digest: defineKey(
+  digest: defineStackFileKey(
     createPatternSchema(/^[0-9a-f]{64}$/, "must be 64 hexadecimal digits", "use the output of sha256sum"),
     {
       meaning: "SHA-256 of the download.",
       example: EXAMPLE_DIGEST,
     },
   ),
-  version: defineKey(
+  version: defineStackFileKey(
     createPatternSchema(/^v?\d+\.\d+\.\d+$/, "must be a released version", "write for example 9.1.1").optional(),
     {
       meaning: "Its version.",
@@ -27,7 +27,7 @@ const chartPinSchema = z.strictObject({
       example: "9.1.1",
     },
   ),
-  url: defineKey(
+  url: defineStackFileKey(
     createPatternSchema(
       /^https:\/\/[\w.:-]+\/\S+$/,
       "must be an https URL without a login",
@@ -48,8 +48,10 @@ const imagePinSchema = createPatternSchema(
 );
 
 export const chartAndImagePinsSchema = z.strictObject({
-  charts: defineKey(z.array(chartPinSchema).optional(), { meaning: "Each replaces the download of the same name." }),
-  images: defineKey(z.array(imagePinSchema).optional(), {
+  charts: defineStackFileKey(z.array(chartPinSchema).optional(), {
+    meaning: "Each replaces the download of the same name.",
+  }),
+  images: defineStackFileKey(z.array(imagePinSchema).optional(), {
     meaning: "Each replaces the add-on image of the same repository.",
     example: [`quay.io/cilium/cilium:v1.20.6@sha256:${EXAMPLE_DIGEST}`],
   }),

@@ -1,6 +1,6 @@
 /** Defines a namespace's resource quota, which the stack file and `ApplicationNamespace` both accept. */
 import { z } from "zod";
-import { defineKey, withConstraint } from "./key-declaration";
+import { defineStackFileKey, withConstraint } from "./key-declaration";
 
 /**
  * The resource limits of a namespace, as Kubernetes quantities.
@@ -45,7 +45,7 @@ function defineLimit(name: keyof Quota, meaning: string): z.ZodOptional<z.ZodTyp
   const schema = withConstraint(z.coerce.string(), (value) =>
     pattern.test(value) ? undefined : { wrong: `must be ${limits}`, fix: `write for example "${example}"` },
   );
-  return defineKey(schema.optional(), { meaning, limits, absent, example });
+  return defineStackFileKey(schema.optional(), { meaning, limits, absent, example });
 }
 
 export const quotaSchema = z.strictObject({

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { createCidrListSchema, NETWORK_ACL_CIDR_LIMIT_DOC_TEXT } from "./access-schema";
 import { httpsEndpointSchema, registryHostSchema } from "./host-schema";
-import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import { defineStackFileKey, validateNoDuplicates, withConstraint } from "./key-declaration";
 import { type CidrLimits, createPatternSchema, describeCidrLimits } from "./value-schema";
 
 const MIRROR_CIDR_LIMITS: CidrLimits = {
@@ -21,18 +21,18 @@ export const REGISTRIES_REQUIRING_MIRRORS = [
 ] as const;
 
 export const registryMirrorSchema = z.strictObject({
-  registry: defineKey(registryHostSchema, {
+  registry: defineStackFileKey(registryHostSchema, {
     meaning: "The registry, as in image references.",
     limits: "host with an optional port, each once",
     example: "docker.io",
   }),
-  endpoint: defineKey(httpsEndpointSchema, {
+  endpoint: defineStackFileKey(httpsEndpointSchema, {
     meaning: "URL of the mirror.",
     limits:
       "https URL without user, query or fragment; the host is a complete DNS name, or an IPv4 address, which must be in `cidrs` if these are set",
     example: "https://mirror.example.com/v2/docker.io",
   }),
-  cidrs: defineKey(createCidrListSchema(MIRROR_CIDR_LIMITS, 0, 4).default([]), {
+  cidrs: defineStackFileKey(createCidrListSchema(MIRROR_CIDR_LIMITS, 0, 4).default([]), {
     meaning:
       "Networks of the mirror. Its port is opened only to them. Without them nodes reach the mirror like any address on the internet: on port 443.",
     limits: `at most 4; each ${describeCidrLimits(MIRROR_CIDR_LIMITS)}; private ones in the VPC or behind \`access.transitGatewayId\`; needed when isolated, and for a port other than 443; ${NETWORK_ACL_CIDR_LIMIT_DOC_TEXT}`,
@@ -43,26 +43,26 @@ export const registryMirrorSchema = z.strictObject({
 export const registryMirrorsSchema = withConstraint(z.array(registryMirrorSchema), (mirrors) =>
   mirrors.length > 50
     ? { wrong: "must name at most 50 mirrors", fix: "remove some" }
-    : findDuplicateFaults(
+    : validateNoDuplicates(
         mirrors.map((mirror) => mirror.registry),
         (index) => [index, "registry"],
       ),
 );
 
 const loginSchema = z.strictObject({
-  registry: defineKey(registryHostSchema, {
+  registry: defineStackFileKey(registryHostSchema, {
     meaning: "The registry, or the host of a mirror's `endpoint`.",
     limits: "host with an optional port, each once; not ECR",
     example: "docker.io",
   }),
-  username: defineKey(
+  username: defineStackFileKey(
     createPatternSchema(/^[!-9;-~]{1,256}$/, "must be a user name", "write it in ASCII, without spaces or a colon"),
     {
       meaning: "User name. The password is an entry of the secret `registryPasswords`.",
       example: "example-pull",
     },
   ),
-  revision: defineKey(
+  revision: defineStackFileKey(
     withConstraint(z.number(), (value) =>
       Number.isSafeInteger(value) && value >= 1
         ? undefined
@@ -79,7 +79,7 @@ const loginSchema = z.strictObject({
 export const registryLoginsSchema = withConstraint(z.array(loginSchema), (logins) =>
   logins.length > 10
     ? { wrong: "must name at most 10 registries", fix: "give the others' pods imagePullSecrets" }
-    : findDuplicateFaults(
+    : validateNoDuplicates(
         logins.map(({ registry }) => getRegistryLoginHost(registry)),
         (index) => [index, "registry"],
       ),

@@ -51,7 +51,10 @@ export const SUPPORTED_MINOR_VERSIONS: Readonly<Record<TalosOrKubernetes, readon
 /**
  * Returns the table entry for the minor version of `version`, which has a form such as "v1.14.1", "1.36.2" or "1.36".
  */
-export function findMinorVersionInfo(product: TalosOrKubernetes, version: string): SupportedMinorVersion | undefined {
+export function findSupportedMinorVersion(
+  product: TalosOrKubernetes,
+  version: string,
+): SupportedMinorVersion | undefined {
   const minor = /^v?1\.(\d+)(?:\.|$)/.exec(version)?.[1];
   return SUPPORTED_MINOR_VERSIONS[product].find((series) => String(series.minor) === minor);
 }
@@ -73,7 +76,7 @@ export function getUpstreamSupportStatus(
   version: string,
   now: Date,
 ): UpstreamSupportStatus | undefined {
-  const series = findMinorVersionInfo(product, version);
+  const series = findSupportedMinorVersion(product, version);
   if (series === undefined) return undefined;
   const { minor, supportedUntil } = series;
   const hasEnded = now.toISOString().slice(0, supportedUntil.length) > supportedUntil;

@@ -5,7 +5,7 @@
 import { z } from "zod";
 import type { ChangeCondition, SettingValue } from "./change-conditions";
 import { defineCapacityLossEffect, defineProtectionLossEffect } from "./effects";
-import { defineKey, withConstraint } from "./key-declaration";
+import { defineStackFileKey, withConstraint } from "./key-declaration";
 
 /**
  * The versions of Palisade's requirements, oldest first. Once a version is released, no requirement is added to it: new
@@ -18,8 +18,8 @@ export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
  * The `requirements.version` of a stack file that doesn't set it. This version also includes the requirements of
  * Palisade 0.1.0.
  */
-export const DEFAULT_REQUIREMENTS_PIN: RequirementsVersion = "0.2.0";
-export const NEWEST_REQUIREMENTS_PIN: RequirementsVersion = "0.5.0";
+export const DEFAULT_REQUIREMENTS_VERSION: RequirementsVersion = "0.2.0";
+export const NEWEST_REQUIREMENTS_VERSION: RequirementsVersion = "0.5.0";
 
 /**
  * The schema of `requirements.version`. It is not an enum, because an enum's error would suggest the most similar
@@ -30,7 +30,7 @@ const pinSchema = withConstraint(z.string(), (value) =>
     ? undefined
     : {
         wrong: `must be one of ${REQUIREMENTS_VERSIONS.join(", ")}`,
-        fix: `use ${NEWEST_REQUIREMENTS_PIN} for the newest requirements of this release, or upgrade Palisade`,
+        fix: `use ${NEWEST_REQUIREMENTS_VERSION} for the newest requirements of this release, or upgrade Palisade`,
       },
 ) as z.ZodType<RequirementsVersion>;
 
@@ -45,11 +45,11 @@ const IF_PIN_LOWERED: ChangeCondition = {
 };
 
 export const requirementsSchema = z.strictObject({
-  version: defineKey(pinSchema.default(DEFAULT_REQUIREMENTS_PIN), {
+  version: defineStackFileKey(pinSchema.default(DEFAULT_REQUIREMENTS_VERSION), {
     meaning:
       "The release whose [requirements](../guides/policies.md#pin-the-requirements) are enforced by policies, admission and network rules. Newer ones only warn.",
     limits: REQUIREMENTS_VERSIONS.map((known) => `\`${known}\``).join(", "),
-    example: NEWEST_REQUIREMENTS_PIN,
+    example: NEWEST_REQUIREMENTS_VERSION,
     onChange: [
       defineCapacityLossEffect("rejects new certificates from the gateway's ClusterIssuer", ifPinReaches("0.3.0")),
       defineCapacityLossEffect(

@@ -15,8 +15,8 @@ import { IF_REMOVED, IF_SET_AFTER_CHANGE, IF_TURNED_OFF, ifChangedTo, toSettingL
 import {
   defineAccessChangeEffect,
   defineDataLossEffect,
-  defineKeyChangeEffect,
   defineProtectionLossEffect,
+  defineStackFileKeyChangeEffect,
   MAY_DELETE_PROTECTED_DATA,
   MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_WORKERS,
@@ -28,10 +28,10 @@ import {
 } from "./effects";
 import { gitOpsSchema } from "./git-ops-schema";
 import {
-  defaultMapToItsKeyDefaults,
-  defineKey,
-  findDuplicateFaults,
-  type KeyDeclaration,
+  defineStackFileKey,
+  type StackFileKeyDeclaration,
+  useFieldDefaultsWhenOmitted,
+  validateNoDuplicates,
   withConstraint,
 } from "./key-declaration";
 import { keyRotationSettingsSchema } from "./keys-schema";
@@ -44,11 +44,11 @@ import { registryLoginsSchema, registryMirrorsSchema } from "./registry-schema";
 import { requirementsSchema } from "./requirements";
 import { standbySchema } from "./standby-schema";
 import { tagsSchema } from "./tag-schema";
-import { type amiSelectorSchema, defineBooleanKey } from "./value-schema";
+import { type amiSelectorSchema, defineBooleanStackFileKey } from "./value-schema";
 import { kubernetesSchema, talosSchema } from "./version-schema";
 
 export const encryptionSchema = z.strictObject({
-  kubeSpan: defineBooleanKey(false, {
+  kubeSpan: defineBooleanStackFileKey(false, {
     meaning:
       "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan [the port matrix no longer holds](port-matrix.md#with-kubespan) between nodes: every worker can connect to etcd, the kubelets and the Talos API of control plane nodes, and only certificates protect these.",
     limits: "not together with `wireGuard`: traffic would be encrypted twice, and each layer reduces the MTU",
@@ -59,7 +59,7 @@ export const encryptionSchema = z.strictObject({
       defineProtectionLossEffect("turns off KubeSpan's encryption between nodes", IF_TURNED_OFF),
     ],
   }),
-  wireGuard: defineBooleanKey(false, {
+  wireGuard: defineBooleanStackFileKey(false, {
     meaning: "Transparent encryption of pod traffic between nodes by Cilium (WireGuard, 51871/udp).",
     limits: "not together with `kubeSpan`",
     example: true,
@@ -68,7 +68,7 @@ export const encryptionSchema = z.strictObject({
       defineProtectionLossEffect("turns off Cilium's encryption between nodes", IF_TURNED_OFF),
     ],
   }),
-  diskKey: defineKey(z.enum(["node-id", "tpm"]).default("node-id"), {
+  diskKey: defineStackFileKey(z.enum(["node-id", "tpm"]).default("node-id"), {
     meaning:
       "Key of the encrypted STATE and EPHEMERAL volumes. They are on an EBS volume that KMS encrypts as well. `node-id`: derived from the machine's id, which only protects a lost disk. `tpm`: sealed by the machine's NitroTPM. That needs an AMI with NitroTPM and Secure Boot, which the official ones lack.",
     limits: "`node-id`, `tpm`",
@@ -82,13 +82,13 @@ export const encryptionSchema = z.strictObject({
 });
 
 export const protectionSchema = z.strictObject({
-  deletionProtection: defineBooleanKey(true, {
+  deletionProtection: defineBooleanStackFileKey(true, {
     meaning:
       "Termination protection of control plane nodes and deletion protection of load balancers. Upgrades work with it. Turn it off in a separate deployment before a destroy.",
     example: false,
     onChange: [defineProtectionLossEffect("lets nodes and load balancers be deleted", IF_TURNED_OFF)],
   }),
-  disposable: defineBooleanKey(false, {
+  disposable: defineBooleanStackFileKey(false, {
     meaning:
       "For an environment that may be lost. It allows one control plane node, one zone and T families for control plane nodes, and removes Pulumi's protection from keys, buckets, log groups and the service-linked role. Deleting a PVC then deletes its EBS volume, and volumes that outlived their PVCs are deleted too.",
     example: true,
@@ -101,7 +101,7 @@ export const protectionSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  acceptedChanges: defineKey(z.record(z.string().min(1).max(200), z.string().min(1).max(200)).optional(), {
+  acceptedChanges: defineStackFileKey(z.record(z.string().min(1).max(200), z.string().min(1).max(200)).optional(), {
     meaning:
       "Lets [a change that cannot be deployed](../guides/pull-requests.md#a-change-that-cannot-be-deployed) pass the gate, for example if the environment was never deployed. Maps its key, or `*`, to the reason. An entry counts only in the pull request that adds it, and never for `up`.",
     limits: "reasons of 1 to 200 characters",
@@ -113,7 +113,7 @@ export const protectionSchema = z.strictObject({
 const workersSchema = withConstraint(z.array(workerPoolSchema), (pools) =>
   pools.length < 1
     ? { wrong: "must have at least one pool", fix: "add a pool: control plane nodes run no workloads" }
-    : findDuplicateFaults(
+    : validateNoDuplicates(
         pools.map((pool) => pool.name),
         (index) => [index, "name"],
       ),
@@ -122,38 +122,40 @@ const workersSchema = withConstraint(z.array(workerPoolSchema), (pools) =>
 const AWS_PART_NAMES = Object.keys(OPTIONAL_AWS_PARTS) as readonly OptionalAwsPartName[];
 
 export const stackConfigSchema = z.strictObject({
-  account: defineKey(accountSchema, {
+  account: defineStackFileKey(accountSchema, {
     meaning: "The AWS account, region and zones of the environment, and the IAM permissions of its roles.",
   }),
-  network: defineKey(networkSchema, {
+  network: defineStackFileKey(networkSchema, {
     meaning: "The VPC, the cluster's addresses, and access to the internet and AWS.",
   }),
-  access: defineKey(accessSchema, { meaning: "Access methods for users, and who may reach the Kubernetes API." }),
-  talos: defineKey(talosSchema, { meaning: "Talos release and image." }),
-  kubernetes: defineKey(kubernetesSchema, { meaning: "Kubernetes release." }),
-  controlPlane: defineKey(controlPlaneSchema, {
+  access: defineStackFileKey(accessSchema, {
+    meaning: "Access methods for users, and who may reach the Kubernetes API.",
+  }),
+  talos: defineStackFileKey(talosSchema, { meaning: "Talos release and image." }),
+  kubernetes: defineStackFileKey(kubernetesSchema, { meaning: "Kubernetes release." }),
+  controlPlane: defineStackFileKey(controlPlaneSchema, {
     meaning: "Control plane nodes: one instance for each fixed identity.",
   }),
-  workers: defineKey(workersSchema, {
+  workers: defineStackFileKey(workersSchema, {
     meaning: "Worker pools: an auto-scaling group for each pool and zone.",
     limits: "at least one",
-    onChange: [defineKeyChangeEffect("in-place", "adds a pool", IF_SET_AFTER_CHANGE), MAY_TERMINATE_WORKERS],
+    onChange: [defineStackFileKeyChangeEffect("in-place", "adds a pool", IF_SET_AFTER_CHANGE), MAY_TERMINATE_WORKERS],
   }),
-  applications: defineKey(defaultMapToItsKeyDefaults(applicationsSchema), {
+  applications: defineStackFileKey(useFieldDefaultsWhenOmitted(applicationsSchema), {
     meaning: "Who may reach applications in the cluster, and where their images come from.",
   }),
-  gitOps: defineKey(defaultMapToItsKeyDefaults(gitOpsSchema), {
+  gitOps: defineStackFileKey(useFieldDefaultsWhenOmitted(gitOpsSchema), {
     meaning: "Git and OCI repositories of application teams.",
   }),
-  addOns: defineKey(addOnsSchema.optional(), {
+  addOns: defineStackFileKey(addOnsSchema.optional(), {
     meaning: "Helm values of the [add-ons](../guides/add-ons.md), and switches for the optional ones.",
   }),
-  pins: defineKey(chartAndImagePinsSchema.optional(), {
+  pins: defineStackFileKey(chartAndImagePinsSchema.optional(), {
     meaning: "[Overrides of pinned charts and images](../guides/add-ons.md#versions-and-pins).",
     absent: "Palisade's pins",
     onChange: [defineAccessChangeEffect("changes the code of add-ons or of the restore test")],
   }),
-  disabledParts: defineKey(z.array(z.enum(AWS_PART_NAMES)).optional(), {
+  disabledParts: defineStackFileKey(z.array(z.enum(AWS_PART_NAMES)).optional(), {
     meaning: [
       "[Optional parts](../guides/troubleshooting.md#optional-parts) to leave out. A policy reports each.",
       "",
@@ -166,7 +168,7 @@ export const stackConfigSchema = z.strictObject({
     example: ["sign-in-forwarding"],
     onChange: [
       defineProtectionLossEffect("turns off the listed parts", IF_SET_AFTER_CHANGE),
-      defineKeyChangeEffect("capacity", "stops attaching volumes, autoscaling and sending logs", {
+      defineStackFileKeyChangeEffect("capacity", "stops attaching volumes, autoscaling and sending logs", {
         label: "with `irsa`",
         isMet: ({ before, after }) => toSettingList(after).includes("irsa") && !toSettingList(before).includes("irsa"),
       }),
@@ -174,20 +176,20 @@ export const stackConfigSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  registryMirrors: defineKey(registryMirrorsSchema.default([]), {
+  registryMirrors: defineStackFileKey(registryMirrorsSchema.default([]), {
     meaning: "Mirrors that nodes pull images from.",
     limits:
       "at most 50; an isolated environment needs at least docker.io, ghcr.io, registry.k8s.io, factory.talos.dev and quay.io; not ECR, whose logins Talos cannot renew",
     onChange: [...REPLACES_ALL_NODES, defineAccessChangeEffect("changes where nodes pull images from")],
   }),
-  registryLogins: defineKey(registryLoginsSchema.optional(), {
+  registryLogins: defineStackFileKey(registryLoginsSchema.optional(), {
     meaning: "Logins of all nodes for [private registries and mirrors](../guides/images.md#registry-logins).",
     limits: "at most 10",
     absent: "nodes pull anonymously, except from ECR",
     onChange: [REPLACES_CONTROL_PLANE, MAY_REPLACE_WORKERS, defineAccessChangeEffect("changes the nodes' logins")],
   }),
-  logs: defineKey(defaultMapToItsKeyDefaults(logsSchema), { meaning: "Logs, alarms and CloudTrail." }),
-  backups: defineKey(backupsSchema.optional(), {
+  logs: defineStackFileKey(useFieldDefaultsWhenOmitted(logsSchema), { meaning: "Logs, alarms and CloudTrail." }),
+  backups: defineStackFileKey(backupsSchema.optional(), {
     meaning: "Encrypted backups of etcd and the secrets bundle, their monthly test, and snapshots of volumes.",
     absent: "nothing is saved, which the policies report",
     onChange: [
@@ -197,23 +199,23 @@ export const stackConfigSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  standby: defineKey(standbySchema.optional(), {
+  standby: defineStackFileKey(standbySchema.optional(), {
     meaning:
       "Makes the environment [a standby](../runbooks/lost-region.md), which takes over the applications of another. `init --standby-of` writes this section. Keep it after a failover.",
   }),
-  encryption: defineKey(defaultMapToItsKeyDefaults(encryptionSchema), {
+  encryption: defineStackFileKey(useFieldDefaultsWhenOmitted(encryptionSchema), {
     meaning: "Encryption between nodes, and of their disks.",
   }),
-  keys: defineKey(keyRotationSettingsSchema.optional(), {
+  keys: defineStackFileKey(keyRotationSettingsSchema.optional(), {
     meaning: "[Rotation of the cluster's keys](../runbooks/rotate-keys.md). The command `rotate` writes this section.",
   }),
-  protection: defineKey(defaultMapToItsKeyDefaults(protectionSchema), {
+  protection: defineStackFileKey(useFieldDefaultsWhenOmitted(protectionSchema), {
     meaning: "Protection from deletion.",
   }),
-  requirements: defineKey(defaultMapToItsKeyDefaults(requirementsSchema), {
+  requirements: defineStackFileKey(useFieldDefaultsWhenOmitted(requirementsSchema), {
     meaning: "Which of Palisade's requirements are enforced, so that a stricter release breaks no project.",
   }),
-  tags: defineKey(tagsSchema.default({}), {
+  tags: defineStackFileKey(tagsSchema.default({}), {
     meaning: [
       "Tags in addition to Palisade's own, for the AWS resources that Pulumi creates, for workers with their volumes and network interfaces, and for the volumes of PVCs and their snapshots. A policy (CMP-03) requires `owner`, `data-class` and `cost-center`. A change replaces no node. These resources don't get the tags, or get them later:",
       "",
@@ -233,7 +235,7 @@ export const stackConfigSchema = z.strictObject({
  * The configuration keys whose values must be Pulumi secrets (`pulumi config set --secret`). Their values never enter
  * the plan.
  */
-export const SECRET_KEY_DECLARATIONS = {
+export const SECRET_CONFIG_KEY_DECLARATIONS = {
   alarmWebhook: {
     meaning: "https URL that alarms are posted to. It is a secret, because anyone who knows it can post there.",
     onChange: [defineAccessChangeEffect("changes who gets alarms"), MAY_NEED_BOOTSTRAP_COMMAND],
@@ -241,18 +243,22 @@ export const SECRET_KEY_DECLARATIONS = {
   registryPasswords: {
     meaning:
       "Map from each registry of `registryLogins` to its password or token, set with `--path`. It becomes part of workers' user data, so use one that can only pull.",
-    onChange: [defineKeyChangeEffect("nodes", "replaces the workers, unless the value is the same")],
+    onChange: [defineStackFileKeyChangeEffect("nodes", "replaces the workers, unless the value is the same")],
   },
   secretsBundle: {
     meaning:
       "Talos secrets of an existing cluster, for a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
     onChange: [
-      defineKeyChangeEffect("rejected", "replaces every key of the cluster", IF_REMOVED, "restore it"),
+      defineStackFileKeyChangeEffect("rejected", "replaces every key of the cluster", IF_REMOVED, "restore it"),
       defineAccessChangeEffect(
         "sets the cluster's keys, and up rejects it unless they are the running ones",
         IF_SET_AFTER_CHANGE,
       ),
-      defineKeyChangeEffect("nodes", "replaces the workers if a token or CA of theirs differs", IF_SET_AFTER_CHANGE),
+      defineStackFileKeyChangeEffect(
+        "nodes",
+        "replaces the workers if a token or CA of theirs differs",
+        IF_SET_AFTER_CHANGE,
+      ),
       MAY_DELETE_PROTECTED_DATA,
     ],
   },
@@ -264,17 +270,21 @@ export const SECRET_KEY_DECLARATIONS = {
     meaning:
       "CA of the Talos API and join tokens that replace those in the bundle. Set it after the command `revoke`, as that says, and never remove it.",
     onChange: [
-      defineKeyChangeEffect("rejected", "returns to a revoked CA", IF_REMOVED, "restore it"),
+      defineStackFileKeyChangeEffect("rejected", "returns to a revoked CA", IF_REMOVED, "restore it"),
       defineAccessChangeEffect(
         "sets the CA of the Talos API, and up rejects it unless revoke has installed it",
         IF_SET_AFTER_CHANGE,
       ),
-      defineKeyChangeEffect("nodes", "replaces the workers, unless the value is the same", IF_SET_AFTER_CHANGE),
+      defineStackFileKeyChangeEffect(
+        "nodes",
+        "replaces the workers, unless the value is the same",
+        IF_SET_AFTER_CHANGE,
+      ),
     ],
   },
-} satisfies Readonly<Record<string, KeyDeclaration>>;
-export type SecretConfigKey = keyof typeof SECRET_KEY_DECLARATIONS;
-export const SECRET_CONFIG_KEYS = Object.keys(SECRET_KEY_DECLARATIONS) as readonly SecretConfigKey[];
+} satisfies Readonly<Record<string, StackFileKeyDeclaration>>;
+export type SecretConfigKey = keyof typeof SECRET_CONFIG_KEY_DECLARATIONS;
+export const SECRET_CONFIG_KEYS = Object.keys(SECRET_CONFIG_KEY_DECLARATIONS) as readonly SecretConfigKey[];
 
 export type AmiSelector = z.infer<typeof amiSelectorSchema>;
 export type WorkerPool = z.infer<typeof workerPoolSchema>;

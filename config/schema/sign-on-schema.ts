@@ -1,7 +1,12 @@
 /** Defines `access.singleSignOn`, the OIDC single sign-on for the Kubernetes API. */
 import { z } from "zod";
 import { defineAccessChangeEffect, REPLACES_CONTROL_PLANE } from "./effects";
-import { defaultMapToItsKeyDefaults, defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import {
+  defineStackFileKey,
+  useFieldDefaultsWhenOmitted,
+  validateNoDuplicates,
+  withConstraint,
+} from "./key-declaration";
 import { createPatternSchema } from "./value-schema";
 
 const MAX_GROUPS = 20;
@@ -16,9 +21,9 @@ function defineGroupsKey(meaning: string) {
   const names = withConstraint(z.array(name), (list) =>
     list.length > MAX_GROUPS
       ? { wrong: `must name at most ${MAX_GROUPS} groups`, fix: "create a nested group at the identity provider" }
-      : findDuplicateFaults(list),
+      : validateNoDuplicates(list),
   );
-  return defineKey(names.default([]), {
+  return defineStackFileKey(names.default([]), {
     meaning,
     limits: `at most ${MAX_GROUPS} names of groups, 1 to 255 characters each`,
     example: ["platform-team"],
@@ -46,7 +51,7 @@ export const SIGN_ON_CHANGE_EFFECTS = [
 ];
 
 export const singleSignOnSchema = z.strictObject({
-  issuerUrl: defineKey(
+  issuerUrl: defineStackFileKey(
     createPatternSchema(
       /^https:\/\/[a-z0-9.-]+(?::443)?(?:\/[\w./~-]*)?$/,
       "must be an https URL",
@@ -59,7 +64,7 @@ export const singleSignOnSchema = z.strictObject({
       onChange: SIGN_ON_CHANGE_EFFECTS,
     },
   ),
-  clientId: defineKey(
+  clientId: defineStackFileKey(
     createPatternSchema(/^[\w.:/@-]{1,200}$/, "must be a client id", "copy it from the identity provider"),
     {
       meaning: "Client ID, the audience of the tokens. Use a public client, without a secret.",
@@ -68,19 +73,19 @@ export const singleSignOnSchema = z.strictObject({
       onChange: SIGN_ON_CHANGE_EFFECTS,
     },
   ),
-  usernameClaim: defineKey(createClaimNameSchema("email"), {
+  usernameClaim: defineStackFileKey(createClaimNameSchema("email"), {
     meaning: "Claim with the name that the audit log shows, after `sso:`.",
     limits: "name of a claim",
     example: "email",
     onChange: SIGN_ON_CHANGE_EFFECTS,
   }),
-  groupsClaim: defineKey(createClaimNameSchema("groups"), {
+  groupsClaim: defineStackFileKey(createClaimNameSchema("groups"), {
     meaning: "Claim with the user's groups.",
     limits: "name of a claim",
     example: "groups",
     onChange: SIGN_ON_CHANGE_EFFECTS,
   }),
-  groups: defineKey(defaultMapToItsKeyDefaults(signOnGroupsSchema), {
+  groups: defineStackFileKey(useFieldDefaultsWhenOmitted(signOnGroupsSchema), {
     meaning: "Maps groups of the identity provider to [RBAC roles](../guides/access.md).",
   }),
 });

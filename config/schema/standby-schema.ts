@@ -5,7 +5,7 @@
 import { z } from "zod";
 import type { ChangeCondition } from "./change-conditions";
 import { defineAccessChangeEffect, defineCapacityLossEffect, UPDATES_IN_PLACE } from "./effects";
-import { defineKey, withConstraint } from "./key-declaration";
+import { defineStackFileKey, withConstraint } from "./key-declaration";
 import { validateRegionName } from "./regions";
 
 /** The stages of a standby, in the order in which a failover passes through them. */
@@ -39,14 +39,14 @@ const IF_ACTIVATED: ChangeCondition = {
 };
 
 export const standbySchema = z.strictObject({
-  of: defineKey(environmentNameSchema.optional(), {
+  of: defineStackFileKey(environmentNameSchema.optional(), {
     meaning: "The primary: the environment whose backups and volume snapshots `failover` restores.",
     limits: "another stack file of the project",
     absent: "`failover` needs `--file`, an etcd snapshot of any Talos cluster",
     example: "prod",
     onChange: UPDATES_IN_PLACE,
   }),
-  region: defineKey(withConstraint(z.string(), validateRegionName).optional(), {
+  region: defineStackFileKey(withConstraint(z.string(), validateRegionName).optional(), {
     meaning:
       "The primary's region. From Kubernetes 1.36 on, a pod that names it in an ECR image whose replica `applications.images` has too, in `AWS_REGION` or in `AWS_DEFAULT_REGION` gets this environment's region instead.",
     limits: "an AWS region",
@@ -54,7 +54,7 @@ export const standbySchema = z.strictObject({
     example: "eu-west-1",
     onChange: [defineAccessChangeEffect("changes where pods pull images from")],
   }),
-  stage: defineKey(z.enum(STANDBY_STAGES).default("waiting"), {
+  stage: defineStackFileKey(z.enum(STANDBY_STAGES).default("waiting"), {
     meaning: [
       "The progress of the failover. The command `failover` writes it.",
       "",

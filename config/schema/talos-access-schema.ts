@@ -1,8 +1,8 @@
 /** Defines `access.talos`, which lists the IAM principals that get a talosconfig for each Talos role. */
 import { z } from "zod";
 import { defineAccessChangeEffect } from "./effects";
-import { defineKey, withConstraint } from "./key-declaration";
-import { createArnSchema, defineBooleanKey } from "./value-schema";
+import { defineStackFileKey, withConstraint } from "./key-declaration";
+import { createArnSchema, defineBooleanStackFileKey } from "./value-schema";
 
 /**
  * The most IAM principals for one Talos role. They must fit into an IAM trust policy, which has at most 2,048
@@ -15,7 +15,7 @@ const TALOS_ROLE_CHANGE_EFFECTS = [defineAccessChangeEffect("changes who gets a 
 /** Defines a stack file key that lists the IAM roles and users for one Talos role. */
 function definePrincipalsKey(meaning: string, example: string) {
   const list = z.array(createArnSchema("iam:", "\\d{12}:(?:role|user)/[\\w+=,.@/*-]{1,160}", "an IAM role or user"));
-  return defineKey(
+  return defineStackFileKey(
     withConstraint(list.default([]), ({ length }) =>
       length > MAX_PRINCIPALS
         ? { wrong: `must name at most ${MAX_PRINCIPALS} principals`, fix: "use * in a name" }
@@ -34,13 +34,13 @@ export const talosAccessSchema = z.strictObject({
   admin: definePrincipalsKey("Who gets `os:admin`, with MFA, besides the deploy role.", "platform"),
   operator: definePrincipalsKey("Who gets `os:operator`, with MFA, besides the deploy role.", "sre"),
   reader: definePrincipalsKey("Who gets `os:reader`, besides the deploy role.", "developers"),
-  kubectl: defineBooleanKey(false, {
+  kubectl: defineBooleanStackFileKey(false, {
     meaning:
       "Also gives `operator` and `reader` [kubectl](../guides/access.md#kubectl) and `status`. `admin` always has them.",
     example: true,
     onChange: [defineAccessChangeEffect("changes who gets a kubectl certificate")],
   }),
-  identityCenterRequiresMfa: defineBooleanKey(false, {
+  identityCenterRequiresMfa: defineBooleanStackFileKey(false, {
     meaning:
       "Set it only if IAM Identity Center asks for a second factor at every sign-in. IAM cannot see that, so without it roles of Identity Center only get `os:reader`.",
     example: true,

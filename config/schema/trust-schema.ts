@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { httpsEndpointSchema } from "./host-schema";
-import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
+import { defineStackFileKey, type ValidationFault, validateNoDuplicates, withConstraint } from "./key-declaration";
 import { createPatternSchema, DNS_LABEL_PATTERN } from "./value-schema";
 
 const MAX_TRUSTED_ROOTS = 10;
@@ -40,7 +40,7 @@ function validatePemPublicKey(value: string): ValidationFault | undefined {
 }
 
 const trustedRootSchema = z.strictObject({
-  name: defineKey(
+  name: defineStackFileKey(
     createPatternSchema(
       DNS_LABEL_PATTERN,
       "must be a DNS label",
@@ -52,7 +52,7 @@ const trustedRootSchema = z.strictObject({
       example: "registry-ca",
     },
   ),
-  certificates: defineKey(withConstraint(z.string(), validatePemCertificates), {
+  certificates: defineStackFileKey(withConstraint(z.string(), validatePemCertificates), {
     meaning: "Root certificates that nodes trust in addition to their own, for example for mirrors with a private CA.",
     limits: `PEM, up to ${MAX_PEM_LENGTH} characters; only certificates`,
     example: "-----BEGIN CERTIFICATE-----\n...\n-----END CERTIFICATE-----\n",
@@ -62,7 +62,7 @@ const trustedRootSchema = z.strictObject({
 export const trustedRootsSchema = withConstraint(z.array(trustedRootSchema), (roots) =>
   roots.length > MAX_TRUSTED_ROOTS
     ? { wrong: `must name at most ${MAX_TRUSTED_ROOTS} roots`, fix: "put several certificates into one" }
-    : findDuplicateFaults(
+    : validateNoDuplicates(
         roots.map(({ name }) => name),
         (index) => [index, "name"],
       ),
@@ -72,7 +72,7 @@ export const trustedRootsSchema = withConstraint(z.array(trustedRootSchema), (ro
  * The pattern of the images that a verification rule applies to. Talos compares the pattern with the registry and
  * repository of an image's full name, such as docker.io/library/nginx, without tag and digest.
  */
-const imagePatternKey = defineKey(
+const imagePatternKey = defineStackFileKey(
   createPatternSchema(
     /^(?=.{1,200}$)(?:\*{1,2}|(?:[a-z0-9-]+(?:\.[a-z0-9-]+)+(?::\d{1,5})?|localhost(?::\d{1,5})?)\/[a-z0-9._/*-]+)$/,
     "must be a pattern of registry and repository",
@@ -88,18 +88,18 @@ const imagePatternKey = defineKey(
 const imageRuleSchema = z.discriminatedUnion("verify", [
   z.strictObject({
     image: imagePatternKey,
-    verify: defineKey(z.literal("keyless"), {
+    verify: defineStackFileKey(z.literal("keyless"), {
       meaning:
         "`keyless`: must be signed by the identity `subject` or `subjectRegex` of `issuer` (Sigstore). `public-key`: must be signed with `publicKey`. `skip`: used without verification. `deny`: never used.",
       limits: "`keyless`, `public-key`, `skip`, `deny`",
       example: "keyless",
     }),
-    issuer: defineKey(httpsEndpointSchema, {
+    issuer: defineStackFileKey(httpsEndpointSchema, {
       meaning: "OIDC issuer of the signer's identity.",
       limits: "https URL",
       example: "https://token.actions.githubusercontent.com",
     }),
-    subject: defineKey(
+    subject: defineStackFileKey(
       createPatternSchema(
         /^.{1,300}$/,
         "must be the signer's identity",
@@ -112,7 +112,7 @@ const imageRuleSchema = z.discriminatedUnion("verify", [
         example: "keyless@example.com",
       },
     ),
-    subjectRegex: defineKey(
+    subjectRegex: defineStackFileKey(
       createPatternSchema(/^\S{1,300}$/, "must be an expression", "write an RE2 expression without spaces").optional(),
       {
         meaning: "Expression for the signer's identity. Only with `keyless`, and instead of `subject`.",
@@ -125,7 +125,7 @@ const imageRuleSchema = z.discriminatedUnion("verify", [
   z.strictObject({
     image: imagePatternKey,
     verify: z.literal("public-key"),
-    publicKey: defineKey(withConstraint(z.string(), validatePemPublicKey), {
+    publicKey: defineStackFileKey(withConstraint(z.string(), validatePemPublicKey), {
       meaning:
         "Public key that images are signed with. Of a certificate, only the key is used. Only with `public-key`.",
       limits: `PEM, up to ${MAX_PEM_LENGTH} characters`,
@@ -163,7 +163,7 @@ export const imageVerificationSchema = withConstraint(z.array(imageRuleSchema), 
   if (rules.length > 50) return { wrong: "must have at most 50 rules", fix: "merge some with a pattern" };
   const images = rules.map(({ image }) => image);
   return [
-    ...findDuplicateFaults(images, (index) => [index, "image"]),
+    ...validateNoDuplicates(images, (index) => [index, "image"]),
     ...rules.flatMap(checkKeylessSubject),
     ...checkCatchAllRule(rules),
   ];

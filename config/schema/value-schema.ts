@@ -13,7 +13,7 @@ import {
   parseCidr,
 } from "./cidr";
 import { AMAZON_LINUX_OWNER_ACCOUNT_ID } from "./contracts";
-import type { KeyChangeEffect } from "./effects";
+import type { StackFileKeyChangeEffect } from "./effects";
 import {
   getInstanceSizeName,
   isBurstableInstanceType,
@@ -22,9 +22,9 @@ import {
   isNitroInstanceType,
 } from "./instance-type";
 import {
-  defineKey,
-  getKeyDocumentation,
-  type KeyDeclaration,
+  defineStackFileKey,
+  getStackFileKeyDocumentation,
+  type StackFileKeyDeclaration,
   type ValidationFault,
   withConstraint,
 } from "./key-declaration";
@@ -178,7 +178,7 @@ export const instanceTypeSchema = withConstraint(z.string(), (value) => {
     : undefined;
 });
 
-const imageIdKey = defineKey(
+const imageIdKey = defineStackFileKey(
   createPatternSchema(
     /^ami-[0-9a-f]{8}(?:[0-9a-f]{9})?$/,
     "must be an AMI id",
@@ -190,7 +190,7 @@ const imageIdKey = defineKey(
     example: "ami-0f1e2d3c4b5a69788",
   },
 );
-const imageOwnerKey = defineKey(
+const imageOwnerKey = defineStackFileKey(
   createPatternSchema(
     ACCOUNT_ID_PATTERN,
     "must be an account id of 12 digits",
@@ -203,7 +203,7 @@ const imageOwnerKey = defineKey(
     example: "540036508848",
   },
 );
-const imageNameKey = defineKey(
+const imageNameKey = defineStackFileKey(
   withConstraint(
     createPatternSchema(
       /^[A-Za-z0-9()[\]. ./'@_*?-]{3,128}$/,
@@ -234,7 +234,7 @@ export const TALOS_EXTENSION_NAME_PATTERN = /^(?=.{1,128}$)[a-z0-9][\w.-]*(?:\/[
  * without calling AWS.
  */
 export const customAmiContentsSchema = z.strictObject({
-  version: defineKey(
+  version: defineStackFileKey(
     createPatternSchema(/^v\d+\.\d+\.\d+$/, "must be an exact Talos release", 'write "v" and three numbers'),
     {
       meaning: "Talos release in the AMI.",
@@ -242,12 +242,12 @@ export const customAmiContentsSchema = z.strictObject({
       example: "v1.14.1",
     },
   ),
-  architecture: defineKey(z.enum(["amd64", "arm64"]), {
+  architecture: defineStackFileKey(z.enum(["amd64", "arm64"]), {
     meaning: "Architecture of the AMI.",
     limits: "`amd64`, `arm64`: that of its nodes",
     example: "amd64",
   }),
-  schematic: defineKey(
+  schematic: defineStackFileKey(
     createPatternSchema(
       SCHEMATIC_ID_PATTERN,
       "must be an Image Factory schematic id",
@@ -260,7 +260,7 @@ export const customAmiContentsSchema = z.strictObject({
       example: "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba",
     },
   ),
-  extensions: defineKey(
+  extensions: defineStackFileKey(
     z
       .array(
         createPatternSchema(
@@ -272,12 +272,16 @@ export const customAmiContentsSchema = z.strictObject({
       .optional(),
     { meaning: "System extensions in the AMI.", absent: "unknown", example: ["siderolabs/ecr-credential-provider"] },
   ),
-  secureBoot: defineKey(z.boolean().optional(), {
+  secureBoot: defineStackFileKey(z.boolean().optional(), {
     meaning: "Whether it has Secure Boot.",
     absent: "`false`",
     example: true,
   }),
-  tpm: defineKey(z.boolean().optional(), { meaning: "Whether it has NitroTPM.", absent: "`false`", example: true }),
+  tpm: defineStackFileKey(z.boolean().optional(), {
+    meaning: "Whether it has NitroTPM.",
+    absent: "`false`",
+    example: true,
+  }),
 });
 
 /**
@@ -287,7 +291,7 @@ export const customAmiContentsSchema = z.strictObject({
 export const amiSelectorSchema = z.union([
   z.strictObject({
     id: imageIdKey,
-    contents: defineKey(customAmiContentsSchema.optional(), {
+    contents: defineStackFileKey(customAmiContentsSchema.optional(), {
       meaning: "What is in the AMI, as [`palisade ami`](../guides/nodes.md#custom-amis) writes it. It changes no node.",
       absent: "not checked",
     }),
@@ -302,13 +306,13 @@ export const amiSelectorSchema = z.union([
 export const bastionAmiSelectorSchema = z.union([
   z.strictObject({ id: imageIdKey }),
   z.strictObject({
-    owner: defineKey(imageOwnerKey, {
-      ...getKeyDocumentation(imageOwnerKey),
+    owner: defineStackFileKey(imageOwnerKey, {
+      ...getStackFileKeyDocumentation(imageOwnerKey),
       meaning: "Account that owns the AMI.",
       example: AMAZON_LINUX_OWNER_ACCOUNT_ID,
     }),
-    name: defineKey(imageNameKey, {
-      ...getKeyDocumentation(imageNameKey),
+    name: defineStackFileKey(imageNameKey, {
+      ...getStackFileKeyDocumentation(imageNameKey),
       meaning: "Exact name of the AMI.",
       example: "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64",
     }),
@@ -316,13 +320,17 @@ export const bastionAmiSelectorSchema = z.union([
 ]);
 
 /** Creates a stack file key that selects an AMI. */
-export function defineAmiKey<S extends z.ZodType>(meaning: string, schema: S, onChange: readonly KeyChangeEffect[]): S {
-  return defineKey(schema, { meaning, limits: "either `id`, or `owner` and `name`", onChange });
+export function defineAmiStackFileKey<S extends z.ZodType>(
+  meaning: string,
+  schema: S,
+  onChange: readonly StackFileKeyChangeEffect[],
+): S {
+  return defineStackFileKey(schema, { meaning, limits: "either `id`, or `owner` and `name`", onChange });
 }
 
 /** Creates a boolean stack file key with a default. */
-export function defineBooleanKey(value: boolean, doc: KeyDeclaration) {
-  return defineKey(z.boolean().default(value), doc);
+export function defineBooleanStackFileKey(value: boolean, doc: StackFileKeyDeclaration) {
+  return defineStackFileKey(z.boolean().default(value), doc);
 }
 
 /** Creates the schema of an integer between two inclusive limits. `unit` appears in the error message. */

@@ -6,22 +6,22 @@ import { findSupportedTalosContract, OFFICIAL_TALOS_SCHEMATIC_ID, SUPPORTED_TALO
 import {
   defineAccessChangeEffect,
   defineProtectionLossEffect,
-  type KeyChangeEffect,
   MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_ALL_NODES,
   REJECTED_ON_SINGLE_NODE,
   REPLACES_ALL_NODES,
   REPLACES_WORKERS,
+  type StackFileKeyChangeEffect,
   UPDATES_IN_PLACE,
 } from "./effects";
-import { defineKey, withConstraint } from "./key-declaration";
+import { defineStackFileKey, withConstraint } from "./key-declaration";
 import { imageVerificationSchema, trustedRootsSchema } from "./trust-schema";
 import {
   amiSelectorSchema,
   createIntegerRangeSchema,
   createPatternSchema,
-  defineAmiKey,
-  defineBooleanKey,
+  defineAmiStackFileKey,
+  defineBooleanStackFileKey,
   SCHEMATIC_ID_PATTERN,
 } from "./value-schema";
 
@@ -54,7 +54,7 @@ export function parseMinorVersion(release: unknown): number {
  * The effect that rejects skipping a minor version or going back to an older one. Talos and Kubernetes both upgrade by
  * one minor version at a time, and etcd's data can't be downgraded.
  */
-const REJECTS_MINOR_VERSION_JUMP: KeyChangeEffect = {
+const REJECTS_MINOR_VERSION_JUMP: StackFileKeyChangeEffect = {
   kind: "rejected",
   summary: "cannot skip a minor version or go back one",
   describe: ({ before, after }) => {
@@ -67,25 +67,25 @@ const REJECTS_MINOR_VERSION_JUMP: KeyChangeEffect = {
 };
 
 export const talosSchema = z.strictObject({
-  version: defineKey(talosVersionSchema, {
+  version: defineStackFileKey(talosVersionSchema, {
     meaning:
       "Talos release of every node. Its minor version (the contract) decides the form of the machine configuration.",
     limits: `an exact release: ${supportedTalosVersions}`,
     example: "v1.14.1",
     onChange: [...MAY_REPLACE_ALL_NODES, REJECTS_MINOR_VERSION_JUMP, REJECTED_ON_SINGLE_NODE],
   }),
-  image: defineAmiKey("AMI of every node.", amiSelectorSchema, [
+  image: defineAmiStackFileKey("AMI of every node.", amiSelectorSchema, [
     ...REPLACES_ALL_NODES,
     REJECTED_ON_SINGLE_NODE,
     MAY_NEED_BOOTSTRAP_COMMAND,
   ]),
-  architecture: defineKey(z.enum(["amd64", "arm64"]).default("amd64"), {
+  architecture: defineStackFileKey(z.enum(["amd64", "arm64"]).default("amd64"), {
     meaning: "Architecture of the image. Every node's instance type must have the same one.",
     limits: "`amd64`, `arm64`",
     example: "amd64",
     onChange: [...REPLACES_ALL_NODES, REJECTED_ON_SINGLE_NODE],
   }),
-  schematic: defineKey(
+  schematic: defineStackFileKey(
     createPatternSchema(
       SCHEMATIC_ID_PATTERN,
       "must be an Image Factory schematic id",
@@ -99,7 +99,7 @@ export const talosSchema = z.strictObject({
       onChange: UPDATES_IN_PLACE,
     },
   ),
-  discovery: defineKey(z.enum(["service", "off"]).optional(), {
+  discovery: defineStackFileKey(z.enum(["service", "off"]).optional(), {
     meaning:
       "Cluster discovery. `service`: nodes find each other through discovery.talos.dev, which only sees encrypted data; KubeSpan needs this. `off`: nodes send nothing there, and until workers have joined they only know the cluster endpoint.",
     limits: "`service`, `off`; `off` when isolated",
@@ -107,17 +107,17 @@ export const talosSchema = z.strictObject({
     example: "off",
     onChange: REPLACES_ALL_NODES,
   }),
-  hostDns: defineBooleanKey(false, {
+  hostDns: defineBooleanStackFileKey(false, {
     meaning: "Talos' caching resolver for each node's own lookups. Pods and CoreDNS don't use it.",
     example: true,
     onChange: REPLACES_ALL_NODES,
   }),
-  trustedRoots: defineKey(trustedRootsSchema.default([]), {
+  trustedRoots: defineStackFileKey(trustedRootsSchema.default([]), {
     meaning: "Certificate authorities that nodes trust in addition to Talos' own.",
     limits: "at most 10",
     onChange: [...REPLACES_ALL_NODES, defineAccessChangeEffect("changes which CAs nodes trust")],
   }),
-  imageVerification: defineKey(imageVerificationSchema.default([]), {
+  imageVerification: defineStackFileKey(imageVerificationSchema.default([]), {
     meaning: "Signatures that images need before a node uses them. Without rules, nodes use every image.",
     limits: 'at most 50, each image once, the last for "*"',
     onChange: [
@@ -133,7 +133,7 @@ export const talosSchema = z.strictObject({
 });
 
 export const kubernetesSchema = z.strictObject({
-  version: defineKey(
+  version: defineStackFileKey(
     createPatternSchema(
       KUBERNETES_RELEASE,
       "must be an exact Kubernetes release",
@@ -148,14 +148,14 @@ export const kubernetesSchema = z.strictObject({
       onChange: [...REPLACES_ALL_NODES, REJECTS_MINOR_VERSION_JUMP],
     },
   ),
-  dnsReplicas: defineKey(createIntegerRangeSchema(2, 500, "").optional(), {
+  dnsReplicas: defineStackFileKey(createIntegerRangeSchema(2, 500, "").optional(), {
     meaning: "Number of [CoreDNS](../guides/add-ons.md#coredns) pods.",
     limits: "2 to 500",
     absent: "follows the pools",
     example: 3,
     onChange: UPDATES_IN_PLACE,
   }),
-  dnsMemoryMiB: defineKey(createIntegerRangeSchema(170, 8192, "MiB").optional(), {
+  dnsMemoryMiB: defineStackFileKey(createIntegerRangeSchema(170, 8192, "MiB").optional(), {
     meaning: "Memory limit of each CoreDNS pod.",
     limits: "170 to 8192",
     absent: "unchanged, at first 170",

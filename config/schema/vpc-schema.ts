@@ -1,6 +1,6 @@
 /** Defines `network.subnets`, the subnets of an existing VPC that another team owns. */
 import { z } from "zod";
-import { defineKey, withConstraint } from "./key-declaration";
+import { defineStackFileKey, withConstraint } from "./key-declaration";
 import { type CidrLimits, createCidrSchema, createPatternSchema, describeCidrLimits } from "./value-schema";
 
 export const EXISTING_VPC_TIER_NAMES = [
@@ -61,22 +61,22 @@ const SUBNET_CIDR_LIMITS: CidrLimits = {
 export const vpcIdSchema = createEc2IdSchema("vpc", "a VPC ID");
 
 const subnetSchema = z.strictObject({
-  tier: defineKey(z.enum(EXISTING_VPC_TIER_NAMES), {
+  tier: defineStackFileKey(z.enum(EXISTING_VPC_TIER_NAMES), {
     meaning: `What the subnet is for. ${EXISTING_VPC_TIER_NAMES.map((name) => `\`${name}\`: ${EXISTING_VPC_TIER_SPECS[name].purpose}.`).join(" ")}`,
     limits: EXISTING_VPC_TIER_NAMES.map((name) => `\`${name}\``).join(", "),
     example: "worker",
   }),
-  zone: defineKey(z.string(), {
+  zone: defineStackFileKey(z.string(), {
     meaning: "Availability Zone of the subnet, by the name that it has in `account.id`.",
     limits: "a zone of `account.region`",
     example: "eu-central-1a",
   }),
-  id: defineKey(createEc2IdSchema("subnet", "a subnet ID"), {
+  id: defineStackFileKey(createEc2IdSchema("subnet", "a subnet ID"), {
     meaning: "ID of the subnet.",
     limits: '"subnet-" and 8 or 17 hexadecimal digits',
     example: "subnet-0a1b2c3d",
   }),
-  cidr: defineKey(createCidrSchema(SUBNET_CIDR_LIMITS), {
+  cidr: defineStackFileKey(createCidrSchema(SUBNET_CIDR_LIMITS), {
     meaning: "CIDR block of the subnet. Host firewalls are built from it, so `up` rejects one that differs in AWS.",
     limits: `${describeCidrLimits(SUBNET_CIDR_LIMITS)}; in \`network.vpcCidr\`; at least /27 for load balancers`,
     example: "10.60.1.0/24",

@@ -4,8 +4,8 @@
  */
 import type { Problem } from "../error";
 import { getOwnProperty } from "../read/schema-walk";
-import type { TalosPatchStep } from "./patch-reader";
-import { getTalosTypes, MAIN_DOCUMENT_KIND } from "./types";
+import type { TalosPatchOperation } from "./patch-reader";
+import { getTalosTypes, V1ALPHA1_DOCUMENT_KIND } from "./types";
 
 /**
  * Maps each field of Talos' v1alpha1 document to the newer document that replaces it. The source is the
@@ -75,9 +75,13 @@ const MANAGED_DOCUMENT =
  * - v1alpha1 fields that the Talos version `minor` has moved to another document
  * - control plane settings, if the patch also applies to workers
  */
-export function findMisplacedFields(step: TalosPatchStep, minor: string, reachesWorkers: boolean): readonly Problem[] {
+export function findMisplacedFields(
+  step: TalosPatchOperation,
+  minor: string,
+  reachesWorkers: boolean,
+): readonly Problem[] {
   const isTouched = (field: string): boolean =>
-    step.kind === MAIN_DOCUMENT_KIND &&
+    step.kind === V1ALPHA1_DOCUMENT_KIND &&
     ("merge" in step
       ? field.split(".").reduce<unknown>(getOwnProperty, step.merge) !== undefined
       : `${step.delete.join(".")}.`.startsWith(`${field}.`));
@@ -95,7 +99,7 @@ export function findMisplacedFields(step: TalosPatchStep, minor: string, reaches
   if (reachesWorkers && isForControlPlane === true) {
     problems.push({
       path: step.where,
-      message: `${step.kind === MAIN_DOCUMENT_KIND ? "cluster.etcd" : step.kind} is only allowed on control plane nodes`,
+      message: `${step.kind === V1ALPHA1_DOCUMENT_KIND ? "cluster.etcd" : step.kind} is only allowed on control plane nodes`,
       fix: "move it to palisade:controlPlane.patches",
     });
   }

@@ -7,15 +7,15 @@ import type { Problem } from "../error";
 import { formatRedactedName, formatRedactedValue } from "../read/redacted-text";
 import { findClosestName, suggestFixForUnknownKey } from "../read/suggestion";
 import { SUPPORTED_TALOS_CONTRACTS } from "../schema/contracts";
-import { type PatchLocationFormatter, type PatchYamlNode, parsePatchYaml } from "./patch-yaml";
+import { type PatchFileAndLineFormatter, type PatchYamlNode, parsePatchYaml } from "./patch-yaml";
 import { isYamlNull, parseTypedScalar, parseUntypedScalar } from "./scalars";
 import {
   ANY_TALOS_TYPE,
   findTypeAtPath,
   getTalosTypes,
-  MAIN_DOCUMENT_KIND,
   type TalosType,
   unwrapPointerType,
+  V1ALPHA1_DOCUMENT_KIND,
 } from "./types";
 
 /** The fields of a Talos document, or of a map inside one, by name. */
@@ -25,7 +25,7 @@ export type TalosDocumentFields = Readonly<Record<string, unknown>>;
  * One merge into, or one deletion from, a Talos document. Talos applies a document's deletions first, and then merges
  * the rest.
  */
-export type TalosPatchStep = {
+export type TalosPatchOperation = {
   readonly kind: string;
   readonly name?: string;
   /** The place in the stack file or patch file where this merge or deletion is written, for error messages. */
@@ -41,7 +41,7 @@ export type TalosPatchStep = {
 
 type MapNode = Extract<PatchYamlNode, { is: "map" }>;
 type Path = readonly (string | number)[];
-type Target = Pick<TalosPatchStep, "kind" | "name">;
+type Target = Pick<TalosPatchOperation, "kind" | "name">;
 
 const KUBELET_CONFIGURATION = /^(?:machine\.kubelet\.extraConfig|KubeletConfig\.config)$/;
 /** Matches the characters that Talos' parser rejects in the JSON of user data, or reads as line ends. */
@@ -51,7 +51,7 @@ const UNSUPPORTED_CHARACTERS = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]|\p{Cs}
  * The key `$$patch`, and the fix for it. Users of talhelper double the dollar sign of `$patch`, because talhelper
  * substitutes environment variables in patches.
  */
-export const DOUBLE_DOLLAR_PATCH_MISTAKE = {
+export const MISTYPED_PATCH_DIRECTIVE = {
   key: "$$patch",
   fix: "write $patch: only talhelper needs the second $",
 } as const;
@@ -66,15 +66,16 @@ export const DOUBLE_DOLLAR_PATCH_MISTAKE = {
 export function parseTalosPatch(
   text: string,
   minor: string,
-  locate: PatchLocationFormatter,
-): { readonly steps: readonly TalosPatchStep[]; readonly problems: readonly Problem[] } {
+  locate: PatchFileAndLineFormatter,
+): { readonly steps: readonly TalosPatchOperation[]; readonly problems: readonly Problem[] } {
   const { documents, problems } = parsePatchYaml(text, locate);
   const readers = documents
     .filter((node) => node.is !== "scalar" || !isYamlNull(node))
     .map((node) => new DocumentReader(minor, locate).read(node));
   // Deletions in the v1alpha1 document are sorted first, because Talos applies them first, wherever they are in the
   // patch.
-  const isFirst = (step: TalosPatchStep): number => Number(step.kind === MAIN_DOCUMENT_KIND && "delete" in step);
+  const isFirst = (step: TalosPatchOperation): number =>
+    Number(step.kind === V1ALPHA1_DOCUMENT_KIND && "delete" in step);
   const steps = readers
     .flatMap((reader) => (reader.problems.length === 0 ? reader.steps : []))
     .sort((left, right) => isFirst(right) - isFirst(left));
@@ -83,7 +84,7 @@ export function parseTalosPatch(
 }
 
 /** Reports each document that a patch merges into more than once, which Talos 1.13 rejects. */
-function findRepeatedDocuments(steps: readonly TalosPatchStep[]): readonly Problem[] {
+function findRepeatedDocuments(steps: readonly TalosPatchOperation[]): readonly Problem[] {
   const problems: Problem[] = [];
   const seen = new Set<string>();
   for (const step of steps) {
@@ -92,7 +93,7 @@ function findRepeatedDocuments(steps: readonly TalosPatchStep[]): readonly Probl
     if (seen.has(document)) {
       problems.push({
         path: step.where,
-        message: `has the document ${document || MAIN_DOCUMENT_KIND} twice, which Talos 1.13 rejects`,
+        message: `has the document ${document || V1ALPHA1_DOCUMENT_KIND} twice, which Talos 1.13 rejects`,
         fix: "join the two, or make them separate patches",
       });
     }
@@ -107,7 +108,7 @@ function findRepeatedDocuments(steps: readonly TalosPatchStep[]): readonly Probl
  */
 export function formatTalosFieldPath({ kind, name }: Target, path: Path): string {
   const document = name === undefined ? kind : `${kind}[${name}]`;
-  const start = kind === MAIN_DOCUMENT_KIND ? "" : document;
+  const start = kind === V1ALPHA1_DOCUMENT_KIND ? "" : document;
   const fields = path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("");
   return (start + fields).replace(/^\./, "");
 }
@@ -121,13 +122,13 @@ function getText(node: MapNode, key: string): string | undefined {
  * Reads one YAML document of a Talos patch, and collects the merges and deletions that it describes, and its problems.
  */
 class DocumentReader {
-  readonly steps: TalosPatchStep[] = [];
+  readonly steps: TalosPatchOperation[] = [];
   readonly problems: Problem[] = [];
   readonly #minor: string;
-  readonly #locate: PatchLocationFormatter;
-  #target: Target = { kind: MAIN_DOCUMENT_KIND };
+  readonly #locate: PatchFileAndLineFormatter;
+  #target: Target = { kind: V1ALPHA1_DOCUMENT_KIND };
 
-  constructor(minor: string, locate: PatchLocationFormatter) {
+  constructor(minor: string, locate: PatchFileAndLineFormatter) {
     this.#minor = minor;
     this.#locate = locate;
   }
@@ -155,7 +156,7 @@ class DocumentReader {
       );
     if (node.is !== "map")
       return this.#report(node, "is not a Talos document", "write a map with machine, cluster, or apiVersion and kind");
-    const kind = getText(node, "kind") ?? MAIN_DOCUMENT_KIND;
+    const kind = getText(node, "kind") ?? V1ALPHA1_DOCUMENT_KIND;
     const apiVersion = getText(node, "apiVersion");
     const name = getText(node, "name");
     const { kinds } = getTalosTypes(this.#minor);
@@ -169,9 +170,9 @@ class DocumentReader {
         other ?? (near === undefined ? "use a kind from Talos' configuration reference" : `did you mean "${near}"?`),
       );
     }
-    if (kind === MAIN_DOCUMENT_KIND && apiVersion !== undefined)
+    if (kind === V1ALPHA1_DOCUMENT_KIND && apiVersion !== undefined)
       return this.#report(node, "has no kind", "add it, or remove apiVersion");
-    if (kind !== MAIN_DOCUMENT_KIND && apiVersion !== "v1alpha1")
+    if (kind !== V1ALPHA1_DOCUMENT_KIND && apiVersion !== "v1alpha1")
       return this.#report(node, `${kind} must have apiVersion v1alpha1`, 'write "apiVersion: v1alpha1"');
     if (known.isNamed && !name) return this.#report(node, `${kind} has no name`, "add the field name");
     this.#target = { kind, ...(known.isNamed && name !== undefined ? { name } : {}) };
@@ -204,7 +205,7 @@ class DocumentReader {
     const isInsideElement = names.length + (isElement ? 1 : 0) < path.length;
     if (isInsideElement)
       return reject("is inside an entry of a list, where Talos cannot delete", "delete the entry, and add it again");
-    const isMainDocument = names.length === 0 && this.#target.kind === MAIN_DOCUMENT_KIND;
+    const isMainDocument = names.length === 0 && this.#target.kind === V1ALPHA1_DOCUMENT_KIND;
     const isHeaderField = ["apiVersion", "kind", "name"].includes(names.join());
     if (isMainDocument || isHeaderField)
       return reject("cannot be deleted", "put $patch: delete below a field, or beside apiVersion and kind");
@@ -281,7 +282,7 @@ class DocumentReader {
   }
 
   #reportShape(node: PatchYamlNode, type: TalosType, path: Path): undefined {
-    if (node.is === "map" && node.entries.has(DOUBLE_DOLLAR_PATCH_MISTAKE.key)) return this.#reportEscape(node, path);
+    if (node.is === "map" && node.entries.has(MISTYPED_PATCH_DIRECTIVE.key)) return this.#reportEscape(node, path);
     if (type.is === "list") return this.#reportField(node, path, "must be a list", 'begin each entry with "- "');
     return type.is === "map" || type.is === "struct"
       ? this.#reportField(node, path, "must be a map", "write its keys indented below it")
@@ -292,13 +293,13 @@ class DocumentReader {
     return this.#reportField(
       node,
       path,
-      `has ${DOUBLE_DOLLAR_PATCH_MISTAKE.key}, which Talos does not know`,
-      DOUBLE_DOLLAR_PATCH_MISTAKE.fix,
+      `has ${MISTYPED_PATCH_DIRECTIVE.key}, which Talos does not know`,
+      MISTYPED_PATCH_DIRECTIVE.fix,
     );
   }
 
   #reportUnknown(node: PatchYamlNode, path: Path, parent: TalosType | undefined): undefined {
-    if (path.at(-1) === DOUBLE_DOLLAR_PATCH_MISTAKE.key) return this.#reportEscape(node, path.slice(0, -1));
+    if (path.at(-1) === MISTYPED_PATCH_DIRECTIVE.key) return this.#reportEscape(node, path.slice(0, -1));
     const struct = parent && unwrapPointerType(parent);
     const known = struct?.is === "struct" ? [...struct.fields.keys()] : [];
     const name = String(path.at(-1));

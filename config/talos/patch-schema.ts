@@ -3,22 +3,22 @@
  * the patches' contents.
  */
 import { z } from "zod";
-import type { KeyChangeEffect } from "../schema/effects";
-import { defineKey, withConstraint } from "../schema/key-declaration";
+import type { StackFileKeyChangeEffect } from "../schema/effects";
+import { defineStackFileKey, withConstraint } from "../schema/key-declaration";
 
 const MAX_PATCHES = 50;
 
 /** Creates the schema of an optional list of Talos patches, with its documentation and the effects of changing it. */
 export function createPatchListSchema(
   meaning: string,
-  onChange: readonly KeyChangeEffect[],
+  onChange: readonly StackFileKeyChangeEffect[],
 ): z.ZodOptional<z.ZodArray<z.ZodType<string | object>>> {
   const list = withConstraint(z.array<z.ZodType<string | object>>(z.any()), (patches) =>
     patches.length > MAX_PATCHES
       ? { wrong: `must have at most ${MAX_PATCHES} patches`, fix: "put several documents into one file" }
       : undefined,
   );
-  return defineKey(list.optional(), {
+  return defineStackFileKey(list.optional(), {
     meaning: `${meaning} See [Patches](../guides/nodes.md#patches).`,
     limits: `at most ${MAX_PATCHES} strategic merge patches, each a map, YAML text or \`"@file"\`; no secrets`,
     example: ["@patches/sysctls.yaml"],

@@ -20,7 +20,7 @@ export type PatchYamlNode = { readonly line: number } & (
  * A function that formats a location in a patch for messages: the patch's key in the stack file, and its file and line
  * if it has them.
  */
-export type PatchLocationFormatter = (line?: number) => string;
+export type PatchFileAndLineFormatter = (line?: number) => string;
 
 /**
  * The maximum number of YAML nodes in a patch, counting each repetition by an alias. The limit stops aliases from
@@ -43,7 +43,7 @@ class Rejection extends Error {
  */
 export function parsePatchYaml(
   rawText: string,
-  locate: PatchLocationFormatter,
+  locate: PatchFileAndLineFormatter,
 ): { readonly documents: readonly PatchYamlNode[]; readonly problems: readonly Problem[] } {
   const text = normalizeLineEnds(rawText);
   const textProblems = findStrayCharacterProblems(text, locate);
@@ -73,7 +73,7 @@ export function parsePatchYaml(
  * The documents of one patch share their anchors and the limit on the number of nodes.
  */
 function createDocumentConverter(
-  locate: PatchLocationFormatter,
+  locate: PatchFileAndLineFormatter,
   getLine: (offset: number) => number,
 ): (contents: ParsedNode | null) => PatchYamlNode {
   const anchors = new Map<string, ParsedNode>();

@@ -8,25 +8,25 @@ import { containsKnownSecretFormat, removeSecretPlaceholders } from "../read/sec
 import { findSupportedTalosContract } from "../schema/contracts";
 import { findMisplacedFields } from "./misplaced-fields";
 import {
-  DOUBLE_DOLLAR_PATCH_MISTAKE,
   formatTalosFieldPath,
+  MISTYPED_PATCH_DIRECTIVE,
   parseTalosPatch,
-  type TalosPatchStep,
+  type TalosPatchOperation,
 } from "./patch-reader";
-import type { PatchLocationFormatter } from "./patch-yaml";
+import type { PatchFileAndLineFormatter } from "./patch-yaml";
 
 /**
  * The changes that the stack file's Talos patches make to the machine configurations of the control plane and of each
- * worker pool, in the order in which they are applied. Each change (`TalosPatchStep`) is one merge into, or one
+ * worker pool, in the order in which they are applied. Each change (`TalosPatchOperation`) is one merge into, or one
  * deletion from, a Talos document.
  */
 export interface NodePatches {
-  readonly controlPlane: readonly TalosPatchStep[];
+  readonly controlPlane: readonly TalosPatchOperation[];
   /**
    * The merges and deletions that Talos patches apply to each worker pool. There is one list for each pool, in the
    * order of `workers` in the stack file.
    */
-  readonly pools: readonly (readonly TalosPatchStep[])[];
+  readonly pools: readonly (readonly TalosPatchOperation[])[];
   /**
    * Warnings about patches that are valid, but don't do what their author expects. The property is absent if there are
    * none.
@@ -46,7 +46,7 @@ interface PatchKeys {
 }
 
 interface ParsedPatch {
-  readonly steps: readonly TalosPatchStep[];
+  readonly steps: readonly TalosPatchOperation[];
   readonly problems: readonly Problem[];
   readonly warnings?: readonly Problem[];
 }
@@ -73,7 +73,7 @@ export function readTalosPatches(
   if (minor === undefined) return { problems: [] };
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
-  const readList = (entries: Entries, path: readonly PropertyKey[]): readonly TalosPatchStep[] =>
+  const readList = (entries: Entries, path: readonly PropertyKey[]): readonly TalosPatchOperation[] =>
     (entries ?? []).flatMap((entry, index) => {
       const read = readEntry(entry, formatConfigPath([...path, index]), minor, directory);
       problems.push(...read.problems);
@@ -124,7 +124,7 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
   if (!entry.startsWith("@") && /[\n ]|^[[{]/.test(entry))
     return parseTextCached(entry, minor, (line) => (line === undefined ? key : `${key} (line ${line})`));
   const file = entry.replace(/^@/, "");
-  const locate: PatchLocationFormatter = (line) => {
+  const locate: PatchFileAndLineFormatter = (line) => {
     const lineSuffix = line === undefined ? "" : `:${line}`;
     return `${key} (${formatRedactedName(file)}${lineSuffix})`;
   };
@@ -140,7 +140,7 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
  */
 const longPatchCache = new Map<string, ParsedPatch>();
 
-function parseTextCached(text: string, minor: string, locate: PatchLocationFormatter): ParsedPatch {
+function parseTextCached(text: string, minor: string, locate: PatchFileAndLineFormatter): ParsedPatch {
   if (text.length < MAX_PATCH_LENGTH / 16) return parseText(text, minor, locate);
   const key = [minor, locate(), text].join("\n");
   const read = longPatchCache.get(key) ?? parseText(text, minor, locate);
@@ -148,7 +148,7 @@ function parseTextCached(text: string, minor: string, locate: PatchLocationForma
   return read;
 }
 
-function parseText(text: string, minor: string, locate: PatchLocationFormatter): ParsedPatch {
+function parseText(text: string, minor: string, locate: PatchFileAndLineFormatter): ParsedPatch {
   if (text.length > MAX_PATCH_LENGTH)
     return reject(locate(), "is larger than 256 KiB", "a machine configuration has no room for it");
   const { steps, problems } = parseTalosPatch(text, minor, locate);
@@ -167,18 +167,21 @@ function parseText(text: string, minor: string, locate: PatchLocationFormatter):
   return { steps, problems: [...problems, ...other], warnings };
 }
 
-function warnOfIneffectiveSteps(steps: readonly TalosPatchStep[], locate: PatchLocationFormatter): readonly Problem[] {
+function warnOfIneffectiveSteps(
+  steps: readonly TalosPatchOperation[],
+  locate: PatchFileAndLineFormatter,
+): readonly Problem[] {
   if (steps.every((step) => "merge" in step && Object.keys(step.merge).length === 0))
     return [{ path: locate(), message: "has no settings", fix: "restore its contents, or remove it from the list" }];
   // Warn about a key named `$$patch` (with two dollar signs). Unlike Talos' `$patch` directive, it deletes nothing, and
   // is added as an ordinary key. The check is needed here because `parseTalosPatch` accepts that key in maps that allow
   // arbitrary keys.
   return steps
-    .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${DOUBLE_DOLLAR_PATCH_MISTAKE.key}":`))
+    .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${MISTYPED_PATCH_DIRECTIVE.key}":`))
     .map(({ where }) => ({
       path: where,
-      message: `adds a key named ${DOUBLE_DOLLAR_PATCH_MISTAKE.key}, and deletes nothing`,
-      fix: DOUBLE_DOLLAR_PATCH_MISTAKE.fix,
+      message: `adds a key named ${MISTYPED_PATCH_DIRECTIVE.key}, and deletes nothing`,
+      fix: MISTYPED_PATCH_DIRECTIVE.fix,
     }));
 }
 

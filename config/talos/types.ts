@@ -44,7 +44,7 @@ export interface TalosTypes {
 }
 
 /** Talos' name for the main configuration document, which has no `kind` field. */
-export const MAIN_DOCUMENT_KIND = "v1alpha1";
+export const V1ALPHA1_DOCUMENT_KIND = "v1alpha1";
 
 /** The type of a Talos field that accepts any value. */
 export const ANY_TALOS_TYPE: TalosType = { is: "any" };

@@ -8,14 +8,15 @@ import { recordProgramResourcesOffline } from "../../cli/evaluate/program";
 import { loadEnvironment } from "../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { showProgressLine } from "../../cli/lib/terminal";
-import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
+import { PreviewPrivateKeyGenerator } from "../../cli/offline/throw-away-keys";
 
 let recorded: PulumiStateForPolicies | undefined;
 
 export async function recordStagingState(): Promise<PulumiStateForPolicies> {
   showProgressLine("recording staging ...");
   const { stackFile } = loadEnvironment({ environment: "staging" });
-  recorded ??= (await recordProgramResourcesOffline(stackFile, "recorded", new ThrowAwayKeys(), PALISADE_ROOT))
-    .withSecrets;
+  recorded ??= (
+    await recordProgramResourcesOffline(stackFile, "recorded", new PreviewPrivateKeyGenerator(), PALISADE_ROOT)
+  ).withSecrets;
   return recorded;
 }

@@ -4,7 +4,7 @@
  */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { getNodeDomain } from "../names";
+import { getEc2PrivateDnsDomain } from "../names";
 import { getTierPlan, type NetworkPlan } from "../network/network";
 import { applyImagePin } from "../registries";
 import { type AddOn, CONTROLLER_DEPLOYMENT_DEFAULTS, type ContainerRequests } from "./add-on";
@@ -63,6 +63,6 @@ export function planCertificateApprover(config: StackConfig, network: NetworkPla
  * "ip-10-20-16-10.eu-central-1.compute.internal".
  */
 function buildNodeNamePattern(region: string): string {
-  const domain = getNodeDomain(region);
+  const domain = getEc2PrivateDnsDomain(region);
   return `^ip(-[0-9]{1,3}){4}\\.${domain.replaceAll(".", "\\.")}$`;
 }

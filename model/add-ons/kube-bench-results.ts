@@ -9,7 +9,7 @@
  * checks and from Talos' arguments.
  */
 
-import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
+import type { MetricsScrapeTarget } from "../../config/schema/applications-schema";
 
 /** The versions of the CIS Kubernetes Benchmark for which the expected results are known. */
 export const KUBE_BENCH_BENCHMARK_VERSIONS = ["1.10", "1.11", "1.12"] as const;
@@ -35,7 +35,7 @@ export interface ExpectedKubeBenchResult {
    */
   readonly contract?: "1.13" | "1.14";
   /** The component that `applications.scraper.components` must list for this result to occur. */
-  readonly scraped?: MetricsScrapeComponent;
+  readonly scraped?: MetricsScrapeTarget;
 }
 
 /** The heading under which reports and the docs list each kind of expected result. */
@@ -219,7 +219,7 @@ export const EXPECTED_KUBE_BENCH_RESULTS: readonly ExpectedKubeBenchResult[] = [
 export function listExpectedKubeBenchResults(
   benchmark: KubeBenchBenchmarkVersion,
   contract: NonNullable<ExpectedKubeBenchResult["contract"]>,
-  scraped: readonly MetricsScrapeComponent[] = [],
+  scraped: readonly MetricsScrapeTarget[] = [],
 ): readonly ExpectedKubeBenchResult[] {
   return EXPECTED_KUBE_BENCH_RESULTS.filter(
     (expected) =>

@@ -11,7 +11,7 @@ import { stringify } from "yaml";
 import { IF_TURNED_OFF } from "../../config/schema/change-conditions";
 import { defineProtectionLossEffect } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";
-import { ALERT_LOG_GROUP_KEYS, getLogGroupName, type LogGroupKey } from "../arns";
+import { ALERT_LOG_GROUP_SHORT_NAMES, getLogGroupName, type LogGroupShortName } from "../arns";
 import { planPodIdentity } from "../iam/pod-identity";
 import { type KubernetesObject, type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "../kubernetes/object";
 import { LOG_ALARM_RULES } from "../monitoring/log-alarms";
@@ -194,7 +194,7 @@ function buildFluentBitConfig(config: StackConfig, { hasAuditLog }: Forwarder): 
           match: "node.*",
           record: [`cluster ${getPhysicalName(config)}`, `node ${NODE_NAME_VARIABLE}`],
         },
-        ...ALERT_LOG_GROUP_KEYS.map((key) => ({
+        ...ALERT_LOG_GROUP_SHORT_NAMES.map((key) => ({
           name: "rewrite_tag",
           match_regex: LOG_ALARM_RULES[key].source.source,
           rule: `$log ${LOG_ALARM_RULES[key].line.source} ${key} true`,
@@ -206,7 +206,7 @@ function buildFluentBitConfig(config: StackConfig, { hasAuditLog }: Forwarder): 
         ...(hasAuditLog ? [buildCloudWatchOutput(config, "^node.audit$", "kubernetes-audit")] : []),
         buildCloudWatchOutput(config, "^node.(?!audit$).+", "nodes"),
         ...onWorkers(buildCloudWatchOutput(config, "^gateway$", "gateway")),
-        ...ALERT_LOG_GROUP_KEYS.map((key) => buildCloudWatchOutput(config, `^${key}$`, key)),
+        ...ALERT_LOG_GROUP_SHORT_NAMES.map((key) => buildCloudWatchOutput(config, `^${key}$`, key)),
         ...buildSiemOutputs(config),
       ],
     },
@@ -231,7 +231,7 @@ function buildTailInput(name: string, path: string, extraSettings: object): obje
   };
 }
 
-function buildCloudWatchOutput(config: StackConfig, tags: string, group: LogGroupKey): object {
+function buildCloudWatchOutput(config: StackConfig, tags: string, group: LogGroupShortName): object {
   const { region } = config.account;
   return {
     name: "cloudwatch_logs",

@@ -7,7 +7,7 @@ import {
   type AddOn,
   buildHelmReleaseDefaults,
   CONTROLLER_DEPLOYMENT_DEFAULTS,
-  listContainersForHelmPrefixes,
+  defineContainersAtHelmValuePrefixes,
 } from "./add-on";
 import {
   CONTROLLER_PLACEMENT,
@@ -33,7 +33,7 @@ export const SNAPSHOT_CONTROLLER_ADD_ON = {
       ...CONTROLLER_DEPLOYMENT_DEFAULTS,
       name: "snapshot-controller",
       replicas: "controller.replicaCount",
-      containers: listContainersForHelmPrefixes("controller."),
+      containers: defineContainersAtHelmValuePrefixes("controller."),
     },
   ],
   tuning: {

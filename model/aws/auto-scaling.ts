@@ -14,13 +14,13 @@ import {
 import { buildArn, getPhysicalName } from "../names";
 import { priceInstance, priceVolume } from "./ec2";
 import { createIdBuilderFromInputs } from "./ids";
-import { buildIdQueryForListMatch, buildJmesPathFieldQuery, buildStringEqualsFilter } from "./lookup-queries";
+import { buildJmesPathFieldQuery, buildQueryPrintingIdIfListMatches, buildStringEqualsFilter } from "./lookup-queries";
 import type { MonthlyFee, RegionalPrices } from "./prices";
 import {
   type AwsResourceTypes,
   type AwsService,
   listDescribeActions,
-  listOwnServiceIamActions,
+  listSameServiceIamActionsForTypes,
   type ResourceInputs,
   readNestedInputs,
 } from "./service";
@@ -80,7 +80,7 @@ const TYPES: AwsResourceTypes = {
       identity: ["autoscalingGroupName", "name"],
       command: "autoscaling describe-lifecycle-hooks --auto-scaling-group-name {autoscalingGroupName}",
       query: ({ name }, id) =>
-        buildIdQueryForListMatch("LifecycleHooks", id, buildStringEqualsFilter("LifecycleHookName", name())),
+        buildQueryPrintingIdIfListMatches("LifecycleHooks", id, buildStringEqualsFilter("LifecycleHookName", name())),
     },
   },
 };
@@ -119,7 +119,7 @@ function buildWorkerGroupGrants(config: StackConfig): readonly DeployRoleGrant[]
     `autoScalingGroup:*:autoScalingGroupName/${getPhysicalName(config, "*")}`,
   );
   const reads = listDescribeActions(TYPES);
-  const changes = listOwnServiceIamActions(TYPES, [
+  const changes = listSameServiceIamActionsForTypes(TYPES, [
     ...reads,
     "CreateAutoScalingGroup",
     "CreateOrUpdateTags",

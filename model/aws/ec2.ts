@@ -7,11 +7,11 @@ import { crc32 } from "node:zlib";
 import { buildEc2Grants } from "./ec2-grants";
 import { createIdBuilderFromInputs, createMockArnOutputBuilder } from "./ids";
 import {
-  buildIdQueryForListMatch,
   buildJmesPathFieldQuery,
   buildNameTagFilter,
   buildNotInValuesFilter,
   buildNumberOrBooleanFilter,
+  buildQueryPrintingIdIfListMatches,
   buildStringEqualsFilter,
   quoteJmesPathString,
 } from "./lookup-queries";
@@ -265,7 +265,7 @@ const NETWORK_TYPES: AwsResourceTypes = {
       identity: ["routeTableId", "destinationCidrBlock"],
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
       query: ({ input }, id) =>
-        buildIdQueryForListMatch(
+        buildQueryPrintingIdIfListMatches(
           "RouteTables[].Routes[] | ",
           id,
           buildStringEqualsFilter("DestinationCidrBlock", input("destinationCidrBlock")),
@@ -285,7 +285,7 @@ const NETWORK_TYPES: AwsResourceTypes = {
       identity: ["subnetId"],
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
       query: ({ input }, id) =>
-        buildIdQueryForListMatch(
+        buildQueryPrintingIdIfListMatches(
           "RouteTables[].Associations[] | ",
           id,
           buildStringEqualsFilter("SubnetId", input("subnetId")),
@@ -328,7 +328,7 @@ const NETWORK_TYPES: AwsResourceTypes = {
       identity: ["networkAclId", "egress", "ruleNumber"],
       command: "ec2 describe-network-acls --network-acl-ids {networkAclId}",
       query: ({ input }, id) =>
-        buildIdQueryForListMatch(
+        buildQueryPrintingIdIfListMatches(
           "NetworkAcls[].Entries[] | ",
           id,
           buildNumberOrBooleanFilter("RuleNumber", input("ruleNumber")),
@@ -515,7 +515,7 @@ const ACCESS_TYPES: AwsResourceTypes = {
       identity: ["clientVpnEndpointId", "targetNetworkCidr", "accessGroupId"],
       command: "ec2 describe-client-vpn-authorization-rules --client-vpn-endpoint-id {clientVpnEndpointId}",
       query: ({ input, optional }, id) =>
-        buildIdQueryForListMatch(
+        buildQueryPrintingIdIfListMatches(
           "AuthorizationRules",
           id,
           buildStringEqualsFilter("DestinationCidr", input("targetNetworkCidr")),

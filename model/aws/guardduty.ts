@@ -11,7 +11,7 @@ import {
 } from "../deploy-role/grant";
 import { buildArn } from "../names";
 import { buildJmesPathFieldQuery } from "./lookup-queries";
-import { type AwsResourceTypes, type AwsService, listOwnServiceIamActions } from "./service";
+import { type AwsResourceTypes, type AwsService, listSameServiceIamActionsForTypes } from "./service";
 
 const TYPES: AwsResourceTypes = {
   "aws:guardduty/detector:Detector": {
@@ -35,6 +35,10 @@ export const GUARDDUTY_SERVICE: AwsService = {
   grants: (config) => [
     grant("DetectorMake", ["CreateDetector"], "*", requireEnvironmentRequestTag(config)),
     grant("DetectorTagMade", ["TagResource"], "*", limitTaggingToNewResources(config, [config.account.region])),
-    grant("Detector", listOwnServiceIamActions(TYPES, ["CreateDetector"]), buildArn(config, "guardduty", "detector/*")),
+    grant(
+      "Detector",
+      listSameServiceIamActionsForTypes(TYPES, ["CreateDetector"]),
+      buildArn(config, "guardduty", "detector/*"),
+    ),
   ],
 };

@@ -15,7 +15,7 @@ export function deriveMockUuid({ hex }: MockAwsResource): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4000-8000-${hex.slice(12, 24)}`;
 }
 
-export function readNameInput({ name }: ResourceInputReader): string {
+export function readResourceNameInput({ name }: ResourceInputReader): string {
   return name();
 }
 

@@ -14,10 +14,10 @@ import { buildArn, getPhysicalName } from "../names";
 import { pricePublicAddresses } from "./ec2";
 import { buildArnImportIdFormat, buildMockOutputsWithIdAsArn, createIdBuilderFromInputs } from "./ids";
 import {
-  buildIdQueryForListMatch,
   buildJmesPathFieldQuery,
   buildLookupByName,
   buildNumberOrBooleanFilter,
+  buildQueryPrintingIdIfListMatches,
   buildStringEqualsFilter,
 } from "./lookup-queries";
 import { buildFeeFromHourlyPrice } from "./prices";
@@ -26,7 +26,7 @@ import {
   type AwsService,
   countArrayItems,
   listDescribeActions,
-  listOwnServiceIamActions,
+  listSameServiceIamActionsForTypes,
 } from "./service";
 
 const SERVICE = "elasticloadbalancing";
@@ -100,7 +100,7 @@ const TYPES: AwsResourceTypes = {
       identity: ["targetGroupArn", "targetId", "port"],
       command: "elbv2 describe-target-health --target-group-arn {targetGroupArn}",
       query: ({ input }, id) =>
-        buildIdQueryForListMatch(
+        buildQueryPrintingIdIfListMatches(
           "TargetHealthDescriptions",
           id,
           buildStringEqualsFilter("Target.Id", input("targetId")),
@@ -150,7 +150,7 @@ function buildLoadBalancerGrants(config: StackConfig): readonly DeployRoleGrant[
     grant("BalancerTagMade", ["AddTags"], all, requireEnvironmentRequestTag(config, whileCreating)),
     grant(
       "BalancerOwn",
-      listOwnServiceIamActions(TYPES, [...reads, ...creations, "AddTags", "RemoveTags"]),
+      listSameServiceIamActionsForTypes(TYPES, [...reads, ...creations, "AddTags", "RemoveTags"]),
       all,
       requireEnvironmentResourceTag(config),
     ),

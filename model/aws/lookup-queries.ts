@@ -24,7 +24,7 @@ export function buildJmesPathFieldQuery(
 }
 
 /** Builds a query that prints `id` if `list` has an element that meets the conditions. */
-export function buildIdQueryForListMatch(
+export function buildQueryPrintingIdIfListMatches(
   list: string,
   id: string,
   ...conditions: readonly (string | undefined)[]
@@ -36,7 +36,7 @@ export function buildIdQueryForListMatch(
  * Builds a JMESPath query that prints `id` if the AWS CLI's response has a value at the JMESPath expression `part`, and
  * otherwise prints nothing.
  */
-export function buildIdQueryIfFieldPresent(part: string, id: string): string {
+export function buildQueryPrintingIdIfFieldExists(part: string, id: string): string {
   return `[${part}] | [?@].[${quoteJmesPathString(id)}]`;
 }
 

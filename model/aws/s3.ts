@@ -9,9 +9,9 @@ import { buildBucketArn, getBucketName } from "../names";
 import { omitUndefined } from "../optional-properties";
 import { createIdBuilderFromInputs } from "./ids";
 import {
-  buildIdQueryForListMatch,
-  buildIdQueryIfFieldPresent,
   buildLookupByName,
+  buildQueryPrintingIdIfFieldExists,
+  buildQueryPrintingIdIfListMatches,
   buildStringEqualsFilter,
 } from "./lookup-queries";
 import { buildMonthlyFee } from "./prices";
@@ -20,7 +20,7 @@ import {
   type AwsResourceTypes,
   type AwsService,
   countArrayItems,
-  listOwnServiceIamActions,
+  listSameServiceIamActionsForTypes,
 } from "./service";
 
 /**
@@ -76,7 +76,7 @@ function describeSetting(setting: string, operation: string, part: string, note?
     lookup: {
       identity: ["bucket"],
       command: `s3api ${operation} --bucket {bucket}`,
-      query: (_, id) => buildIdQueryIfFieldPresent(part, id),
+      query: (_, id) => buildQueryPrintingIdIfFieldExists(part, id),
       ...omitUndefined({ note }),
     },
   };
@@ -93,7 +93,8 @@ const OBJECT_TYPE: AwsResourceType = {
   lookup: {
     identity: ["bucket", "key"],
     command: "s3api list-objects-v2 --bucket {bucket} --prefix {key}",
-    query: ({ input }, id) => buildIdQueryForListMatch("Contents", id, buildStringEqualsFilter("Key", input("key"))),
+    query: ({ input }, id) =>
+      buildQueryPrintingIdIfListMatches("Contents", id, buildStringEqualsFilter("Key", input("key"))),
   },
 };
 
@@ -191,10 +192,14 @@ function buildBucketGrants(config: StackConfig): readonly DeployRoleGrant[] {
   ].map((name) => buildBucketArn(config, name));
   const issuer = buildBucketArn(config, getBucketName(config, "issuer"));
   const always = [
-    grant("Buckets", listOwnServiceIamActions(BUCKET_TYPES, ["ListBucketVersions", ...EMPTY_BUCKET_ACTIONS]), buckets),
+    grant(
+      "Buckets",
+      listSameServiceIamActionsForTypes(BUCKET_TYPES, ["ListBucketVersions", ...EMPTY_BUCKET_ACTIONS]),
+      buckets,
+    ),
     // The role lists the issuer bucket's versions, because deleting a file means deleting each of its versions.
     grant("IssuerVersions", ["ListBucketVersions"], issuer),
-    grant("IssuerFiles", listOwnServiceIamActions([OBJECT_TYPE], ["ListBucketVersions"]), `${issuer}/*`),
+    grant("IssuerFiles", listSameServiceIamActionsForTypes([OBJECT_TYPE], ["ListBucketVersions"]), `${issuer}/*`),
   ];
   if (!config.protection.disposable) return always;
   const objects = buckets.map((bucket) => `${bucket}/*`);

@@ -5,16 +5,16 @@
 
 import { getSecretArnPattern } from "../arns";
 import { createServiceGrantBuilder } from "../deploy-role/grant";
-import { BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX } from "../secrets";
+import { MACHINE_CONFIG_SECRET_PREFIX, SECRETS_BUNDLE_NAME_PREFIX } from "../secrets";
 import { buildArnImportIdFormat, deriveMockUuid, EXAMPLE_UUID } from "./ids";
 import {
-  buildIdQueryIfFieldPresent,
   buildJmesPathFieldQuery,
   buildNameTagFilter,
+  buildQueryPrintingIdIfFieldExists,
   quoteJmesPathString,
 } from "./lookup-queries";
 import { buildMonthlyFee } from "./prices";
-import { type AwsResourceTypes, type AwsService, countArrayItems, listOwnServiceIamActions } from "./service";
+import { type AwsResourceTypes, type AwsService, countArrayItems, listSameServiceIamActionsForTypes } from "./service";
 
 const SECRET_RESOURCE_PATTERN = "secret:[\\w/+=.@-]+";
 /** The length of the dash and the random characters that Secrets Manager appends to a secret's name in its ARN. */
@@ -53,7 +53,7 @@ const TYPES: AwsResourceTypes = {
     lookup: {
       identity: ["secretArn"],
       command: "secretsmanager get-resource-policy --secret-id {secretArn}",
-      query: (_, id) => buildIdQueryIfFieldPresent("ResourcePolicy", id),
+      query: (_, id) => buildQueryPrintingIdIfFieldExists("ResourcePolicy", id),
     },
   },
   "aws:secretsmanager/secretVersion:SecretVersion": {
@@ -88,9 +88,9 @@ export const SECRETS_MANAGER_SERVICE: AwsService = {
   prefix: "secretsmanager",
   types: TYPES,
   grants: (config) => {
-    const secrets = [BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX].map((name) =>
+    const secrets = [SECRETS_BUNDLE_NAME_PREFIX, MACHINE_CONFIG_SECRET_PREFIX].map((name) =>
       getSecretArnPattern(config, name),
     );
-    return [grant("Secrets", listOwnServiceIamActions(TYPES), secrets)];
+    return [grant("Secrets", listSameServiceIamActionsForTypes(TYPES), secrets)];
   },
 };

@@ -132,7 +132,7 @@ export function createArnBuilder(ownRegion: string, ownAccount: string): Pick<Re
  * Lists the IAM actions that the resource types need from their own service, without duplicates. `except` names the
  * actions to leave out because other statements allow them.
  */
-export function listOwnServiceIamActions(
+export function listSameServiceIamActionsForTypes(
   types: AwsResourceTypes | readonly AwsResourceType[],
   except: readonly string[] = [],
 ): readonly string[] {
@@ -142,7 +142,7 @@ export function listOwnServiceIamActions(
 
 /** Lists the `Describe...` actions of the resource types, for services that can't limit those actions to a resource. */
 export function listDescribeActions(types: AwsResourceTypes): readonly string[] {
-  return listOwnServiceIamActions(types).filter((action) => action.startsWith("Describe"));
+  return listSameServiceIamActionsForTypes(types).filter((action) => action.startsWith("Describe"));
 }
 
 /** Returns the inputs of the nested block at `path`, or an empty object if the block isn't set. */

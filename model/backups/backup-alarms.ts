@@ -11,7 +11,7 @@ import type { BackupsPlan } from "./backups";
 import { SECOND_ACCOUNT_REPLICATION_RULE_ID } from "./second-account";
 
 export const FAILED_SNAPSHOT_RUNBOOK = formatDocsPath("docs/guides/troubleshooting.md#a-failed-snapshot");
-export const SNAPSHOTS_OVERDUE_ALARM_KEY = "alert-volume-snapshots-overdue";
+export const SNAPSHOTS_OVERDUE_ALARM_SHORT_NAME = "alert-volume-snapshots-overdue";
 
 /** A CloudWatch alarm on a metric with which an AWS service counts backup failures. */
 export interface BackupAlarmPlan<Value = string> {
@@ -96,7 +96,7 @@ export function planOverdueSnapshotAlarms<Value>(
   // can drop those that don't apply.
   const alarms: readonly OverdueSnapshotAlarmPlan<Value | string>[] = [
     {
-      key: SNAPSHOTS_OVERDUE_ALARM_KEY,
+      key: SNAPSHOTS_OVERDUE_ALARM_SHORT_NAME,
       ...describe(`No volume of ${environment} has had a snapshot`, overdueHours),
       expression: "volumes - created",
       metrics: { volumes, created },

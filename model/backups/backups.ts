@@ -13,7 +13,7 @@ import { planVolumeSnapshotSchedule, type VolumeSnapshotSchedule } from "./volum
  * The official etcd release that the restore test runs, in the version of Talos 1.14. It is pinned and downloaded like
  * a Helm chart.
  */
-export const ETCD_RELEASE: PinnedChart = {
+export const PINNED_ETCD_DOWNLOAD: PinnedChart = {
   name: "etcd",
   version: "3.7.1",
   url: "https://github.com/etcd-io/etcd/releases/download/v3.7.1/etcd-v3.7.1-linux-arm64.tar.gz",
@@ -54,7 +54,7 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
   // With a short backup interval, the alarm tolerates one failed backup, because a backup fails if its control plane
   // node is being replaced. With a long interval, it fires six hours after a backup was due.
   const overdueHours = Math.min(2 * everyHours + 1, everyHours + 6);
-  const etcd = applyChartPinOverride(config, ETCD_RELEASE);
+  const etcd = applyChartPinOverride(config, PINNED_ETCD_DOWNLOAD);
   return {
     etcd,
     recipients: [...backups.recipients, ...backups.secretsRecipients],

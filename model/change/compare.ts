@@ -6,12 +6,12 @@ import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { GATEWAY_LOAD_BALANCER_SUFFIXES } from "../control-plane/cluster-target";
 import { groupByKey } from "../grouping";
 import { type ConfigComparison, createConfigComparison } from "./comparison";
-import { type ConfigSnapshot, findKeyOfLabeledStore } from "./config-snapshot";
+import { type ConfigSnapshot, findStackFileKeyForDataStore } from "./config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
 import { compareBastions, compareControlPlane } from "./instance-effects";
 import { describeUnchangedAmis, listNodeImages } from "./kept-images";
 import { findConfigKeyChangeEffects } from "./key-effects";
-import { decideWhenToRunBootstrap } from "./permissions";
+import { decideWhenToRunBootstrapCommand } from "./permissions";
 import { compareSubnets } from "./subnet-effects";
 import { compareWorkers } from "./worker-effects";
 
@@ -146,7 +146,7 @@ function compareStores({ before, after, findChange }: ConfigComparison): readonl
   const parts: readonly OptionalPart[] = Object.values(OPTIONAL_AWS_PARTS);
   const isOptional = (name: string): boolean => parts.some(({ keys }) => keys?.test(name.replace(/.*\//, "")));
   const findKey = ({ name }: { readonly name: string }): string =>
-    findKeyOfLabeledStore(name) ??
+    findStackFileKeyForDataStore(name) ??
     STORE_KEYS.find(([pattern]) => pattern.test(name))?.[1] ??
     (isOptional(name) ? "disabledParts" : otherKey);
   return [...groupByKey(lost, findKey)].flatMap(([key, group]): readonly ChangeEffect[] => {
@@ -181,7 +181,7 @@ function noteWorkloadIsolation({ findChange }: ConfigComparison): readonly Chang
 /** Returns an effect if the change adds or removes IAM permissions, so that `bootstrap` must run again. */
 function compareDeployRole({ before, after, findCauses }: ConfigComparison): readonly ChangeEffect[] {
   if (before.permissions === undefined || after.permissions === undefined) return [];
-  const when = decideWhenToRunBootstrap(before.permissions, after.permissions);
+  const when = decideWhenToRunBootstrapCommand(before.permissions, after.permissions);
   if (when === undefined) return [];
   const effect = { kind: "bootstrap" as const, causes: findCauses("permissions") };
   const bootstrap = formatCliCommand("bootstrap");

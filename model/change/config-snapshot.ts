@@ -71,9 +71,9 @@ export type ConfigSnapshot = z.infer<typeof configSnapshotSchema>;
  * The label under which a `ConfigSnapshot` lists the CAs and tokens that Pulumi generates if the stack has no
  * `secretsBundle`.
  */
-export const GENERATED_CLUSTER_KEYS_LABEL = "the generated keys of the cluster";
+export const GENERATED_SECRETS_DISPLAY_NAME = "the generated keys of the cluster";
 /** The label under which a `ConfigSnapshot` lists the KMS key that signs users' certificates. */
-export const SIGNING_KEY_LABEL = "the KMS key that signs users' certificates";
+export const SIGNING_KMS_KEY_DISPLAY_NAME = "the KMS key that signs users' certificates";
 
 /** The kind of data that is copied to another region. */
 export type ReplicatedDataKind = "backups" | "volume snapshots";
@@ -82,22 +82,22 @@ export type ReplicatedDataKind = "backups" | "volume snapshots";
  * Returns the label under which a `ConfigSnapshot` lists the KMS key that encrypts the copies of backups or volume
  * snapshots in another region.
  */
-export function formatRegionalKmsKeyLabel(copies: ReplicatedDataKind, region: string): string {
+export function formatRegionalKmsKeyDisplayName(copies: ReplicatedDataKind, region: string): string {
   return `the KMS key of the ${copies} in ${region}`;
 }
 
 /**
  * Returns the stack file key that decides whether a data store exists, for stores that are named by a label such as
- * `SIGNING_KEY_LABEL`. Returns undefined for other names, and for the KMS keys of volume snapshots, which depend on two
+ * `SIGNING_KMS_KEY_DISPLAY_NAME`. Returns undefined for other names, and for the KMS keys of volume snapshots, which depend on two
  * stack file keys.
  *
  * The `gate` reports of earlier Palisade releases identify these stores only by their labels. So the labels have to be
  * parsed, and their wording must not change.
  */
-export function findKeyOfLabeledStore(name: string): string | undefined {
-  if (name === GENERATED_CLUSTER_KEYS_LABEL) return "secretsBundle";
-  if (name === SIGNING_KEY_LABEL) return "disabledParts";
-  return name.startsWith(formatRegionalKmsKeyLabel("backups", "")) ? "account.backupRegions" : undefined;
+export function findStackFileKeyForDataStore(name: string): string | undefined {
+  if (name === GENERATED_SECRETS_DISPLAY_NAME) return "secretsBundle";
+  if (name === SIGNING_KMS_KEY_DISPLAY_NAME) return "disabledParts";
+  return name.startsWith(formatRegionalKmsKeyDisplayName("backups", "")) ? "account.backupRegions" : undefined;
 }
 
 /** The data that `buildConfigSnapshot` needs besides the stack's configuration and its plan. */
@@ -134,9 +134,11 @@ export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolea
   const buckets = [...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)];
   const stores = [
     ...[...audit.logGroups, ...buckets].map(({ name }) => name),
-    ...(plan.disabledParts.includes("talos-access") ? [] : [SIGNING_KEY_LABEL]),
-    ...storage.replicas.map(({ region }) => formatRegionalKmsKeyLabel("backups", region)),
-    ...(plan.backups?.volumes.copies ?? []).map(({ region }) => formatRegionalKmsKeyLabel("volume snapshots", region)),
+    ...(plan.disabledParts.includes("talos-access") ? [] : [SIGNING_KMS_KEY_DISPLAY_NAME]),
+    ...storage.replicas.map(({ region }) => formatRegionalKmsKeyDisplayName("backups", region)),
+    ...(plan.backups?.volumes.copies ?? []).map(({ region }) =>
+      formatRegionalKmsKeyDisplayName("volume snapshots", region),
+    ),
   ];
   return {
     settings: {
@@ -172,7 +174,7 @@ export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolea
     loadBalancers: [...plan.apiLoadBalancers, ...plan.gateways.map(({ loadBalancer }) => loadBalancer)].map(
       ({ name, deletionProtection }) => ({ name, zones: [...account.zones], isProtected: deletionProtection }),
     ),
-    stores: [...stores, ...(hasSecretsBundle ? [] : [GENERATED_CLUSTER_KEYS_LABEL])].map((name) => ({
+    stores: [...stores, ...(hasSecretsBundle ? [] : [GENERATED_SECRETS_DISPLAY_NAME])].map((name) => ({
       name,
       isProtected: storage.protect,
     })),

@@ -15,11 +15,11 @@ import { getResourceNameFromUrn, type StateResource } from "../state";
 import {
   type ConfigSnapshot,
   type DataStoreConfigSnapshot,
-  formatRegionalKmsKeyLabel,
-  GENERATED_CLUSTER_KEYS_LABEL,
+  formatRegionalKmsKeyDisplayName,
+  GENERATED_SECRETS_DISPLAY_NAME,
   type InstanceConfigSnapshot,
   type ReplicatedDataKind,
-  SIGNING_KEY_LABEL,
+  SIGNING_KMS_KEY_DISPLAY_NAME,
 } from "./config-snapshot";
 import type { NodeImages } from "./kept-images";
 import { computeJsonDigest } from "./settings";
@@ -162,12 +162,15 @@ function listDeployedStores(
     ...select("BackupReplica$aws:kms/key:Key").map((key) => describeKey(key, "backups")),
     ...select("Backups$aws:kms/key:Key").map((key) => describeKey(key, "volume snapshots")),
     ...select("TalosAccess$aws:kms/key:Key").map(({ protect }) => ({
-      name: SIGNING_KEY_LABEL,
+      name: SIGNING_KMS_KEY_DISPLAY_NAME,
       isProtected: protect === true,
     })),
   ];
   if (generatedKeys.length === 0) return stores;
-  return [...stores, { name: GENERATED_CLUSTER_KEYS_LABEL, isProtected: generatedKeys.some(({ protect }) => protect) }];
+  return [
+    ...stores,
+    { name: GENERATED_SECRETS_DISPLAY_NAME, isProtected: generatedKeys.some(({ protect }) => protect) },
+  ];
 }
 
 interface DeployedVpc {
@@ -283,7 +286,10 @@ function describeNode(
 }
 
 function describeKey({ inputs, protect }: DeployedResource, copies: ReplicatedDataKind): DataStoreConfigSnapshot {
-  return { name: formatRegionalKmsKeyLabel(copies, readString(inputs, "region") ?? ""), isProtected: protect === true };
+  return {
+    name: formatRegionalKmsKeyDisplayName(copies, readString(inputs, "region") ?? ""),
+    isProtected: protect === true,
+  };
 }
 
 function describeStore({ inputs, protect }: DeployedResource, input: string): DataStoreConfigSnapshot {

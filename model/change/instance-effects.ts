@@ -39,7 +39,7 @@ function listPairs(
  * cluster (model/control-plane/rolling-update.ts). It does so while a node is in the unavailable zone, and when the control plane
  * grows from or shrinks to one node.
  */
-export function defersNodeChanges(
+export function willDeferNodeChanges(
   before: readonly InstanceConfigSnapshot[] = [],
   after: readonly InstanceConfigSnapshot[] = [],
 ): boolean {
@@ -54,7 +54,7 @@ export function listPlannedInstanceChanges(
   before: readonly InstanceConfigSnapshot[],
   after: readonly InstanceConfigSnapshot[],
 ): readonly ResourceAction[] {
-  const defersAll = target === "control-plane" && defersNodeChanges(before, after);
+  const defersAll = target === "control-plane" && willDeferNodeChanges(before, after);
   const kept = listPairs(before, after).flatMap((pair): readonly ResourceAction[] => {
     const isReplaced = REPLACING_PROPERTIES.some((field) => differs(pair, field));
     if (!isReplaced && !differs(pair, "instanceType")) return [];

@@ -97,7 +97,7 @@ function describeCondition(owner: unknown, condition: object = {}): Pick<IamStat
  * - "both" if it gains some and loses others
  * - undefined if its permissions stay the same
  */
-export function decideWhenToRunBootstrap(
+export function decideWhenToRunBootstrapCommand(
   before: readonly IamStatementSummary[],
   after: readonly IamStatementSummary[],
 ): "first" | "afterwards" | "both" | undefined {

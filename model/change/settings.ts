@@ -4,16 +4,16 @@
  */
 import { createHash } from "node:crypto";
 import { getAtDottedPath, isObject } from "../../config/read/schema-walk";
-import type { SettingChange, SettingsByKey, SettingValue } from "../../config/schema/change-conditions";
+import type { SettingChange, SettingsByKeyPath, SettingValue } from "../../config/schema/change-conditions";
 import { GATEWAY_DEFAULTS } from "../../config/schema/gateways";
 import { SECRET_CONFIG_KEYS, type StackConfig } from "../../config/schema/schema";
-import type { TalosPatchStep } from "../../config/talos/patch-reader";
+import type { TalosPatchOperation } from "../../config/talos/patch-reader";
 import { listDeployRoleArns } from "../arns";
 import { selectFluxSourceRef } from "../kubernetes/git-ops";
 import { getStateBucketName } from "../names";
 import { getEtcdQuotaGiB } from "../nodes";
 import type { Plan } from "../plan";
-import { CHANGE_EFFECTS_BY_KEY, hasChildKeysWithEffects } from "./key-effects";
+import { CHANGE_EFFECTS_BY_KEY, hasNestedSettingsWithChangeEffects } from "./key-effects";
 
 /** Maps each list whose entries are compared one by one to the key that identifies an entry. */
 const ENTRY_NAME_KEYS: Readonly<Record<string, string>> = {
@@ -58,7 +58,7 @@ function addDigestToLabel(name: string, digest: string): string {
  * Removes the digest from a label such as "@patches/sysctls.yaml (0a1b2c3d)", and returns any other text unchanged. The
  * text has to be parsed, because the `gate` reports of earlier Palisade releases store labels in that form.
  */
-export function removeDigestFromLabel(label: string): string {
+export function removeDigestSuffix(label: string): string {
   return label.replace(/ \([0-9a-f]{8,16}\)$/, "");
 }
 
@@ -75,7 +75,7 @@ export function buildComparableSettings(
   config: StackConfig,
   plan: Plan,
   secrets: Readonly<Record<string, string>>,
-): SettingsByKey {
+): SettingsByKeyPath {
   const settings: Record<string, SettingValue> = {};
   const resolved = resolveDefaults(config, plan);
   for (const [path, nameKey] of Object.entries(ENTRY_NAME_KEYS)) {
@@ -94,7 +94,7 @@ export function buildComparableSettings(
   }
   for (const key of Object.keys(CHANGE_EFFECTS_BY_KEY).filter((candidate) => !candidate.includes("[]"))) {
     const value = getAtDottedPath(resolved, key);
-    settings[key] = hasChildKeysWithEffects(key) ? value !== undefined || null : normalize(key, value);
+    settings[key] = hasNestedSettingsWithChangeEffects(key) ? value !== undefined || null : normalize(key, value);
     if (/^addOns\..*\.enabled$/.test(key)) settings[key] ??= true;
   }
   for (const key of SECRET_CONFIG_KEYS) {
@@ -181,7 +181,7 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
 function labelPatches(
   key: string,
   entries: readonly unknown[] = [],
-  steps: readonly TalosPatchStep[],
+  steps: readonly TalosPatchOperation[],
 ): readonly string[] {
   return entries.map((entry, index) => {
     // `own` holds the merges and deletions that come from this one patch. The Set removes duplicates, because a patch
@@ -217,8 +217,8 @@ function sortKeys(value: unknown): SettingValue {
  * side is skipped. If a whole section or list entry is added or removed, it is reported as one change, instead of one
  * for each of its keys.
  */
-export function listSettingChanges(before: SettingsByKey, after: SettingsByKey): readonly SettingChange[] {
-  const read = (side: SettingsByKey, key: string): SettingValue | undefined => {
+export function listSettingChanges(before: SettingsByKeyPath, after: SettingsByKeyPath): readonly SettingChange[] {
+  const read = (side: SettingsByKeyPath, key: string): SettingValue | undefined => {
     if (key in side) return side[key];
     // For a missing list entry such as "workers[general]", the marker key "workers[]" shows whether the list was read
     // at all. If it was, the entry doesn't exist (null). Otherwise the entry's value is unknown (undefined).
@@ -231,8 +231,8 @@ export function listSettingChanges(before: SettingsByKey, after: SettingsByKey):
     if (old === undefined || now === undefined || JSON.stringify(old) === JSON.stringify(now)) return [];
     return [{ key, before: old, after: now }];
   });
-  const sections = changes.filter(({ key }) => hasChildKeysWithEffects(key.replace(/\[[^\]]*\]$/, "")));
-  const collect = (side: SettingsByKey, key: string): SettingValue => {
+  const sections = changes.filter(({ key }) => hasNestedSettingsWithChangeEffects(key.replace(/\[[^\]]*\]$/, "")));
+  const collect = (side: SettingsByKeyPath, key: string): SettingValue => {
     const below = Object.entries(side).filter(([name, value]) => name.startsWith(`${key}.`) && value !== null);
     const entries = below.map(([name, value]) => [name.slice(key.length + 1), value] as const);
     return read(side, key) ? Object.fromEntries(entries) : null;

@@ -1,6 +1,10 @@
 /** Chooses the next step of a Talos and Kubernetes upgrade, and explains until when that step can be reverted. */
 import { findSupportedTalosContract } from "../../config/schema/contracts";
-import { findMinorVersionInfo, SUPPORTED_MINOR_VERSIONS, type TalosOrKubernetes } from "../../config/schema/releases";
+import {
+  findSupportedMinorVersion,
+  SUPPORTED_MINOR_VERSIONS,
+  type TalosOrKubernetes,
+} from "../../config/schema/releases";
 import { formatCliCommand } from "../../policy/spelling";
 import { type ClusterStatus, compareReleaseVersions, getMinorVersion } from "../control-plane/cluster-target";
 
@@ -134,8 +138,8 @@ export function listPointsOfNoReturn(
   const talos = getMinorVersion(before.talos);
   const kubernetes = getMinorVersion(before.kubernetes);
   if (getMinorVersion(after.talos) > talos) {
-    const from = findMinorVersionInfo("talos", before.talos)?.etcd;
-    const to = findMinorVersionInfo("talos", after.talos)?.etcd;
+    const from = findSupportedMinorVersion("talos", before.talos)?.etcd;
+    const to = findSupportedMinorVersion("talos", after.talos)?.etcd;
     points.push(
       from === to
         ? `When the last control plane node with Talos 1.${talos} is gone, up rejects a revert.`

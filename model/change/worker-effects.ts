@@ -3,7 +3,7 @@ import { groupByKey } from "../grouping";
 import type { ConfigComparison } from "./comparison";
 import type { WorkerGroupConfigSnapshot } from "./config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
-import { defersNodeChanges } from "./instance-effects";
+import { willDeferNodeChanges } from "./instance-effects";
 
 interface GroupPair {
   readonly old: WorkerGroupConfigSnapshot;
@@ -21,7 +21,7 @@ export function compareWorkers(comparison: ConfigComparison): readonly ChangeEff
   const pools = [...groupByKey(pairs, ({ old }) => old.pool)];
   const kept = pairs.flatMap(({ old, now }) => (now === undefined ? [] : [{ old, now }]));
   const refreshed = kept.filter(({ old, now }) => old.template !== now.template);
-  const isDeferred = defersNodeChanges(comparison.before.controlPlane, comparison.after.controlPlane);
+  const isDeferred = willDeferNodeChanges(comparison.before.controlPlane, comparison.after.controlPlane);
   const withChangedMix = kept.filter(
     ({ old, now }) => (isDeferred || old.template === now.template) && old.mix !== now.mix,
   );

@@ -133,7 +133,7 @@ export interface ControlPlaneNodeStatus {
 }
 
 /** A failure that the `reconcile` Lambda function reports, with advice for the user. */
-export interface ClusterProblem {
+export interface ReconcileLambdaFailure {
   /** The identity of the control plane node that has the problem. */
   readonly node?: string;
   /** What the Lambda function was doing when the problem occurred, as the name of a step in its log. */
@@ -191,7 +191,7 @@ export interface ClusterStatus {
    * before its instance is deleted (components/nodes/member-guard.ts).
    */
   readonly guardsMembers?: true;
-  readonly problem?: ClusterProblem;
+  readonly problem?: ReconcileLambdaFailure;
 }
 
 /** Thrown for a cluster target or cluster status that can't be parsed. The message lists every problem found. */

@@ -67,7 +67,7 @@ interface KeyChange {
  * Returns the reasons why `up` must not move to the planned rotation stage: a node would be locked out, or keys would
  * be lost or come back into use. An instance that failed to join the cluster doesn't block a revert.
  */
-export function listRotationRejections(
+export function listKeyRotationBlockers(
   { rotation }: ClusterStatus,
   { keys, controlPlaneCount, isHeld }: KeyChange,
 ): readonly string[] {

@@ -12,10 +12,10 @@
 
 import { formatCliCommand } from "../../policy/spelling";
 import {
-  type ClusterProblem,
   type ClusterStatus,
   type ControlPlaneNodeStatus,
   compareReleaseVersions,
+  type ReconcileLambdaFailure,
 } from "./cluster-target";
 
 /** A planned control plane node, with the facts that the rolling update needs about it. */
@@ -225,7 +225,7 @@ export function canStartNextNodeUpdate(before: ClusterStatus, now: ClusterStatus
  * Returns whether a node that the run is about to repair has recovered meanwhile: it votes in etcd again, and a new run
  * would not replace it.
  */
-export function hasNodeRejoinedBeforeRepair(
+export function hasNodeRecoveredWithoutRepair(
   identity: string,
   now: ClusterStatus,
   planned: readonly PlannedControlPlaneNode[],
@@ -340,16 +340,16 @@ function countLeavingMembers(
 
 /** Describes why the cluster isn't healthy: the reported problem, or else the nodes that are down or not Ready. */
 export function describeOutage({ controlPlanes, problem }: ClusterStatus): string {
-  if (problem !== undefined) return formatClusterProblem(problem);
+  if (problem !== undefined) return formatReconcileLambdaFailure(problem);
   const down = controlPlanes
     .filter((node) => !isVotingAndServingApi(node))
     .map(({ identity, state }) => `${identity} ${state === "voting" ? "has no ready API server" : `is ${state}`}`);
   return [...down, ...controlPlanes.flatMap(describeUnreadyNode)].join(", ") || "not every member of etcd votes";
 }
 
-type Problem = Omit<ClusterProblem, "node"> & { readonly node?: string | undefined };
+type Problem = Omit<ReconcileLambdaFailure, "node"> & { readonly node?: string | undefined };
 
 /** Formats a problem that the `reconcile` Lambda function reported as one line, with its node, step and advice. */
-export function formatClusterProblem({ node, step, message, next }: Problem): string {
+export function formatReconcileLambdaFailure({ node, step, message, next }: Problem): string {
   return `${node === undefined ? "" : `control plane node ${node}: `}${step}: ${message}; ${next}`;
 }

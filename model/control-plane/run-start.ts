@@ -12,7 +12,7 @@ import type { DeployedEnvironment } from "../change/deployed";
 import { computeControlPlaneConfigDigests } from "../machine/digests";
 import type { Plan } from "../plan";
 import { type ClusterStatus, getMinorVersion } from "./cluster-target";
-import { listRotationRejections } from "./key-rotation";
+import { listKeyRotationBlockers } from "./key-rotation";
 import {
   findNodeStatus,
   isKubeletNewerThanApiServer,
@@ -36,7 +36,7 @@ export type ClusterStatusResponse = ClusterStatus | "no-function" | { readonly f
  * commit 27aa7bf, which had no `reconcile` Lambda function and no `revoke` command. `managed` nodes come from later
  * releases, which tag nodes with their cluster.
  */
-export type ExistingNodeManagement = "none" | "unmanaged" | "managed";
+export type ExistingNodesManagedOrUnmanaged = "none" | "unmanaged" | "managed";
 
 const UNMANAGED_NODES_REASON =
   "An earlier release of Palisade created them, and it isn't known yet whether they form a cluster";
@@ -65,7 +65,7 @@ export function listPlannedControlPlaneNodes(
 export function planRollingUpdateAtStart(
   plan: Plan,
   response: ClusterStatusResponse,
-  nodes: ExistingNodeManagement,
+  nodes: ExistingNodesManagedOrUnmanaged,
   deployed?: DeployedEnvironment,
 ): RollingUpdatePlan {
   const planned = listPlannedControlPlaneNodes(plan, deployed);
@@ -111,7 +111,7 @@ export function listReasonsToRejectDeployment(
   return [
     ...listUpgradeRejections(known, plan.reconcile.releases),
     ...(roll.clusterExists
-      ? listRotationRejections(status, {
+      ? listKeyRotationBlockers(status, {
           keys: plan.machines.cluster.keys,
           controlPlaneCount: plan.controlPlane.nodes.length,
           isHeld: roll.reason !== undefined,

@@ -10,7 +10,7 @@ import {
   getAlarmTopicArn,
   getKmsViaService,
   getRoleArn,
-  LAMBDA_FUNCTION_KEYS,
+  LAMBDA_FUNCTION_SHORT_NAMES,
   listCloudTrailEventRegions,
 } from "../arns";
 import { buildArn, buildBucketArn, getBucketName, getLogGroupOrSecretName, getPhysicalName } from "../names";
@@ -47,7 +47,7 @@ export function buildClusterAccessGrants(config: StackConfig): readonly DeployRo
       "AuditLog",
       "logs",
       ["FilterLogEvents"],
-      ["kubernetes-audit", "nodes", "gateway", "alert-", ...LAMBDA_FUNCTION_KEYS].map((prefix) =>
+      ["kubernetes-audit", "nodes", "gateway", "alert-", ...LAMBDA_FUNCTION_SHORT_NAMES].map((prefix) =>
         buildArn(config, "logs", `log-group:${getLogGroupOrSecretName(config, prefix)}*`),
       ),
     ),

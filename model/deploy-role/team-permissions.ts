@@ -38,7 +38,10 @@ export function buildTeamInlinePolicy(config: StackConfig): NamedIamPolicy | und
 /**
  * Describes the deploy role for the policy pack, which can't inspect the role because it isn't a resource of the stack.
  */
-export function describeDeployRole(config: StackConfig): { readonly hasBoundary: boolean; readonly policy?: string } {
+export function describeDeployRoleForPolicyPack(config: StackConfig): {
+  readonly hasBoundary: boolean;
+  readonly policy?: string;
+} {
   const inline = buildTeamInlinePolicy(config);
   return {
     hasBoundary: config.account.permissionsBoundaryArn !== undefined,

@@ -2,7 +2,7 @@
 import { AWS_SERVICES } from "../aws/services";
 
 /** The IAM actions of a resource type for each operation, as "<service>:<Action>" and without duplicates. */
-export type ResourceTypeActions = Readonly<Record<ResourceOperation, readonly string[]>>;
+export type ResourceTypeIamActions = Readonly<Record<ResourceOperation, readonly string[]>>;
 
 export const RESOURCE_OPERATIONS = ["create", "read", "update", "delete"] as const;
 export type ResourceOperation = (typeof RESOURCE_OPERATIONS)[number];
@@ -12,7 +12,7 @@ function qualifyActions(service: string, actions: readonly string[] = []): reado
 }
 
 /** The IAM actions of each resource type and data source, keyed by Pulumi type token. */
-export const IAM_ACTIONS_BY_RESOURCE_TYPE: Readonly<Record<string, ResourceTypeActions>> = Object.fromEntries(
+export const IAM_ACTIONS_BY_RESOURCE_TYPE: Readonly<Record<string, ResourceTypeIamActions>> = Object.fromEntries(
   AWS_SERVICES.flatMap(({ prefix, types }) =>
     Object.entries(types).map(([type, { calls }]) => {
       const list = (operation: ResourceOperation) => qualifyActions(prefix, calls[operation]);

@@ -16,7 +16,7 @@ import {
   listDeployRoleArns,
   listScheduledLambdas,
   RESTORE_TEST_KMS_CONDITION,
-  type ScheduledLambdaKey,
+  type ScheduledLambdaShortName,
 } from "../arns";
 import { buildArn, buildBucketArn, getAccountRootArn, getLogGroupOrSecretName } from "../names";
 import {
@@ -295,7 +295,7 @@ function buildSessionStatements(config: StackConfig): readonly IamPolicyStatemen
 export function buildBackupsKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
   // The only use of this key outside S3 is to encrypt and decrypt the age file key of each etcd snapshot. This lets the
   // restore test decrypt snapshots without a user's age identity.
-  const fileKeys = (sid: string, action: string, role: ScheduledLambdaKey) =>
+  const fileKeys = (sid: string, action: string, role: ScheduledLambdaShortName) =>
     allowAccount(config, sid, [action], {
       StringEquals: RESTORE_TEST_KMS_CONDITION,
       ArnEquals: { "aws:PrincipalArn": getRoleArn(config, role) },
@@ -320,7 +320,7 @@ export function buildBackupsKeyPolicy(config: StackConfig, bucket: string): Poli
  * Builds the policy of a backup replica's key. Only the replication role may encrypt with the key, and everyone whom
  * IAM allows to read can decrypt with it to restore.
  */
-export function buildReplicaKeyPolicy(config: StackConfig, bucket: string, region: string): PolicyDocument {
+export function buildBackupReplicaKmsKeyPolicy(config: StackConfig, bucket: string, region: string): PolicyDocument {
   const condition = buildS3Condition(config, bucket, region);
   return buildKeyPolicy(config, [
     allowAccount(config, "ReplicateThroughS3", ["kms:Encrypt", "kms:GenerateDataKey"], {

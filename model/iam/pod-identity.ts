@@ -3,7 +3,7 @@
  * their issuer and its signing keys. Each role names the one service account that may assume it.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { getRoleArn, type IamRoleKey } from "../arns";
+import { getRoleArn, type IamRoleShortName } from "../arns";
 import { AWS_TOKEN_AUDIENCE, buildPodAwsIdentity, type PodAwsIdentity } from "../kubernetes/aws-identity";
 import { buildArn } from "../names";
 import { omitUndefined } from "../optional-properties";
@@ -55,6 +55,6 @@ export function buildServiceAccountTrustPolicy(
 }
 
 /** Returns the settings with which a pod assumes one of the environment's IAM roles. */
-export function planPodIdentity(config: StackConfig, role: IamRoleKey): PodAwsIdentity {
+export function planPodIdentity(config: StackConfig, role: IamRoleShortName): PodAwsIdentity {
   return buildPodAwsIdentity(getRoleArn(config, role), config.account.region);
 }

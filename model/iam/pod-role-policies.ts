@@ -3,10 +3,16 @@
  * service account can assume.
  */
 
-import { listRoute53GatewayNames } from "../../config/schema/gateways";
+import { listGatewayDnsNamesInRoute53 } from "../../config/schema/gateways";
 import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import { ALERT_LOG_GROUP_KEYS, getKmsKeyAlias, getKmsViaService, getLogGroupArn, type LogGroupKey } from "../arns";
+import {
+  ALERT_LOG_GROUP_SHORT_NAMES,
+  getKmsKeyAlias,
+  getKmsViaService,
+  getLogGroupArn,
+  type LogGroupShortName,
+} from "../arns";
 import { buildArn, getClusterTags, getPhysicalName } from "../names";
 import { allowActions, buildPolicyDocument, type PolicyDocument } from "./iam-document";
 
@@ -143,7 +149,7 @@ export function buildAutoscalerPolicy(config: StackConfig): PolicyDocument {
  * applications' names to Let's Encrypt.
  */
 export function buildCertManagerPolicy(config: StackConfig): PolicyDocument {
-  const names = listRoute53GatewayNames(config.applications);
+  const names = listGatewayDnsNamesInRoute53(config.applications);
   const route53 = `arn:${getArnPartition(config.account.region)}:route53:::`;
   const zones = [...new Set(names.map(({ hostedZoneId }) => `${route53}hostedzone/${hostedZoneId}`))];
   const records = [...new Set(names.map(({ name }) => `_acme-challenge.${name.replace("*.", "")}`))];
@@ -160,7 +166,7 @@ export function buildCertManagerPolicy(config: StackConfig): PolicyDocument {
 }
 
 /** Builds the IAM policy of a log forwarder, which may append to the given log groups and to the alert log groups. */
-export function buildLogForwarderPolicy(config: StackConfig, groups: readonly LogGroupKey[]): PolicyDocument {
-  const streams = [...groups, ...ALERT_LOG_GROUP_KEYS].map((key) => `${getLogGroupArn(config, key)}:*`);
+export function buildLogForwarderPolicy(config: StackConfig, groups: readonly LogGroupShortName[]): PolicyDocument {
+  const streams = [...groups, ...ALERT_LOG_GROUP_SHORT_NAMES].map((key) => `${getLogGroupArn(config, key)}:*`);
   return buildPolicyDocument(allowActions("Write", ["logs:CreateLogStream", "logs:PutLogEvents"], streams));
 }

@@ -4,7 +4,7 @@
  */
 
 import {
-  DEFAULT_REQUIREMENTS_PIN,
+  DEFAULT_REQUIREMENTS_VERSION,
   isRequirementEnforced,
   type RequirementsVersion,
 } from "../../config/schema/requirements";
@@ -17,7 +17,7 @@ import {
   readPolicyElementList,
 } from "../deploy-role/pod-boundary";
 import { groupByKey } from "../grouping";
-import type { EndpointsPlan } from "../network/endpoints";
+import type { VpcEndpointsPlan } from "../network/endpoints";
 import { countPolicyCharacters, IAM_LIMITS, type IamPolicyStatement } from "./iam-document";
 
 /** An S3 bucket that a team's program creates. */
@@ -34,7 +34,7 @@ export interface PodRoleRestrictions extends PodBoundary {
   readonly buckets?: readonly TeamBucket[];
   readonly deployPermissions?: StackConfig["account"]["deployPermissions"];
   readonly requirements?: RequirementsVersion;
-  readonly endpoints?: EndpointsPlan;
+  readonly endpoints?: VpcEndpointsPlan;
   readonly surroundings?: { readonly isolated?: boolean };
 }
 
@@ -104,7 +104,7 @@ export function findPodRoleWarnings(text: string, isSecret: boolean, limits: Pod
  * Returns lines of advice, with the YAML of every stack file entry that the role and its buckets lack. The lines quote
  * the policy, so don't call this for a secret policy.
  */
-export function adviseStackFileYamlForPodRole(text: string, limits: PodRoleRestrictions): readonly string[] {
+export function suggestStackFileYamlForPodRole(text: string, limits: PodRoleRestrictions): readonly string[] {
   const policy = parsePolicy(text);
   const { knownBoundary: boundary, permissionsBoundary } = limits;
   const uncovered = boundary === undefined ? [] : findPermissionsOutsideBoundary(policy, boundary);
@@ -200,7 +200,7 @@ function parsePolicy(text: string): unknown {
  * has no region, and calls to other regions leave through the NAT gateway instead of the VPC endpoint.
  */
 function isOnlyWarning({ resource }: Permission, limits: PodRoleRestrictions): boolean {
-  const { surroundings, requirements = DEFAULT_REQUIREMENTS_PIN } = limits;
+  const { surroundings, requirements = DEFAULT_REQUIREMENTS_VERSION } = limits;
   if (findBucket(resource, limits)?.isInHomeRegion && isRequirementEnforced("0.4.0", requirements)) return false;
   return surroundings?.isolated !== true && /^arn:[^:]+:s3::/.test(resource);
 }

@@ -3,7 +3,12 @@
  * Also builds the runtime policy that all Lambda functions need.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { ETCD_STARTED_MARKERS_S3_PREFIX, getLambdaFunctionArn, getLogGroupArn, type LambdaFunctionKey } from "../arns";
+import {
+  ETCD_STARTED_MARKERS_S3_PREFIX,
+  getLambdaFunctionArn,
+  getLogGroupArn,
+  type LambdaFunctionShortName,
+} from "../arns";
 import { listGatewayTargetGroupNames } from "../control-plane/cluster-target";
 import { requireEnvironmentResourceTag } from "../deploy-role/grant";
 import { buildArn, buildBucketArn, getBucketName, getPhysicalName } from "../names";
@@ -67,7 +72,7 @@ const INTERFACE_READS = ["ec2:DescribeNetworkInterfaces", "ec2:DescribeSubnets"]
  * own role. Lambda rejects a role that may change only certain network interfaces. The function's code has the same
  * credentials, so the policy denies the code the actions that only Lambda itself needs.
  */
-export function buildLambdaRuntimePolicy(config: StackConfig, key: LambdaFunctionKey): PolicyDocument {
+export function buildLambdaRuntimePolicy(config: StackConfig, key: LambdaFunctionShortName): PolicyDocument {
   const denyFunctionCode: IamPolicyStatement = {
     Sid: "NotByItsCode",
     Effect: "Deny",
@@ -110,7 +115,7 @@ export function buildWorkerLifecyclePolicy(config: StackConfig): PolicyDocument 
  * Builds the IAM policy for registering and deregistering control plane and gateway nodes as load balancer targets, and
  * for taking a backup before a member leaves etcd.
  */
-export function buildLbTargetAndBackupPolicy(config: StackConfig): PolicyDocument {
+export function buildTargetGroupAndEtcdBackupPolicy(config: StackConfig): PolicyDocument {
   const groups = planApiLoadBalancers(config)
     .map(({ targetGroupName }) => targetGroupName)
     .concat(listGatewayTargetGroupNames(getPhysicalName(config)))

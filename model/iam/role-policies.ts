@@ -5,14 +5,14 @@ import {
   getKmsViaService,
   getLogGroupArn,
   getSecretArnPattern,
-  type IamRoleKey,
+  type IamRoleShortName,
   type KmsKeyPurpose,
-  type LogGroupKey,
+  type LogGroupShortName,
 } from "../arns";
 import { planSecondAccount } from "../backups/second-account";
 import { buildArn, buildBucketArn, getBucketName } from "../names";
 import { ECR_PULL_ACTIONS } from "../registries";
-import { BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX } from "../secrets";
+import { MACHINE_CONFIG_SECRET_PREFIX, SECRETS_BUNDLE_NAME_PREFIX } from "../secrets";
 import {
   allowActions,
   buildPolicyDocument,
@@ -53,7 +53,7 @@ export type TrustPolicyDocument = PolicyDocument<Omit<IamPolicyStatement, "Resou
  */
 export function buildServiceTrustPolicy(
   config: StackConfig,
-  key: IamRoleKey,
+  key: IamRoleShortName,
   sourceArn?: string | readonly string[],
 ): TrustPolicyDocument {
   const Service = SERVICE_PRINCIPAL_BY_ROLE[key];
@@ -115,7 +115,7 @@ export function buildMachineConfigReadPolicy(config: StackConfig): PolicyDocumen
 
 /** Builds the IAM policy for reading the secrets bundle, and for decrypting it with its key. */
 export function buildSecretsBundleReadPolicy(config: StackConfig): PolicyDocument {
-  return buildSecretReadPolicy(config, "Bundle", BUNDLE_SECRET_PREFIX, "secrets");
+  return buildSecretReadPolicy(config, "Bundle", SECRETS_BUNDLE_NAME_PREFIX, "secrets");
 }
 
 function buildSecretReadPolicy(
@@ -152,7 +152,7 @@ export function buildTrailDeliveryPolicy(config: StackConfig): PolicyDocument {
   );
 }
 
-function allowLogWrites(config: StackConfig, group: LogGroupKey): readonly IamPolicyStatement[] {
+function allowLogWrites(config: StackConfig, group: LogGroupShortName): readonly IamPolicyStatement[] {
   const streams = `${getLogGroupArn(config, group)}:*`;
   return [
     allowActions("WriteLog", ["logs:CreateLogStream", "logs:DescribeLogStreams", "logs:PutLogEvents"], streams),
@@ -241,7 +241,7 @@ export function buildEventForwardingPolicy(config: StackConfig): PolicyDocument 
 }
 
 /** The AWS service that each IAM role is passed to, or undefined if no resource of the program passes the role. */
-export const SERVICE_PRINCIPAL_BY_ROLE: Readonly<Record<IamRoleKey, string | undefined>> = {
+export const SERVICE_PRINCIPAL_BY_ROLE: Readonly<Record<IamRoleShortName, string | undefined>> = {
   "control-plane": "ec2.amazonaws.com",
   worker: "ec2.amazonaws.com",
   bastion: "ec2.amazonaws.com",

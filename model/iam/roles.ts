@@ -1,6 +1,6 @@
 /** Plans the environment's IAM roles. Their ARNs follow from names in the plan, so all are known before deployment. */
 
-import { listRoute53GatewayNames } from "../../config/schema/gateways";
+import { listGatewayDnsNamesInRoute53 } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
 import {
   AUTOSCALER_SERVICE_ACCOUNT,
@@ -14,8 +14,8 @@ import {
   getRoleName,
   hasBackupReplicas,
   hasOwnCloudTrail,
-  type IamRoleKey,
-  type ScheduledLambdaKey,
+  type IamRoleShortName,
+  type ScheduledLambdaShortName,
 } from "../arns";
 import { planEventForwardingRules } from "../monitoring/event-rules";
 import { buildArn } from "../names";
@@ -44,7 +44,7 @@ import {
   buildControlPlaneAccessPolicy,
   buildEtcdStartedMarkerPolicy,
   buildLambdaRuntimePolicy,
-  buildLbTargetAndBackupPolicy,
+  buildTargetGroupAndEtcdBackupPolicy,
   buildWorkerLifecyclePolicy,
 } from "./reconcile-policies";
 import {
@@ -64,7 +64,7 @@ import {
 } from "./role-policies";
 
 export interface RolePlan {
-  readonly key: IamRoleKey;
+  readonly key: IamRoleShortName;
   readonly name: string;
   readonly arn: string;
   readonly description: string;
@@ -87,7 +87,7 @@ interface RoleSettings {
   readonly policies: Readonly<Record<string, PolicyDocument>>;
 }
 
-function planRole(config: StackConfig, key: IamRoleKey, parts: RoleSettings): RolePlan {
+function planRole(config: StackConfig, key: IamRoleShortName, parts: RoleSettings): RolePlan {
   const boundary = config.account.permissionsBoundaryArn;
   return {
     key,
@@ -156,7 +156,7 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
         "control-planes": buildControlPlaneAccessPolicy(config),
         "cluster-markers": buildEtcdStartedMarkerPolicy(config),
         departures: buildWorkerLifecyclePolicy(config),
-        removals: buildLbTargetAndBackupPolicy(config),
+        removals: buildTargetGroupAndEtcdBackupPolicy(config),
         runtime: buildLambdaRuntimePolicy(config, "reconcile"),
       },
     }),
@@ -169,7 +169,7 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
 /** Plans the role of a Lambda function, with the given policies and the Lambda runtime policy. */
 function planLambdaRole(
   config: StackConfig,
-  key: ScheduledLambdaKey | "talosconfig",
+  key: ScheduledLambdaShortName | "talosconfig",
   description: string,
   policies: RoleSettings["policies"],
 ): RolePlan {
@@ -225,7 +225,7 @@ function planTalosAccessRoles(config: StackConfig): readonly RolePlan[] {
 function planAddOnRoles(config: StackConfig): readonly RolePlan[] {
   type Account = Readonly<Record<"namespace" | "name", string>>;
   const podRole = (
-    key: IamRoleKey,
+    key: IamRoleShortName,
     { namespace, name }: Account,
     description: string,
     policies: RoleSettings["policies"],
@@ -257,7 +257,7 @@ function planAddOnRoles(config: StackConfig): readonly RolePlan[] {
       podRole("pod-autoscaler", AUTOSCALER_SERVICE_ACCOUNT, "Pods of the cluster autoscaler: sizes of worker groups", {
         scale: buildAutoscalerPolicy(config),
       }),
-    listRoute53GatewayNames(config.applications).length > 0 &&
+    listGatewayDnsNamesInRoute53(config.applications).length > 0 &&
       podRole(
         "pod-certificates",
         CERT_MANAGER_SERVICE_ACCOUNT,

@@ -10,7 +10,7 @@ import type { DestinationPlan } from "../network/destinations";
 import { type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
 
 /** The facts about the cluster from which a namespace and its network policies are planned. */
-export interface NamespaceContext {
+export interface ClusterContextForNamespaces {
   readonly gateways?: readonly ConfiguredGateway[];
   /**
    * The CIDR blocks of the VPC's interface endpoints and of an internal gateway's load balancer, if there are any. Pods
@@ -30,7 +30,7 @@ export interface NamespaceContext {
 type Destination = Pick<DestinationPlan, "cidrs" | "hosts" | "ports" | "protocol">;
 type Metadata = KubernetesObject["metadata"];
 
-/** An `allow` entry that `validateTrafficAllowEntries` has accepted, as one type that covers all of its forms. */
+/** An `allow` entry that `validateNetworkAllowRules` has accepted, as one type that covers all of its forms. */
 interface CheckedEntry {
   readonly from?: Pods | "kubernetes-api";
   readonly to?: Pods | "aws" | "internet" | "kubernetes-api" | "dns";
@@ -62,7 +62,7 @@ export function buildAllowNetworkPolicies(
   namespace: string,
   name: string,
   allowed: Allowed,
-  context: NamespaceContext,
+  context: ClusterContextForNamespaces,
 ): readonly KubernetesObject[] {
   const metadata = { name, namespace, labels: MANAGED_BY_PALISADE_LABEL };
   const { from = {}, to = {}, ports }: CheckedEntry = allowed;

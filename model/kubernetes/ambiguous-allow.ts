@@ -5,7 +5,7 @@
  */
 
 import { isObject } from "../../config/read/schema-walk";
-import { hasPodLabels, type TrafficAllowValidationContext, validateTrafficAllowEntry } from "../../config/schema/allow";
+import { type AllowRuleValidationContext, hasPodLabels, validateNetworkAllowRule } from "../../config/schema/allow";
 
 type Entry = Readonly<Record<string, unknown>>;
 
@@ -24,11 +24,11 @@ export interface ValueWithWarnings<Value> {
  *
  * - An entry that is valid only in the old meaning is rewritten to use `podLabels`, and gets a warning.
  * - An entry that is valid in both meanings keeps the current one. It gets a warning if it has a `namespace` key.
- * - Any other entry is returned unchanged, and `validateTrafficAllowEntries` checks it.
+ * - Any other entry is returned unchanged, and `validateNetworkAllowRules` checks it.
  */
-export function resolveAmbiguousAllowEntries<Allow>(
+export function disambiguateTrafficAllowEntries<Allow>(
   allow: Allow,
-  context: TrafficAllowValidationContext,
+  context: AllowRuleValidationContext,
 ): ValueWithWarnings<Allow> {
   if (!isObject(allow)) return { value: allow, warnings: [] };
   const entries = Object.entries(allow).map(([name, entry]) => ({ name, ...resolveEntry(entry, context) }));
@@ -38,15 +38,15 @@ export function resolveAmbiguousAllowEntries<Allow>(
   };
 }
 
-function resolveEntry(entry: unknown, context: TrafficAllowValidationContext): ValueWithWarnings<unknown> {
+function resolveEntry(entry: unknown, context: AllowRuleValidationContext): ValueWithWarnings<unknown> {
   if (!isObject(entry) || usesLaterFeature(entry, context)) return { value: entry, warnings: [] };
   const sides = ["from", "to"].flatMap((side) => {
     const labels = entry[side];
     return isObject(labels) ? [{ side, labels }] : [];
   });
   const asLabels = { ...entry, ...Object.fromEntries(sides.map(({ side, labels }) => [side, { podLabels: labels }])) };
-  if (validateTrafficAllowEntry(asLabels, context).length > 0) return { value: entry, warnings: [] };
-  const [fault] = validateTrafficAllowEntry(entry, context);
+  if (validateNetworkAllowRule(asLabels, context).length > 0) return { value: entry, warnings: [] };
+  const [fault] = validateNetworkAllowRule(entry, context);
   if (fault !== undefined) {
     const { at = [], wrong, fix } = fault;
     const faultPath = at.length === 0 ? "it" : at.join(".");
@@ -69,7 +69,7 @@ function resolveEntry(entry: unknown, context: TrafficAllowValidationContext): V
  * The key `destination` counts as a newer feature if the stack file has `network.destinations`. A misspelled
  * destination is then reported as an error, instead of being read as a pod label.
  */
-function usesLaterFeature({ from, to }: Entry, { destinations = [] }: TrafficAllowValidationContext): boolean {
+function usesLaterFeature({ from, to }: Entry, { destinations = [] }: AllowRuleValidationContext): boolean {
   const isDestination = destinations.length > 0 && [from, to].some((side) => isObject(side) && "destination" in side);
   return isDestination || to === "aws" || hasPodLabels(from) || hasPodLabels(to);
 }

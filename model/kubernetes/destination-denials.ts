@@ -6,7 +6,7 @@
 import type { Allowed } from "../../config/schema/allow";
 import { cidrContains, isPrivateCidr, mergeCidrs } from "../network/cidr";
 import type { DestinationPlan } from "../network/destinations";
-import { CILIUM_POD_NAMESPACE_LABEL, type NamespaceContext, toCiliumPorts } from "./allowed-traffic";
+import { CILIUM_POD_NAMESPACE_LABEL, type ClusterContextForNamespaces, toCiliumPorts } from "./allowed-traffic";
 import { type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
 
 const HTTPS = 443;
@@ -27,7 +27,7 @@ const UNRESTRICTED_LABEL = { "palisade/destinations": "unrestricted" };
 export function buildDestinationDenyPolicy(
   namespace: string,
   allow: readonly Allowed[],
-  context: NamespaceContext,
+  context: ClusterContextForNamespaces,
 ): readonly KubernetesObject[] {
   const metadata = { name: "deny-destinations", namespace, labels: MANAGED_BY_PALISADE_LABEL };
   return buildDenial("CiliumNetworkPolicy", metadata, {}, listDenyRules(allow, context));
@@ -38,7 +38,9 @@ export function buildDestinationDenyPolicy(
  * `network.destinations`. These namespaces have no `allow` setting that could open a destination. Their HTTPS traffic
  * to the internet and to AWS isn't blocked.
  */
-export function denyDestinationsInUnmanagedNamespaces(context: NamespaceContext): readonly KubernetesObject[] {
+export function denyDestinationsInUnmanagedNamespaces(
+  context: ClusterContextForNamespaces,
+): readonly KubernetesObject[] {
   const matchExpressions = [
     { key: CILIUM_POD_NAMESPACE_LABEL, operator: "Exists" },
     // kube-system is exempt, because CoreDNS may forward queries to a destination.
@@ -69,7 +71,7 @@ function buildDenial(
  * opens. The exceptions are computed by address instead of by the destination's name, because destinations may overlap
  * each other and the VPC's endpoints.
  */
-function listDenyRules(allow: readonly Allowed[], context: NamespaceContext): object[] {
+function listDenyRules(allow: readonly Allowed[], context: ClusterContextForNamespaces): object[] {
   const { destinations = [] } = context;
   return destinations.flatMap((destination) =>
     destination.ports.flatMap((port) => {
@@ -90,7 +92,7 @@ function listOpenedCidrs(
   entry: Allowed,
   { cidrs, protocol }: DestinationPlan,
   port: number,
-  { destinations = [], awsEndpoints = [] }: NamespaceContext,
+  { destinations = [], awsEndpoints = [] }: ClusterContextForNamespaces,
 ): readonly string[] {
   const { to } = entry;
   if (to === "aws" || to === "internet") {

@@ -1,6 +1,6 @@
 /** Plans the Gateways through which requests enter the cluster, with their own routes and their certificates. */
 
-import { listRoute53GatewayNames } from "../../config/schema/gateways";
+import { listGatewayDnsNamesInRoute53 } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
 import { GATEWAY_HEALTH_CHECK_PATH, type GatewayPlan, planGateways } from "../applications";
 import { groupByKey } from "../grouping";
@@ -101,7 +101,7 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
 }
 
 function planIssuer({ account, applications }: StackConfig): KubernetesObject {
-  const zones = [...groupByKey(listRoute53GatewayNames(applications), ({ hostedZoneId }) => hostedZoneId)];
+  const zones = [...groupByKey(listGatewayDnsNamesInRoute53(applications), ({ hostedZoneId }) => hostedZoneId)];
   // The issuer uses DNS-01 challenges, because requests from the internet may be blocked, and a wildcard certificate
   // requires DNS-01 anyway.
   const solvers = zones.map(([hostedZoneID, names], index) => ({

@@ -4,9 +4,13 @@ import { GIT_OPS_REVISION_KEYS, type GitOpsRepository, isOciUrl } from "../../co
 import type { StackConfig } from "../../config/schema/schema";
 import { getStandbyStage } from "../../config/schema/standby-schema";
 import { FLUX_ARTIFACTS_PORT, FLUX_NAMESPACE, FLUX_SERVICE_ACCOUNT } from "../add-ons/flux";
-import type { NamespaceContext } from "./allowed-traffic";
-import { CLUSTER_DNS_GROUP_NAME } from "./cluster-dns";
-import { FLUX_HELM_RESOURCES_BY_ROLE, MANAGED_FLUX_SOURCE_NAME, planHelmAdmissionPolicies } from "./helm-admission";
+import type { ClusterContextForNamespaces } from "./allowed-traffic";
+import { CLUSTER_DNS_OBJECT_GROUP_NAME } from "./cluster-dns";
+import {
+  FLUX_HELM_RESOURCES_BY_RBAC_ROLE,
+  MANAGED_FLUX_SOURCE_NAME,
+  planHelmAdmissionPolicies,
+} from "./helm-admission";
 import { buildNamespaceObjects } from "./namespace";
 import {
   buildRoleBinding,
@@ -20,7 +24,10 @@ import {
  * Plans the namespace of Flux with its network policies, and the admission policies for the Helm controller if that is
  * on.
  */
-export function planFluxNamespace({ gitOps }: StackConfig, context: NamespaceContext): KubernetesObjectGroup {
+export function planFluxNamespace(
+  { gitOps }: StackConfig,
+  context: ClusterContextForNamespaces,
+): KubernetesObjectGroup {
   const sourceController = { app: "source-controller" };
   const readArtifacts = (app: string) => ({ from: { app }, to: sourceController, ports: [FLUX_ARTIFACTS_PORT] });
   const allow = {
@@ -31,7 +38,7 @@ export function planFluxNamespace({ gitOps }: StackConfig, context: NamespaceCon
   } as const;
   return {
     name: FLUX_NAMESPACE,
-    after: [CLUSTER_DNS_GROUP_NAME],
+    after: [CLUSTER_DNS_OBJECT_GROUP_NAME],
     objects: [
       ...buildNamespaceObjects({ name: FLUX_NAMESPACE, quota: { pods: "10" }, allow }, context),
       // The admission policies for Helm are installed with Flux's namespace, so that they are created before the Helm
@@ -44,7 +51,7 @@ export function planFluxNamespace({ gitOps }: StackConfig, context: NamespaceCon
 /** Plans an object group for each repository in `gitOps`, with its namespace, its permissions and its Flux objects. */
 export function planRepositoryNamespaces(
   config: StackConfig,
-  context: NamespaceContext,
+  context: ClusterContextForNamespaces,
 ): readonly KubernetesObjectGroup[] {
   const { gitOps } = config;
   return gitOps.repositories.map((repository) => ({
@@ -90,7 +97,7 @@ function planFluxPermissions({ namespace }: GitOpsRepository, hasHelm: boolean):
     // The Roles for Helm don't grant the `status` subresources, because Flux's controllers read the URL of an artifact
     // and the namespace of a release from an object's status.
     ...(hasHelm
-      ? Object.entries(FLUX_HELM_RESOURCES_BY_ROLE).flatMap(([name, { group, resources }]) =>
+      ? Object.entries(FLUX_HELM_RESOURCES_BY_RBAC_ROLE).flatMap(([name, { group, resources }]) =>
           grant(name, group, resources),
         )
       : []),

@@ -17,7 +17,7 @@ export const MANAGED_FLUX_SOURCE_NAME = "applications";
 /**
  * The resources that a repository may create when the Helm controller is on, by the name of the Role that grants them.
  */
-export const FLUX_HELM_RESOURCES_BY_ROLE = {
+export const FLUX_HELM_RESOURCES_BY_RBAC_ROLE = {
   "helm-releases": { group: "helm.toolkit.fluxcd.io", resources: ["helmreleases"] },
   "helm-sources": {
     group: "source.toolkit.fluxcd.io",
@@ -55,7 +55,7 @@ function requireOwnNamespace(path: string): object {
 
 /** Plans the admission policies that restrict the teams' HelmReleases and Flux sources. */
 export function planHelmAdmissionPolicies(): readonly KubernetesObject[] {
-  const { "helm-releases": releases, "helm-sources": sources } = FLUX_HELM_RESOURCES_BY_ROLE;
+  const { "helm-releases": releases, "helm-sources": sources } = FLUX_HELM_RESOURCES_BY_RBAC_ROLE;
   const common = { matchConditions: [BY_TEAMS_CONDITION], variables: [SPEC_VARIABLE] };
   return [
     ...buildValidatingAdmissionPolicy(

@@ -9,13 +9,13 @@ import { type ConfiguredGateway, GATEWAY_KINDS } from "../../config/schema/gatew
 import { type NamespaceGatewaySelection, selectNamespaceGateways } from "../../config/schema/hostnames";
 import { checkNamespaceArgs, listHostnameWarnings } from "../../config/schema/namespace-args";
 import { DEFAULT_NAMESPACE_QUOTA, QUOTA_DEFAULTS_SINCE_0_4_0, type Quota } from "../../config/schema/quota-schema";
-import { DEFAULT_REQUIREMENTS_PIN, isRequirementEnforced } from "../../config/schema/requirements";
+import { DEFAULT_REQUIREMENTS_VERSION, isRequirementEnforced } from "../../config/schema/requirements";
 import { omitUndefined } from "../optional-properties";
 import {
   buildAllowNetworkPolicies,
   buildGatewayIngressPolicy,
   buildNetworkPolicy,
-  type NamespaceContext,
+  type ClusterContextForNamespaces,
 } from "./allowed-traffic";
 import { buildDestinationDenyPolicy } from "./destination-denials";
 import { type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
@@ -76,7 +76,7 @@ export function buildPodSecurityLabels(level: "restricted" | "privileged"): Read
  */
 export function validateNamespaceOptions(
   options: NamespaceOptions,
-  { destinations = [], gateways }: NamespaceContext,
+  { destinations = [], gateways }: ClusterContextForNamespaces,
 ): string | undefined {
   const problems = checkNamespaceArgs(options, destinations, gateways);
   return problems.length === 0 ? undefined : new ConfigError(`ApplicationNamespace ${options.name}`, problems).message;
@@ -85,7 +85,7 @@ export function validateNamespaceOptions(
 /** Returns the warnings about a namespace's host names. */
 export function listNamespaceWarnings(
   options: NamespaceOptions,
-  { gateways = [] }: NamespaceContext,
+  { gateways = [] }: ClusterContextForNamespaces,
 ): readonly string[] {
   return listHostnameWarnings(options, gateways).map(formatProblem);
 }
@@ -113,7 +113,10 @@ export function buildGatewayNamespaceSelector({ kind, isFirst }: ConfiguredGatew
  * stack file's first gateway. That would be wrong for a namespace that uses the second gateway, so its names are
  * completed here, with the domain of each gateway that it uses.
  */
-function listHostnames(options: NamespaceOptions, { gateways = [] }: NamespaceContext): readonly string[] | undefined {
+function listHostnames(
+  options: NamespaceOptions,
+  { gateways = [] }: ClusterContextForNamespaces,
+): readonly string[] | undefined {
   const own = selectNamespaceGateways(options, gateways);
   if (own.every(({ isFirst }) => isFirst)) return options.hostnames;
   return (options.hostnames ?? [options.name]).flatMap((name) =>
@@ -124,11 +127,11 @@ function listHostnames(options: NamespaceOptions, { gateways = [] }: NamespaceCo
 /** Builds a Namespace with its ResourceQuota, its LimitRange and its network policies. */
 export function buildNamespaceObjects(
   options: NamespaceOptions,
-  context: NamespaceContext,
+  context: ClusterContextForNamespaces,
 ): readonly KubernetesObject[] {
   const { name: namespace, allow = {}, reachable = false } = options;
   const hostnames = listHostnames(options, context);
-  const isIsolated = isRequirementEnforced("0.4.0", context.requirements ?? DEFAULT_REQUIREMENTS_PIN);
+  const isIsolated = isRequirementEnforced("0.4.0", context.requirements ?? DEFAULT_REQUIREMENTS_VERSION);
   const quota = {
     ...DEFAULT_NAMESPACE_QUOTA,
     ...(isIsolated && QUOTA_DEFAULTS_SINCE_0_4_0),

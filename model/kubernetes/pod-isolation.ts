@@ -5,9 +5,9 @@
  */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { listScrapedComponentPorts } from "../network/ports";
+import { listScrapedNodeMetricsPorts } from "../network/ports";
 import { CILIUM_POD_NAMESPACE_LABEL, toCiliumPorts } from "./allowed-traffic";
-import { CLUSTER_DNS_GROUP_NAME } from "./cluster-dns";
+import { CLUSTER_DNS_OBJECT_GROUP_NAME } from "./cluster-dns";
 import { listGatewayPorts } from "./gateway";
 import { type KubernetesObject, type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "./object";
 import {
@@ -32,7 +32,7 @@ type Condition = readonly [key: string, operator: "In" | "NotIn", value: string]
  */
 export function planPodIsolation(config: StackConfig): KubernetesObjectGroup {
   const { scraper } = config.applications;
-  const scraped = listScrapedComponentPorts(config);
+  const scraped = listScrapedNodeMetricsPorts(config);
   // Pods may not connect to the gateway's ports on the nodes either. The gateway trusts the client address in the PROXY
   // protocol header, which a pod could forge, so only the load balancer may connect to those ports.
   const ports = NODE_SERVICE_PORTS.filter((port) => !scraped.includes(port)).concat(listGatewayPorts(config));
@@ -43,7 +43,7 @@ export function planPodIsolation(config: StackConfig): KubernetesObjectGroup {
   ];
   return {
     name: "pod-isolation",
-    after: [CLUSTER_DNS_GROUP_NAME],
+    after: [CLUSTER_DNS_OBJECT_GROUP_NAME],
     objects: [
       buildDenyPolicy("pods-reach-no-node-service", [], [selectNodePorts(ports), { toCIDR: [METADATA_SERVICE] }]),
       buildDenyPolicy(

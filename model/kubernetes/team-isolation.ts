@@ -15,13 +15,13 @@ import {
   buildValidatingAdmissionPolicy,
   chooseValidationActions,
   IS_ADMINISTRATOR_CEL,
+  POD_SPEC_CEL_VARIABLE,
   POD_SPEC_CHANGED_CONDITION,
-  POD_SPEC_VARIABLE,
   ROUTE_RESOURCE_RULE,
   WORKLOAD_RESOURCE_RULES,
 } from "./admission";
-import type { NamespaceContext } from "./allowed-traffic";
-import { CLUSTER_DNS_GROUP_NAME } from "./cluster-dns";
+import type { ClusterContextForNamespaces } from "./allowed-traffic";
+import { CLUSTER_DNS_OBJECT_GROUP_NAME } from "./cluster-dns";
 import { denyDestinationsInUnmanagedNamespaces } from "./destination-denials";
 import { GATEWAY_NAMESPACE } from "./gateway";
 import { HOSTNAMES_ANNOTATION, VERIFY_COMMAND_NAMESPACE_PREFIX } from "./namespace";
@@ -33,14 +33,14 @@ const SINCE = "0.4.0";
 /** Plans the admission and network policies that isolate teams. `addOns` are the names of the planned add-ons. */
 export function planTeamIsolation(
   config: StackConfig,
-  context: NamespaceContext,
+  context: ClusterContextForNamespaces,
   addOns: readonly string[],
 ): KubernetesObjectGroup {
   const { domain } = config.applications;
   const actions = chooseValidationActions(config, SINCE);
   return {
     name: "team-isolation",
-    after: [CLUSTER_DNS_GROUP_NAME],
+    after: [CLUSTER_DNS_OBJECT_GROUP_NAME],
     objects: [
       ...restrictPlacement(config, addOns, actions),
       ...restrictAntiAffinity(actions),
@@ -85,7 +85,7 @@ function restrictPlacement(
         },
       ],
       variables: [
-        POD_SPEC_VARIABLE,
+        POD_SPEC_CEL_VARIABLE,
         {
           name: "isAgent",
           expression: `request.namespace + '/' + variables.pod.?serviceAccountName.orValue('') in ${JSON.stringify(agents)}`,
@@ -130,7 +130,7 @@ function restrictAntiAffinity(actions: readonly string[]): readonly KubernetesOb
  * public listener for `*.example.com` also matches `admin.corp.example.com`, which any client can send as its Host
  * header.
  */
-function keepNamesInternal({ gateways = [] }: NamespaceContext): readonly KubernetesObject[] {
+function keepNamesInternal({ gateways = [] }: ClusterContextForNamespaces): readonly KubernetesObject[] {
   const publicGateway = gateways.find(({ kind }) => kind === "public");
   if (publicGateway === undefined || gateways.length < 2) return [];
   const cases = sortNamesByDnsPrecedence(gateways).map(([{ name }, owner]) => {
@@ -181,7 +181,7 @@ function requireReservedHostnames(domain: string, actions: readonly string[]): r
  * outside the cluster. A named port counts as every port, because the team's own pods can define its number.
  */
 function reserveHosts(
-  { destinations = [] }: NamespaceContext,
+  { destinations = [] }: ClusterContextForNamespaces,
   actions: readonly string[],
 ): readonly KubernetesObject[] {
   const validations = destinations

@@ -19,7 +19,7 @@ export type UserGroup = "administrators" | "sre" | "developers" | "backup" | "mo
  * The prefix for the names that come from the identity provider, so that none of them can equal one of Kubernetes' own
  * names.
  */
-export const SSO_NAME_PREFIX = "sso:";
+export const SSO_USER_AND_GROUP_PREFIX = "sso:";
 
 /**
  * The prefix of the Kubernetes group in the client certificates that Palisade issues to administrators. The `revoke`
@@ -164,7 +164,7 @@ export function planUserPermissions({ access, gitOps }: StackConfig): Kubernetes
       const { includes, rules } = USER_GROUP_PERMISSIONS[userGroup];
       const groups = [
         `palisade:${userGroup}`,
-        ...(signOn?.[userGroup] ?? []).map((name) => `${SSO_NAME_PREFIX}${name}`),
+        ...(signOn?.[userGroup] ?? []).map((name) => `${SSO_USER_AND_GROUP_PREFIX}${name}`),
       ];
       const roleName = `palisade:${userGroup}`;
       const flux = includes === "view" ? listFluxRules(gitOps) : [];

@@ -2,8 +2,8 @@
  * Builds the Kubernetes API server's arguments. The audit policy, admission and authorization are not set by arguments,
  * because they have their own fields in the machine configuration, which arguments would disable.
  */
-import { SSO_NAME_PREFIX } from "../kubernetes/user-permissions";
-import { type ComponentExtraArguments, validateComponentArguments } from "./arguments";
+import { SSO_USER_AND_GROUP_PREFIX } from "../kubernetes/user-permissions";
+import { type KubernetesComponentExtraArgs, requireExtraArgsAllowedByTalos } from "./arguments";
 import type { ClusterPlan } from "./plan";
 
 /**
@@ -20,9 +20,9 @@ const AUDIT_LOG_ARGUMENTS = {
 const CLUSTER_CA_PATH = "/system/secrets/kubernetes/kube-apiserver/ca.crt";
 
 /** Returns the extra arguments of kube-apiserver. Throws if Talos would deny one of them. */
-export function buildApiServerArguments(cluster: ClusterPlan): ComponentExtraArguments {
+export function buildApiServerArguments(cluster: ClusterPlan): KubernetesComponentExtraArgs {
   const { contract, endpoint, issuer } = cluster;
-  return validateComponentArguments(contract, "kube-apiserver", {
+  return requireExtraArgsAllowedByTalos(contract, "kube-apiserver", {
     ...AUDIT_LOG_ARGUMENTS,
     // The API server verifies kubelets against the cluster's CA. It would otherwise accept anything that responds at a
     // node's address as that node's kubelet.
@@ -49,15 +49,15 @@ export function buildApiServerArguments(cluster: ClusterPlan): ComponentExtraArg
   });
 }
 
-function buildOidcArguments({ singleSignOn }: ClusterPlan): ComponentExtraArguments {
+function buildOidcArguments({ singleSignOn }: ClusterPlan): KubernetesComponentExtraArgs {
   if (singleSignOn === undefined) return {};
   return {
     "oidc-issuer-url": singleSignOn.issuerUrl,
     "oidc-client-id": singleSignOn.clientId,
     "oidc-username-claim": singleSignOn.usernameClaim,
-    "oidc-username-prefix": SSO_NAME_PREFIX,
+    "oidc-username-prefix": SSO_USER_AND_GROUP_PREFIX,
     "oidc-groups-claim": singleSignOn.groupsClaim,
-    "oidc-groups-prefix": SSO_NAME_PREFIX,
+    "oidc-groups-prefix": SSO_USER_AND_GROUP_PREFIX,
   };
 }
 

@@ -17,7 +17,7 @@ export type KubernetesComponentName = "kube-apiserver" | "kube-controller-manage
 export type ArgumentMergePolicy = "additive" | "denied";
 
 /** The command-line arguments of a component, by name. A list of values repeats the argument once for each value. */
-export type ComponentExtraArguments = Readonly<Record<string, string | readonly string[]>>;
+export type KubernetesComponentExtraArgs = Readonly<Record<string, string | readonly string[]>>;
 
 type MergePoliciesByArgument = Readonly<Record<string, ArgumentMergePolicy>>;
 
@@ -123,11 +123,11 @@ export function isArgumentDeniedByTalos(
  * Returns the arguments after checking that Talos accepts all of them. Throws if one is denied or empty, which means
  * that the code that builds the document is wrong.
  */
-export function validateComponentArguments(
+export function requireExtraArgsAllowedByTalos(
   contract: TalosVersionContract,
   component: KubernetesComponentName,
-  args: ComponentExtraArguments,
-): ComponentExtraArguments {
+  args: KubernetesComponentExtraArgs,
+): KubernetesComponentExtraArgs {
   for (const [name, value] of Object.entries(args)) {
     if (isArgumentDeniedByTalos(contract, component, name))
       throw new Error(`${component} argument ${name} is denied by Talos ${contract}: the component would never start`);

@@ -5,7 +5,7 @@ import { cidrContains } from "../network/cidr";
 import { ANY_CIDR, type NetworkPlan } from "../network/network";
 import { listPeerCidrs } from "../network/peers";
 import type { NetworkFlow } from "../network/ports";
-import type { MachineNodePlan } from "./plan";
+import type { ControlPlaneOrWorkerMachinePlan } from "./plan";
 
 /** The protocol, host and port that a node connects to. */
 export interface ConnectionTarget {
@@ -15,7 +15,7 @@ export interface ConnectionTarget {
 }
 
 /** The configuration, network plan and open flows that decide where a node can connect. */
-export interface PlannedNetwork {
+export interface NodeConnectivityContext {
   readonly config: StackConfig;
   readonly network: NetworkPlan;
   readonly flows: readonly NetworkFlow[];
@@ -38,8 +38,8 @@ export function parseConnectionTarget(text: string): ConnectionTarget | undefine
  * connection may succeed. A host name may resolve to any address, so only its port is checked.
  */
 export function findConnectionBlocker(
-  { config, network, flows }: PlannedNetwork,
-  role: MachineNodePlan["role"],
+  { config, network, flows }: NodeConnectivityContext,
+  role: ControlPlaneOrWorkerMachinePlan["role"],
   { protocol, host, port }: ConnectionTarget,
 ): "security group" | "route table" | undefined {
   const isLocalHost = /^(?:(?:.*\.)?localhost|\[::1?\])$/.test(host);

@@ -17,18 +17,18 @@ import {
 import {
   buildClusterWideDocuments,
   buildControlPlaneDocuments,
-  buildControlPlaneKeyDocuments,
+  buildControlPlaneSecretDocuments,
   buildPerNodeDocuments,
 } from "./kubernetes-documents";
 import { buildApiStaticHostDocuments, buildDiscoveryIdentityDocument, buildDiscoveryServiceDocuments } from "./network";
-import type { ClusterPlan, MachineNodePlan } from "./plan";
+import type { ClusterPlan, ControlPlaneOrWorkerMachinePlan } from "./plan";
 import {
   buildImageVerificationDocuments,
   buildRegistryAuthDocuments,
   buildRegistryMirrorDocuments,
   buildTrustedRootsDocuments,
 } from "./registries";
-import { applyPatchSteps } from "./strategic-merge";
+import { applyPatchOperations } from "./strategic-merge";
 import { buildMainDocumentForTalos113, buildMainDocumentForTalos114 } from "./v1alpha1";
 
 /**
@@ -37,12 +37,12 @@ import { buildMainDocumentForTalos113, buildMainDocumentForTalos114 } from "./v1
  */
 export function buildMachineConfigDocuments(
   cluster: ClusterPlan,
-  node: MachineNodePlan,
+  node: ControlPlaneOrWorkerMachinePlan,
   secrets: SecretsBundle,
 ): readonly object[] {
   const base = buildUnpatchedDocuments(cluster, node, secrets);
   if (node.patches === undefined) return base;
-  const patched = applyPatchSteps(base, node.patches, cluster.contract);
+  const patched = applyPatchOperations(base, node.patches, cluster.contract);
   // The documents that patches add are sorted by kind. Reordering the patches would otherwise change the machine
   // configuration, which replaces nodes. Sorting is safe, because order matters only among documents of the same kind.
   const getKind = (document: object): string => String(getOwnProperty(document, "kind"));
@@ -56,7 +56,7 @@ export function buildMachineConfigDocuments(
 /** Returns the documents of a node's machine configuration before its patches are applied. */
 export function buildUnpatchedDocuments(
   cluster: ClusterPlan,
-  node: MachineNodePlan,
+  node: ControlPlaneOrWorkerMachinePlan,
   secrets: SecretsBundle,
 ): readonly object[] {
   return [
@@ -70,13 +70,17 @@ export function buildUnpatchedDocuments(
 }
 
 /** Returns a node's complete machine configuration as one multi-document YAML text. */
-export function renderMachineConfig(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): string {
+export function renderMachineConfig(
+  cluster: ClusterPlan,
+  node: ControlPlaneOrWorkerMachinePlan,
+  secrets: SecretsBundle,
+): string {
   return renderYamlDocuments(buildMachineConfigDocuments(cluster, node, secrets));
 }
 
 function buildTalos114Documents(
   cluster: ClusterPlan,
-  node: MachineNodePlan,
+  node: ControlPlaneOrWorkerMachinePlan,
   secrets: SecretsBundle,
 ): readonly object[] {
   const controlPlane = node.role === "control-plane";
@@ -84,7 +88,7 @@ function buildTalos114Documents(
     buildMainDocumentForTalos114(cluster, node, secrets),
     buildDiscoveryIdentityDocument(secrets),
     ...buildPerNodeDocuments(cluster, node, secrets),
-    ...(controlPlane ? buildControlPlaneKeyDocuments(cluster, secrets) : []),
+    ...(controlPlane ? buildControlPlaneSecretDocuments(cluster, secrets) : []),
     ...getSharedTalos114Documents(cluster),
     ...(controlPlane ? getSharedControlPlaneDocuments(cluster) : []),
   ];

@@ -4,14 +4,14 @@
  */
 import { getOwnProperty, isObject } from "../../config/read/schema-walk";
 import { formatTalosFieldPath } from "../../config/talos/patch-reader";
-import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
+import { V1ALPHA1_DOCUMENT_KIND } from "../../config/talos/types";
 import { formatDocsPath } from "../../policy/spelling";
 
 /**
  * A group of machine configuration fields that name endpoints for the same purpose, with the warning texts for an
  * endpoint that the node can't reach.
  */
-export interface EndpointFieldsWithWarning {
+export interface OutboundAddressFieldGroup {
   /**
    * The paths of the fields. Each begins with the document's kind, `*` stands for any key of a map, and every item of a
    * list is searched.
@@ -23,8 +23,8 @@ export interface EndpointFieldsWithWarning {
 }
 
 /** A URL or `host:port` that a field of a machine configuration names. */
-export interface ConfiguredEndpoint {
-  readonly use: EndpointFieldsWithWarning;
+export interface MachineConfigOutboundAddress {
+  readonly use: OutboundAddressFieldGroup;
   /** The path of the field as `formatTalosFieldPath` writes it, without list indexes. */
   readonly field: string;
   readonly text: string;
@@ -35,14 +35,14 @@ const OPEN_PORT_ADVICE = `for workers, open the port in palisade:network.destina
 /**
  * The warning texts for an HTTP proxy. No fields are listed, because `findProxyVariables` searches the entire document.
  */
-export const HTTP_PROXY_WARNING_TEXTS: EndpointFieldsWithWarning = {
+export const HTTP_PROXY_WARNING_TEXTS: OutboundAddressFieldGroup = {
   fields: [],
   effect: "requests through the proxy fail",
   fix: `remove it: Palisade does not support a proxy for nodes; to pull images from your own network, set palisade:registryMirrors; to inspect traffic, route it through a transit gateway (${formatDocsPath("docs/guides/network.md")})`,
 };
 
 /** The machine configuration fields that name an endpoint, grouped by what fails if the endpoint is unreachable. */
-export const ENDPOINT_FIELD_GROUPS: readonly EndpointFieldsWithWarning[] = [
+export const OUTBOUND_ADDRESS_FIELD_GROUPS: readonly OutboundAddressFieldGroup[] = [
   {
     fields: ["KmsgLogConfig.url", "v1alpha1.machine.logging.destinations.endpoint"],
     effect: "no logs arrive",
@@ -85,7 +85,7 @@ export const ENDPOINT_FIELD_GROUPS: readonly EndpointFieldsWithWarning[] = [
   },
 ];
 
-const ENDPOINT_FIELD_PATHS = ENDPOINT_FIELD_GROUPS.flatMap((use) =>
+const ENDPOINT_FIELD_PATHS = OUTBOUND_ADDRESS_FIELD_GROUPS.flatMap((use) =>
   use.fields.map((field) => ({ use, path: field.split(".") })),
 );
 
@@ -93,15 +93,15 @@ const ENDPOINT_FIELD_PATHS = ENDPOINT_FIELD_GROUPS.flatMap((use) =>
  * Returns the endpoints and proxies that a machine configuration document names. `document` may also be a partial
  * document from a patch.
  */
-export function listConfiguredEndpoints(document: object): readonly ConfiguredEndpoint[] {
-  const { kind = MAIN_DOCUMENT_KIND, name } = document as { readonly kind?: string; readonly name?: string };
+export function listMachineConfigOutboundAddresses(document: object): readonly MachineConfigOutboundAddress[] {
+  const { kind = V1ALPHA1_DOCUMENT_KIND, name } = document as { readonly kind?: string; readonly name?: string };
   const target = { kind, ...(name === undefined ? {} : { name }) };
   const search = (
-    use: EndpointFieldsWithWarning,
+    use: OutboundAddressFieldGroup,
     value: unknown,
     path: readonly string[],
     depth: number,
-  ): readonly ConfiguredEndpoint[] => {
+  ): readonly MachineConfigOutboundAddress[] => {
     if (Array.isArray(value)) return value.flatMap((item) => search(use, item, path, depth));
     const key = path[depth];
     if (key === undefined)

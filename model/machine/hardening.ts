@@ -13,7 +13,7 @@ import type { HARDENED_SYSCTLS } from "./host";
  * The location of a field in a machine configuration. `document` is the document's kind, or "v1alpha1" for the document
  * without a kind. `name` selects one of several documents of a kind.
  */
-export interface MachineConfigFieldLocation {
+export interface MachineConfigFieldReference {
   readonly document: string;
   readonly name?: string;
   /** The keys and list indexes that lead from the document's root to the field. */
@@ -37,26 +37,26 @@ export interface HardeningMeasure {
   readonly role: "control-plane" | "node";
   /** The IDs of the pre-production checklist's items that the measure belongs to. */
   readonly items: readonly string[];
-  readonly at: Readonly<Record<TalosVersionContract, MachineConfigFieldLocation | TalosBuiltInHardening>>;
+  readonly at: Readonly<Record<TalosVersionContract, MachineConfigFieldReference | TalosBuiltInHardening>>;
   /** The stack file key that turns the measure on. If that key isn't set, the measure's field may be absent. */
   readonly setting?: string;
 }
 
-type Path = MachineConfigFieldLocation["path"];
+type Path = MachineConfigFieldReference["path"];
 
-function fieldAt(document: string, ...path: Path): MachineConfigFieldLocation {
+function fieldAt(document: string, ...path: Path): MachineConfigFieldReference {
   return { document, path };
 }
 
-function namedFieldAt(document: string, name: string, ...path: Path): MachineConfigFieldLocation {
+function namedFieldAt(document: string, name: string, ...path: Path): MachineConfigFieldReference {
   return { document, name, path };
 }
 
-function inBothVersions(at: MachineConfigFieldLocation | TalosBuiltInHardening): HardeningMeasure["at"] {
+function inBothVersions(at: MachineConfigFieldReference | TalosBuiltInHardening): HardeningMeasure["at"] {
   return { "1.13": at, "1.14": at };
 }
 
-function apiServerField(...path: Path): MachineConfigFieldLocation {
+function apiServerField(...path: Path): MachineConfigFieldReference {
   return fieldAt("v1alpha1", "cluster", "apiServer", ...path);
 }
 
@@ -199,7 +199,7 @@ export const HARDENING_MEASURES: readonly HardeningMeasure[] = [
 /** Returns the value of a field in a machine configuration's documents, or undefined if they don't have the field. */
 export function readMachineConfigField(
   documents: readonly object[],
-  { document, name, path }: MachineConfigFieldLocation,
+  { document, name, path }: MachineConfigFieldReference,
 ): unknown {
   const found = documents.find((candidate) => {
     const { kind, name: own } = candidate as { readonly kind?: string; readonly name?: string };
@@ -209,7 +209,7 @@ export function readMachineConfigField(
 }
 
 /** Formats a field's location for users, such as "KubeAPIServerConfig extraArgs.audit-log-maxage". */
-export function formatFieldLocation({ document, name, path }: MachineConfigFieldLocation): string {
+export function formatMachineConfigFieldReference({ document, name, path }: MachineConfigFieldReference): string {
   const field = path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("");
   return `${document}${name === undefined ? "" : ` ${name}`} ${field.replace(/^\./, "")}`.trimEnd();
 }

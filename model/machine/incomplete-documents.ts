@@ -5,7 +5,7 @@
 import type { Problem } from "../../config/error";
 import { formatRedactedName } from "../../config/read/redacted-text";
 import { getOwnProperty } from "../../config/read/schema-walk";
-import { formatTalosFieldPath, type TalosPatchStep } from "../../config/talos/patch-reader";
+import { formatTalosFieldPath, type TalosPatchOperation } from "../../config/talos/patch-reader";
 import type { TalosVersionContract } from "./contract";
 import { getDocumentId } from "./strategic-merge";
 
@@ -45,7 +45,7 @@ const SYSTEM_VOLUMES: Readonly<Record<TalosVersionContract, readonly string[]>> 
  */
 export function findIncompleteDocuments(
   documents: readonly object[],
-  steps: readonly TalosPatchStep[],
+  steps: readonly TalosPatchOperation[],
   contract: TalosVersionContract,
 ): readonly Problem[] {
   const lastSteps = new Map(steps.map((step) => [getDocumentId(step), step]));

@@ -330,7 +330,7 @@ function checkGracePeriods(settings: KubeletSettings): readonly Problem[] {
  * Returns the sum of a resource's amounts in `systemReserved` and `kubeReserved`, in CPUs or bytes. The result is NaN
  * if an amount isn't a valid quantity.
  */
-export function sumReservedResource(settings: KubeletSettings, resource: "cpu" | "memory"): number {
+export function sumReservedCpuOrMemory(settings: KubeletSettings, resource: "cpu" | "memory"): number {
   const read = (field: string): number => toAmount(settings.readEntries(field).get(resource)?.value ?? "0");
   return read("systemReserved") + read("kubeReserved");
 }
@@ -340,7 +340,7 @@ function checkStaticCpus(settings: KubeletSettings): readonly Problem[] {
   if (
     policy.value !== "static" ||
     settings.read("reservedSystemCPUs").value ||
-    sumReservedResource(settings, "cpu") !== 0
+    sumReservedCpuOrMemory(settings, "cpu") !== 0
   )
     return [];
   const complaint = `needs reserved CPU, and there is none in ${describeKubeletSetting(settings.read("systemReserved"))}`;
@@ -355,7 +355,7 @@ function checkStaticMemory(settings: KubeletSettings): readonly Problem[] {
   // eviction threshold. If the threshold is a percentage, the sum depends on the node's memory and is NaN here. Any
   // `reservedMemory` other than 0 is then accepted.
   const requiredBytes =
-    sumReservedResource(settings, "memory") + (isEvictionThresholdDisabled(threshold) ? 0 : toAmount(threshold));
+    sumReservedCpuOrMemory(settings, "memory") + (isEvictionThresholdDisabled(threshold) ? 0 : toAmount(threshold));
   const reservedBytes = [settings.read("reservedMemory").value ?? []]
     .flat()
     .reduce<number>((sum, node) => sum + toAmount(getOwnProperty(getOwnProperty(node, "limits"), "memory") ?? "0"), 0);

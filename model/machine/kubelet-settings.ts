@@ -5,17 +5,17 @@
 import type { Problem } from "../../config/error";
 import { formatRedactedName, formatRedactedValue } from "../../config/read/redacted-text";
 import { getNestedValue, getOwnProperty, isObject } from "../../config/read/schema-walk";
-import type { TalosPatchStep } from "../../config/talos/patch-reader";
+import type { TalosPatchOperation } from "../../config/talos/patch-reader";
 import { parseUntypedScalar } from "../../config/talos/scalars";
 import {
   findTypeAtPath,
   getTalosTypes,
-  MAIN_DOCUMENT_KIND,
   type TalosType,
   unwrapPointerType,
+  V1ALPHA1_DOCUMENT_KIND,
 } from "../../config/talos/types";
 import { parseGoDurationSeconds } from "./go-values";
-import type { ClusterPlan, MachineNodePlan } from "./plan";
+import type { ClusterPlan, ControlPlaneOrWorkerMachinePlan } from "./plan";
 import { getDocumentId } from "./strategic-merge";
 
 /** The effective value of one kubelet setting, and where that value comes from. */
@@ -61,7 +61,9 @@ const KUBELET_DEFAULTS: Readonly<Record<string, unknown>> = {
  * Returns Talos' defaults for the kubelet of a node with this role. They come from NewKubeletConfiguration in Talos'
  * k8s controllers, which is the same in 1.13 and 1.14.
  */
-export function getTalosKubeletDefaults(role: MachineNodePlan["role"]): Readonly<Record<string, unknown>> {
+export function getTalosKubeletDefaults(
+  role: ControlPlaneOrWorkerMachinePlan["role"],
+): Readonly<Record<string, unknown>> {
   const memory = role === "control-plane" ? "512Mi" : "384Mi";
   return {
     serializeImagePulls: false,
@@ -120,7 +122,12 @@ export const KUBELET_FLAG_BY_FIELD: Readonly<Record<string, string>> = {
 
 /** Where each Talos minor version keeps the kubelet's settings in the machine configuration. */
 const KUBELET_SECTIONS = {
-  "1.13": { kind: MAIN_DOCUMENT_KIND, section: ["machine", "kubelet"], name: "machine.kubelet", file: "extraConfig" },
+  "1.13": {
+    kind: V1ALPHA1_DOCUMENT_KIND,
+    section: ["machine", "kubelet"],
+    name: "machine.kubelet",
+    file: "extraConfig",
+  },
   "1.14": { kind: "KubeletConfig", section: [], name: "KubeletConfig", file: "config" },
 } as const;
 
@@ -128,7 +135,7 @@ const KUBELET_SECTIONS = {
 export class KubeletSettings {
   /** The minor number of the Kubernetes version: 36 for Kubernetes 1.36. */
   readonly minor: number;
-  readonly role: MachineNodePlan["role"];
+  readonly role: ControlPlaneOrWorkerMachinePlan["role"];
   readonly #place: (typeof KUBELET_SECTIONS)[keyof typeof KUBELET_SECTIONS];
   readonly #type: TalosType;
   readonly #section: unknown;
@@ -139,7 +146,7 @@ export class KubeletSettings {
   readonly #steps: readonly { readonly where: string; readonly section: unknown }[];
 
   /** Finds the kubelet's section in `documents`, which must already have the node's patches applied. */
-  constructor(cluster: ClusterPlan, node: MachineNodePlan, documents: readonly object[]) {
+  constructor(cluster: ClusterPlan, node: ControlPlaneOrWorkerMachinePlan, documents: readonly object[]) {
     const location = KUBELET_SECTIONS[cluster.contract];
     const findSection = (document: unknown): unknown => getNestedValue(document, location.section);
     this.minor = Number(cluster.kubernetes.split(".")[1]);
@@ -151,7 +158,8 @@ export class KubeletSettings {
     );
     this.#steps = (node.patches ?? [])
       .filter(
-        (step): step is Extract<TalosPatchStep, { merge: unknown }> => step.kind === location.kind && "merge" in step,
+        (step): step is Extract<TalosPatchOperation, { merge: unknown }> =>
+          step.kind === location.kind && "merge" in step,
       )
       .map(({ where, merge }) => ({ where, section: findSection(merge) }))
       .filter(({ section }) => section !== undefined);

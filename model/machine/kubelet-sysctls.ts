@@ -4,7 +4,7 @@
  */
 import type { Problem } from "../../config/error";
 import { getOwnProperty } from "../../config/read/schema-walk";
-import type { TalosPatchStep } from "../../config/talos/patch-reader";
+import type { TalosPatchOperation } from "../../config/talos/patch-reader";
 
 /**
  * The kernel parameter values that the kubelet requires, from setupKernelTunables in Kubernetes' pkg/kubelet/cm.
@@ -34,7 +34,7 @@ const REQUIRED_SYSCTLS: Readonly<Record<string, number>> = {
  */
 export function findKubeletSysctlProblems(
   documents: readonly object[],
-  steps: readonly TalosPatchStep[],
+  steps: readonly TalosPatchOperation[],
 ): readonly Problem[] {
   const main = documents.find((document) => getOwnProperty(document, "kind") === undefined);
   const findKind = (kind: string): unknown => documents.find((document) => getOwnProperty(document, "kind") === kind);

@@ -2,7 +2,7 @@
  * Builds the kubelet settings that are the same for Talos 1.13 and 1.14. Some hardening needs no setting here, because
  * Talos enforces it: no anonymous access, webhook authorization, and a rotated client certificate.
  */
-import type { ClusterPlan, MachineNodePlan } from "./plan";
+import type { ClusterPlan, ControlPlaneOrWorkerMachinePlan } from "./plan";
 
 /**
  * The limit on a pod's processes, which the CIS benchmark asks for. The kernel's own pid_max leaves room for a hundred
@@ -14,7 +14,7 @@ const POD_PIDS_LIMIT = 4096;
  * Returns the fields of the KubeletConfiguration (kubelet.config.k8s.io/v1beta1) that Palisade sets on a node. Talos
  * allows only some fields to be set.
  */
-export function buildKubeletConfiguration(node: MachineNodePlan): Readonly<Record<string, unknown>> {
+export function buildKubeletConfiguration(node: ControlPlaneOrWorkerMachinePlan): Readonly<Record<string, unknown>> {
   return {
     podPidsLimit: POD_PIDS_LIMIT,
     // The kubelet requests its serving certificate from the cluster's CA instead of signing one itself. These
@@ -28,7 +28,7 @@ export function buildKubeletConfiguration(node: MachineNodePlan): Readonly<Recor
  * Returns the `registerWithTaints` field of a worker that has taints. The worker must register with its taints, because
  * NodeRestriction forbids it to change them later.
  */
-function buildRegistrationTaints(node: MachineNodePlan): Readonly<Record<string, unknown>> {
+function buildRegistrationTaints(node: ControlPlaneOrWorkerMachinePlan): Readonly<Record<string, unknown>> {
   if (node.role !== "worker" || node.taints.length === 0) return {};
   return {
     registerWithTaints: node.taints.map(({ key, value, effect }) => ({
@@ -43,7 +43,7 @@ function buildRegistrationTaints(node: MachineNodePlan): Readonly<Record<string,
  * Returns the CIDR blocks from which the kubelet chooses the node's IP address, so that it never picks an overlay
  * address.
  */
-export function listNodeIpSubnets(cluster: ClusterPlan, node: MachineNodePlan): readonly string[] {
+export function listNodeIpSubnets(cluster: ClusterPlan, node: ControlPlaneOrWorkerMachinePlan): readonly string[] {
   return [node.role === "control-plane" ? `${node.address}/32` : cluster.vpcCidr];
 }
 
@@ -55,7 +55,7 @@ export function getKubeletImage({ kubernetes }: Pick<ClusterPlan, "kubernetes">)
  * Returns the Kubernetes labels of a node. Control plane nodes are excluded from the load balancers that the cluster
  * creates, as in the configurations that Talos generates.
  */
-export function getNodeLabels(node: MachineNodePlan): Readonly<Record<string, string>> {
+export function getNodeLabels(node: ControlPlaneOrWorkerMachinePlan): Readonly<Record<string, string>> {
   return node.role === "control-plane"
     ? { "node.kubernetes.io/exclude-from-external-load-balancers": "" }
     : node.labels;
@@ -91,6 +91,9 @@ const ECR_CREDENTIAL_PROVIDER_CONFIG = {
  * Returns the kubelet's ECR credential provider configuration. Returns undefined if no images come from ECR, and for
  * control plane nodes, which run no applications.
  */
-export function selectCredentialProviders({ hasEcr }: ClusterPlan, node: MachineNodePlan): object | undefined {
+export function selectCredentialProviders(
+  { hasEcr }: ClusterPlan,
+  node: ControlPlaneOrWorkerMachinePlan,
+): object | undefined {
   return hasEcr && node.role === "worker" ? ECR_CREDENTIAL_PROVIDER_CONFIG : undefined;
 }

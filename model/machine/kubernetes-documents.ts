@@ -2,7 +2,7 @@
 import { createPublicKey } from "node:crypto";
 import type { SecretsBundle } from "../../pki/bundle";
 import { buildRotationStageAnnotation } from "../control-plane/key-rotation";
-import { SSO_NAME_PREFIX } from "../kubernetes/user-permissions";
+import { SSO_USER_AND_GROUP_PREFIX } from "../kubernetes/user-permissions";
 import { omitUndefined } from "../optional-properties";
 import {
   buildApiServerArguments,
@@ -22,7 +22,7 @@ import {
 } from "./kubelet";
 import { planMetricsBindAddress } from "./metrics-listeners";
 import { KUBE_PRISM_PORT } from "./network";
-import type { ClusterPlan, MachineNodePlan } from "./plan";
+import type { ClusterPlan, ControlPlaneOrWorkerMachinePlan } from "./plan";
 
 /**
  * Returns the Kubernetes documents that depend on the node or its role: those for the Node object, the kubelet, the
@@ -30,7 +30,7 @@ import type { ClusterPlan, MachineNodePlan } from "./plan";
  */
 export function buildPerNodeDocuments(
   cluster: ClusterPlan,
-  node: MachineNodePlan,
+  node: ControlPlaneOrWorkerMachinePlan,
   secrets: SecretsBundle,
 ): readonly object[] {
   const configuration = selectCredentialProviders(cluster, node);
@@ -76,7 +76,7 @@ export function buildClusterWideDocuments(cluster: ClusterPlan): readonly object
   ];
 }
 
-function buildKubeNodeDocument(cluster: ClusterPlan, node: MachineNodePlan): object {
+function buildKubeNodeDocument(cluster: ClusterPlan, node: ControlPlaneOrWorkerMachinePlan): object {
   const labels = getNodeLabels(node);
   const controlPlane = {
     labels: { "node-role.kubernetes.io/control-plane": "", ...labels },
@@ -96,7 +96,7 @@ function buildKubeNodeDocument(cluster: ClusterPlan, node: MachineNodePlan): obj
  * Returns the documents with the keys that only control plane nodes get: the aggregator CA, the etcd encryption keys
  * and the service account key.
  */
-export function buildControlPlaneKeyDocuments(cluster: ClusterPlan, secrets: SecretsBundle): readonly object[] {
+export function buildControlPlaneSecretDocuments(cluster: ClusterPlan, secrets: SecretsBundle): readonly object[] {
   const { certs, accepted } = secrets;
   const publicKeys = accepted && [derivePublicKey(accepted.certs.k8sServiceAccount.key)];
   const [issuer, ...olderIssuers] = listServiceAccountIssuers(cluster);
@@ -162,7 +162,7 @@ function buildJwtAuthenticator({
   usernameClaim,
   groupsClaim,
 }: NonNullable<ClusterPlan["singleSignOn"]>): object {
-  const claim = (name: string) => ({ claim: name, prefix: SSO_NAME_PREFIX });
+  const claim = (name: string) => ({ claim: name, prefix: SSO_USER_AND_GROUP_PREFIX });
   return {
     issuer: { url: issuerUrl, audiences: [clientId] },
     claimMappings: { username: claim(usernameClaim), groups: claim(groupsClaim) },

@@ -7,14 +7,14 @@ import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";
 import { formatRedactedName } from "../../config/read/redacted-text";
 import { getOwnProperty, isObject } from "../../config/read/schema-walk";
-import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
-import { formatTalosFieldPath, type TalosPatchStep } from "../../config/talos/patch-reader";
-import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
+import type { MetricsScrapeTarget } from "../../config/schema/applications-schema";
+import { formatTalosFieldPath, type TalosPatchOperation } from "../../config/talos/patch-reader";
+import { V1ALPHA1_DOCUMENT_KIND } from "../../config/talos/types";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ROTATION_STAGE_ANNOTATION } from "../control-plane/key-rotation";
 import { isArgumentDeniedByTalos, type KubernetesComponentName } from "./arguments";
 import { HARDENED_SYSCTLS } from "./host";
-import type { ClusterPlan, MachineNodePlan } from "./plan";
+import type { ClusterPlan, ControlPlaneOrWorkerMachinePlan } from "./plan";
 
 /** A group of fields that a patch may not change, with the advice for a user who tries. */
 interface ManagedFieldGroup {
@@ -24,9 +24,9 @@ interface ManagedFieldGroup {
    */
   readonly fields: string;
   readonly fix: string;
-  readonly role?: MachineNodePlan["role"];
+  readonly role?: ControlPlaneOrWorkerMachinePlan["role"];
   /** If this is set, the fields are managed only while `applications.scraper.components` lists this component. */
-  readonly scraped?: MetricsScrapeComponent;
+  readonly scraped?: MetricsScrapeTarget;
 }
 
 /** The section of the machine configuration for each Kubernetes component, in Talos 1.13 and in Talos 1.14. */
@@ -209,7 +209,10 @@ function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
     if (isObject(value)) for (const [key, child] of Object.entries(value)) add(child, field ? `${field}.${key}` : key);
     else if (!Array.isArray(value) || value.length > 0) values.set(field, value);
   };
-  const { kind = MAIN_DOCUMENT_KIND, name } = (document ?? {}) as { readonly kind?: string; readonly name?: string };
+  const { kind = V1ALPHA1_DOCUMENT_KIND, name } = (document ?? {}) as {
+    readonly kind?: string;
+    readonly name?: string;
+  };
   add(document ?? {}, formatTalosFieldPath({ kind, ...(name === undefined ? {} : { name }) }, []));
   return values;
 }
@@ -219,12 +222,12 @@ function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
  * user's Talos patch, and `before` and `after` are the affected document before and after it. Setting a managed field
  * to the value that it already has is allowed.
  */
-export function findManagedSettingChanges(
-  step: TalosPatchStep,
+export function findPatchChangesToManagedSettings(
+  step: TalosPatchOperation,
   before: object | undefined,
   after: object | undefined,
   cluster: ClusterPlan,
-  { role }: MachineNodePlan,
+  { role }: ControlPlaneOrWorkerMachinePlan,
 ): readonly Problem[] {
   const old = flatten(before);
   const next = flatten(after);
@@ -256,10 +259,10 @@ interface FieldChange {
 
 /** Returns a problem if a patch step must not change this field, and otherwise an empty list. */
 function checkFieldChange(
-  step: TalosPatchStep,
+  step: TalosPatchOperation,
   { field, values, isRemoved }: FieldChange,
   cluster: ClusterPlan,
-  role: MachineNodePlan["role"],
+  role: ControlPlaneOrWorkerMachinePlan["role"],
 ): readonly Problem[] {
   const applies = (entry: ManagedFieldGroup): boolean =>
     (entry.role ?? role) === role &&

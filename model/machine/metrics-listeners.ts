@@ -1,8 +1,8 @@
 /**
  * Builds the arguments that expose the metrics of the components in `applications.scraper.components` beyond loopback.
  */
-import { getServicePort } from "../network/ports";
-import type { ComponentExtraArguments } from "./arguments";
+import { getPortMatrixServicePort } from "../network/ports";
+import type { KubernetesComponentExtraArgs } from "./arguments";
 import type { ClusterPlan, ControlPlaneMachinePlan } from "./plan";
 
 /**
@@ -13,9 +13,9 @@ import type { ClusterPlan, ControlPlaneMachinePlan } from "./plan";
 export function planEtcdMetricsListener(
   { scrapedComponents }: ClusterPlan,
   { address }: ControlPlaneMachinePlan,
-): ComponentExtraArguments {
+): KubernetesComponentExtraArgs {
   if (!scrapedComponents?.includes("etcd")) return {};
-  return { "listen-metrics-urls": `http://${address}:${getServicePort("etcd-metrics")}` };
+  return { "listen-metrics-urls": `http://${address}:${getPortMatrixServicePort("etcd-metrics")}` };
 }
 
 /**
@@ -25,6 +25,6 @@ export function planEtcdMetricsListener(
 export function planMetricsBindAddress(
   { scrapedComponents }: ClusterPlan,
   component: "kube-controller-manager" | "kube-scheduler",
-): { readonly extraArgs?: ComponentExtraArguments } {
+): { readonly extraArgs?: KubernetesComponentExtraArgs } {
   return scrapedComponents?.includes(component) ? { extraArgs: { "bind-address": "0.0.0.0" } } : {};
 }

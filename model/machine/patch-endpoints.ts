@@ -2,18 +2,22 @@
 import type { Problem } from "../../config/error";
 import { formatRedactedName } from "../../config/read/redacted-text";
 import { getOwnProperty } from "../../config/read/schema-walk";
-import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
+import { V1ALPHA1_DOCUMENT_KIND } from "../../config/talos/types";
 import {
   type ConnectionTarget,
   findConnectionBlocker,
-  type PlannedNetwork,
+  type NodeConnectivityContext,
   parseConnectionTarget,
 } from "./blocked-connections";
-import { type ConfiguredEndpoint, HTTP_PROXY_WARNING_TEXTS, listConfiguredEndpoints } from "./endpoint-fields";
+import {
+  HTTP_PROXY_WARNING_TEXTS,
+  listMachineConfigOutboundAddresses,
+  type MachineConfigOutboundAddress,
+} from "./endpoint-fields";
 import { getKubeletImage } from "./kubelet";
 import { type PatchedNode, type PatchFindings, readPatchedField } from "./patched-node";
 
-const MAIN_DOCUMENT = { kind: MAIN_DOCUMENT_KIND };
+const MAIN_DOCUMENT = { kind: V1ALPHA1_DOCUMENT_KIND };
 
 /**
  * Checks the servers and proxies that a node's Talos patches name, and reports each proxy, and each server that the
@@ -22,7 +26,7 @@ const MAIN_DOCUMENT = { kind: MAIN_DOCUMENT_KIND };
  * An unreachable address is an error only if the node then can't pull the kubelet's image. Everything else is a
  * warning, because a node still runs without its other connections.
  */
-export function checkPatchedEndpointsReachable(patched: PatchedNode, planned: PlannedNetwork): PatchFindings {
+export function checkPatchedAddressesReachable(patched: PatchedNode, planned: NodeConnectivityContext): PatchFindings {
   const { role } = patched.node;
   const hosts = readStaticHosts(patched);
   const findBlocker = (text: string, from = role): ReturnType<typeof findConnectionBlocker> => {
@@ -75,16 +79,16 @@ function describeAddress({ protocol, host, port }: ConnectionTarget): string {
 function listPatchedEndpoints({
   steps,
   documents,
-}: PatchedNode): readonly (ConfiguredEndpoint & { readonly where: string })[] {
+}: PatchedNode): readonly (MachineConfigOutboundAddress & { readonly where: string })[] {
   const locations = new Map<string, string>();
   for (const step of steps) {
     if (!("merge" in step)) continue;
-    for (const { field, text } of listConfiguredEndpoints(step.merge)) {
+    for (const { field, text } of listMachineConfigOutboundAddresses(step.merge)) {
       locations.set(`${field} ${text}`, step.where);
       locations.set(field, step.where);
     }
   }
-  return documents.flatMap(listConfiguredEndpoints).flatMap((endpoint) => {
+  return documents.flatMap(listMachineConfigOutboundAddresses).flatMap((endpoint) => {
     // The final URL may appear in no patch, because Talos merges a URL's scheme, host and path separately. In that
     // case, the location of the last patch that sets the field is reported.
     const where = locations.get(`${endpoint.field} ${endpoint.text}`) ?? locations.get(endpoint.field);

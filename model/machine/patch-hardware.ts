@@ -4,9 +4,9 @@ import { formatRedactedName } from "../../config/read/redacted-text";
 import { getOwnProperty } from "../../config/read/schema-walk";
 import { estimateCpuAndMemory, mayHaveInstanceStore } from "../../config/schema/instance-type";
 import { formatTalosFieldPath } from "../../config/talos/patch-reader";
-import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
+import { V1ALPHA1_DOCUMENT_KIND } from "../../config/talos/types";
 import { findHighestCpuIdInCpuset } from "./go-values";
-import { sumReservedResource } from "./kubelet-problems";
+import { sumReservedCpuOrMemory } from "./kubelet-problems";
 import { createKubeletSettingProblem, type KubeletSettings } from "./kubelet-settings";
 import { type PatchedNode, type PatchFindings, readPatchedField } from "./patched-node";
 import { getDocumentId } from "./strategic-merge";
@@ -77,7 +77,7 @@ export function checkPatchedVolumesHaveDisks(patched: PatchedNode): PatchFinding
   );
   if (
     step !== undefined &&
-    [readPatchedField(patched, { kind: MAIN_DOCUMENT_KIND }, "machine.disks") ?? []].flat().length > 0
+    [readPatchedField(patched, { kind: V1ALPHA1_DOCUMENT_KIND }, "machine.disks") ?? []].flat().length > 0
   )
     warnings.push(report(step.where, "machine.disks", "its partitions are never created"));
   return { problems, warnings };
@@ -104,8 +104,8 @@ export function checkKubeletReservationsFit(
     );
   };
   const cpuList = settings.read("reservedSystemCPUs");
-  const cpus = cpuList.value ? 0 : sumReservedResource(settings, "cpu");
-  const mebibytes = Math.ceil(sumReservedResource(settings, "memory") / 2 ** 20);
+  const cpus = cpuList.value ? 0 : sumReservedCpuOrMemory(settings, "cpu");
+  const mebibytes = Math.ceil(sumReservedCpuOrMemory(settings, "memory") / 2 ** 20);
   return [
     (findHighestCpuIdInCpuset(String(cpuList.value)) ?? 0) >= vCpus &&
       createKubeletSettingProblem(cpuList, `names a CPU that ${type} does not have: its last is ${vCpus - 1}`, fix),

@@ -5,11 +5,11 @@ import { planNetworkFlows } from "../network/ports";
 import { buildMachineConfigDocuments } from "./documents";
 import { KubeletSettings } from "./kubelet-settings";
 import { listKubeletWarnings } from "./kubelet-warnings";
-import { checkPatchedEndpointsReachable } from "./patch-endpoints";
+import { checkPatchedAddressesReachable } from "./patch-endpoints";
 import { checkKubeletReservationsFit, checkPatchedVolumesHaveDisks } from "./patch-hardware";
 import { deduplicateProblems } from "./patch-problems";
 import type { PatchedNode, PatchFindings } from "./patched-node";
-import type { MachineNodePlan, MachinePlan } from "./plan";
+import type { ControlPlaneOrWorkerMachinePlan, MachinePlan } from "./plan";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "./redaction";
 
 /**
@@ -31,7 +31,7 @@ export function checkPatchPrerequisites(
     const kubelet = new KubeletSettings(cluster, node, documents);
     return [
       { problems: checkKubeletReservationsFit(patched, kubelet), warnings: listKubeletWarnings(kubelet) },
-      checkPatchedEndpointsReachable(patched, planned),
+      checkPatchedAddressesReachable(patched, planned),
       checkPatchedVolumesHaveDisks(patched),
     ];
   });
@@ -41,7 +41,10 @@ export function checkPatchPrerequisites(
   };
 }
 
-function listInstanceTypes({ controlPlane, workers }: StackConfig, node: MachineNodePlan): readonly string[] {
+function listInstanceTypes(
+  { controlPlane, workers }: StackConfig,
+  node: ControlPlaneOrWorkerMachinePlan,
+): readonly string[] {
   if (node.role === "control-plane") return [controlPlane.instanceType];
   return workers
     .filter(({ name }) => name === node.pool)

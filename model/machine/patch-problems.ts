@@ -6,8 +6,8 @@ import { findIncompleteDocuments } from "./incomplete-documents";
 import { findKubeletProblems } from "./kubelet-problems";
 import { KubeletSettings } from "./kubelet-settings";
 import { findKubeletSysctlProblems } from "./kubelet-sysctls";
-import { findManagedSettingChanges } from "./managed-settings";
-import { type ClusterPlan, listAllMachinePlans, type MachineNodePlan, type MachinePlan } from "./plan";
+import { findPatchChangesToManagedSettings } from "./managed-settings";
+import { type ClusterPlan, type ControlPlaneOrWorkerMachinePlan, listAllMachinePlans, type MachinePlan } from "./plan";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "./redaction";
 import { MachineConfigPatcher, PatchError } from "./strategic-merge";
 
@@ -45,7 +45,7 @@ export function deduplicateProblems(problems: readonly Problem[]): readonly Prob
   return [...new Map(problems.map((problem) => [`${problem.path} ${problem.message}`, problem])).values()];
 }
 
-function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Problem[] {
+function checkNode(cluster: ClusterPlan, node: ControlPlaneOrWorkerMachinePlan): readonly Problem[] {
   if (node.patches === undefined || node.patches.length === 0) return [];
   const patcher = new MachineConfigPatcher(
     buildUnpatchedDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE),
@@ -55,7 +55,7 @@ function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Proble
   for (const step of node.patches) {
     try {
       const { before, after } = patcher.preview(step);
-      const changes = findManagedSettingChanges(step, before, after, cluster, node);
+      const changes = findPatchChangesToManagedSettings(step, before, after, cluster, node);
       problems.push(...changes);
       // A change that touches a Palisade-managed setting is reported and then skipped, so that it causes no follow-up
       // errors in the rest of the patches.

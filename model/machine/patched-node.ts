@@ -1,8 +1,8 @@
 /** Defines a node with its patches applied, for the checks that compare the node with the rest of the environment. */
 import type { Problem } from "../../config/error";
 import { getNestedValue } from "../../config/read/schema-walk";
-import type { TalosPatchStep } from "../../config/talos/patch-reader";
-import type { ClusterPlan, MachineNodePlan } from "./plan";
+import type { TalosPatchOperation } from "../../config/talos/patch-reader";
+import type { ClusterPlan, ControlPlaneOrWorkerMachinePlan } from "./plan";
 import { getDocumentId } from "./strategic-merge";
 
 /**
@@ -11,8 +11,8 @@ import { getDocumentId } from "./strategic-merge";
  */
 export interface PatchedNode {
   readonly cluster: ClusterPlan;
-  readonly node: MachineNodePlan;
-  readonly steps: readonly TalosPatchStep[];
+  readonly node: ControlPlaneOrWorkerMachinePlan;
+  readonly steps: readonly TalosPatchOperation[];
   readonly documents: readonly object[];
   /** Every EC2 instance type that the node may have. All have the same size as the first. */
   readonly instanceTypes: readonly string[];
@@ -28,7 +28,7 @@ export interface PatchFindings {
 /** Returns the value at a path such as "machine.env" in the node's document that has the target's kind and name. */
 export function readPatchedField(
   { documents }: PatchedNode,
-  target: Pick<TalosPatchStep, "kind" | "name">,
+  target: Pick<TalosPatchOperation, "kind" | "name">,
   path: string,
 ): unknown {
   const id = getDocumentId(target);

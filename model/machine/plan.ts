@@ -3,10 +3,10 @@
  * secrets.
  */
 
-import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
+import type { MetricsScrapeTarget } from "../../config/schema/applications-schema";
 import type { KeyRotationSettings } from "../../config/schema/keys-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import type { TalosPatchStep } from "../../config/talos/patch-reader";
+import type { TalosPatchOperation } from "../../config/talos/patch-reader";
 import { getPoolNodeLabels } from "../applications";
 import { getPhysicalName } from "../names";
 import { planDns } from "../network/dns";
@@ -54,7 +54,7 @@ export interface ClusterPlan extends RegistrySettings {
   /** The OIDC settings for single sign-on. If they are undefined, users authenticate only with client certificates. */
   readonly singleSignOn?: StackConfig["access"]["singleSignOn"];
   /** The components whose metrics the scraper reads, from `applications.scraper.components`. */
-  readonly scrapedComponents?: readonly MetricsScrapeComponent[];
+  readonly scrapedComponents?: readonly MetricsScrapeTarget[];
   /** The host firewall documents for each node role, generated from the entire port matrix. */
   readonly firewall: HostFirewallPlan;
 }
@@ -66,7 +66,7 @@ interface NodePlan {
    * The individual merges and deletions that the node's Talos patches consist of, in the order in which they are
    * applied. It is undefined if the node has no patches.
    */
-  readonly patches?: readonly TalosPatchStep[];
+  readonly patches?: readonly TalosPatchOperation[];
 }
 
 /** The settings that are specific to the machine configuration of one control plane node. */
@@ -87,7 +87,7 @@ export interface WorkerMachinePlan extends NodePlan {
   readonly taints: readonly { readonly key: string; readonly value: string; readonly effect: string }[];
 }
 
-export type MachineNodePlan = ControlPlaneMachinePlan | WorkerMachinePlan;
+export type ControlPlaneOrWorkerMachinePlan = ControlPlaneMachinePlan | WorkerMachinePlan;
 
 /** The inputs of all machine configurations of a cluster. */
 export interface MachinePlan {
@@ -127,7 +127,7 @@ export function planMachines(config: StackConfig, network: NetworkPlan, flows: r
   };
 }
 
-function planPatches(patches: readonly TalosPatchStep[] = []): Pick<NodePlan, "patches"> {
+function planPatches(patches: readonly TalosPatchOperation[] = []): Pick<NodePlan, "patches"> {
   return patches.length === 0 ? {} : { patches };
 }
 
@@ -181,11 +181,14 @@ export function getDiscoveryMode({ network, talos }: Pick<StackConfig, "network"
  * Returns a cache key for a node's machine configuration: nodes with the same key have the same configuration. For a
  * worker pool, the key consists of its labels, taints and patches, because pools differ in nothing else.
  */
-export function getMachineConfigCacheKey(node: MachineNodePlan): string {
+export function getMachineConfigCacheKey(node: ControlPlaneOrWorkerMachinePlan): string {
   return node.role === "worker" ? JSON.stringify([node.labels, node.taints, node.patches]) : node.name;
 }
 
 /** Returns the plans of all control plane nodes, followed by those of all worker pools. */
-export function listAllMachinePlans({ controlPlanes, workers }: MachinePlan): readonly MachineNodePlan[] {
+export function listAllMachinePlans({
+  controlPlanes,
+  workers,
+}: MachinePlan): readonly ControlPlaneOrWorkerMachinePlan[] {
   return [...controlPlanes, ...workers];
 }

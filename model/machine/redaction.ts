@@ -5,7 +5,7 @@
 import type { CertificateAndKey, SecretsBundle } from "../../pki/bundle";
 
 /** The path of a secret or certificate in the secrets bundle, as in talosctl's secrets.yaml: "certs.os.key". */
-export type SecretPath = string;
+export type SecretsBundleFieldPath = string;
 
 /**
  * Returns a copy of the secrets bundle in which every value is the result of `replace`, which receives the value's path
@@ -13,7 +13,7 @@ export type SecretPath = string;
  */
 export function mapSecretsBundleValues(
   bundle: SecretsBundle,
-  replace: (path: SecretPath, text: string) => string,
+  replace: (path: SecretsBundleFieldPath, text: string) => string,
 ): SecretsBundle {
   const { cluster, certs, accepted, retired } = bundle;
   const pair = (name: string, { crt, key }: CertificateAndKey): CertificateAndKey => ({

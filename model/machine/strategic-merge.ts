@@ -10,25 +10,29 @@ import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";
 import { formatRedactedName } from "../../config/read/redacted-text";
 import { getOwnProperty, isObject } from "../../config/read/schema-walk";
-import { formatTalosFieldPath, type TalosDocumentFields, type TalosPatchStep } from "../../config/talos/patch-reader";
+import {
+  formatTalosFieldPath,
+  type TalosDocumentFields,
+  type TalosPatchOperation,
+} from "../../config/talos/patch-reader";
 import {
   ANY_TALOS_TYPE,
   getTalosTypes,
-  MAIN_DOCUMENT_KIND,
   type TalosType,
   unwrapPointerType,
+  V1ALPHA1_DOCUMENT_KIND,
 } from "../../config/talos/types";
 import type { TalosVersionContract } from "./contract";
 
 type Path = readonly string[];
-type Deletion = Extract<TalosPatchStep, { delete: Path }>;
+type Deletion = Extract<TalosPatchOperation, { delete: Path }>;
 
 /** Thrown if Talos would reject a merge or deletion in a machine configuration patch. */
 export class PatchError extends Error {
   override readonly name = "PatchError";
   readonly problem: Problem;
 
-  constructor(step: TalosPatchStep, path: Path, complaint: string, fix: string) {
+  constructor(step: TalosPatchOperation, path: Path, complaint: string, fix: string) {
     super(`${formatRedactedName(formatTalosFieldPath(step, path))} ${complaint}`);
     this.problem = { path: step.where, message: this.message, fix };
   }
@@ -53,9 +57,9 @@ const ALWAYS_COPIED_TYPES: readonly string[] = ["bool", "block.ByteSize", "cel.E
  * Applies patch steps to a machine configuration's documents. Returns new objects for the documents that change, and
  * the same objects for the others. Throws a `PatchError` for a step that Talos would reject.
  */
-export function applyPatchSteps(
+export function applyPatchOperations(
   documents: readonly object[],
-  steps: readonly TalosPatchStep[],
+  steps: readonly TalosPatchOperation[],
   contract: TalosVersionContract,
 ): readonly object[] {
   const patcher = new MachineConfigPatcher(documents, contract);
@@ -92,7 +96,7 @@ export class MachineConfigPatcher {
    * Applies a patch step. If this throws a `PatchError`, a part of the step may have been applied. `preview` throws the
    * same error without changing anything.
    */
-  apply(step: TalosPatchStep): void {
+  apply(step: TalosPatchOperation): void {
     const id = getDocumentId(step);
     const position = this.#positions.get(id) ?? this.#documents.length;
     const after = this.#patch(this.#documents[position], step, this.#setField);
@@ -106,18 +110,18 @@ export class MachineConfigPatcher {
    * before and after the change, reduced to the fields that the change can touch. `before` is undefined if the document
    * doesn't exist yet, and `after` is undefined if the document is deleted.
    */
-  preview(step: TalosPatchStep): { readonly before: object | undefined; readonly after: object | undefined } {
+  preview(step: TalosPatchOperation): { readonly before: object | undefined; readonly after: object | undefined } {
     const document = this.#documents[this.#positions.get(getDocumentId(step)) ?? this.#documents.length];
     const touched = "merge" in step ? step.merge : step.delete.reduceRight<unknown>((to, key) => ({ [key]: to }), true);
     const before = narrowToTouchedFields(document, touched, this.#getType(step)) as object | undefined;
     return { before, after: this.#patch(before, step, createSetter()) };
   }
 
-  #getType({ kind }: TalosPatchStep): TalosType {
+  #getType({ kind }: TalosPatchOperation): TalosType {
     return getTalosTypes(this.#contract).kinds.get(kind)?.type ?? ANY_TALOS_TYPE;
   }
 
-  #patch(document: object | undefined, step: TalosPatchStep, setField: SetField): object | undefined {
+  #patch(document: object | undefined, step: TalosPatchOperation, setField: SetField): object | undefined {
     const type = this.#getType(step);
     if ("merge" in step)
       return document === undefined
@@ -137,7 +141,7 @@ export class MachineConfigPatcher {
 
 /** Returns an ID made of the kind and the name, which is the same for a document and for the steps that patch it. */
 export function getDocumentId(documentOrStep: object): string {
-  return `${getOwnProperty(documentOrStep, "kind") ?? MAIN_DOCUMENT_KIND} ${getOwnProperty(documentOrStep, "name") ?? ""}`;
+  return `${getOwnProperty(documentOrStep, "kind") ?? V1ALPHA1_DOCUMENT_KIND} ${getOwnProperty(documentOrStep, "name") ?? ""}`;
 }
 
 /**
@@ -187,10 +191,10 @@ function isEmpty(value: unknown): boolean {
 
 /** Merges the fields of one patch step into a document. */
 class StepMerger {
-  readonly #step: TalosPatchStep;
+  readonly #step: TalosPatchOperation;
   readonly #setField: SetField;
 
-  constructor(step: TalosPatchStep, setField: SetField) {
+  constructor(step: TalosPatchOperation, setField: SetField) {
     this.#step = step;
     this.#setField = setField;
   }

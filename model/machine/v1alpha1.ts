@@ -24,7 +24,7 @@ import {
 } from "./kubelet";
 import { planEtcdMetricsListener, planMetricsBindAddress } from "./metrics-listeners";
 import { KUBE_PRISM_PORT } from "./network";
-import type { ClusterPlan, MachineNodePlan } from "./plan";
+import type { ClusterPlan, ControlPlaneOrWorkerMachinePlan } from "./plan";
 
 type Section = Readonly<Record<string, unknown>>;
 
@@ -36,7 +36,7 @@ function buildMainDocument(machine: Section, cluster: Section): Section {
  * Returns the fields of the `machine` section that Talos 1.13 and 1.14 share. `certSANs` is empty because the Talos API
  * is called by IP address, and Talos adds the node's addresses to its certificate itself.
  */
-function buildSharedMachineSection(node: MachineNodePlan, secrets: SecretsBundle): Section {
+function buildSharedMachineSection(node: ControlPlaneOrWorkerMachinePlan, secrets: SecretsBundle): Section {
   const { os } = secrets.certs;
   return {
     type: node.role === "control-plane" ? "controlplane" : "worker",
@@ -52,7 +52,11 @@ function buildSharedMachineSection(node: MachineNodePlan, secrets: SecretsBundle
  * Returns the `etcd` section of a control plane node. The node advertises only its planned address to other members,
  * and never the address of an overlay interface or of an interface that was added manually.
  */
-function buildEtcdSection(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): Section {
+function buildEtcdSection(
+  cluster: ClusterPlan,
+  node: ControlPlaneOrWorkerMachinePlan,
+  secrets: SecretsBundle,
+): Section {
   if (node.role !== "control-plane") return {};
   const { etcdQuotaBytes: bytes } = node;
   const quota = bytes === undefined ? {} : { [ETCD_QUOTA_ARGUMENT]: String(bytes) };
@@ -68,7 +72,7 @@ function buildEtcdSection(cluster: ClusterPlan, node: MachineNodePlan, secrets: 
 /** Returns the main (v1alpha1) document of a node's machine configuration for Talos 1.14. */
 export function buildMainDocumentForTalos114(
   cluster: ClusterPlan,
-  node: MachineNodePlan,
+  node: ControlPlaneOrWorkerMachinePlan,
   secrets: SecretsBundle,
 ): Section {
   return buildMainDocument(buildSharedMachineSection(node, secrets), {
@@ -81,7 +85,7 @@ export function buildMainDocumentForTalos114(
 /** Returns the main (v1alpha1) document of a node's machine configuration for Talos 1.13. */
 export function buildMainDocumentForTalos113(
   cluster: ClusterPlan,
-  node: MachineNodePlan,
+  node: ControlPlaneOrWorkerMachinePlan,
   secrets: SecretsBundle,
 ): Section {
   const base = buildSharedMachineSection(node, secrets);

@@ -8,7 +8,7 @@ import { getOwnProperty } from "../../config/read/schema-walk";
 import { formatTalosFieldPath } from "../../config/talos/patch-reader";
 import { buildMachineConfigDocuments } from "./documents";
 import { deduplicateProblems } from "./patch-problems";
-import { type ClusterPlan, listAllMachinePlans, type MachineNodePlan, type MachinePlan } from "./plan";
+import { type ClusterPlan, type ControlPlaneOrWorkerMachinePlan, listAllMachinePlans, type MachinePlan } from "./plan";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "./redaction";
 import { parseImageSigningKey } from "./registries";
 
@@ -36,7 +36,7 @@ function listSigningKeyWarnings({ imageVerification }: ClusterPlan): readonly Pr
   );
 }
 
-function listVolumeWarnings(cluster: ClusterPlan, node: MachineNodePlan): readonly Problem[] {
+function listVolumeWarnings(cluster: ClusterPlan, node: ControlPlaneOrWorkerMachinePlan): readonly Problem[] {
   const steps = (node.patches ?? []).filter(({ kind }) => LATER_VOLUME_KINDS.includes(kind));
   if (steps.length === 0) return [];
   const documents = buildMachineConfigDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE);

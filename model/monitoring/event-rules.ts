@@ -5,7 +5,7 @@ import { isRequirementEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { formatDocsPath } from "../../policy/spelling";
 import {
-  type EventRuleKey,
+  type EventRuleShortName,
   forwardsGlobalEvents,
   GLOBAL_EVENTS_REGION,
   getEventRuleName,
@@ -14,10 +14,10 @@ import {
 import { FAILED_SNAPSHOT_RUNBOOK } from "../backups/backup-alarms";
 import { buildArn, getLogGroupOrSecretName, getPhysicalName } from "../names";
 import {
-  BUNDLE_SECRET_PREFIX,
-  listBundleReaderArns,
   listMachineConfigReaderArns,
+  listSecretsBundleReaderArns,
   MACHINE_CONFIG_SECRET_PREFIX,
+  SECRETS_BUNDLE_NAME_PREFIX,
 } from "../secrets";
 import { INSTANCE_REFRESH_RUNBOOK } from "./health";
 
@@ -119,7 +119,7 @@ function matchUnauthorizedSecretReads(config: StackConfig): EventRulePlan["patte
     userIdentity: matchCallersOtherThan(readers),
   });
   const secrets = [
-    matchReadByOthers(BUNDLE_SECRET_PREFIX, listBundleReaderArns(config)),
+    matchReadByOthers(SECRETS_BUNDLE_NAME_PREFIX, listSecretsBundleReaderArns(config)),
     matchReadByOthers(MACHINE_CONFIG_SECRET_PREFIX, listMachineConfigReaderArns(config)),
   ];
   return matchSecretReads({ $or: secrets });
@@ -144,7 +144,10 @@ function planBundleReads(config: StackConfig): EventRulePlan {
     sessionIssuer: { arn: listDeployRoleArns(config) },
     webIdFederationData: { federatedProvider: [{ exists: false }] },
   };
-  const detail = { requestParameters: matchSecret(config, BUNDLE_SECRET_PREFIX), userIdentity: { sessionContext } };
+  const detail = {
+    requestParameters: matchSecret(config, SECRETS_BUNDLE_NAME_PREFIX),
+    userIdentity: { sessionContext },
+  };
   const description = "The deploy role requested the secrets bundle outside a pipeline";
   return {
     ...buildRule(config, "bundle-read", description, matchSecretReads(detail), STATE_WITH_READ_CALLS),
@@ -180,7 +183,7 @@ const KEY_CALLS = matchApiCalls("kms", KEY_CHANGES);
 
 function buildRule(
   config: StackConfig,
-  key: EventRuleKey,
+  key: EventRuleShortName,
   description: string,
   pattern: EventRulePlan["pattern"],
   state: EventRulePlan["state"] = "ENABLED",

@@ -4,7 +4,7 @@
  */
 import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { ALERT_LOG_GROUP_KEYS, type AlertLogGroupKey, getLogGroupName } from "../arns";
+import { ALERT_LOG_GROUP_SHORT_NAMES, type AlertLogGroupShortName, getLogGroupName } from "../arns";
 import { getPhysicalName } from "../names";
 
 interface LogAlarmRule {
@@ -18,7 +18,7 @@ interface LogAlarmRule {
 }
 
 /** The log lines that raise each alarm, and the alarm's description. */
-export const LOG_ALARM_RULES: Readonly<Record<AlertLogGroupKey, LogAlarmRule>> = {
+export const LOG_ALARM_RULES: Readonly<Record<AlertLogGroupShortName, LogAlarmRule>> = {
   "alert-talos-api": {
     source: /^node\.talos\.apid$/,
     line: /\b(?:PermissionDenied|Unauthenticated)\s\[/,
@@ -44,7 +44,7 @@ export const LOG_ALARM_RULES: Readonly<Record<AlertLogGroupKey, LogAlarmRule>> =
 };
 
 export interface LogAlarmPlan {
-  readonly key: AlertLogGroupKey | "alert-silence";
+  readonly key: AlertLogGroupShortName | "alert-silence";
   readonly name: string;
   readonly logGroup: string;
   readonly text: string;
@@ -61,9 +61,9 @@ export function planLogAlarms(config: StackConfig): readonly LogAlarmPlan[] {
   });
   return [
     // An add-on that is turned off has no alarm, but its log group stays, with what it has recorded.
-    ...ALERT_LOG_GROUP_KEYS.filter((key) => isAddOnOrOptionalPartEnabled(config, key.slice("alert-".length))).map(
-      (key) => alarm(key, getLogGroupName(config, key), LOG_ALARM_RULES[key].text),
-    ),
+    ...ALERT_LOG_GROUP_SHORT_NAMES.filter((key) =>
+      isAddOnOrOptionalPartEnabled(config, key.slice("alert-".length)),
+    ).map((key) => alarm(key, getLogGroupName(config, key), LOG_ALARM_RULES[key].text)),
     alarm(
       "alert-silence",
       getLogGroupName(config, "kubernetes-audit"),

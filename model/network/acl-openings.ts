@@ -6,7 +6,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { isPrivateCidr } from "./cidr";
 import { getTierPlan, isBehindTransitGateway, type NetworkPlan } from "./network";
 import { isSecurityGroupRole, listPeerCidrs, listPreservedClientIpFlows } from "./peers";
-import { getServicePort, type NetworkFlow, type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "./ports";
+import { getPortMatrixServicePort, type NetworkFlow, type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "./ports";
 import type { SubnetTier } from "./subnet-tiers";
 
 type OutsidePeer = Exclude<NetworkFlow["to"], SecurityGroupRole>;
@@ -120,7 +120,7 @@ function selectReplyPorts(
   if (flow.protocol === "udp") return NODE_UDP_REPLY_PORTS;
   if (!hasEtcdMetrics || tier !== "control-plane") return NODE_REPLY_PORTS;
   // etcd's metrics port is closed to replies from outside the VPC too, because the metrics need no credentials.
-  const metricsPort = getServicePort("etcd-metrics");
+  const metricsPort = getPortMatrixServicePort("etcd-metrics");
   return NODE_REPLY_PORTS.map(([from, to]): PortRange => [from === metricsPort ? from + 1 : from, to]);
 }
 

@@ -75,7 +75,7 @@ export function findSmallestEnclosingCidr(cidrs: readonly string[]): string {
 }
 
 /** Formats a CIDR block for use in a resource's logical name: "10.8.0.0/16" becomes "10-8-0-0-16". */
-export function toCidrResourceKey(cidr: string): string {
+export function formatCidrForResourceName(cidr: string): string {
   return toCanonicalCidr(cidr).replace(/[./]/g, "-");
 }
 

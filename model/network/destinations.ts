@@ -32,13 +32,13 @@ export interface DestinationPlan {
  * The name of an entry of `network.destinations` as a peer in the port matrix. For a destination in the VPC, the name
  * also identifies its security group.
  */
-export type DestinationPeer = `destination:${string}`;
+export type EgressDestinationPeerName = `destination:${string}`;
 
 /**
  * Returns the port matrix peer of an entry of `network.destinations`. An entry with host names counts as the internet,
  * because the names can resolve to any address, and security groups and network ACLs filter only by address.
  */
-export function toPortMatrixPeer({ name, hosts }: DestinationPlan): DestinationPeer | "internet" {
+export function toPortMatrixPeer({ name, hosts }: DestinationPlan): EgressDestinationPeerName | "internet" {
   return hosts.length > 0 ? "internet" : `destination:${name}`;
 }
 

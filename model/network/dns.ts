@@ -37,7 +37,10 @@ export const DNS_PORT = 53;
  * `pin` defaults to the stack file's `requirements.version`. If it is older than 0.4.0, the list is empty, because the
  * additional rules for control plane nodes could exceed a network ACL's quota.
  */
-export function listDnsDestinationNames(config: StackConfig, pin = config.requirements.version): readonly string[] {
+export function listDnsServerDestinationNames(
+  config: StackConfig,
+  pin = config.requirements.version,
+): readonly string[] {
   const destinations = isRequirementEnforced("0.4.0", pin) ? (config.network.destinations ?? []) : [];
   return destinations.flatMap(({ name, hosts, ports }) =>
     hosts === undefined && ports.includes(DNS_PORT) ? name : [],

@@ -21,7 +21,7 @@ export interface InterfaceEndpointPlan {
 }
 
 /** The interface endpoints and the S3 gateway endpoint of the VPC. */
-export interface EndpointsPlan {
+export interface VpcEndpointsPlan {
   readonly interfaces: readonly InterfaceEndpointPlan[];
   readonly s3: { readonly serviceName: string; readonly policy: PolicyDocument };
 }
@@ -92,7 +92,7 @@ export function listEndpointServices(config: StackConfig): readonly InterfaceSer
 }
 
 /** Plans the interface endpoints and the S3 gateway endpoint, each with its endpoint policy. */
-export function planEndpoints(config: StackConfig): EndpointsPlan {
+export function planVpcEndpoints(config: StackConfig): VpcEndpointsPlan {
   const { region } = config.account;
   const services = config.network.vpcId === undefined ? listEndpointServices(config) : [];
   const byOwnAccount = buildAccountCondition(config.account.id, false);

@@ -41,7 +41,7 @@ export function planExistingVpcTiers(config: StackConfig): readonly SubnetTierPl
 }
 
 /** Returns the subnets of an existing VPC that are reserved for the `reconcile` Lambda function. */
-export function planExistingProvisioningSubnets(config: StackConfig): ReconcileLambdaSubnetsPlan {
+export function planExistingReconcileLambdaSubnets(config: StackConfig): ReconcileLambdaSubnetsPlan {
   return { cidrs: listTierCidrs(config, "provisioning"), subnets: listSubnets(config, "provisioning", "management") };
 }
 

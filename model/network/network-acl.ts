@@ -16,7 +16,7 @@
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import { type AclAllowedTraffic, computeAclAllowedTrafficByTier } from "./acl-openings";
-import { cidrContains, toCidrResourceKey } from "./cidr";
+import { cidrContains, formatCidrForResourceName } from "./cidr";
 import { ANY_CIDR, type NetworkPlan } from "./network";
 import type { NetworkFlow } from "./ports";
 import type { SubnetTier } from "./subnet-tiers";
@@ -196,7 +196,7 @@ function assignRuleNumbers(openings: readonly AclAllowedTraffic[]): readonly Net
 }
 
 function toEntryKey({ protocol, cidr, fromPort, toPort }: AclAllowedTraffic): string {
-  const peer = cidr === ANY_CIDR ? "any" : toCidrResourceKey(cidr);
+  const peer = cidr === ANY_CIDR ? "any" : formatCidrForResourceName(cidr);
   return [protocol, peer, ...new Set([fromPort, toPort])].join("-");
 }
 

@@ -3,7 +3,7 @@
 import { listGatewayKinds } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
 import { mergeCidrs } from "./cidr";
-import { type DestinationPeer, planDestinations, toPortMatrixPeer } from "./destinations";
+import { type EgressDestinationPeerName, planDestinations, toPortMatrixPeer } from "./destinations";
 import { hasInterfaceEndpoints } from "./endpoints";
 import { listInterfaceEndpointCidrs } from "./existing-vpc";
 import { ANY_CIDR, getTierPlan, type NetworkPlan } from "./network";
@@ -15,7 +15,7 @@ export function isSecurityGroupRole(peer: NetworkFlow["to"]): peer is SecurityGr
 }
 
 /** Returns whether a peer of the port matrix is an entry of `network.destinations`. */
-export function isDestinationPeer(peer: NetworkFlow["to"]): peer is DestinationPeer {
+export function isDestinationPeer(peer: NetworkFlow["to"]): peer is EgressDestinationPeerName {
   return peer.startsWith("destination:");
 }
 

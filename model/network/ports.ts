@@ -10,7 +10,7 @@
  * own loopback interface. A control plane node therefore never calls itself through the load balancer, and client
  * addresses can be preserved for the audit log.
  */
-import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
+import type { MetricsScrapeTarget } from "../../config/schema/applications-schema";
 import {
   findGateway,
   findGatewayForHost,
@@ -18,11 +18,16 @@ import {
   listGatewayKinds,
   listGateways,
 } from "../../config/schema/gateways";
-import { getEndpointHost, getHttpsEndpointPort } from "../../config/schema/host-schema";
+import { getHttpsEndpointPort, getLowercaseUrlHost } from "../../config/schema/host-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { omitUndefined } from "../optional-properties";
-import { type DestinationPeer, type DestinationPlan, planDestinations, toPortMatrixPeer } from "./destinations";
-import { DNS_PORT, listDnsDestinationNames } from "./dns";
+import {
+  type DestinationPlan,
+  type EgressDestinationPeerName,
+  planDestinations,
+  toPortMatrixPeer,
+} from "./destinations";
+import { DNS_PORT, listDnsServerDestinationNames } from "./dns";
 import type { SubnetTier } from "./subnet-tiers";
 
 /**
@@ -41,7 +46,7 @@ export interface NetworkFlow {
   /** A stable key from which logical names are built, such as "worker-to-control-plane-trustd". */
   readonly id: string;
   readonly from: SecurityGroupRole | ExternalPeer;
-  readonly to: SecurityGroupRole | ExternalPeer | DestinationPeer;
+  readonly to: SecurityGroupRole | ExternalPeer | EgressDestinationPeerName;
   /** The name of the service that listens, such as "trustd". A service has one protocol and one port range. */
   readonly service: string;
   readonly protocol: "tcp" | "udp";
@@ -68,14 +73,14 @@ interface Condition {
 }
 
 /** Returns whether `applications.scraper.components` lists a component, so that its metrics are scraped. */
-export function isComponentScraped({ applications }: StackConfig, component: MetricsScrapeComponent): boolean {
+export function areComponentMetricsScraped({ applications }: StackConfig, component: MetricsScrapeTarget): boolean {
   return applications.scraper?.components?.includes(component) === true;
 }
 
-function requireScraped(component: MetricsScrapeComponent): Condition {
+function requireScraped(component: MetricsScrapeTarget): Condition {
   return {
     meaning: `applications.scraper.components has ${component}`,
-    applies: (config) => isComponentScraped(config, component),
+    applies: (config) => areComponentMetricsScraped(config, component),
   };
 }
 
@@ -130,8 +135,8 @@ export const PORT_CONDITIONS = {
   "gateway-issuer": {
     meaning: "the internal gateway serves the host of access.singleSignOn.issuerUrl",
     applies: ({ access, applications }) =>
-      findGatewayForHost(getEndpointHost(access.singleSignOn?.issuerUrl ?? ""), listGateways(applications))?.kind ===
-      "internal",
+      findGatewayForHost(getLowercaseUrlHost(access.singleSignOn?.issuerUrl ?? ""), listGateways(applications))
+        ?.kind === "internal",
   },
   "gateway-listed": {
     meaning: "applications.allowList has cidrs",
@@ -342,20 +347,20 @@ export const POD_TO_OWN_NODE_FIREWALL_RULES: readonly PodToOwnNodeFirewallRule[]
  * Returns the port of a service in the port matrix. It is meant for services with one fixed port, and throws if the
  * service is unknown or its port depends on the configuration.
  */
-export function getServicePort(service: string): number {
+export function getPortMatrixServicePort(service: string): number {
   const ports = PORT_MATRIX.find((row) => row.service === service)?.ports;
   if (ports === undefined || typeof ports === "string") throw new Error(`the port matrix has no port for ${service}`);
   return ports[0];
 }
 
 /** Returns the ports on nodes that `applications.scraper.components` opens, in the order of the port matrix. */
-export function listScrapedComponentPorts(config: StackConfig): readonly number[] {
+export function listScrapedNodeMetricsPorts(config: StackConfig): readonly number[] {
   const rows = PORT_MATRIX.filter((row) =>
     listPortMatrixRowConditions(row).some(
       (when) => when.startsWith("scraper-") && PORT_CONDITIONS[when].applies(config),
     ),
   );
-  return [...new Set(rows.map(({ service }) => getServicePort(service)))];
+  return [...new Set(rows.map(({ service }) => getPortMatrixServicePort(service)))];
 }
 
 /**
@@ -363,7 +368,7 @@ export function listScrapedComponentPorts(config: StackConfig): readonly number[
  * order.
  */
 export function planNetworkFlows(config: StackConfig): readonly NetworkFlow[] {
-  const dnsServers = listDnsDestinationNames(config);
+  const dnsServers = listDnsServerDestinationNames(config);
   const toDestinations = planDestinations(config).flatMap((destination) => [
     ...planDestinationFlows(destination, "worker", destination.ports),
     ...planDestinationFlows(destination, "control-plane", dnsServers.includes(destination.name) ? [DNS_PORT] : []),

@@ -1,14 +1,14 @@
 /** Plans the security groups from the port matrix, with one rule resource for each flow, peer and direction. */
 import type { StackConfig } from "../../config/schema/schema";
 import { getPhysicalName } from "../names";
-import { toCidrResourceKey } from "./cidr";
-import { type DestinationPeer, planDestinations } from "./destinations";
+import { formatCidrForResourceName } from "./cidr";
+import { type EgressDestinationPeerName, planDestinations } from "./destinations";
 import { ANY_CIDR } from "./network";
 import { isDestinationPeer, isSecurityGroupRole, listActiveSecurityGroupRoles, listExternalPeerCidrs } from "./peers";
 import type { NetworkFlow, SecurityGroupRole } from "./ports";
 
 /** The owner of a security group: a role of the port matrix, or a destination in the VPC. */
-export type SecurityGroupOwner = SecurityGroupRole | DestinationPeer;
+export type SecurityGroupOwner = SecurityGroupRole | EgressDestinationPeerName;
 
 /** The source or destination of a security group rule. */
 export type SecurityGroupRulePeer =
@@ -53,7 +53,7 @@ const DESCRIPTIONS: Readonly<Record<SecurityGroupRole, string>> = {
 };
 
 /** Formats a security group's role for use in logical and physical names: "destination:db" becomes "destination-db". */
-export function toSecurityGroupKey(role: SecurityGroupOwner): string {
+export function formatSecurityGroupOwnerForName(role: SecurityGroupOwner): string {
   return role.replace(":", "-");
 }
 
@@ -66,7 +66,7 @@ export function planSecurityGroups(config: StackConfig, flows: readonly NetworkF
   ];
   return groups.map(({ role, description }) => ({
     role,
-    name: getPhysicalName(config, toSecurityGroupKey(role)),
+    name: getPhysicalName(config, formatSecurityGroupOwnerForName(role)),
     description,
     rules: deduplicateRules([
       ...flows.filter(({ to }) => to === role).flatMap((flow) => planFlowRules(config, "ingress", flow, flow.from)),
@@ -116,7 +116,7 @@ function planFlowRules(
     // rules.
     return (peer === "internet" ? [ANY_CIDR] : (flow.destination?.cidrs ?? [])).map((cidr) => ({
       ...rule,
-      key: `${protocol}-${fromPort}-${toCidrResourceKey(cidr)}`,
+      key: `${protocol}-${fromPort}-${formatCidrForResourceName(cidr)}`,
       peer: { kind: "cidr", cidr },
     }));
   }
@@ -129,7 +129,7 @@ function planFlowRules(
   return listExternalPeerCidrs(config, peer).map((cidr) => ({
     ...rule,
     // The key of a rule for the internet needs no address, because the internet is always the same CIDR block.
-    key: peer === "internet" ? flowId : `${flowId}-${toCidrResourceKey(cidr)}`,
+    key: peer === "internet" ? flowId : `${flowId}-${formatCidrForResourceName(cidr)}`,
     peer: { kind: "cidr", cidr },
   }));
 }

@@ -14,7 +14,7 @@ export interface SubnetPlan {
 }
 
 /** Returns a key such as "worker-a", which identifies a subnet in `subnetIds` and is part of its logical name. */
-export function toSubnetKey({ segment, zoneKey }: Pick<SubnetPlan, "segment" | "zoneKey">): string {
+export function formatSubnetTierAndZone({ segment, zoneKey }: Pick<SubnetPlan, "segment" | "zoneKey">): string {
   return `${segment}-${zoneKey}`;
 }
 

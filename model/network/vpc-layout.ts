@@ -76,7 +76,7 @@ const POD_AND_SERVICE_CIDR_CANDIDATES = {
   serviceCidr: ["100.97.0.0/20", "10.96.0.0/20", "172.29.0.0/20", "192.168.128.0/20"],
 } as const;
 
-export const POD_AND_SERVICE_CIDR_KEYS = ["podCidr", "serviceCidr"] as const;
+export const POD_AND_SERVICE_CIDR_SETTING_NAMES = ["podCidr", "serviceCidr"] as const;
 
 /**
  * Chooses a CIDR block for pods or Services from a fixed list of candidates.

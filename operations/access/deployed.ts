@@ -17,7 +17,7 @@ import { getErrorName } from "../aws-failure";
 import { callAwsAndExplainFailure, requireArnInAccount } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
 import type { OperationLogger } from "../log";
-import type { EndpointResolver } from "../reach";
+import type { ReachableAddressLookup } from "../reach";
 import { AwsCloud } from "../reconcile/aws-cloud";
 import { ClusterSession } from "../reconcile/session";
 import type { RunningEnvironment } from "../running-environment";
@@ -63,7 +63,7 @@ export async function connectToDeployedEnvironment(
 export function connectToNodes(
   loaded: Pick<RunningEnvironment, "config" | "plan">,
   log: OperationLogger,
-): { readonly reach: EndpointResolver; close(): Promise<void> } {
+): { readonly reach: ReachableAddressLookup; close(): Promise<void> } {
   const connector = createNodeConnector(loaded);
   const loggedMessages = new Set<string>();
   // The addresses that were reached before. A later failure to reach one of them isn't logged, because it is expected

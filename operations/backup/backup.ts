@@ -7,10 +7,10 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type AgeKeyWrappingService, type ByteStream, encryptAgeStream } from "../../pki/age-stream";
 import { signBackupManifest } from "../../pki/backup-signature";
-import { retireSecondaryRotationKeys, type SecretsBundle } from "../../pki/bundle";
+import { removeSecondKeySetFromBundle, type SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { formatCliCommand } from "../../policy/spelling";
-import { type OperationLogger, STEP_BEGINS } from "../log";
+import { type OperationLogger, STARTED_LOG_MESSAGE } from "../log";
 import { digestClusterId } from "../reconcile/cluster-identity";
 import { StepError } from "../step-error";
 import { describeTalosError } from "../talos/client";
@@ -53,9 +53,12 @@ export async function saveBackup(context: BackupContext, now: Date): Promise<Sav
   const { store, log, bundle } = context;
   const backup = await chooseBackupName(store, now);
   const { bytes, sha256, raftIndex } = await saveSnapshot(context, backup);
-  log({ step: "secrets", what: STEP_BEGINS });
+  log({ step: "secrets", what: STARTED_LOG_MESSAGE });
   const secrets = await buffer(
-    encryptAgeStream(new Blob([renderBundle(retireSecondaryRotationKeys(bundle))]).stream(), context.secretsRecipients),
+    encryptAgeStream(
+      new Blob([renderBundle(removeSecondKeySetFromBundle(bundle))]).stream(),
+      context.secretsRecipients,
+    ),
   );
   await store.write(backup, "secrets", Readable.from(secrets));
   const manifest: BackupManifest = {
@@ -66,7 +69,7 @@ export async function saveBackup(context: BackupContext, now: Date): Promise<Sav
     snapshot: { bytes, raftIndex, sha256, recipients: [...context.recipients] },
     secrets: { sha256: createHash("sha256").update(secrets).digest("hex"), recipients: [...context.secretsRecipients] },
   };
-  log({ step: "manifest", what: STEP_BEGINS });
+  log({ step: "manifest", what: STARTED_LOG_MESSAGE });
   const text = JSON.stringify(manifest, null, 2);
   const { signer, signature } = signBackupManifest(text, bundle);
   await store.write(backup, "signature", JSON.stringify({ signer, signature }));
@@ -100,7 +103,7 @@ async function saveSnapshot(
 ): Promise<Omit<BackupManifest["snapshot"], "recipients">> {
   const reasons: string[] = [];
   for (const node of context.controlPlanes) {
-    context.log({ step: "snapshot", node, what: STEP_BEGINS });
+    context.log({ step: "snapshot", node, what: STARTED_LOG_MESSAGE });
     const check = new SnapshotChecksumVerifier();
     try {
       const raftIndex = await context.raftIndexOf(node);

@@ -1,7 +1,7 @@
 import { DecryptCommand, EncryptCommand, KMSClient } from "@aws-sdk/client-kms";
 import { RESTORE_TEST_ENCRYPTION_CONTEXT } from "../../model/arns";
 import type { AgeKeyWrappingService } from "../../pki/age-stream";
-import { callAwsOrThrowStepError } from "../aws-call";
+import { callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 
 /**
@@ -18,11 +18,11 @@ export function createKmsAgeRecipient(alias: string): AgeKeyWrappingService {
   return {
     kind: "palisade-kms",
     wrap: (Plaintext) =>
-      callAwsOrThrowStepError("snapshot", undefined, "kms:Encrypt", async () =>
+      callAwsWithErrorContext("snapshot", undefined, "kms:Encrypt", async () =>
         requireBytes((await kms.send(new EncryptCommand({ ...key, Plaintext }))).CiphertextBlob),
       ),
     unwrap: (CiphertextBlob) =>
-      callAwsOrThrowStepError("restore", undefined, "kms:Decrypt", async () =>
+      callAwsWithErrorContext("restore", undefined, "kms:Decrypt", async () =>
         requireBytes((await kms.send(new DecryptCommand({ ...key, CiphertextBlob }))).Plaintext),
       ),
   };

@@ -11,7 +11,7 @@ import {
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 import { z } from "zod";
-import { BACKUP_GENERATIONS, BACKUPS_S3_PREFIX, type BackupGeneration } from "../../model/arns";
+import { BACKUP_RETENTION_CLASSES, BACKUPS_S3_PREFIX, type BackupRetentionClass } from "../../model/arns";
 import { RESTORE_TEST_RESULT_S3_KEY } from "../../model/iam/bucket-policies";
 import { type AgeDecrypter, AgeError } from "../../pki/age";
 import {
@@ -20,7 +20,7 @@ import {
   checkAgeHeaderDecrypts,
   decryptAgeStream,
 } from "../../pki/age-stream";
-import { callAwsOrThrowStepError, toAwsStepError } from "../aws-call";
+import { addOperationContextToAwsError, callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 import { diagnoseAwsFailure, getErrorName } from "../aws-failure";
 import { DamagedError, SnapshotChecksumVerifier } from "./snapshot-check";
@@ -41,7 +41,7 @@ type BackupFile = keyof typeof BACKUP_FILE_NAMES;
 export interface BackupName {
   /** The time of the backup, and a random suffix in case two start at once, such as "20261224T031500Z-4f2a". */
   readonly id: string;
-  readonly generation: BackupGeneration;
+  readonly generation: BackupRetentionClass;
 }
 
 interface StoredFile {
@@ -128,9 +128,9 @@ export class BackupStore {
    * used, and overwrites and delete markers are ignored. If the caller may not list versions, the current objects are
    * used.
    */
-  async list(generation?: BackupGeneration): Promise<readonly Backup[]> {
+  async list(generation?: BackupRetentionClass): Promise<readonly Backup[]> {
     const files = new Map<string, StoredFile>();
-    await callAwsOrThrowStepError("list-backups", undefined, `s3:ListBucketVersions of ${this.bucket}`, async () => {
+    await callAwsWithErrorContext("list-backups", undefined, `s3:ListBucketVersions of ${this.bucket}`, async () => {
       // S3 lists the versions of a key from newest to oldest, so the map ends up with the oldest version.
       for await (const objectVersion of this.#listVersions(`${BACKUPS_S3_PREFIX}${generation ?? ""}`)) {
         files.set(objectVersion.Key ?? "", {
@@ -192,7 +192,10 @@ export class BackupStore {
       ChecksumAlgorithm: "CRC32",
     } as const;
     await new Upload({ client: this.#transfers, params, partSize: PART_BYTES }).done().catch((error: unknown) => {
-      throw failure ?? toAwsStepError("upload", undefined, `s3:PutObject of ${BACKUP_FILE_NAMES[file]}`, error);
+      throw (
+        failure ??
+        addOperationContextToAwsError("upload", undefined, `s3:PutObject of ${BACKUP_FILE_NAMES[file]}`, error)
+      );
     });
   }
 
@@ -211,7 +214,7 @@ export class BackupStore {
     let received = 0;
     for (let retries = 0; ; retries += 1) {
       const rest = received === 0 ? {} : { Range: `bytes=${received}-`, IfMatch: etag };
-      const { Body, ETag } = await callAwsOrThrowStepError("download", undefined, action, () =>
+      const { Body, ETag } = await callAwsWithErrorContext("download", undefined, action, () =>
         this.#transfers.send(new GetObjectCommand({ ...object, ...rest })),
       );
       etag = ETag;
@@ -224,7 +227,7 @@ export class BackupStore {
         return;
       } catch (error) {
         if (retries === DOWNLOAD_RETRIES || diagnoseAwsFailure("", error).kind !== "unreachable")
-          throw toAwsStepError("download", undefined, action, error);
+          throw addOperationContextToAwsError("download", undefined, action, error);
       }
     }
   }
@@ -285,7 +288,7 @@ export class BackupStore {
       Body: JSON.stringify(record),
       ChecksumAlgorithm: "CRC32",
     } as const;
-    await callAwsOrThrowStepError("upload", undefined, `s3:PutObject of ${params.Key}`, () =>
+    await callAwsWithErrorContext("upload", undefined, `s3:PutObject of ${params.Key}`, () =>
       new Upload({ client: this.#s3, params }).done(),
     );
   }
@@ -299,7 +302,12 @@ export class BackupStore {
       return parseJsonWithSchema(testRecordSchema, await text(Body as Readable));
     } catch (error) {
       if (getErrorName(error) === "NoSuchKey") return undefined;
-      throw toAwsStepError("download", undefined, `s3:GetObject of ${RESTORE_TEST_RESULT_S3_KEY}`, error);
+      throw addOperationContextToAwsError(
+        "download",
+        undefined,
+        `s3:GetObject of ${RESTORE_TEST_RESULT_S3_KEY}`,
+        error,
+      );
     }
   }
 }
@@ -338,7 +346,7 @@ function isAbort(error: unknown): boolean {
  */
 function parseBackupFolder(folder: string, all: ReadonlyMap<string, StoredFile>): readonly Backup[] {
   const [first, id = ""] = folder.split("/");
-  const generation = BACKUP_GENERATIONS.find((candidate) => candidate === first);
+  const generation = BACKUP_RETENTION_CLASSES.find((candidate) => candidate === first);
   const taken = new Date(id.replace(BACKUP_ID_PATTERN, "$1-$2-$3T$4:$5:$6Z"));
   if (generation === undefined || !BACKUP_ID_PATTERN.test(id) || Number.isNaN(taken.getTime())) return [];
   const find = (file: BackupFile): StoredFile | undefined => all.get(toBackupObjectKey({ generation, id }, file));

@@ -126,7 +126,7 @@ export interface SignatureCheckedBackup extends Backup {
   readonly reason?: string;
 }
 
-export function isBackupAccepted({ signature }: SignatureCheckedBackup): boolean {
+export function isBackupUnsignedOrValidlySigned({ signature }: SignatureCheckedBackup): boolean {
   return signature === "valid" || signature === "none";
 }
 
@@ -154,7 +154,7 @@ export async function checkBackupSignatures(
     }
   };
   const done: SignatureCheckedBackup[] = [];
-  while (done.length < all.length && !done.some(isBackupAccepted)) {
+  while (done.length < all.length && !done.some(isBackupUnsignedOrValidlySigned)) {
     done.push(...(await Promise.all(all.slice(done.length, done.length + count).map(check))));
   }
   return [...done, ...all.slice(done.length)];

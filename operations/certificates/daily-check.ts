@@ -10,7 +10,7 @@ import { StepError } from "../step-error";
 import { type ClusterInspectionOptions, type InspectionFinding, inspectClusterCertificates } from "./inspect";
 
 /** The settings and dependencies of the daily certificate check. */
-export interface DailyCheckOptions extends Omit<ClusterInspectionOptions, "client"> {
+export interface DailyCertificateCheckOptions extends Omit<ClusterInspectionOptions, "client"> {
   /** The fingerprints of the CAs that the cluster is expected to use, separated by commas. */
   readonly fingerprints: string;
   readonly signer: CertificateSigner;
@@ -27,7 +27,7 @@ export async function runDailyCertificateCheck({
   signer,
   log,
   ...options
-}: DailyCheckOptions): Promise<readonly InspectionFinding[]> {
+}: DailyCertificateCheckOptions): Promise<readonly InspectionFinding[]> {
   if (Object.values(getCaFingerprints(options.authorities)).join() !== fingerprints)
     throw new StepError(
       "target",

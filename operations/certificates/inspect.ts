@@ -7,9 +7,9 @@ import { DescribeInstancesCommand, EC2Client } from "@aws-sdk/client-ec2";
 import { ISOLATED_NODE_TAG } from "../../model/control-plane/cluster-target";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { type ClusterCaPublicData, listCertificatePublicKeys } from "../../pki/issuer";
-import { callAwsOrThrowStepError, getEc2Tag } from "../aws-call";
+import { callAwsWithErrorContext, getEc2Tag } from "../aws-call";
 import { createClient } from "../aws-client";
-import type { EndpointResolver } from "../reach";
+import type { ReachableAddressLookup } from "../reach";
 import { KUBERNETES_PORT, withTalosClient } from "../reconcile/session";
 import { describeTalosError, TALOS_PORT, TalosClient } from "../talos/client";
 import { isVoterWithLeader } from "../talos/machine-service";
@@ -22,7 +22,7 @@ export interface ClusterInspectionOptions {
   readonly authorities: ClusterCaPublicData;
   /** The Talos client certificate and key, which have the role os:reader. */
   readonly client: CertificateAndKey;
-  readonly reach: EndpointResolver;
+  readonly reach: ReachableAddressLookup;
   readonly warningDays: number;
   readonly controlPlaneCount: number;
   /**
@@ -95,7 +95,7 @@ async function listNodeInstances({ environment, region }: ClusterInspectionOptio
     { Name: "tag:palisade:role", Values: ["control-plane", "worker"] },
     { Name: "instance-state-name", Values: ["pending", "running", "stopping", "stopped"] },
   ];
-  const { Reservations = [] } = await callAwsOrThrowStepError(
+  const { Reservations = [] } = await callAwsWithErrorContext(
     "find-instances",
     undefined,
     "ec2:DescribeInstances",

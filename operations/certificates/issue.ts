@@ -73,7 +73,7 @@ export interface CertificateIssuerContext {
 /**
  * Returns the purpose text that an identity proof must sign. It ties the proof to one environment and one public key.
  */
-export function buildIdentityProofBinding(rolePrefix: string, publicKey: string): string {
+export function buildIdentityProofTextToSign(rolePrefix: string, publicKey: string): string {
   return `${rolePrefix} ${publicKey}`;
 }
 
@@ -93,7 +93,7 @@ export async function issueClientCertificate(
       throw createRejection(MALFORMED_CERT_REQUEST_MESSAGE, `use ${formatCliCommand("talosconfig")}`);
     const { api = "talos", role, hours, publicKey } = data;
     const [userArn, session] = await Promise.all(
-      [data.person, data.session].map((proof) => provenBy(proof, buildIdentityProofBinding(rolePrefix, publicKey))),
+      [data.person, data.session].map((proof) => provenBy(proof, buildIdentityProofTextToSign(rolePrefix, publicKey))),
     );
     // The access key ID is logged because CloudTrail's AssumeRole event has the same ID, and shows who really assumed
     // the role.

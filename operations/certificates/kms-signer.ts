@@ -1,7 +1,7 @@
 import { KMSClient, SignCommand } from "@aws-sdk/client-kms";
 import type { CertificateSigner } from "../../pki/client-certificate";
 import { createRemoteSigner } from "../../pki/issuer";
-import { callAwsOrThrowStepError } from "../aws-call";
+import { callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 import type { OperationLogger } from "../log";
 
@@ -9,7 +9,7 @@ import type { OperationLogger } from "../log";
 export function createKmsSigner(issuer: string, keyArn: string, log: OperationLogger): CertificateSigner {
   return createRemoteSigner(issuer, async (Message) => {
     const command = new SignCommand({ KeyId: keyArn, Message, SigningAlgorithm: "ECDSA_SHA_256" });
-    const { Signature, $metadata } = await callAwsOrThrowStepError("issue", undefined, "kms:Sign", () =>
+    const { Signature, $metadata } = await callAwsWithErrorContext("issue", undefined, "kms:Sign", () =>
       createClient(KMSClient).send(command),
     );
     if (Signature === undefined) throw new Error("KMS returned no signature");

@@ -10,7 +10,7 @@ import { getErrorSummaryAndAdvice } from "../step-error";
 import { diagnoseAddOns } from "./add-ons";
 import { diagnoseCloudTrailErrors } from "./cloudtrail";
 import { DiagnosisContext } from "./context";
-import { type DiagnosisCheckResult, type DiagnosisFindings, findFirstProblem } from "./finding";
+import { type DiagnosisCheckResult, type DiagnosisFindings, findFirstFailedOrPendingResult } from "./finding";
 import { diagnoseNetwork, diagnoseWorkerGroups } from "./infrastructure";
 import { diagnoseHealthAlarms, diagnoseNodeLogs, diagnoseNotifications, diagnoseOidcIssuer } from "./monitoring";
 import { diagnoseControlPlane, diagnoseNodes } from "./nodes";
@@ -83,7 +83,7 @@ function addRecoveryAdvice(
   results: readonly DiagnosisCheckResult[],
 ): readonly DiagnosisCheckResult[] {
   const state = results.find(({ check, status }) => check === "state" && status !== "pass");
-  const first = findFirstProblem(results);
+  const first = findFirstFailedOrPendingResult(results);
   const recover = adviseStateRecovery(environment);
   if (state === undefined || first === undefined || first.needsStateRecovery) return results;
   const next = `${first.next ?? ""} Before any up, make sure that no run is active, and ${recover}`.trim();

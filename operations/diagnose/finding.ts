@@ -53,7 +53,9 @@ export function passIfNoFindings(findings: DiagnosisFindings, summary: string): 
  * Returns the first failed result, or else the first pending one. Failures take precedence regardless of their
  * position, because a failure may be the reason why something is absent or still starting.
  */
-export function findFirstProblem(results: readonly DiagnosisCheckResult[]): DiagnosisCheckResult | undefined {
+export function findFirstFailedOrPendingResult(
+  results: readonly DiagnosisCheckResult[],
+): DiagnosisCheckResult | undefined {
   return results.find(({ status }) => status === "fail") ?? results.find(({ status }) => status === "pending");
 }
 
@@ -61,11 +63,11 @@ export function findFirstProblem(results: readonly DiagnosisCheckResult[]): Diag
  * Returns the advice to create a missing resource with `up --refresh`. Without a refresh, `up` doesn't notice what was
  * deleted outside Pulumi.
  */
-export function adviseUpWithRefresh({ environment }: { readonly environment: string }): string {
+export function formatAdviceToRunUpWithRefresh({ environment }: { readonly environment: string }): string {
   return `Run ${formatCliCommand("up", environment, "--refresh")}.`;
 }
 
 /** Returns a pending finding that says that a resource doesn't exist, with the advice to create it. */
 export function reportMissingResource(what: string, plan: { readonly environment: string }): DiagnosisFindings {
-  return [{ status: "pending", summary: `${what} does not exist`, next: adviseUpWithRefresh(plan) }];
+  return [{ status: "pending", summary: `${what} does not exist`, next: formatAdviceToRunUpWithRefresh(plan) }];
 }

@@ -8,9 +8,9 @@ import { toAwsError } from "../aws-error";
 import { buildInstanceRefreshStatusRow, listInstanceRefreshes } from "../status";
 import type { DiagnosisContext } from "./context";
 import {
-  adviseUpWithRefresh,
   type DiagnosisFinding,
   type DiagnosisFindings,
+  formatAdviceToRunUpWithRefresh,
   passIfNoFindings,
   reportMissingResource,
 } from "./finding";
@@ -37,7 +37,7 @@ export async function diagnoseNetwork({
     ec2.describeVpcEndpoints({ Filters }),
     config.access.transitGatewayId === undefined ? undefined : ec2.describeTransitGatewayVpcAttachments({ Filters }),
   ]);
-  const next = adviseUpWithRefresh(plan);
+  const next = formatAdviceToRunUpWithRefresh(plan);
   if (Vpcs.length === 0) return reportMissingResource("the VPC", plan);
   const checkAvailableCount = (
     kind: string,

@@ -18,9 +18,9 @@ import { TALOS_PORT } from "../talos/client";
 import type { ConsoleAnalysis } from "./console";
 import type { DiagnosisContext } from "./context";
 import {
-  adviseUpWithRefresh,
   type DiagnosisFinding,
   type DiagnosisFindings,
+  formatAdviceToRunUpWithRefresh,
   passIfNoFindings,
   reportMissingResource,
 } from "./finding";
@@ -45,7 +45,7 @@ interface JoinObstacle {
 export async function diagnoseControlPlane(context: DiagnosisContext): Promise<DiagnosisFindings> {
   const { plan, config } = context;
   const [status, instances] = await Promise.all([context.readClusterStatus(), context.listInstances("control-plane")]);
-  const up = adviseUpWithRefresh(plan);
+  const up = formatAdviceToRunUpWithRefresh(plan);
   if (status === undefined) return reportMissingResource("the reconcile function", plan);
   if ("failure" in status) {
     const evidence = [{ title: "Error", lines: [status.failure] }];

@@ -9,7 +9,7 @@ import { isScalar, parseAllDocuments, visit } from "yaml";
 const KEY_NAME = /^(?:(?:secretbox|aescbc)EncryptionSecret|retired)$/i;
 
 /** Returns the etcd encryption keys, in base64, from the YAML text of a secrets bundle or a machine configuration. */
-export function findEncryptionKeys(text: string): readonly string[] {
+export function findEtcdEncryptionKeysInYaml(text: string): readonly string[] {
   const keys: string[] = [];
   for (const document of parseAllDocuments(text)) {
     const pattern = document.get("kind") === "KubeEtcdEncryptionConfig" ? /^secret$/ : KEY_NAME;

@@ -20,7 +20,7 @@ import type { Pod } from "../kubernetes/pods";
 import { decodeSavedPvc, isPvc, PV_ETCD_KEY_PREFIX, PVC_ETCD_KEY_PREFIX, type SavedPvc } from "../volumes/pvcs";
 
 /** The Kubernetes objects of an etcd backup, grouped by how a failover treats them. */
-export interface FailoverObjects {
+export interface FailoverKubernetesObjects {
   /** The namespaces that have a PVC or another object to restore. */
   readonly namespaces: readonly KubernetesObjectIdentity[];
   readonly claims: readonly SavedPvc[];
@@ -65,10 +65,10 @@ const ENDPOINT_GROUP = "discovery.k8s.io/";
  * Reads the objects that a failover restores from an etcd database. `keys` are the encryption keys for Secrets. If
  * `keys` is undefined, the result has only the PVCs and the names of their namespaces.
  */
-export async function readFailoverObjects(
+export async function readFailoverObjectsFromBackup(
   database: Pick<EtcdDatabase, "readValues">,
   keys: readonly string[] | undefined,
-): Promise<FailoverObjects> {
+): Promise<FailoverKubernetesObjects> {
   const isVolumeRelated = (key: string): boolean =>
     [PVC_ETCD_KEY_PREFIX, PV_ETCD_KEY_PREFIX, POD_KEYS].some((prefix) => key.startsWith(prefix));
   const values = await database.readValues(
@@ -107,7 +107,7 @@ export async function readFailoverObjects(
  */
 function groupObjectsToRestore(
   current: readonly StoredObject[],
-): Pick<FailoverObjects, "secrets" | "objects" | "unsupported"> {
+): Pick<FailoverKubernetesObjects, "secrets" | "objects" | "unsupported"> {
   const deployedReleases = new Set(
     current.filter(isManagedByPulumiOrGitOps).flatMap((object) => findRelease(object) ?? []),
   );

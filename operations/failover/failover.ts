@@ -3,7 +3,7 @@
  * repeated.
  */
 import type { StandbyStage } from "../../config/schema/standby-schema";
-import { groupGatewayNamesByRecordOwner } from "../../model/standby";
+import { groupGatewayDnsNamesByRecordOwner } from "../../model/standby";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import { abbreviateList } from "../health-readings";
@@ -19,9 +19,9 @@ import { createPvcFromSource } from "../volumes/binding";
 import type { PvcWithSource } from "../volumes/choice";
 import { createEmptyPvcDenyPolicy, deleteEmptyPvcDenyPolicy, findInterruptedRestoreRecord } from "../volumes/pvc-guard";
 import type { VolumeSource } from "../volumes/sources";
-import type { FailoverObjects } from "./contents";
+import type { FailoverKubernetesObjects } from "./contents";
 import { restoreMissingObjects, restoreObjectsDuringDeploy } from "./objects";
-import { listReadinessProblems } from "./readiness";
+import { describeUnreadyObjects } from "./readiness";
 import type { FailoverPvcSources } from "./sources";
 
 /** The operations that the `failover` command provides to its steps. */
@@ -56,7 +56,7 @@ export interface FailoverRestoreData {
   readonly origin: string;
   /** A message that tells the user which backup is restored, and what is lost. */
   readonly description: string;
-  readonly contents: FailoverObjects;
+  readonly contents: FailoverKubernetesObjects;
   readonly volumes: FailoverPvcSources;
 }
 
@@ -286,7 +286,7 @@ async function awaitReadiness(
   let unready: readonly string[] = [];
   let reported = 0;
   const isReady = async (): Promise<boolean> => {
-    unready = await listReadinessProblems(cluster, plan, mounted).catch((error: unknown) => [
+    unready = await describeUnreadyObjects(cluster, plan, mounted).catch((error: unknown) => [
       formatErrorMessage(error),
     ]);
     if (unready.length > 0 && minutes > 0 && Date.now() - reported >= REPORT_INTERVAL_MILLISECONDS) {
@@ -302,7 +302,7 @@ async function awaitReadiness(
 
 /** Plans the step that makes the environment active, which writes its DNS records. */
 function planDns({ deploy, config }: FailoverOperations): ProcedureStep {
-  const { owned, shared } = groupGatewayNamesByRecordOwner(config);
+  const { owned, shared } = groupGatewayDnsNamesByRecordOwner(config);
   const names = [...owned, ...shared];
   return {
     text: names.length === 0 ? "Mark the environment as active" : `Write the DNS records of ${abbreviateList(names)}`,
@@ -319,7 +319,7 @@ function planDns({ deploy, config }: FailoverOperations): ProcedureStep {
 /** Returns the instructions for what the user must still do after the failover. */
 function describeRemainingTasks({ config }: FailoverOperations): string[] {
   const { environment } = config;
-  const { shared, none } = groupGatewayNamesByRecordOwner(config);
+  const { shared, none } = groupGatewayDnsNamesByRecordOwner(config);
   return [
     ...(none.length === 0 ? [] : [`Point ${none.join(", ")} to the load balancer in the stack output gateways.`]),
     ...(shared.length === 0

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { groupByKey } from "../../model/grouping";
 import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubernetes/objects";
 import { formatErrorMessage } from "../step-error";
-import type { FailoverObjects } from "./contents";
+import type { FailoverKubernetesObjects } from "./contents";
 
 const PAUSE_MILLISECONDS = 1_000;
 
@@ -41,7 +41,7 @@ export async function restoreMissingObjects(
 export async function restoreObjectsDuringDeploy(
   deploy: () => Promise<void>,
   cluster: KubernetesObjectClient,
-  { objects, guards }: Pick<FailoverObjects, "objects" | "guards">,
+  { objects, guards }: Pick<FailoverKubernetesObjects, "objects" | "guards">,
   origin: string,
 ): Promise<readonly string[]> {
   const pendingByNamespace = new Map(groupByKey(objects, ({ metadata }) => metadata.namespace ?? ""));

@@ -1,6 +1,6 @@
 /** Finds what keeps a cluster from serving its applications, without changing anything. */
 import type { Plan } from "../../model/plan";
-import { checkGatewayTargets } from "../gateways";
+import { checkGatewayTargetHealth } from "../gateways";
 import { isManagedByPalisade } from "../incidents/export-rules";
 import { findCertificateProblem, type KubernetesWorkload, readDesiredAndReadyPodCounts } from "../kubernetes/add-ons";
 import { hasReadyCondition, type ObjectWithConditions } from "../kubernetes/api";
@@ -34,7 +34,7 @@ const FLUX_PATHS = {
  * Returns a message for each workload, pod, GitOps object and gateway that is not ready, and for each PVC in `mounted`
  * that is not bound yet. Objects in `kube-system` are ignored.
  */
-export async function listReadinessProblems(
+export async function describeUnreadyObjects(
   cluster: KubernetesObjectClient,
   { account, gateways }: Plan,
   mounted: readonly KubernetesObjectIdentity[],
@@ -94,6 +94,6 @@ export async function listReadinessProblems(
     const problem = await findCertificateProblem(api, name, new Date());
     if (problem !== undefined) problems.push(problem);
   }
-  const [areHealthy, detail] = await checkGatewayTargets(account.region, gateways);
+  const [areHealthy, detail] = await checkGatewayTargetHealth(account.region, gateways);
   return areHealthy ? problems : [...problems, `the load balancer's targets are not healthy (${detail})`];
 }

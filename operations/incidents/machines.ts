@@ -4,7 +4,7 @@ import { EC2, type Filter, type ResourceType, type TagSpecification } from "@aws
 import type { StackConfig } from "../../config/schema/schema";
 import { ISOLATED_NODE_TAG } from "../../model/control-plane/cluster-target";
 import { getBaseTags } from "../../model/names";
-import { getEc2Tag, getErrorName, toAwsStepError } from "../aws-call";
+import { addOperationContextToAwsError, getEc2Tag, getErrorName } from "../aws-call";
 import { createClient, SLOW_CALL_OPTIONS } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "./procedure";
@@ -58,7 +58,8 @@ export class NodeInstanceManager {
 
   constructor(config: StackConfig) {
     this.config = config;
-    const explain = (action: string, error: unknown): Error => toAwsStepError("incident", undefined, action, error);
+    const explain = (action: string, error: unknown): Error =>
+      addOperationContextToAwsError("incident", undefined, action, error);
     this.ec2 = createClient(EC2, config.account, { ...SLOW_CALL_OPTIONS, explain });
   }
 
@@ -106,7 +107,7 @@ export class NodeInstanceManager {
       .send(command)
       .catch((error: Error) => {
         if (getErrorName(error) === "ValidationError" && error.message.includes("not part of")) return;
-        throw toAwsStepError("incident", undefined, "autoscaling:DetachInstances", error);
+        throw addOperationContextToAwsError("incident", undefined, "autoscaling:DetachInstances", error);
       });
   }
 

@@ -31,7 +31,7 @@ const DETACH_ANNOTATION = "palisade/detach";
 type Host = ClusterVolumesHostsAndPods["hosts"][number];
 
 /** A difference between where a volume is attached and where Kubernetes expects it. */
-export type AttachmentMismatch =
+export type VolumeAttachmentMismatch =
   /**
    * A VolumeAttachment reports the volume as attached, but EC2 does not. `host` is undefined if the instance is gone.
    */
@@ -50,10 +50,10 @@ export type AttachmentMismatch =
  * Lists the attachment mismatches of one volume. The list is empty if Kubernetes and EC2 agree, and the volume is
  * attached to the nodes of its pods.
  */
-export function findAttachmentMismatches(
+export function findVolumeAttachmentMismatches(
   volume: ClusterEbsVolume,
   hosts: readonly Host[],
-): readonly AttachmentMismatch[] {
+): readonly VolumeAttachmentMismatch[] {
   return [
     ...findUnexpectedInstances(volume, hosts),
     ...findStaleAttachments(volume, hosts),
@@ -71,8 +71,11 @@ function findInstanceId({ spec, metadata }: VolumeAttachment, hosts: readonly Ho
 }
 
 /** Finds the instances to which EC2 has attached the volume although Kubernetes doesn't expect it there. */
-function findUnexpectedInstances(volume: ClusterEbsVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
-  const mismatches: AttachmentMismatch[] = [];
+function findUnexpectedInstances(
+  volume: ClusterEbsVolume,
+  hosts: readonly Host[],
+): readonly VolumeAttachmentMismatch[] {
+  const mismatches: VolumeAttachmentMismatch[] = [];
   for (const instance of volume.instances) {
     const host = hosts.find(({ id }) => id === instance);
     const attachment = volume.attachments.find((candidate) => findInstanceId(candidate, hosts) === instance);
@@ -87,8 +90,8 @@ function findUnexpectedInstances(volume: ClusterEbsVolume, hosts: readonly Host[
 }
 
 /** Finds the VolumeAttachments that are still being deleted, or that report an attachment that EC2 doesn't have. */
-function findStaleAttachments(volume: ClusterEbsVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
-  const mismatches: AttachmentMismatch[] = [];
+function findStaleAttachments(volume: ClusterEbsVolume, hosts: readonly Host[]): readonly VolumeAttachmentMismatch[] {
+  const mismatches: VolumeAttachmentMismatch[] = [];
   for (const attachment of volume.attachments) {
     const { metadata, spec, status } = attachment;
     const instance = findInstanceId(attachment, hosts);
@@ -108,8 +111,8 @@ function findStaleAttachments(volume: ClusterEbsVolume, hosts: readonly Host[]):
 }
 
 /** Finds the pods to whose nodes the volume is not attached yet. */
-function findPendingAttachments(volume: ClusterEbsVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
-  const mismatches: AttachmentMismatch[] = [];
+function findPendingAttachments(volume: ClusterEbsVolume, hosts: readonly Host[]): readonly VolumeAttachmentMismatch[] {
+  const mismatches: VolumeAttachmentMismatch[] = [];
   for (const { metadata, spec } of volume.pods) {
     const { status } = volume.attachments.find((candidate) => candidate.spec.nodeName === spec.nodeName) ?? {};
     if (status?.attached === true && volume.instances.includes(findHost(hosts, spec.nodeName)?.id ?? "")) continue;

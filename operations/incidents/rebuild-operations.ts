@@ -16,7 +16,11 @@ import {
 } from "../kubernetes/api";
 import type { ControlPlaneObservation } from "../reconcile/observation";
 import { observeControlPlane } from "../reconcile/observe";
-import { AwsCloudForExistingCluster, type RebuildStep, runRebuildStep } from "../reconcile/rebuild-step";
+import {
+  AwsCloudAssumingEtcdBootstrapped,
+  type RebuildLambdaAction,
+  runRebuildLambdaAction,
+} from "../reconcile/rebuild-step";
 import { ClusterSession } from "../reconcile/session";
 import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
@@ -58,7 +62,7 @@ const SESSION_REUSE_MILLISECONDS = 30_000;
  *   works without the bucket.
  */
 export function adaptEnvironmentForRebuild(deployed: RunningEnvironment): RunningEnvironment {
-  const dependencies = { ...deployed.dependencies, cloud: new AwsCloudForExistingCluster(deployed.target) };
+  const dependencies = { ...deployed.dependencies, cloud: new AwsCloudAssumingEtcdBootstrapped(deployed.target) };
   return { ...deployed, dependencies, session: reuseSession(() => ClusterSession.open(deployed.target, dependencies)) };
 }
 
@@ -103,7 +107,7 @@ export function createRebuildOperations(
     },
     copyData: async (node) => copyNodeEtcdData(await deployed.session(), node),
     readStamp: async (node) => readEtcdDatabaseHeader(await deployed.session(), node),
-    ensureMarker: () => ensureClusterExistsMarker(deployed),
+    ensureMarker: () => ensureEtcdBootstrappedMarker(deployed),
     wipe: (instance) => machines.renewDisk(instance),
     upload: (snapshot) => upload(deployed, snapshot, log),
     bootstrap: async (address) => {
@@ -154,13 +158,13 @@ async function openSingleNodeSession(deployed: RunningEnvironment, address: stri
  */
 async function invokeRebuildStep(
   { invoke, plan, target, dependencies }: RunningEnvironment,
-  step: RebuildStep,
+  step: RebuildLambdaAction,
 ): Promise<ClusterStatus> {
   const answer = (await invoke(plan.reconcile.name, { request: "rebuild", step })) as ClusterStatus;
   // If the deployed Lambda function is from an earlier Palisade release, it rejects the "rebuild" request as unknown.
   // The step then runs on the user's machine instead. This works because in an environment of that release, nodes in
   // maintenance mode accept connections from the user's machine.
-  const status = answer.problem?.step === "request" ? await runRebuildStep(step, target, dependencies) : answer;
+  const status = answer.problem?.step === "request" ? await runRebuildLambdaAction(step, target, dependencies) : answer;
   if (status.problem === undefined) return status;
   const { message, next } = status.problem;
   if (status.controlPlanes.length === 0 && step !== "join")
@@ -197,7 +201,7 @@ export function mergeLocalAndLambdaNodeStatus(
  * an empty etcd on the wiped nodes. A failed write is ignored if the function's status shows that it would not start
  * etcd anyway, for example because it can't read the bucket either.
  */
-export async function ensureClusterExistsMarker({ session, invoke, plan }: RunningEnvironment): Promise<void> {
+export async function ensureEtcdBootstrappedMarker({ session, invoke, plan }: RunningEnvironment): Promise<void> {
   await (await session()).records.recordFirstMember([]).catch(async (error: unknown) => {
     const { cluster } = (await invoke(plan.reconcile.name, { request: "look" })) as ClusterStatus;
     if (cluster === "none" || cluster === "forming") throw error;

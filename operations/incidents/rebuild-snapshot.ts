@@ -15,7 +15,7 @@ import { ExpectedError } from "../expected-error";
 import type { NodeObservation } from "../reconcile/observation";
 import type { ClusterSession } from "../reconcile/session";
 import { getGrpcStatusCode } from "../talos/client";
-import { canNodeServeEtcdSnapshot, type RestorableSnapshot } from "./rebuild-source";
+import { canTakeEtcdSnapshotFromNode, type RestorableSnapshot } from "./rebuild-source";
 
 /**
  * The ID prefix of a snapshot that is in no bucket. The rest of the ID comes from the snapshot's digest, so the ID is
@@ -104,7 +104,9 @@ export async function copyNodeEtcdData(session: ClusterSession, node: NodeObserv
   const title = `data of control plane node ${node.target.identity}`;
   session.log({ step: "look", what: `copying the ${title}` });
   const database = await session.withTalos(node.target.address, (talos) =>
-    EtcdDatabase.open(canNodeServeEtcdSnapshot(node) ? talos.downloadSnapshot() : talos.readFile(ETCD_DATABASE_PATH)),
+    EtcdDatabase.open(
+      canTakeEtcdSnapshotFromNode(node) ? talos.downloadSnapshot() : talos.readFile(ETCD_DATABASE_PATH),
+    ),
   );
   await database.readValues(() => false);
   return await databaseToSnapshot(database, title);

@@ -66,7 +66,7 @@ export interface BackupReader {
  * Checks whether an etcd snapshot can be taken from a node's etcd member. The member must be running, and must not be a
  * learner.
  */
-export function canNodeServeEtcdSnapshot({ etcd }: NodeObservation): boolean {
+export function canTakeEtcdSnapshotFromNode({ etcd }: NodeObservation): boolean {
   return etcd?.isLearner === false;
 }
 
@@ -81,7 +81,7 @@ export function getRaftIndex(node: NodeObservation | undefined): number {
  */
 export function findSurvivingMember({ nodes, members }: ControlPlaneObservation): NodeObservation | undefined {
   if (members !== undefined) return undefined;
-  return nodes.filter(canNodeServeEtcdSnapshot).toSorted((a, b) => getRaftIndex(b) - getRaftIndex(a))[0];
+  return nodes.filter(canTakeEtcdSnapshotFromNode).toSorted((a, b) => getRaftIndex(b) - getRaftIndex(a))[0];
 }
 
 /** Returns the backup that a rebuild restores, or undefined if it restores the surviving member's data. */

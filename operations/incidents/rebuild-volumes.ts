@@ -9,12 +9,12 @@ import { describeTalosError } from "../talos/client";
 import { formatNodeDisplayName, NodeInstanceManager } from "./machines";
 import { waitFor } from "./procedure";
 import {
-  type AttachmentMismatch,
   deleteVolumeAttachment,
   detachVolume,
   explainVolumeInUse,
-  findAttachmentMismatches,
+  findVolumeAttachmentMismatches,
   type NodeMountsAndPods,
+  type VolumeAttachmentMismatch,
 } from "./rebuild-attachments";
 import { type ClusterEbsVolume, type ClusterVolumesHostsAndPods, readVolumesHostsAndPods } from "./rebuild-storage";
 
@@ -138,7 +138,7 @@ async function repairInRounds(
     for (const volume of storage.volumes) {
       if (volume.kind === "missing" || volume.kind === "foreign" || unresolved?.has(volume.id) === false) continue;
       const volumeObstacles: Obstacle[] = [];
-      for (const mismatch of findAttachmentMismatches(volume, storage.hosts)) {
+      for (const mismatch of findVolumeAttachmentMismatches(volume, storage.hosts)) {
         // A difference between Kubernetes' and EC2's view of an attachment is repaired only if it appears in two rounds
         // in a row. EC2's responses are eventually consistent, so a single response may be out of date.
         const key = JSON.stringify([volume.id, mismatch]);
@@ -212,7 +212,7 @@ async function repairMismatch(
   deployed: RunningEnvironment,
   { storage, inspect }: RepairRound,
   volume: ClusterEbsVolume,
-  mismatch: AttachmentMismatch,
+  mismatch: VolumeAttachmentMismatch,
   isConfirmed: boolean,
 ): Promise<Obstacle> {
   const readLogs = "kubectl -n kube-system logs deployment/ebs-csi-controller -c csi-attacher";

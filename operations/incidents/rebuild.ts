@@ -15,7 +15,7 @@ import type { IncidentProcedure, ProcedureStep } from "./procedure";
 import type { RebuildProgress } from "./rebuild-progress";
 import {
   type BackupReader,
-  canNodeServeEtcdSnapshot,
+  canTakeEtcdSnapshotFromNode,
   chooseRebuildSnapshot,
   findSurvivingMember,
   getRaftIndex,
@@ -424,7 +424,9 @@ function listUsableNodes({ nodes }: ControlPlaneObservation): readonly NodeObser
 }
 
 function listNodesWithoutSnapshot(observation: ControlPlaneObservation): readonly NodeObservation[] {
-  return listUsableNodes(observation).filter((node) => node.talos === "configured" && !canNodeServeEtcdSnapshot(node));
+  return listUsableNodes(observation).filter(
+    (node) => node.talos === "configured" && !canTakeEtcdSnapshotFromNode(node),
+  );
 }
 
 function formatNodeNames(nodes: readonly NodeObservation[]): string {

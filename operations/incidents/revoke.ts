@@ -12,7 +12,7 @@ import { issueClientCertificateAndKey } from "../../pki/client-certificate";
 import { deriveJoinTokens, renderConfigWithControlPlaneToken, setMachineConfigToken } from "../../pki/join-tokens";
 import { renderTalosconfig } from "../../pki/talosconfig";
 import { formatCliCommand, formatDocsPath, formatPipedCliCommand } from "../../policy/spelling";
-import { callAwsOrThrowStepError, getErrorName } from "../aws-call";
+import { callAwsWithErrorContext, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { reconcileTokensAndCsrs } from "../reconcile/identities";
@@ -136,7 +136,7 @@ class Revocation {
   /** Resumes the pending rotation that is stored in Secrets Manager, or else generates a new CA. */
   static async open(deployed: RunningEnvironment, { arn, bundle }: Omit<StoredBundle, "secrets">): Promise<Revocation> {
     const secrets = createClient(SecretsManager, deployed.target);
-    const pending = await callAwsOrThrowStepError("incident", undefined, "secretsmanager:GetSecretValue", () =>
+    const pending = await callAwsWithErrorContext("incident", undefined, "secretsmanager:GetSecretValue", () =>
       secrets.getSecretValue({ SecretId: arn, VersionStage: PENDING_ROTATION_LABEL }).catch((error: unknown) => {
         if (getErrorName(error) !== "ResourceNotFoundException") throw error;
         return undefined;
@@ -230,7 +230,7 @@ class Revocation {
       address: first?.address ?? "",
     });
     file.write(text);
-    await callAwsOrThrowStepError("incident", undefined, "secretsmanager:UpdateSecretVersionStage", () =>
+    await callAwsWithErrorContext("incident", undefined, "secretsmanager:UpdateSecretVersionStage", () =>
       this.#stored.secrets.updateSecretVersionStage({
         SecretId: this.#stored.arn,
         VersionStage: PENDING_ROTATION_LABEL,
@@ -307,7 +307,7 @@ class Revocation {
 
   async #putSecretVersion(SecretId: string, SecretString: string, label = "AWSCURRENT"): Promise<string | undefined> {
     const put = () => this.#stored.secrets.putSecretValue({ SecretId, SecretString, VersionStages: [label] });
-    return (await callAwsOrThrowStepError("incident", undefined, "secretsmanager:PutSecretValue", put)).VersionId;
+    return (await callAwsWithErrorContext("incident", undefined, "secretsmanager:PutSecretValue", put)).VersionId;
   }
 }
 

@@ -43,7 +43,7 @@ interface ObjectChange {
  * Returns the changes that would bring the bootstrap tokens and RBAC bindings up to date, without applying them. The
  * list is normally empty, except in a new, upgraded or restored cluster, or after the tokens were rotated.
  */
-export async function planTokenAndBindingChanges(
+export async function planBootstrapTokenAndRbacChanges(
   api: KubernetesApiConnection,
   tokens: BootstrapTokens,
 ): Promise<readonly ObjectChange[]> {

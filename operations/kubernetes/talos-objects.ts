@@ -71,7 +71,9 @@ export async function updateTalosBootstrapObject(
   const first = await apply(manifest);
   const conflictingFields = first.status === 409 ? listFailedFields(first.text) : [];
   const { status, text } =
-    conflictingFields.length === 0 ? first : await apply(conflictingFields.reduce(omitConflictingField, manifest));
+    conflictingFields.length === 0
+      ? first
+      : await apply(conflictingFields.reduce(omitFieldAtApplyConflictPath, manifest));
   if (status < 300) return conflictingFields;
   // The error names only the status and the fields, because the API server's message may quote a Secret's values.
   const fields = listFailedFields(text);
@@ -102,7 +104,7 @@ function listFailedFields(status: string): readonly string[] {
  * Returns a copy of `value` without the field at `path`. The path has the format of a server-side apply conflict, such
  * as `.spec.containers[name="coredns"].image`.
  */
-export function omitConflictingField(value: unknown, path: string): unknown {
+export function omitFieldAtApplyConflictPath(value: unknown, path: string): unknown {
   if (Array.isArray(value)) {
     const [, keys = "", rest = ""] = /^\[(.*?)\](.*)$/s.exec(path) ?? [];
     const pairs = [...keys.matchAll(/(\w+)=("(?:\\.|[^"])*"|[^,]+)/g)];
@@ -113,7 +115,7 @@ export function omitConflictingField(value: unknown, path: string): unknown {
       pairs.length > 0 && pairs.every(([, key = "", text]) => !(key in item) || JSON.stringify(item[key]) === text);
     return value.flatMap((item) => {
       if (!isItem(item)) return [item];
-      return rest === "" ? [] : [omitConflictingField(item, rest)];
+      return rest === "" ? [] : [omitFieldAtApplyConflictPath(item, rest)];
     });
   }
   if (typeof value !== "object" || value === null) return value;
@@ -123,7 +125,7 @@ export function omitConflictingField(value: unknown, path: string): unknown {
     Object.entries(value).flatMap(([key, inner]) => {
       if (path === `.${key}`) return [];
       const isAbove = path.startsWith(`.${key}.`) || path.startsWith(`.${key}[`);
-      return [[key, isAbove ? omitConflictingField(inner, path.slice(key.length + 1)) : inner]];
+      return [[key, isAbove ? omitFieldAtApplyConflictPath(inner, path.slice(key.length + 1)) : inner]];
     }),
   );
 }

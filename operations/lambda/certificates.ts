@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
 import type { CertificateSigner } from "../../pki/client-certificate";
 import type { ClusterCaPublicData } from "../../pki/issuer";
-import { callAwsOrThrowStepError } from "../aws-call";
+import { callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 import { runDailyCertificateCheck } from "../certificates/daily-check";
 import { verifyIdentityProof } from "../certificates/identity-proof";
@@ -14,7 +14,7 @@ import type { InspectionFinding } from "../certificates/inspect";
 import { issueClientCertificate } from "../certificates/issue";
 import { createKmsSigner } from "../certificates/kms-signer";
 import { logToStandardOutput as log } from "../log";
-import { resolveWithoutTunnel } from "../reach";
+import { getDirectHostAndPort } from "../reach";
 import { fetchSecretsBundle, requireEnvironmentVariable, runLambdaJob } from "./job";
 
 const HEALTH_REQUEST = { request: "health" };
@@ -47,7 +47,7 @@ async function relayHealthCheck(): Promise<unknown> {
     FunctionName: requireEnvironmentVariable("RECONCILE_FUNCTION"),
     Payload: JSON.stringify(HEALTH_REQUEST),
   });
-  const { FunctionError, Payload } = await callAwsOrThrowStepError("inspect", undefined, "lambda:InvokeFunction", () =>
+  const { FunctionError, Payload } = await callAwsWithErrorContext("inspect", undefined, "lambda:InvokeFunction", () =>
     createClient(LambdaClient, {}, { attempts: 1, idleSeconds: 110 }).send(command),
   );
   const answer = JSON.parse(Payload?.transformToString() ?? "{}") as { readonly errorMessage?: string };
@@ -66,7 +66,7 @@ export function certificateMonitor(): Promise<readonly InspectionFinding[]> {
       authorities: readPinnedCas(),
       fingerprints: requireEnvironmentVariable("CA_FINGERPRINTS"),
       signer: createIssuerSigner(),
-      reach: resolveWithoutTunnel,
+      reach: getDirectHostAndPort,
       log,
     }),
   );

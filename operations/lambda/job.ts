@@ -6,7 +6,7 @@ import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-sec
 import type { SecretsBundle } from "../../pki/bundle";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { formatCliCommand } from "../../policy/spelling";
-import { callAwsOrThrowStepError } from "../aws-call";
+import { callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
 
@@ -32,7 +32,7 @@ export function requireEnvironmentVariable(name: string): string {
 
 /** Reads the secrets bundle from Secrets Manager and validates it. Rejects with a `StepError`. */
 export async function fetchSecretsBundle(arn: string): Promise<SecretsBundle> {
-  const { SecretString = "" } = await callAwsOrThrowStepError(
+  const { SecretString = "" } = await callAwsWithErrorContext(
     "read-configuration",
     undefined,
     "secretsmanager:GetSecretValue",

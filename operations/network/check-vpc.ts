@@ -5,7 +5,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import type { Plan } from "../../model/plan";
 import { AwsError } from "../aws-error";
 import { describeVpc, listSubnetNetworkInterfaces } from "./describe-vpc";
-import { checkForOtherWorkloadEnis, findVpcProblems, listSubnetsReservedForCluster } from "./vpc-problems";
+import { findVpcProblems, listSubnetsReservedForCluster, reportEnisOfOtherWorkloads } from "./vpc-problems";
 
 /** The result of checking an existing VPC: problems that prevent a deployment, and warnings that don't. */
 export interface VpcCheckResult {
@@ -21,7 +21,7 @@ export async function checkVpcAgainstStackFile(client: EC2, config: StackConfig,
   const { vpcId, subnets = [] } = config.network;
   if (vpcId === undefined) return { problems: [], warnings: [] };
   const described = await describeVpc(client, vpcId, subnets.map(toId));
-  const { problems, warnings } = await findOtherWorkloadEniProblems(client, config, plan);
+  const { problems, warnings } = await checkSubnetsForUnrelatedEnis(client, config, plan);
   return { problems: [...findVpcProblems(config, described), ...problems], warnings };
 }
 
@@ -29,13 +29,13 @@ export async function checkVpcAgainstStackFile(client: EC2, config: StackConfig,
  * Looks for network interfaces of other workloads in the control plane and provisioning subnets. If the AWS call fails,
  * the result is a warning.
  */
-export async function findOtherWorkloadEniProblems(
+export async function checkSubnetsForUnrelatedEnis(
   client: EC2,
   config: StackConfig,
   plan: Plan,
 ): Promise<VpcCheckResult> {
   try {
-    return checkForOtherWorkloadEnis(
+    return reportEnisOfOtherWorkloads(
       config,
       plan,
       await listSubnetNetworkInterfaces(client, listSubnetsReservedForCluster(config).map(toId)),

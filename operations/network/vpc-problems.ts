@@ -3,7 +3,7 @@ import type { NetworkInterface, Route, Subnet } from "@aws-sdk/client-ec2";
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import type { ExistingSubnet } from "../../config/schema/vpc-schema";
-import { getNodeDomain } from "../../model/names";
+import { getEc2PrivateDnsDomain } from "../../model/names";
 import { cidrContains, getAddressAtOffset } from "../../model/network/cidr";
 import { ANY_CIDR } from "../../model/network/network";
 import type { Plan } from "../../model/plan";
@@ -92,7 +92,7 @@ function checkDhcpOptions({ dhcpOptions, vpc }: DescribedVpc, region: string): r
   ];
   const foreign = read("domain-name-servers").filter((server) => !resolvers.includes(server));
   const domain = read("domain-name").join(" ");
-  const wanted = getNodeDomain(region);
+  const wanted = getEc2PrivateDnsDomain(region);
   const problems: Problem[] = [];
   if (foreign.length > 0) {
     const fix = "have the VPC's owner set AmazonProvidedDNS, and forward the company's domains with Resolver rules";
@@ -202,7 +202,7 @@ export function listSubnetsReservedForCluster({ network }: Pick<StackConfig, "ne
  * it also causes a problem that prevents the deployment. In a shared VPC, the interfaces of other accounts are not
  * visible, and so are not found.
  */
-export function checkForOtherWorkloadEnis(
+export function reportEnisOfOtherWorkloads(
   config: StackConfig,
   plan: Plan,
   interfaces: readonly NetworkInterface[],

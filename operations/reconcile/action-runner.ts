@@ -4,7 +4,7 @@
  */
 import { status } from "@grpc/grpc-js";
 import { deleteStaleNodeObjectsAtAddress } from "../kubernetes/api";
-import { STEP_BEGINS } from "../log";
+import { STARTED_LOG_MESSAGE } from "../log";
 import { type OperationStep, StepError } from "../step-error";
 import { buildEtcdDebugAdvice } from "../talos/advice";
 import { describeTalosError, getGrpcStatusCode, type TalosClient } from "../talos/client";
@@ -119,7 +119,7 @@ export class ReconcileActionRunner {
     if (instance === undefined) return;
     const { records, log } = this.#session;
     const begun = Date.now();
-    log({ step: "record-start", node: target.identity, what: STEP_BEGINS, attempt });
+    log({ step: "record-start", node: target.identity, what: STARTED_LOG_MESSAGE, attempt });
     const isPermitted = await records.permit(attempt, instance);
     log({ step: "record-start", node: target.identity, what: isPermitted ? "done" : "done by another call", attempt });
     // The Bootstrap call is skipped if too much time has passed. Lambda may have suspended this process, and another
@@ -142,7 +142,7 @@ export class ReconcileActionRunner {
 
   async #recordCluster(): Promise<void> {
     const { members = [] } = this.#observation;
-    this.#session.log({ step: "record-cluster", what: STEP_BEGINS });
+    this.#session.log({ step: "record-cluster", what: STARTED_LOG_MESSAGE });
     await this.#session.records.recordFirstMember(members.map(({ hostname }) => hostname));
     this.#session.log({ step: "record-cluster", what: "done" });
   }
@@ -182,7 +182,7 @@ export class ReconcileActionRunner {
     change: () => Promise<void>,
   ): Promise<void> {
     const { log } = this.#session;
-    log({ step, node, what: STEP_BEGINS });
+    log({ step, node, what: STARTED_LOG_MESSAGE });
     try {
       await change();
     } catch (error) {

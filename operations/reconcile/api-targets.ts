@@ -10,7 +10,7 @@ import {
   RegisterTargetsCommand,
 } from "@aws-sdk/client-elastic-load-balancing-v2";
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
-import { callAwsOrThrowStepError, getErrorName } from "../aws-call";
+import { callAwsWithErrorContext, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
 import type { TargetGroupHealth, TargetGroupsClient } from "./cloud";
@@ -72,14 +72,14 @@ export class AwsTargetGroups implements TargetGroupsClient {
 
   async register(arn: string, Id: string): Promise<void> {
     const command = new RegisterTargetsCommand({ TargetGroupArn: arn, Targets: [{ Id, Port: this.#port }] });
-    await callAwsOrThrowStepError("register", undefined, "elasticloadbalancing:RegisterTargets", () =>
+    await callAwsWithErrorContext("register", undefined, "elasticloadbalancing:RegisterTargets", () =>
       this.#client.send(command),
     );
   }
 
   async deregister(arn: string, Id: string): Promise<void> {
     const command = new DeregisterTargetsCommand({ TargetGroupArn: arn, Targets: [{ Id, Port: this.#port }] });
-    await callAwsOrThrowStepError("deregister", undefined, "elasticloadbalancing:DeregisterTargets", () =>
+    await callAwsWithErrorContext("deregister", undefined, "elasticloadbalancing:DeregisterTargets", () =>
       this.#client.send(command),
     );
   }
@@ -89,7 +89,7 @@ export class AwsTargetGroups implements TargetGroupsClient {
    * waiting for the load balancers, so a target group may not exist yet.
    */
   #find(name: string): Promise<readonly string[]> {
-    return callAwsOrThrowStepError("find-targets", undefined, "elasticloadbalancing:DescribeTargetGroups", async () => {
+    return callAwsWithErrorContext("find-targets", undefined, "elasticloadbalancing:DescribeTargetGroups", async () => {
       try {
         const { TargetGroups = [] } = await this.#client.send(new DescribeTargetGroupsCommand({ Names: [name] }));
         return TargetGroups.flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []);
@@ -101,7 +101,7 @@ export class AwsTargetGroups implements TargetGroupsClient {
   }
 
   async #describe(arn: string): Promise<TargetGroupHealth> {
-    const { TargetHealthDescriptions: all = [] } = await callAwsOrThrowStepError(
+    const { TargetHealthDescriptions: all = [] } = await callAwsWithErrorContext(
       "find-targets",
       undefined,
       "elasticloadbalancing:DescribeTargetHealth",

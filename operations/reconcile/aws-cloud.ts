@@ -16,7 +16,7 @@ import {
 } from "../../model/control-plane/cluster-target";
 import { omitUndefined } from "../../model/optional-properties";
 import { formatCliCommand } from "../../policy/spelling";
-import { callAwsOrThrowStepError, getEc2Tag, getErrorName } from "../aws-call";
+import { callAwsWithErrorContext, getEc2Tag, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { retryUntilConsistent } from "../aws-error";
 import { hasUnfinishedRebuild, isDiskWipeInProgress } from "../incidents/rebuild-progress";
@@ -70,7 +70,7 @@ export class AwsCloud implements CloudOperations {
         { Name: "instance-state-name", Values: EXISTING_INSTANCE_STATES },
       ],
     });
-    const { Reservations = [] } = await callAwsOrThrowStepError(
+    const { Reservations = [] } = await callAwsWithErrorContext(
       "find-instances",
       undefined,
       "ec2:DescribeInstances",
@@ -97,7 +97,7 @@ export class AwsCloud implements CloudOperations {
 
   async backUp(FunctionName: string): Promise<void> {
     const lambda = createClient(LambdaClient, this.#target, { attempts: 1, idleSeconds: BACKUP_SECONDS });
-    const { FunctionError, Payload } = await callAwsOrThrowStepError("backup", undefined, "lambda:InvokeFunction", () =>
+    const { FunctionError, Payload } = await callAwsWithErrorContext("backup", undefined, "lambda:InvokeFunction", () =>
       retryUntilConsistent(
         () => lambda.send(new InvokeCommand({ FunctionName, Payload: "{}" })),
         (error) => getErrorName(error) === "TooManyRequestsException",
@@ -120,7 +120,7 @@ export class AwsCloud implements CloudOperations {
         { Name: "tag:palisade:role", Values: ["worker"] },
       ],
     });
-    const { Reservations = [] } = await callAwsOrThrowStepError(
+    const { Reservations = [] } = await callAwsWithErrorContext(
       "find-instances",
       undefined,
       "ec2:DescribeInstances",
@@ -158,7 +158,7 @@ export class AwsCloud implements CloudOperations {
       LifecycleHookName: hook,
       LifecycleActionResult: "CONTINUE",
     });
-    await callAwsOrThrowStepError(step, undefined, "autoscaling:CompleteLifecycleAction", async () => {
+    await callAwsWithErrorContext(step, undefined, "autoscaling:CompleteLifecycleAction", async () => {
       try {
         await this.#groups.send(command);
       } catch (error) {
@@ -176,7 +176,7 @@ export class AwsCloud implements CloudOperations {
         { Name: "tag-key", Values: ["ebs.csi.aws.com/cluster"] },
       ],
     });
-    const { Volumes = [] } = await callAwsOrThrowStepError("find-volumes", undefined, "ec2:DescribeVolumes", () =>
+    const { Volumes = [] } = await callAwsWithErrorContext("find-volumes", undefined, "ec2:DescribeVolumes", () =>
       this.#ec2.send(command),
     );
     return Volumes.map(({ VolumeId = "", Tags = [] }) => {
@@ -189,7 +189,7 @@ export class AwsCloud implements CloudOperations {
   async console({ id, identity }: ControlPlaneInstance): Promise<string> {
     // `Latest` is set because EC2 otherwise returns the console output as of a few minutes after the instance's start.
     const command = new GetConsoleOutputCommand({ InstanceId: id, Latest: true });
-    const { Output = "" } = await callAwsOrThrowStepError("read-console", identity, "ec2:GetConsoleOutput", () =>
+    const { Output = "" } = await callAwsWithErrorContext("read-console", identity, "ec2:GetConsoleOutput", () =>
       this.#ec2.send(command),
     );
     return Buffer.from(Output, "base64").toString("latin1");
@@ -197,7 +197,7 @@ export class AwsCloud implements CloudOperations {
 
   async secret(arn: string, node: string): Promise<string> {
     const command = new GetSecretValueCommand({ SecretId: arn });
-    const { SecretString } = await callAwsOrThrowStepError(
+    const { SecretString } = await callAwsWithErrorContext(
       "read-configuration",
       node,
       "secretsmanager:GetSecretValue",
@@ -214,7 +214,7 @@ export class AwsCloud implements CloudOperations {
 
   async record(key: string): Promise<string | undefined> {
     const command = new GetObjectCommand({ Bucket: this.#target.markerBucket, Key: key });
-    return await callAwsOrThrowStepError("read-record", undefined, "s3:GetObject", async () => {
+    return await callAwsWithErrorContext("read-record", undefined, "s3:GetObject", async () => {
       try {
         const { Body } = await this.#s3.send(command);
         return (await Body?.transformToString()) ?? "";
@@ -233,7 +233,7 @@ export class AwsCloud implements CloudOperations {
       ContentType: "application/json",
       IfNoneMatch: "*",
     });
-    return await callAwsOrThrowStepError("record-start", undefined, "s3:PutObject", async () => {
+    return await callAwsWithErrorContext("record-start", undefined, "s3:PutObject", async () => {
       try {
         await this.#s3.send(command);
         return true;

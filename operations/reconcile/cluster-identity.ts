@@ -11,10 +11,10 @@ import { omitUndefined } from "../../model/optional-properties";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { issueClientCertificateAndKey } from "../../pki/client-certificate";
 import { splitPemCertificates } from "../../pki/issuer";
-import { readSecondaryRotationJoinTokens, readWorkerJoinToken } from "../../pki/join-tokens";
+import { readExtraJoinTokensDuringRotation, readWorkerJoinToken } from "../../pki/join-tokens";
 import { computeSecretDigests, type SecretDigestsByPath } from "../../pki/key-digests";
 import { formatCliCommand } from "../../policy/spelling";
-import { findEncryptionKeys } from "../etcd/encryption-keys";
+import { findEtcdEncryptionKeysInYaml } from "../etcd/encryption-keys";
 import type { BootstrapTokens } from "../kubernetes/credentials";
 import { StepError } from "../step-error";
 
@@ -120,7 +120,7 @@ export function parseClusterIdentity(
   const serviceAccountKey =
     getMapping(byKind("KubeServiceAccountConfig"), "issuer")["privateKey"] ??
     decodeBase64(getMapping(cluster, "serviceAccount")["key"]);
-  const secretboxKeys = findEncryptionKeys(text);
+  const secretboxKeys = findEtcdEncryptionKeysInYaml(text);
   return {
     key: digestClusterId(id),
     bootstrapTokens:
@@ -129,7 +129,7 @@ export function parseClusterIdentity(
         : {
             worker,
             controlPlane: String(cluster["token"]),
-            ...omitUndefined({ accepted: readSecondaryRotationJoinTokens(text) }),
+            ...omitUndefined({ accepted: readExtraJoinTokensDuringRotation(text) }),
           },
     trusted: {
       kubernetes: joinTrusted("KubeAPIServerCAConfig", kubernetesCa.crt),

@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/reconcile";
-import { getNodeDomain } from "../../model/names";
+import { getEc2PrivateDnsDomain } from "../../model/names";
 import { loadX509Library } from "../../pki/x509-library";
 import { type BootstrapTokens, CSR_AUTO_APPROVED_GROUP } from "../kubernetes/credentials";
 import type { WorkerInstance } from "./cloud";
@@ -52,7 +52,8 @@ export function decideCsrApproval(
   context: CsrDecisionContext,
 ): "Approved" | "Denied" | undefined {
   const isFrom = (role: "controlPlane" | "worker"): boolean => isBootstrapUser(spec.username, role, context.tokens);
-  const getName = (address: string): string => `ip-${address.replaceAll(".", "-")}.${getNodeDomain(context.region)}`;
+  const getName = (address: string): string =>
+    `ip-${address.replaceAll(".", "-")}.${getEc2PrivateDnsDomain(context.region)}`;
   if (spec.signerName === KUBELET_SERVING_SIGNER) {
     const names = context.controlPlanes.map(({ address }) => getName(address));
     return names.some((name) => spec.username === `system:node:${name}`) ? "Approved" : undefined;

@@ -1,7 +1,7 @@
 /** Routes each request and event of the reconcile Lambda function to the code that handles it. */
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
-import { formatClusterProblem } from "../../model/control-plane/rolling-update";
+import { formatReconcileLambdaFailure } from "../../model/control-plane/rolling-update";
 import type { SoleControlPlaneNodeStatus } from "../../model/control-plane/single-node";
 import { formatErrorMessage, StepError } from "../step-error";
 import { reconcileApiTargets } from "./api-targets";
@@ -11,13 +11,13 @@ import { pauseHealing } from "./healing-journal";
 import { checkHealth, type HealthCheckResult, toMetricsLogEntry } from "./health";
 import { inspectKeyRotation, type KeyRotationReport, reencryptSecrets, type SecretRewriteResult } from "./key-rotation";
 import { rejectIfPvcVolumesRemain } from "./leftover-volumes";
-import { runRebuildStep } from "./rebuild-step";
+import { runRebuildLambdaAction } from "./rebuild-step";
 import { readClusterStatus, reconcile } from "./reconcile";
 import { prepareInstanceDeletion } from "./removal";
 import { parseEtcdMemberGuardRequest, parseReconcileRequest, type ReconcileLambdaRequest } from "./request";
 import type { ReconcileDependencies } from "./session";
 import { runSoleControlPlaneUpdateStep } from "./single-node";
-import { completeLaunchHooksOfLateWorkers, completeLaunchHookWhenReady } from "./worker-arrival";
+import { completeLaunchHooksOfReadyWorkers, completeLaunchHookWhenReady } from "./worker-arrival";
 import { drainSpotInstance, drainTerminatingWorkers } from "./worker-departure";
 
 /** The response of the reconcile Lambda function, whose type depends on the request. */
@@ -69,7 +69,7 @@ async function route(request: ReconcileLambdaRequest, ...context: Context): Prom
     const status = await reconcileApiTargets(observedStatus, ...context, { register });
     dependencies.log({ step: "request", what: "answered", ...status });
     if (request.request === "event" && status.problem !== undefined)
-      throw new Error(formatClusterProblem(status.problem));
+      throw new Error(formatReconcileLambdaFailure(status.problem));
     return { ...status, guardsMembers: true };
   };
   switch (request.request) {
@@ -81,7 +81,7 @@ async function route(request: ReconcileLambdaRequest, ...context: Context): Prom
     case "reconcile":
       return await report(await reconcile(...context, request.seconds, request.scaleDown));
     case "rebuild":
-      return await report(await runRebuildStep(request.step, ...context));
+      return await report(await runRebuildLambdaAction(request.step, ...context));
     case "single-node":
       return await runSoleControlPlaneUpdateStep(request.step, ...context);
     case "inspect-keys":
@@ -90,7 +90,7 @@ async function route(request: ReconcileLambdaRequest, ...context: Context): Prom
       return await reencryptSecrets(request.from, ...context).catch(failInvocation);
     case "event": {
       if (await shouldSkipEvent(request.instance, dependencies).catch(failInvocation)) return undefined;
-      const admitted = completeLaunchHooksOfLateWorkers(...context).catch((error: unknown) =>
+      const admitted = completeLaunchHooksOfReadyWorkers(...context).catch((error: unknown) =>
         dependencies.log({ step: "admit", what: "failed", reason: formatErrorMessage(error) }),
       );
       const [status] = await Promise.all([reconcile(...context, EVENT_SECONDS), admitted]);
@@ -138,5 +138,5 @@ async function shouldSkipEvent(instance: string | undefined, { cloud }: Reconcil
 
 /** Rethrows a `StepError` as a plain error, so that it fails the Lambda invocation instead of becoming a response. */
 function failInvocation(error: unknown): never {
-  throw error instanceof StepError ? new Error(formatClusterProblem(error)) : error;
+  throw error instanceof StepError ? new Error(formatReconcileLambdaFailure(error)) : error;
 }

@@ -17,7 +17,7 @@ export interface HealingAction {
 }
 
 /** The kinds of record in the healing journal. */
-export type HealingEvent = HealingAction["do"] | "pause";
+export type HealingJournalRecordKind = HealingAction["do"] | "pause";
 
 /**
  * What automatic healing does next: a repair or a journal entry (`HealingAction`), nothing, or waiting for the given
@@ -49,7 +49,7 @@ const DAY_MINUTES = 24 * 60;
  * The rate limits of automatic healing. For each instance, the listed `events` together may occur at most `count` times
  * in `hours`.
  */
-const RATE_LIMITS: readonly { events: readonly HealingEvent[]; count: number; hours: number }[] = [
+const RATE_LIMITS: readonly { events: readonly HealingJournalRecordKind[]; count: number; hours: number }[] = [
   { events: ["start", "reboot"], count: 3, hours: 6 },
   { events: ["defragment"], count: 4, hours: 24 },
   { events: ["disarm"], count: 3, hours: 6 },
@@ -202,7 +202,11 @@ function findOutage(node: NodeObservation, history: History): HealingRecord | un
   return last?.do === "recovered" ? undefined : last;
 }
 
-function listRecords({ instance }: NodeObservation, history: History, events: readonly HealingEvent[]): History {
+function listRecords(
+  { instance }: NodeObservation,
+  history: History,
+  events: readonly HealingJournalRecordKind[],
+): History {
   return history.filter((record) => record.instance === instance?.id && events.some((event) => event === record.do));
 }
 

@@ -5,7 +5,7 @@
  */
 import { z } from "zod";
 import { StepError } from "../step-error";
-import type { HealingEvent } from "./healing-decision";
+import type { HealingJournalRecordKind } from "./healing-decision";
 import { DEFAULT_PAUSE_MINUTES } from "./healing-pause";
 import type { HealingRecord } from "./healing-record";
 import type { NodeObservation } from "./observation";
@@ -28,7 +28,7 @@ export interface HealingJournal {
   /**
    * Adds a record to the journal. Returns false if another invocation has added a record since the journal was read.
    */
-  append(event: HealingEvent, node?: NodeObservation, reason?: string, minutes?: number): Promise<boolean>;
+  append(event: HealingJournalRecordKind, node?: NodeObservation, reason?: string, minutes?: number): Promise<boolean>;
 }
 
 /** Reads yesterday's and today's healing records from S3. */

@@ -1,7 +1,7 @@
 /** Runs automatic healing, which starts at most one repair of the control plane after each scheduled health check. */
 import { EC2Client, RebootInstancesCommand, StartInstancesCommand } from "@aws-sdk/client-ec2";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { callAwsOrThrowStepError } from "../aws-call";
+import { callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 import { formatErrorMessage } from "../step-error";
 import { readEtcdQuotaBytes } from "./etcd-quota";
@@ -82,11 +82,11 @@ export function createEc2RepairActions({ region }: ClusterTarget): InstanceRepai
   const ec2 = createClient(EC2Client, { region }, { idleSeconds: 60 });
   return {
     start: (id) =>
-      callAwsOrThrowStepError("heal", undefined, "ec2:StartInstances", () =>
+      callAwsWithErrorContext("heal", undefined, "ec2:StartInstances", () =>
         ec2.send(new StartInstancesCommand({ InstanceIds: [id] })),
       ),
     reboot: (id) =>
-      callAwsOrThrowStepError("heal", undefined, "ec2:RebootInstances", () =>
+      callAwsWithErrorContext("heal", undefined, "ec2:RebootInstances", () =>
         ec2.send(new RebootInstancesCommand({ InstanceIds: [id] })),
       ),
   };

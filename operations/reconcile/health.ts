@@ -30,7 +30,7 @@ import { isEtcdMemberHealthy } from "./healing-decision";
 import { reconcileTokensAndCsrs } from "./identities";
 import { readKeyRotationStatus } from "./key-rotation";
 import type { ControlPlaneObservation, NodeObservation } from "./observation";
-import { describeEtcdAlarms, findPersistentProblem } from "./persistent-problems";
+import { describeEtcdAlarms, findPersistentControlPlaneError } from "./persistent-problems";
 import { observeControlPlaneReadiness } from "./readiness";
 import { ClusterSession, type ReconcileDependencies } from "./session";
 
@@ -116,7 +116,7 @@ export async function checkHealth(
   }
   const { rotation } = await readKeyRotationStatus(session);
   const status = {
-    ...toClusterStatus(observation, findPersistentProblem(observation)),
+    ...toClusterStatus(observation, findPersistentControlPlaneError(observation)),
     ...omitUndefined({ rotation }),
   };
   return { status, ...omitUndefined({ nodes, addOnOutages }), readings, metrics, errors };

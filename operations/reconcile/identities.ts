@@ -8,7 +8,11 @@ import {
   listKubernetesObjects,
   sendKubernetesRequest,
 } from "../kubernetes/api";
-import { type BootstrapTokens, planTokenAndBindingChanges, serverSideApplyObject } from "../kubernetes/credentials";
+import {
+  type BootstrapTokens,
+  planBootstrapTokenAndRbacChanges,
+  serverSideApplyObject,
+} from "../kubernetes/credentials";
 import { planCaTrustChanges } from "../kubernetes/trust";
 import { formatErrorMessage, StepError } from "../step-error";
 import {
@@ -31,7 +35,7 @@ export async function reconcileTokensAndCsrs(session: ClusterSession, api: Kuber
   const tokens = session.bootstrapTokens;
   if (tokens === undefined) return;
   try {
-    const changes = await planTokenAndBindingChanges(api, tokens);
+    const changes = await planBootstrapTokenAndRbacChanges(api, tokens);
     if (changes.length > 0 && (await session.isOutdated())) return;
     for (const change of changes) {
       await serverSideApplyObject(api, change);

@@ -25,7 +25,7 @@ export function isRecentlyLaunched(node: string | undefined, { nodes, now }: Con
 }
 
 /** Returns the first lasting problem of the cluster as a whole, or else of a node, or undefined if there is none. */
-export function findPersistentProblem(observation: ControlPlaneObservation): StepError | undefined {
+export function findPersistentControlPlaneError(observation: ControlPlaneObservation): StepError | undefined {
   return (
     findClusterProblem(observation) ??
     observation.nodes.map((node) => findNodeProblem(node, observation)).find((problem) => problem)

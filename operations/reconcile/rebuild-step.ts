@@ -24,26 +24,26 @@ import { ClusterSession, type ReconcileDependencies } from "./session";
  * - `configure` configures one node although etcd has no quorum, unless a node is already configured.
  * - `join` brings the other nodes into the cluster.
  */
-export type RebuildStep = "look" | "configure" | "join";
+export type RebuildLambdaAction = "look" | "configure" | "join";
 
 /**
  * An `AwsCloud` that reports the S3 marker for an already bootstrapped etcd (`<cluster>.lives.json`) as present without
  * reading it, because a rebuild must work even if the bucket was lost. This is safe, because the marker only keeps an
  * empty etcd from being started.
  */
-export class AwsCloudForExistingCluster extends AwsCloud {
+export class AwsCloudAssumingEtcdBootstrapped extends AwsCloud {
   override async record(key: string): Promise<string | undefined> {
     return key.endsWith(".lives.json") ? "" : await super.record(key);
   }
 }
 
 /** Runs one step of a cluster rebuild, and returns the cluster's status. */
-export async function runRebuildStep(
-  step: RebuildStep,
+export async function runRebuildLambdaAction(
+  step: RebuildLambdaAction,
   target: ClusterTarget,
   callerDependencies: ReconcileDependencies,
 ): Promise<ClusterStatus> {
-  const dependencies = { ...callerDependencies, cloud: new AwsCloudForExistingCluster(target) };
+  const dependencies = { ...callerDependencies, cloud: new AwsCloudAssumingEtcdBootstrapped(target) };
   if (step === "join") return await reconcile(target, dependencies, 10);
   const session = await ClusterSession.open(target, dependencies);
   const observation = await observeControlPlane(session);

@@ -11,7 +11,7 @@ import { decideNextActions, type ReconcileAction } from "./decision";
 import { reconcileTokensAndCsrs } from "./identities";
 import { buildKeyRotationStatus, readKeyRotationStatus } from "./key-rotation";
 import type { ControlPlaneObservation } from "./observation";
-import { findPersistentProblem, isRecentlyLaunched } from "./persistent-problems";
+import { findPersistentControlPlaneError, isRecentlyLaunched } from "./persistent-problems";
 import { observeControlPlaneReadiness } from "./readiness";
 import { ClusterSession, type ReconcileDependencies } from "./session";
 
@@ -28,7 +28,7 @@ export async function readClusterStatus(
     const session = await ClusterSession.open(target, dependencies);
     const observation = await observeControlPlaneReadiness(session);
     return {
-      ...toClusterStatus(observation, findPersistentProblem(observation)),
+      ...toClusterStatus(observation, findPersistentControlPlaneError(observation)),
       ...(await readKeyRotationStatus(session)),
     };
   });
@@ -71,7 +71,7 @@ export async function reconcile(
         admitNodes(session, observation),
         updateBootstrapManifests(session, observation),
       ]);
-      const problem = failed ?? findPersistentProblem(observation) ?? unjoinable ?? outdated;
+      const problem = failed ?? findPersistentControlPlaneError(observation) ?? unjoinable ?? outdated;
       lastStatus = { ...toClusterStatus(observation, problem), ...buildKeyRotationStatus(session) };
       if ((isClusterAsPlanned(lastStatus) && unjoinable === undefined) || Date.now() >= end) return lastStatus;
       await new Promise((resolve) => setTimeout(resolve, dependencies.pause ?? PAUSE_MILLISECONDS));

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { formatCliCommand } from "../../policy/spelling";
 import { beginCancelableDrain, cancelDrain, drainNodeAtAddress } from "../kubernetes/drain";
-import { STEP_BEGINS } from "../log";
+import { STARTED_LOG_MESSAGE } from "../log";
 import { formatErrorMessage, type OperationStep, StepError } from "../step-error";
 import { describeTalosError } from "../talos/client";
 import type { TargetGroupHealth } from "./cloud";
@@ -227,7 +227,7 @@ async function runStep(
   work: () => Promise<void>,
 ): Promise<void> {
   const entry = { step, node: node.identity, address: node.address };
-  log({ ...entry, what: STEP_BEGINS });
+  log({ ...entry, what: STARTED_LOG_MESSAGE });
   try {
     await work();
   } catch (error) {

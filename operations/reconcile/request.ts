@@ -3,12 +3,12 @@ import { z } from "zod";
 import { omitUndefined } from "../../model/optional-properties";
 import { StepError } from "../step-error";
 import { MAX_PAUSE_MINUTES } from "./healing-pause";
-import type { RebuildStep } from "./rebuild-step";
+import type { RebuildLambdaAction } from "./rebuild-step";
 
 /** A parsed request or event of the reconcile Lambda function. */
 export type ReconcileLambdaRequest =
   /** Runs a step of the `rebuild` command. The step never bootstraps etcd, and needs no S3 bucket. */
-  | { readonly request: "rebuild"; readonly step: RebuildStep }
+  | { readonly request: "rebuild"; readonly step: RebuildLambdaAction }
   | { readonly request: "look" }
   /** Reports the progress of a key rotation to the `rotate` command. */
   | { readonly request: "inspect-keys" }

@@ -9,7 +9,7 @@ import { formatCliCommand } from "../../policy/spelling";
 import type { KubernetesApiConnection } from "../kubernetes/api";
 import { readApiServerVersionIfReady } from "../kubernetes/api";
 import type { OperationLogger } from "../log";
-import type { EndpointResolver, HostAndPort } from "../reach";
+import type { HostAndPort, ReachableAddressLookup } from "../reach";
 import { StepError } from "../step-error";
 import { TALOS_PORT, TalosClient } from "../talos/client";
 import { fetchServerCertificate } from "../talos/peer";
@@ -25,7 +25,7 @@ import { EtcdBootstrapRecordStore } from "./start-records";
 /** The AWS access, network access and log that the reconcile code gets from its caller. */
 export interface ReconcileDependencies {
   readonly cloud: CloudOperations;
-  readonly reach: EndpointResolver;
+  readonly reach: ReachableAddressLookup;
   readonly log: OperationLogger;
   /** The pause in milliseconds between two observations of the cluster in the reconcile loop. */
   readonly pause?: number;
@@ -40,7 +40,7 @@ export class ClusterSession {
   readonly cloud: CloudOperations;
   readonly log: OperationLogger;
   readonly records: EtcdBootstrapRecordStore;
-  readonly #reach: EndpointResolver;
+  readonly #reach: ReachableAddressLookup;
   readonly #identity: ClusterIdentity;
   readonly #clientCertificates: ClusterClientCertificates;
 

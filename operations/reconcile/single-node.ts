@@ -8,7 +8,7 @@ import { parseAllDocuments } from "yaml";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { readImmutableNodeSettings, type SoleControlPlaneNodeStatus } from "../../model/control-plane/single-node";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
-import { STEP_BEGINS } from "../log";
+import { STARTED_LOG_MESSAGE } from "../log";
 import { StepError } from "../step-error";
 import { describeTalosError, getGrpcStatusCode, type TalosClient } from "../talos/client";
 import { createEc2RepairActions } from "./healing";
@@ -59,7 +59,7 @@ export async function runSoleControlPlaneUpdateStep(
     // reason is that etcd reads its arguments only when it starts, and Talos has no call to restart etcd. If this run
     // is interrupted before the reboot, the node is still reported as outdated, so the next run applies the
     // configuration again.
-    session.log({ step: "configure", node: identity, what: STEP_BEGINS });
+    session.log({ step: "configure", node: identity, what: STARTED_LOG_MESSAGE });
     await session
       .withTalos(address, (talos) => talos.stageConfiguration(stored))
       .catch((error: unknown) => {

@@ -17,7 +17,7 @@ import { formatErrorMessage, StepError } from "../step-error";
 import type { TargetGroupsClient, WorkerInstance } from "./cloud";
 import { reconcileTokensAndCsrs } from "./identities";
 import { ClusterSession, type ReconcileDependencies } from "./session";
-import { createWorkerGroupsClient, listTargetGroupsWithHealthyPeers, type WorkerGroup } from "./worker-groups";
+import { createWorkerGroupsClient, listTargetGroupsWithOtherHealthyNode, type WorkerGroup } from "./worker-groups";
 
 const PAUSE_MILLISECONDS = 5_000;
 /**
@@ -66,7 +66,7 @@ export async function completeLaunchHookWhenReady(
  * Completes the launch lifecycle hook of recently launched workers that are ready by now. This catches workers that
  * became ready only after the Lambda invocations for their launch event had given up.
  */
-export async function completeLaunchHooksOfLateWorkers(
+export async function completeLaunchHooksOfReadyWorkers(
   target: ClusterTarget,
   dependencies: ReconcileDependencies,
 ): Promise<void> {
@@ -134,7 +134,7 @@ async function joinGateways(
   // Only instances in the launch hook are registered, because a recently launched instance may already be terminating,
   // and must then stay deregistered.
   if (!group?.arriving.includes(id)) return undefined;
-  const pendingGroups = (await listTargetGroupsWithHealthyPeers(gateways, group, id)).filter(
+  const pendingGroups = (await listTargetGroupsWithOtherHealthyNode(gateways, group, id)).filter(
     ({ states }) => states[id] !== "healthy",
   );
   if (pendingGroups.length === 0) return undefined;

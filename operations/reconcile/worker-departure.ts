@@ -13,7 +13,11 @@ import { formatErrorMessage, StepError } from "../step-error";
 import type { WorkerInstance } from "./cloud";
 import { toMetricsLogEntry } from "./health";
 import { ClusterSession, type ReconcileDependencies } from "./session";
-import { createWorkerGroupsClient, listTargetGroupsWithHealthyPeers, type WorkerGroupsClient } from "./worker-groups";
+import {
+  createWorkerGroupsClient,
+  listTargetGroupsWithOtherHealthyNode,
+  type WorkerGroupsClient,
+} from "./worker-groups";
 
 /**
  * How long a terminating worker must be NotReady before its lifecycle hook is completed without a drain. By then
@@ -64,7 +68,7 @@ export async function drainSpotInstance(
  */
 async function leaveGateways({ gateways, list }: WorkerGroupsClient, { id, group }: WorkerInstance): Promise<void> {
   const workerGroup = (await list()).find(({ name }) => name === group);
-  for (const { arn } of await listTargetGroupsWithHealthyPeers(gateways, workerGroup, id))
+  for (const { arn } of await listTargetGroupsWithOtherHealthyNode(gateways, workerGroup, id))
     await gateways.deregister(arn, id);
 }
 

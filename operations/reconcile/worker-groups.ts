@@ -10,7 +10,7 @@ import {
   RecordLifecycleActionHeartbeatCommand,
 } from "@aws-sdk/client-auto-scaling";
 import { type ClusterTarget, listGatewayTargetGroupNames } from "../../model/control-plane/cluster-target";
-import { callAwsOrThrowStepError, getErrorName } from "../aws-call";
+import { callAwsWithErrorContext, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { AwsTargetGroups } from "./api-targets";
 import type { TargetGroupHealth, TargetGroupsClient } from "./cloud";
@@ -41,7 +41,7 @@ export interface WorkerGroupsClient {
 export function createWorkerGroupsClient({ region, environment, clusterName }: ClusterTarget): WorkerGroupsClient {
   const client = createClient(AutoScalingClient, { region });
   const change = async (action: string, harmless: string, call: Promise<unknown>): Promise<void> => {
-    await callAwsOrThrowStepError("drain", undefined, `autoscaling:${action}`, () =>
+    await callAwsWithErrorContext("drain", undefined, `autoscaling:${action}`, () =>
       call.catch((error: unknown) => {
         if (!getErrorName(error).startsWith(harmless)) throw error;
       }),
@@ -54,7 +54,7 @@ export function createWorkerGroupsClient({ region, environment, clusterName }: C
   return {
     gateways: new AwsTargetGroups(region, listGatewayTargetGroupNames(clusterName)),
     list: () =>
-      callAwsOrThrowStepError("drain", undefined, "autoscaling:DescribeAutoScalingGroups", async () => {
+      callAwsWithErrorContext("drain", undefined, "autoscaling:DescribeAutoScalingGroups", async () => {
         const groups: WorkerGroup[] = [];
         for await (const { AutoScalingGroups = [] } of paginateDescribeAutoScalingGroups({ client }, { Filters })) {
           groups.push(...AutoScalingGroups.map(toWorkerGroup));
@@ -90,7 +90,7 @@ function toWorkerGroup(group: AutoScalingGroup): WorkerGroup {
 }
 
 /** Returns those gateway target groups of a worker group in which an instance other than `instance` is healthy. */
-export async function listTargetGroupsWithHealthyPeers(
+export async function listTargetGroupsWithOtherHealthyNode(
   gateways: TargetGroupsClient,
   group: WorkerGroup | undefined,
   instance: string,

@@ -19,10 +19,10 @@ import { planGateways } from "../../model/applications";
 import { getLogGroupName } from "../../model/arns";
 import { VERIFY_COMMAND_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
 import type { ByteStream } from "../../pki/age-stream";
-import { callAwsOrThrowStepError } from "../aws-call";
+import { callAwsWithErrorContext } from "../aws-call";
 import { createClient, SLOW_CALL_OPTIONS } from "../aws-client";
 import type { ClusterInspectionOptions } from "../certificates/inspect";
-import { checkGatewayTargets } from "../gateways";
+import { checkGatewayTargetHealth } from "../gateways";
 import { type KubernetesApiConnection, listKubernetesObjects, sendKubernetesRequest } from "../kubernetes/api";
 import { KUBERNETES_PORT, withTalosClient } from "../reconcile/session";
 import { TALOS_PORT, TalosClient } from "../talos/client";
@@ -251,7 +251,7 @@ export async function verifyAuditLogDelivery(context: VerifyContext): Promise<Ve
 export async function verifyGateways(context: VerifyContext): Promise<VerifyCheckOutcome> {
   const { config, seconds } = context;
   const gateways = planGateways(config);
-  const [isOk, detail] = await checkGatewayTargets(config.account.region, gateways);
+  const [isOk, detail] = await checkGatewayTargetHealth(config.account.region, gateways);
   if (!isOk) return [false, detail];
   const group = getLogGroupName(config, "gateway");
   for (const { kind, name } of gateways) {
@@ -269,7 +269,7 @@ function waitForLogLine({ config, seconds }: VerifyContext, group: string, filte
   const client = createClient(CloudWatchLogsClient, config.account, SLOW_CALL_OPTIONS);
   const query = { logGroupName: group, filterPattern, startTime: Date.now() - 5 * 60_000 };
   return pollUntil(seconds, () =>
-    callAwsOrThrowStepError("inspect", undefined, "logs:FilterLogEvents", async () => {
+    callAwsWithErrorContext("inspect", undefined, "logs:FilterLogEvents", async () => {
       for await (const { events = [] } of paginateFilterLogEvents({ client }, { ...query }))
         if (events.length > 0) return true;
       return false;

@@ -144,7 +144,7 @@ function toResultRow(id: string, check: string, outcome: Promise<VerifyCheckOutc
  * bundle. It is meant for callers with the deploy role, which may read the bundle and so needs no Lambda function to
  * sign the certificate.
  */
-export async function connectForVerifyUsingBundle({
+export async function connectWithSecretsBundle({
   config,
   target,
   session,

@@ -12,7 +12,7 @@ import { getEc2Tag, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "../incidents/procedure";
-import { createVolumeEc2Client, toEc2TagFilters, type VolumeSource, type VolumeSourceLocation } from "./sources";
+import { createVolumeEc2Client, toEc2TagFilters, type VolumeSearchScope, type VolumeSource } from "./sources";
 
 type Report = (text: string) => void;
 
@@ -47,10 +47,10 @@ const BUSY_ERROR_NAMES = /^(?:(?:Resource|Request|ConcurrentSnapshot)Limit|Snaps
  * run are reused. The earlier copy of a volume is reused only if a new snapshot shows that nothing has been written to
  * the volume since.
  */
-export async function copyVolumeSources(
+export async function copySourceVolumesAndSnapshots(
   config: StackConfig,
   sources: readonly VolumeSource[],
-  location: VolumeSourceLocation,
+  location: VolumeSearchScope,
   report: Report,
 ): Promise<ReadonlyMap<string, string>> {
   if (sources.length === 0) return new Map();

@@ -13,7 +13,7 @@ import {
 import { getPvcsApiPath } from "./pvcs";
 
 /** The settings of an admission policy that rejects empty PVCs during a restore. */
-export interface EmptyPvcDenyPolicy {
+export interface DenyEmptyPvcsAdmissionPolicy {
   readonly name: string;
   /**
    * The PVCs to protect from being created empty, each as "<namespace>/<name>": either `only` one PVC, or all `except`
@@ -37,7 +37,7 @@ const RECORD_ANNOTATION = "palisade/restore";
 /** Creates or updates the admission policy and its binding, and waits until the API server enforces it. */
 export async function createEmptyPvcDenyPolicy(
   cluster: KubernetesObjectClient,
-  { name, claims, message, record = {} }: EmptyPvcDenyPolicy,
+  { name, claims, message, record = {} }: DenyEmptyPvcsAdmissionPolicy,
 ): Promise<void> {
   const isListed = (titles: readonly string[]): string =>
     titles.length === 0 ? "false" : `request.namespace + '/' + request.name in ${JSON.stringify(titles)}`;

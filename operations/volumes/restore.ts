@@ -11,12 +11,12 @@ import { KubernetesObjectClient, RESTORED_FROM_ANNOTATION } from "../kubernetes/
 import type { RunningEnvironment } from "../running-environment";
 import { createPvcFromSource, fitPvcSizeToSource, PERSISTENT_VOLUMES_API_PATH, requireSnapshotAddOns } from "./binding";
 import { choosePvcSource, describeChosenSource, type VolumeUsabilityCheck } from "./choice";
-import { copyVolumeSources } from "./copies";
+import { copySourceVolumesAndSnapshots } from "./copies";
 import { getPvcsApiPath, type PersistentVolume, PVC_KIND, type PvcManifest, type SavedPvc, toSavedPvc } from "./pvcs";
 import { findUnfinishedPvcReplacement, planPvcReplacement } from "./replacement";
-import { findVolumeSource, listVolumeSources, type VolumeSource, type VolumeSourceLocation } from "./sources";
+import { findVolumeSource, listVolumeSources, type VolumeSearchScope, type VolumeSource } from "./sources";
 
-export interface RestoreVolumeOptions extends VolumeSourceLocation {
+export interface RestoreVolumeOptions extends VolumeSearchScope {
   readonly source?: string;
   /** The name of the new PVC, if it differs from the original's. */
   readonly as?: string;
@@ -109,7 +109,7 @@ export async function planVolumeRestore(
     text: `Copy it with the key of ${environment} (can take hours)`,
     run: async () => {
       const report = (what: string): void => deployed.dependencies.log({ step: "look", what });
-      copy = (await copyVolumeSources(config, [source], options, report)).get(source.id);
+      copy = (await copySourceVolumesAndSnapshots(config, [source], options, report)).get(source.id);
     },
   };
   const createStep: ProcedureStep = {
@@ -217,7 +217,7 @@ async function findUntaggedSource(
   config: StackConfig,
   listed: readonly VolumeSource[],
   wanted: string | undefined,
-  location: VolumeSourceLocation,
+  location: VolumeSearchScope,
 ): Promise<VolumeSource | undefined> {
   if (wanted === undefined || location.profile === undefined || listed.some(({ id }) => id === wanted))
     return undefined;

@@ -4,7 +4,7 @@
  */
 import { indexByNamespace, isKind, isNamespace, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { containsUnknownOrSecret, getAtPath, type ResourceValue, toArrayOrEmpty } from "../stack/value";
-import { matchRulesApplyToCreateRequest } from "./matching";
+import { admissionRulesMatchObjectCreation } from "./matching";
 import { isManagedByPalisade, ValidatingPolicyEvaluator } from "./validating-policies";
 
 const GROUP = "admissionregistration.k8s.io";
@@ -96,7 +96,9 @@ export class AdmissionContext {
     if (origin.namespace === "default" && getAtPath(origin.body, "metadata", "namespace") === undefined)
       return "it names no namespace, so its provider chooses one";
     const labels = this.policies.readNamespaceLabels(object.namespace);
-    const isMutated = this.mutations.some((match) => matchRulesApplyToCreateRequest(match, object, labels) !== false);
+    const isMutated = this.mutations.some(
+      (match) => admissionRulesMatchObjectCreation(match, object, labels) !== false,
+    );
     return isMutated ? "a mutation may change the object first" : undefined;
   }
 

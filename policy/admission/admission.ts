@@ -14,8 +14,8 @@ import {
   type AdmissionObjection,
   type AdmissionObjectionsByObject,
   type AdmissionUser,
+  isDuplicateAdmissionObjection,
   markObjectionUndecided,
-  repeatsObjection,
   toServiceAccountUser,
 } from "./objection";
 import { checkResourceQuotas, type QuotaConsumer } from "./quotas";
@@ -41,7 +41,7 @@ export function evaluateAdmission(
   const addObjection = (origin: KubernetesObject, objection: AdmissionObjection): void => {
     // An objection that is already recorded isn't added again, because a workload and the pod created from its template
     // often get the same objection.
-    const isRepeated = (earlier: AdmissionObjection): boolean => repeatsObjection(objection, earlier);
+    const isRepeated = (earlier: AdmissionObjection): boolean => isDuplicateAdmissionObjection(objection, earlier);
     const recorded = objectionsByObject.get(origin);
     if (recorded !== undefined && !recorded.some(isRepeated)) recorded.push(objection);
   };

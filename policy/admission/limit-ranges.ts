@@ -3,7 +3,7 @@ import {
   getObjectField,
   isKind,
   type KubernetesObject,
-  listElementsOrUnknownField,
+  listElementsOrUnknownPlaceholder,
 } from "../kubernetes/kubernetes-objects";
 import { getNestedField, type ValueWithFieldPath } from "../machine-config/machine-config";
 import {
@@ -92,7 +92,7 @@ export function applyLimitRangeDefaults(pod: KubernetesObject, ranges: readonly 
 
 /** Returns the init containers and the regular containers of a Pod, each with its field path. */
 export function listPodContainers(pod: KubernetesObject): readonly ValueWithFieldPath[] {
-  return CONTAINER_LISTS.flatMap((name) => listElementsOrUnknownField(getObjectField(pod, "spec", name)));
+  return CONTAINER_LISTS.flatMap((name) => listElementsOrUnknownPlaceholder(getObjectField(pod, "spec", name)));
 }
 
 /** Returns the reason why the requests and limits of a pod or a PVC can't be determined, or undefined if they can. */
@@ -201,7 +201,7 @@ function checkRange(item: ResourceValue, field: string, { requests, limits }: Re
  */
 function warnOfEvictions(pod: KubernetesObject): readonly AdmissionObjection[] {
   const limit = sumPodResources(pod).limits["ephemeral-storage"];
-  return listElementsOrUnknownField(getObjectField(pod, "spec", "volumes")).flatMap(
+  return listElementsOrUnknownPlaceholder(getObjectField(pod, "spec", "volumes")).flatMap(
     (volume): readonly AdmissionObjection[] => {
       const { field, value } = getNestedField(volume, "emptyDir");
       const size = parseResourceQuantities(value)["sizeLimit"];

@@ -29,7 +29,7 @@ export function createLabelLookup({ body }: Pick<KubernetesObject, "body">): Lab
  * @param namespaceLabels The labels of the object's namespace, or the object's own labels if it is a Namespace. It is
  * undefined for other cluster-scoped objects.
  */
-export function matchRulesApplyToCreateRequest(
+export function admissionRulesMatchObjectCreation(
   match: ResourceValue | undefined,
   object: KubernetesObject,
   namespaceLabels: LabelLookup | undefined,

@@ -39,7 +39,7 @@ export function markObjectionUndecided(objection: AdmissionObjection, reason: st
  * of the message instead of a separate field, because objections are printed as JSON, where a new field would change
  * the output.
  */
-export function repeatsObjection(objection: AdmissionObjection, earlier: AdmissionObjection): boolean {
+export function isDuplicateAdmissionObjection(objection: AdmissionObjection, earlier: AdmissionObjection): boolean {
   return objection.source === earlier.source && objection.message.startsWith(earlier.message);
 }
 

@@ -97,7 +97,7 @@ function checkHardLimit(consumers: readonly MeasuredConsumer[], name: string, ha
  * the quota" loses "3Gi". The `gate` command has to parse the message for this, because baseline files that released
  * versions of Palisade wrote have the amount only in the message.
  */
-export function removeNeededQuotaAmount(message: string): string {
+export function stripNeededAmountFromQuotaMessage(message: string): string {
   return message.replace(/(?<= needs? )[\d.]+\w*(?= of \S+, above the quota)/, "");
 }
 

@@ -8,7 +8,7 @@ import {
   getObjectField,
   isKind,
   type KubernetesObject,
-  listElementsOrUnknownField,
+  listElementsOrUnknownPlaceholder,
 } from "../kubernetes/kubernetes-objects";
 import { getNestedField } from "../machine-config/machine-config";
 import {
@@ -69,9 +69,9 @@ export function listControllerCreatedPodsAndPvcs(
   });
   const pvcs = [
     ...(isKind(owner, "apps/StatefulSet")
-      ? listElementsOrUnknownField(getObjectField(owner, "spec", "volumeClaimTemplates"))
+      ? listElementsOrUnknownPlaceholder(getObjectField(owner, "spec", "volumeClaimTemplates"))
       : []),
-    ...listElementsOrUnknownField(getNestedField(pod.spec, "volumes")).map((volume) =>
+    ...listElementsOrUnknownPlaceholder(getNestedField(pod.spec, "volumes")).map((volume) =>
       getNestedField(volume, "ephemeral", "volumeClaimTemplate"),
     ),
   ].flatMap(({ field, value }) => (isObjectValue(value) ? create("PersistentVolumeClaim", field, value) : []));

@@ -11,7 +11,12 @@ import {
   UNKNOWN,
 } from "../stack/value";
 import { addCelVariables, type CelScope, convertToCel, evaluateCelExpression } from "./cel";
-import { createLabelLookup, type LabelLookup, matchesLabelSelector, matchRulesApplyToCreateRequest } from "./matching";
+import {
+  admissionRulesMatchObjectCreation,
+  createLabelLookup,
+  type LabelLookup,
+  matchesLabelSelector,
+} from "./matching";
 import { type AdmissionObjection, type AdmissionUser, markObjectionUndecided } from "./objection";
 import { buildCreateRequestBody, predictObjectNameInCluster, toPluralResourceName } from "./requests";
 
@@ -92,11 +97,15 @@ export class ValidatingPolicyEvaluator {
     const labels = this.readNamespaceLabels(isNamespace(object) ? object.name : object.namespace);
     const scopes = new Map<boolean, CelScope>();
     return this.policies.flatMap((policy) => {
-      const matchesPolicy = matchRulesApplyToCreateRequest(getAtPath(policy.spec, "matchConstraints"), object, labels);
+      const matchesPolicy = admissionRulesMatchObjectCreation(
+        getAtPath(policy.spec, "matchConstraints"),
+        object,
+        labels,
+      );
       if (matchesPolicy === false) return [];
       const matches = areAllTrue([
         matchesPolicy,
-        matchRulesApplyToCreateRequest(getAtPath(policy.binding, "matchResources"), object, labels),
+        admissionRulesMatchObjectCreation(getAtPath(policy.binding, "matchResources"), object, labels),
       ]);
       if (matches === false) return [];
       const scope = getOrCompute(scopes, policy.isPalisades, () => this.createScope(request, policy.isPalisades));

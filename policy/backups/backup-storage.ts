@@ -15,7 +15,12 @@ import { listSecretsBundleSecrets } from "../keys/secrets-bundle";
 import { getResourceRegion, parseArnRegion } from "../stack/accounts";
 import { findClusterResource } from "../stack/cluster";
 import { isInProductionStack } from "../stack/environment";
-import { getValueAtLocation, type PropertyLocation, type ResourceView, type StackView } from "../stack/stack";
+import {
+  getResourcePropertyValue,
+  type ResourceAndPropertyPath,
+  type ResourceView,
+  type StackView,
+} from "../stack/stack";
 import {
   getAtPath,
   isUnknownOrSecret,
@@ -25,15 +30,15 @@ import {
   UNKNOWN,
 } from "../stack/value";
 import {
+  bucketRuleCoversAllObjects,
   checkBucketIsPrivate,
   checkBucketVersioning,
-  coversAllObjects,
   findBackupBuckets,
   findBucketConfiguration,
   getObjectLockRetentionDays,
   hasObjectLock,
   listEnabledBucketRulePaths,
-  listReplicationRuleLocations,
+  listEnabledReplicationRulePaths,
   resolveBucketReference,
 } from "./buckets";
 import { listJobsWithPurpose } from "./jobs";
@@ -92,7 +97,7 @@ function checkExpiry(stack: StackView, bucket: ResourceView): readonly CheckResu
     const days =
       getAtPath(rule, "expiration", "days") || (getAtPath(rule, "expiration", "date") === undefined ? undefined : 0);
     const noncurrentDays = getAtPath(rule, "noncurrentVersionExpiration", "noncurrentDays");
-    const coversEveryObject = coversAllObjects(rule);
+    const coversEveryObject = bucketRuleCoversAllObjects(rule);
     return [
       requireThat(
         isAtLeast(days, coversEveryObject ? MONTHLY_RETENTION_DAYS : DAILY_RETENTION_DAYS),
@@ -127,7 +132,7 @@ export const backupsReplicatedPolicy = defineStackPolicy({
   remediation: "Set account.backupRegions, or add an aws.s3.BucketReplicationConfig with a replicaKmsKeyId.",
   evaluate: (stack) =>
     findBackupBuckets(stack).home.flatMap((bucket) => {
-      const copies = listReplicationRuleLocations(stack, bucket);
+      const copies = listEnabledReplicationRulePaths(stack, bucket);
       if (copies === undefined)
         return toPolicyResults(bucket.urn, [undecided("it is not known whether it is replicated")]);
       if (copies.length === 0) {
@@ -140,7 +145,7 @@ export const backupsReplicatedPolicy = defineStackPolicy({
       }
       return toPolicyResults(bucket.urn, [
         ...copies.flatMap((copy) => checkCopy(stack, bucket, copy)),
-        copies.some((copy) => coversAllObjects(getValueAtLocation(copy)))
+        copies.some((copy) => bucketRuleCoversAllObjects(getResourcePropertyValue(copy)))
           ? PASS
           : undecided("only some of its objects are replicated"),
       ]);
@@ -150,14 +155,18 @@ export const backupsReplicatedPolicy = defineStackPolicy({
 /**
  * Checks that a replication rule copies to another region, with a replica key, and includes objects encrypted with KMS.
  */
-function checkCopy(stack: StackView, bucket: ResourceView, { on, path }: PropertyLocation): readonly CheckResult[] {
+function checkCopy(
+  stack: StackView,
+  bucket: ResourceView,
+  { on, path }: ResourceAndPropertyPath,
+): readonly CheckResult[] {
   const [destination] = resolveBucketReference(stack, { on, path: [...path, "destination", "bucket"] }).resources;
   const key = { on, path: [...path, "destination", "encryptionConfiguration", "replicaKmsKeyId"] };
-  if (getValueAtLocation(key) === undefined)
+  if (getResourcePropertyValue(key) === undefined)
     return [fail("its replica must be encrypted with a key of its own region (replicaKmsKeyId)")];
   const [stackKey] = resolveKmsKeyReference(stack, key).resources;
   const keyRegion =
-    stackKey === undefined ? parseArnRegion(getValueAtLocation(key)) : getResourceRegion(stack, stackKey);
+    stackKey === undefined ? parseArnRegion(getResourcePropertyValue(key)) : getResourceRegion(stack, stackKey);
   const region = destination === undefined ? keyRegion : getResourceRegion(stack, destination);
   const encrypted = getAtPath(on.props, ...path, "sourceSelectionCriteria", "sseKmsEncryptedObjects", "status");
   return [

@@ -8,9 +8,9 @@ import {
   appendToMapList,
   getResourceTag,
   memoizePerStack,
-  type PropertyLocation,
   type PropertyPath,
   type ResolvedReference,
+  type ResourceAndPropertyPath,
   type ResourceView,
   type StackView,
 } from "../stack/stack";
@@ -50,7 +50,7 @@ const SETTING_TYPES = Object.values(BUCKET_CONFIGURATION_TYPES);
  * - an output of a resource that configures the bucket, such as BucketVersioning. Programs use such an output instead
  *   of the bucket's own, so that Pulumi creates the configuration first.
  */
-export function resolveBucketReference(stack: StackView, { on, path }: PropertyLocation): ResolvedReference {
+export function resolveBucketReference(stack: StackView, { on, path }: ResourceAndPropertyPath): ResolvedReference {
   const value = getAtPath(on.props, ...path);
   const name = typeof value === "string" ? /^arn:[\w-]+:s3:::([^/]+)/.exec(value)?.[1] : undefined;
   const named = name === undefined ? undefined : stack.identified(name, [S3_BUCKET]);
@@ -151,7 +151,7 @@ export function listEnabledBucketRulePaths(
  * Returns whether a lifecycle or replication rule has no filter by prefix or tag, and so counts as covering every
  * object. Filters by size are ignored, because a filter such as "more than 0 bytes" excludes nothing.
  */
-export function coversAllObjects(rule: ResourceValue | undefined): boolean {
+export function bucketRuleCoversAllObjects(rule: ResourceValue | undefined): boolean {
   const filter = getAtPath(rule, "filter");
   const isEmpty = (value: ResourceValue | undefined) =>
     (value ?? "") === "" || (isObjectValue(value) && Object.keys(value).length === 0);
@@ -163,10 +163,10 @@ export function coversAllObjects(rule: ResourceValue | undefined): boolean {
  * Returns the location of the property that names a bucket's default KMS key, or undefined if the bucket uses S3's own
  * key.
  */
-export function locateBucketEncryptionKey(
+export function findBucketKmsKeyProperty(
   stack: StackView,
   bucket: ResourceView,
-): MaybeUnknown<PropertyLocation | undefined> {
+): MaybeUnknown<ResourceAndPropertyPath | undefined> {
   const setting = findBucketConfiguration(stack, bucket, "encryption");
   if (setting === undefined || setting === UNKNOWN) return setting;
   const path = ["rules", 0, "applyServerSideEncryptionByDefault"];
@@ -180,7 +180,7 @@ export function locateBucketEncryptionKey(
  * message, such as "the key of bucket backups".
  */
 export function checkBucketUsesCustomerKey(stack: StackView, bucket: ResourceView, label: string): CheckResult {
-  const keyLocation = locateBucketEncryptionKey(stack, bucket);
+  const keyLocation = findBucketKmsKeyProperty(stack, bucket);
   if (keyLocation === UNKNOWN) return undecided(`${label} is not known`);
   return keyLocation === undefined
     ? fail(`${label} must be a customer-managed key: S3's own is used`)
@@ -188,10 +188,10 @@ export function checkBucketUsesCustomerKey(stack: StackView, bucket: ResourceVie
 }
 
 /** Returns the locations of a bucket's enabled replication rules, or undefined if they are not known. */
-export function listReplicationRuleLocations(
+export function listEnabledReplicationRulePaths(
   stack: StackView,
   bucket: ResourceView,
-): readonly PropertyLocation[] | undefined {
+): readonly ResourceAndPropertyPath[] | undefined {
   const setting = findBucketConfiguration(stack, bucket, "replication");
   if (setting === undefined) return [];
   return setting === UNKNOWN ? undefined : listEnabledBucketRulePaths(setting)?.map((path) => ({ on: setting, path }));
@@ -231,7 +231,7 @@ export const findBackupBuckets = memoizePerStack((stack) => {
   const named = new Set([...listBucketsWithRole(stack, "backups"), ...written]);
   const copies = new Set(
     [...named]
-      .flatMap((bucket) => listReplicationRuleLocations(stack, bucket) ?? [])
+      .flatMap((bucket) => listEnabledReplicationRulePaths(stack, bucket) ?? [])
       .flatMap(
         ({ on, path }) => resolveBucketReference(stack, { on, path: [...path, "destination", "bucket"] }).resources,
       ),

@@ -17,8 +17,8 @@ import type { ResourceView, StackView } from "../stack/stack";
 import { isUnknownOrSecret } from "../stack/value";
 import { checkBucketUsesCustomerKey, findBackupBuckets, listBucketsNamedInJobEnvVars } from "./buckets";
 import {
-  checkBestJob,
   checkJobRaisesAlarm,
+  checkJobsAndPickClosestToPassing,
   evaluateJobSchedule,
   findJobEnvVar,
   listJobEnvVarValues,
@@ -223,7 +223,7 @@ export const caFingerprintPinnedPolicy = defineStackPolicy({
   evaluate: (stack) => {
     const areFingerprints = (text: string) => text.split(",").every((part) => SHA_256.test(part.trim()));
     const outputCheck = checkFingerprintOutput(stack);
-    const monitors = checkBestJob(stack, "certificate-monitor", ({ targets }) => [
+    const monitors = checkJobsAndPickClosestToPassing(stack, "certificate-monitor", ({ targets }) => [
       // The stack must normally have an output with the CA fingerprints. That check is skipped while the certificate
       // monitor's own fingerprint variable is unknown or a hidden secret, because the Pulumi engine leaves out a stack
       // output whose value isn't known yet.

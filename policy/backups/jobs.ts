@@ -4,7 +4,7 @@ import {
   type CheckResult,
   fail,
   type PolicyResult,
-  pickChecksOfBestCandidate,
+  pickCheckListClosestToPassing,
   requireThat,
   toPolicyResults,
   toPolicyResultsIfApplicable,
@@ -205,7 +205,9 @@ export function requireOnePassingScheduledJob(
   purpose: ScheduledJobPurpose,
   check: (job: ScheduledJob) => readonly CheckResult[],
 ) {
-  return checkBestJob(stack, purpose, check).flatMap(({ urn, checks }) => toPolicyResults(urn, checks));
+  return checkJobsAndPickClosestToPassing(stack, purpose, check).flatMap(({ urn, checks }) =>
+    toPolicyResults(urn, checks),
+  );
 }
 
 /**
@@ -213,13 +215,13 @@ export function requireOnePassingScheduledJob(
  * job that did best. A job that passes is better than an undecided one, which is better than one that fails. The list
  * is empty if there is no such job.
  */
-export function checkBestJob(
+export function checkJobsAndPickClosestToPassing(
   stack: StackView,
   purpose: ScheduledJobPurpose,
   check: (job: ScheduledJob) => readonly CheckResult[],
 ): readonly { readonly urn: string; readonly checks: readonly CheckResult[] }[] {
   const jobs = listJobsWithPurpose(stack, purpose).map((job) => ({ urn: job.resource.urn, checks: check(job) }));
-  const bestChecks = pickChecksOfBestCandidate(jobs.map(({ checks }) => checks));
+  const bestChecks = pickCheckListClosestToPassing(jobs.map(({ checks }) => checks));
   return jobs.filter(({ checks }) => checks === bestChecks);
 }
 

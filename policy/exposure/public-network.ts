@@ -17,8 +17,8 @@ import { listNetworkInterfaces } from "../network/interfaces";
 import { indexRouteTables } from "../network/routes";
 import {
   listSecurityGroupRules,
-  type ParsedRulePeer,
   type ParsedSecurityGroupRule,
+  type RuleSourceOrDestination,
   readPrefixListBlocks,
 } from "../network/security-group-rules";
 import { allowsAlmostAllPorts, allowsAnyPortOf, portRangeToTraffic } from "../reachability/traffic";
@@ -127,7 +127,7 @@ function isReportedElsewhere(rule: ParsedSecurityGroupRule): boolean {
   );
 }
 
-function checkSource(stack: StackView, peer: ParsedRulePeer): CheckResult {
+function checkSource(stack: StackView, peer: RuleSourceOrDestination): CheckResult {
   if (peer.kind === "group" || peer.kind === "external-group") return PASS;
   let blocks: readonly CidrBlock[] | undefined;
   if (peer.kind === "block") blocks = [peer.block];

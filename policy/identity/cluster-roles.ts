@@ -2,11 +2,11 @@
  * Checks that the IAM roles of nodes, Lambda functions and add-ons have only the permissions that the stack file gives
  * them.
  */
-import { type CheckResult, defineStackPolicyForEach, fail, PASS, undecided } from "../definition";
+import { type CheckResult, defineStackPolicyPerResource, fail, PASS, undecided } from "../definition";
 import { formatDocsPath } from "../spelling";
 import { IAM_ROLE } from "../stack/aws-types";
 import { readSettingsForPolicies } from "../stack/environment";
-import { isAddedByTeam, isFromStackFile } from "../stack/origin";
+import { isFromStackFile, isResourceAddedByUserCode } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
 import { getAtPath } from "../stack/value";
 import { parseAllowStatements } from "./iam";
@@ -25,7 +25,7 @@ export const ROLE_PROPERTY_BY_TYPE: Readonly<Record<string, string>> = {
   "aws:iam/rolePoliciesExclusive:RolePoliciesExclusive": "roleName",
 };
 
-export const palisadeRolesNotWidenedPolicy = defineStackPolicyForEach({
+export const noExtraGrantsOnPalisadeRolesPolicy = defineStackPolicyPerResource({
   id: "ACC-06",
   name: "roles-of-the-cluster-must-not-be-widened",
   since: "0.3.0",
@@ -33,7 +33,7 @@ export const palisadeRolesNotWidenedPolicy = defineStackPolicyForEach({
   severity: "high",
   remediation: `Give pods a PodRole. Add what the deploy role needs to account.deployPermissions (${formatDocsPath("docs/guides/iam.md")}).`,
   types: Object.keys(ROLE_PROPERTY_BY_TYPE),
-  check: (resource, stack) => (isAddedByTeam(stack, resource) ? checkTargetRole(stack, resource) : [PASS]),
+  check: (resource, stack) => (isResourceAddedByUserCode(stack, resource) ? checkTargetRole(stack, resource) : [PASS]),
 });
 
 /** Checks that a team's inline policy or policy attachment changes none of Palisade's IAM roles. */

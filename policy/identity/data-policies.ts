@@ -17,7 +17,7 @@ import {
 import { isS3PublicAccessBlockedInAccount } from "../stack/account-defaults";
 import { getStackAccountIds, parseAccountId } from "../stack/accounts";
 import { KMS_KEY_TYPES, S3_BUCKET, SECRETS_MANAGER_SECRET, SNS_TOPIC, SQS_QUEUE } from "../stack/aws-types";
-import { isAddedByTeam } from "../stack/origin";
+import { isResourceAddedByUserCode } from "../stack/origin";
 import { getResourceTag, type ResourceView, type StackView } from "../stack/stack";
 import {
   allowsAnyCaller,
@@ -70,7 +70,7 @@ function evaluateExternalResourcePolicies(stack: StackView): readonly PolicyResu
       .ofType(type)
       .filter(
         (resourcePolicy) =>
-          isAddedByTeam(stack, resourcePolicy) &&
+          isResourceAddedByUserCode(stack, resourcePolicy) &&
           stack.refer(resourcePolicy, [property], ...targets).resources.length === 0,
       )
       .flatMap((resourcePolicy) => {
@@ -95,7 +95,7 @@ const UNKNOWN_RESOURCE_POLICY = undecided(
 function checkStore(stack: StackView, store: ResourceView): readonly CheckResult[] {
   const statements = readResourcePolicyStatements(stack, store);
   if (statements === "unknown") return [UNKNOWN_RESOURCE_POLICY];
-  if (isAddedByTeam(stack, store) && !isClusterStore(stack, store))
+  if (isResourceAddedByUserCode(stack, store) && !isClusterStore(stack, store))
     return statements === "absent" ? [PASS] : checkTeamStore(stack, store, statements);
   if (statements === "absent")
     return [fail("must have a policy that denies requests without TLS and from other accounts")];

@@ -2,14 +2,14 @@
  * Checks that the deploy role cannot become an administrator. The `bootstrap` command creates that role outside the
  * stack, so these policies read its settings in the stack file instead of a resource.
  */
-import { defineStackPolicyForEach, requireThat, undecided } from "../definition";
+import { defineStackPolicyPerResource, requireThat, undecided } from "../definition";
 import { formatDocsPath } from "../spelling";
 import { ENVIRONMENT_COMPONENT_TYPE, isInProductionStack, readSettingsForPolicies } from "../stack/environment";
 import { matchesIamWildcard } from "../stack/wildcard";
 import { type ParsedIamCondition, type ParsedIamStatement, parseAllowStatements, statementCoversAction } from "./iam";
 import { listEscalatingActions, matchesEveryResourceOfType } from "./role-permissions";
 
-export const deployRoleHasBoundaryPolicy = defineStackPolicyForEach({
+export const deployRoleHasBoundaryPolicy = defineStackPolicyPerResource({
   id: "ACC-15",
   name: "production-deploy-role-must-be-bounded",
   since: "0.4.0",
@@ -29,7 +29,7 @@ export const deployRoleHasBoundaryPolicy = defineStackPolicyForEach({
   },
 });
 
-export const deployRoleCannotEscalatePolicy = defineStackPolicyForEach({
+export const deployRoleCannotEscalatePolicy = defineStackPolicyPerResource({
   id: "ACC-15",
   name: "deploy-permissions-must-not-escalate",
   since: "0.4.0",

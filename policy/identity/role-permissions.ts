@@ -22,7 +22,7 @@ import {
   parseIamStatements,
   statementCoversAction,
 } from "./iam";
-import { NAME_MATCHED_ONLY_BY_WILDCARD } from "./sensitive-actions";
+import { DUMMY_NAME_FOR_WILDCARD_TEST } from "./sensitive-actions";
 
 /** The resource types whose `policy` property is an identity-based IAM policy document. */
 const POLICY_DOCUMENT_TYPES = [
@@ -132,7 +132,7 @@ const ESCALATING_ACTIONS = [
 export function matchesEveryResourceOfType(pattern: string, kind: string): boolean {
   const [arn, , service, , , ...name] = pattern.split(":");
   const anywhere = name.length === 0 ? pattern : [arn, "*", service, "*", "*", ...name].join(":");
-  return matchesIamWildcard(anywhere, `arn:aws:${kind}${NAME_MATCHED_ONLY_BY_WILDCARD}`);
+  return matchesIamWildcard(anywhere, `arn:aws:${kind}${DUMMY_NAME_FOR_WILDCARD_TEST}`);
 }
 
 /**

@@ -5,7 +5,7 @@ import {
   type CheckResult,
   checkProperty,
   defineResourcePolicy,
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   fail,
   PASS,
   requireThat,
@@ -163,7 +163,7 @@ function isSpecificSubject(value: string): boolean {
   return /^[^*?]+$/.test(organisation);
 }
 
-export const crossAccountTrustNeedsExternalIdPolicy = defineStackPolicyForEach({
+export const crossAccountTrustNeedsExternalIdPolicy = defineStackPolicyPerResource({
   id: "ACC-05",
   name: "trust-in-other-accounts-must-need-an-external-id",
   since: "0.2.0",

@@ -7,7 +7,7 @@ import {
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   evaluateEachResource,
   fail,
   PASS,
@@ -175,7 +175,7 @@ const MAX_HOURS_BY_ORGANIZATION: readonly (readonly [name: string, hours: number
   ["os:reader", 2160],
 ];
 
-export const clientCertificatesShortLivedPolicy = defineStackPolicyForEach({
+export const clientCertificatesShortLivedPolicy = defineStackPolicyPerResource({
   id: "CRT-06",
   name: "certificates-must-be-short-lived",
   since: "0.2.0",

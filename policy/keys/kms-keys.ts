@@ -4,7 +4,7 @@ import {
   type CheckResult,
   checkProperty,
   defineResourcePolicy,
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   fail,
   isNotTrueValue,
   isTrueValue,
@@ -16,16 +16,16 @@ import {
 import { allowsAnyCaller, readResourcePolicyStatements } from "../identity/iam";
 import { KMS_KEY, KMS_KEY_ALIAS, KMS_KEY_TYPES } from "../stack/aws-types";
 import {
-  getValueAtLocation,
-  type PropertyLocation,
+  getResourcePropertyValue,
   type ResolvedReference,
+  type ResourceAndPropertyPath,
   type ResourceView,
   type StackView,
 } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceProperties, type ResourceValue } from "../stack/value";
 
 /** Returns the stack's KMS keys that a value refers to, directly or through an alias. */
-export function resolveKmsKeyReference(stack: StackView, { on, path }: PropertyLocation): ResolvedReference {
+export function resolveKmsKeyReference(stack: StackView, { on, path }: ResourceAndPropertyPath): ResolvedReference {
   const found = stack.refer(on, path, ...KMS_KEY_TYPES, KMS_KEY_ALIAS);
   const keys = found.resources.flatMap((resource): readonly ResourceView[] =>
     resource.type === KMS_KEY_ALIAS ? stack.refer(resource, ["targetKeyId"], ...KMS_KEY_TYPES).resources : [resource],
@@ -45,8 +45,12 @@ export function isAwsManagedKey(value: ResourceValue | undefined): boolean {
  * Checks that a property names a customer-managed KMS key of the stack. The result is undecided for a key outside the
  * stack. `label` names the key at the start of a finding's message, such as "the key of bucket backups".
  */
-export function checkCustomerManagedKey(stack: StackView, location: PropertyLocation, label: string): CheckResult {
-  const value = getValueAtLocation(location);
+export function checkCustomerManagedKey(
+  stack: StackView,
+  location: ResourceAndPropertyPath,
+  label: string,
+): CheckResult {
+  const value = getResourcePropertyValue(location);
   if (isAwsManagedKey(value))
     return fail(
       value === undefined || value === ""
@@ -117,7 +121,7 @@ function canRotate(props: ResourceProperties): boolean {
   );
 }
 
-export const kmsKeyRestrictsPrincipalsPolicy = defineStackPolicyForEach({
+export const kmsKeyRestrictsPrincipalsPolicy = defineStackPolicyPerResource({
   id: "INF-18",
   name: "key-policies-must-name-who-is-let-in",
   since: "0.2.0",

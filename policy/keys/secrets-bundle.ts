@@ -2,7 +2,7 @@
  * Policies for the storage of secrets, above all of the cluster's secrets bundle (talosctl's secrets.yaml), which gives
  * full control of the cluster.
  */
-import { findBackupBuckets, locateBucketEncryptionKey } from "../backups/buckets";
+import { findBackupBuckets, findBucketKmsKeyProperty } from "../backups/buckets";
 import {
   type CheckResult,
   defineStackPolicy,
@@ -17,7 +17,13 @@ import {
 import { formatCliCommand } from "../spelling";
 import { SECRET_VERSION, SECRETS_MANAGER_SECRET } from "../stack/aws-types";
 import { findClusterResource } from "../stack/cluster";
-import { getResourceTag, getValueAtLocation, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
+import {
+  getResourcePropertyValue,
+  getResourceTag,
+  memoizePerStack,
+  type ResourceView,
+  type StackView,
+} from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue, toListUnlessUnknownOrSecret, UNKNOWN } from "../stack/value";
 import { checkCustomerManagedKey, isAwsManagedKey, resolveKmsKeyReference } from "./kms-keys";
 
@@ -67,9 +73,9 @@ export const secretsBundleSeparateFromBackupsPolicy = defineStackPolicy({
 /** Checks that a secret and a backup bucket are encrypted with different keys. */
 function checkDifferentKeys(stack: StackView, on: ResourceView, bucket: ResourceView): CheckResult {
   const keyLocation = { on, path: ["kmsKeyId"] };
-  const backup = locateBucketEncryptionKey(stack, bucket);
+  const backup = findBucketKmsKeyProperty(stack, bucket);
   // If either side uses AWS's own key, the keys differ, because AWS has a separate key for each service.
-  if (backup === undefined || isAwsManagedKey(getValueAtLocation(keyLocation))) return PASS;
+  if (backup === undefined || isAwsManagedKey(getResourcePropertyValue(keyLocation))) return PASS;
   const secretKeys = resolveKmsKeyReference(stack, keyLocation).resources;
   const bucketKeys = backup === UNKNOWN ? [] : resolveKmsKeyReference(stack, backup).resources;
   if (secretKeys.length === 0 || bucketKeys.length === 0)

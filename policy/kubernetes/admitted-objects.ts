@@ -13,7 +13,7 @@ import {
 import { ADMISSION_POLICY_KIND } from "../admission/validating-policies";
 import { type CheckResult, defineStackPolicy, fail, PASS, undecided } from "../definition";
 import { formatDocsPath } from "../spelling";
-import { isAddedByTeam } from "../stack/origin";
+import { isResourceAddedByUserCode } from "../stack/origin";
 import { memoizePerStack, type StackView } from "../stack/stack";
 import { getAtPath, isObjectValue, toValueList } from "../stack/value";
 import { collectKubernetesObjects, findPodSpec, isKind, type KubernetesObject } from "./kubernetes-objects";
@@ -40,7 +40,7 @@ function evaluateAdmissionInStack(stack: StackView, objects: readonly Kubernetes
   const hasOwnProvider = ({ resource }: KubernetesObject): boolean => {
     // The objects of a Helm chart are not resources of the stack, so they use the provider of their parent.
     const urn = providers.get(resource.urn) ?? providers.get(resource.parent ?? "");
-    return urn !== undefined && !/::default(?:_\w+)?$/.test(urn) && isAddedByTeam(stack, { urn });
+    return urn !== undefined && !/::default(?:_\w+)?$/.test(urn) && isResourceAddedByUserCode(stack, { urn });
   };
   const entries = [...evaluateAdmission(objects, objects, DEPLOYER)].map(([object, objections]) => {
     const reason =
@@ -61,7 +61,7 @@ const evaluateStack = memoizePerStack((stack) =>
  */
 const evaluatePlacement = memoizePerStack((stack) => {
   const objects = collectKubernetesObjects(stack).objects.flatMap((object): readonly KubernetesObject[] => {
-    if (findPodSpec(object) !== undefined) return isAddedByTeam(stack, object.resource) ? [object] : [];
+    if (findPodSpec(object) !== undefined) return isResourceAddedByUserCode(stack, object.resource) ? [object] : [];
     if (!isKind(object, ADMISSION_POLICY_KIND, `${ADMISSION_POLICY_KIND}Binding`)) return [object];
     const spec = getAtPath(object.body, "spec");
     if (object.name !== PLACEMENT_ADMISSION_POLICY || !isObjectValue(spec)) return [];
@@ -98,7 +98,7 @@ export const objectsPassAdmissionPolicy = defineStackPolicy({
 });
 
 function isAboutPlacement(stack: StackView, object: KubernetesObject, { source }: AdmissionObjection): boolean {
-  return source === PLACEMENT_ADMISSION_POLICY && isAddedByTeam(stack, object.resource);
+  return source === PLACEMENT_ADMISSION_POLICY && isResourceAddedByUserCode(stack, object.resource);
 }
 
 const listNamespaces = memoizePerStack(
@@ -171,7 +171,7 @@ export const workloadsOffControlPlanePolicy = defineStackPolicy({
     "Remove the field. For an agent that must run on every node, add its service account to applications.nodeAgents in the stack file: admission ignores suppressions.",
   evaluate: (stack) =>
     evaluatePodSpecs(stack, ({ object }) =>
-      isAddedByTeam(stack, object.resource)
+      isResourceAddedByUserCode(stack, object.resource)
         ? toCheckResults(evaluatePlacement(stack), object, ({ source }) => source === PLACEMENT_ADMISSION_POLICY)
         : [],
     ),

@@ -7,11 +7,11 @@ import { type CheckResult, defineStackPolicy, fail, PASS } from "../definition";
 import type { CidrBlock } from "../network/cidr-block";
 import { readPalisadeRoleTag } from "../network/security-group-rules";
 import {
-  describePathStep,
-  findBlockingStep,
+  describeNetworkHop,
+  findBlockingOrUndecidedHop,
   listDestinationHosts,
   type NetworkHost,
-  traceStepsBetweenHosts,
+  traceHopsBetweenHosts,
 } from "../reachability/host-pairs";
 import { buildNetworkModel } from "../reachability/port-matrix-comparison";
 import { NO_REACHABLE_TRAFFIC, portRangeToTraffic } from "../reachability/traffic";
@@ -139,11 +139,11 @@ function findBlockingNetworkHop(
   const ends = listDestinationHosts(network).filter(isTarget);
   for (const from of network.spots.filter(({ place }) => place.role === "worker")) {
     const paths = ends.map((to) =>
-      traceStepsBetweenHosts(network, { from, to, outcome: NO_REACHABLE_TRAFFIC }, traffic),
+      traceHopsBetweenHosts(network, { from, to, outcome: NO_REACHABLE_TRAFFIC }, traffic),
     );
-    if (paths.some((steps) => findBlockingStep(steps)?.state !== "closed")) continue;
-    const furthest = findBlockingStep(paths.toSorted((a, b) => b.length - a.length)[0] ?? []);
-    if (furthest !== undefined) return `the ${describePathStep(furthest)}`;
+    if (paths.some((steps) => findBlockingOrUndecidedHop(steps)?.state !== "closed")) continue;
+    const furthest = findBlockingOrUndecidedHop(paths.toSorted((a, b) => b.length - a.length)[0] ?? []);
+    if (furthest !== undefined) return `the ${describeNetworkHop(furthest)}`;
   }
   return undefined;
 }

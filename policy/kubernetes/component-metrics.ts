@@ -36,7 +36,7 @@ const NODE_ROLES: readonly unknown[] = ["control-plane", "worker"];
  */
 const ANY_OTHER = "*";
 
-export const metricsOnlyForScraperPolicy = defineStackPolicy({
+export const onlyScraperReachesMetricsPolicy = defineStackPolicy({
   id: "K8S-07",
   name: "component-metrics-must-admit-the-scraper-only",
   since: "0.3.0",

@@ -26,7 +26,7 @@ import {
   HELM_RELEASE_TYPE,
   indexByNamespace,
   type KubernetesObject,
-  listElementsOrUnknownField,
+  listElementsOrUnknownPlaceholder,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
 import { definePodPolicy, evaluatePodSpecs, listObjectsOfKind } from "./object-evaluation";
@@ -65,7 +65,7 @@ function listImageFields({ object, spec, containers }: WorkloadPodSpec): readonl
   const containerFields = containers
     .map((container) => getNestedField(container, "image"))
     .filter(({ value }) => value !== undefined || !object.partial);
-  const volumeFields = listElementsOrUnknownField(getNestedField(spec, "volumes"))
+  const volumeFields = listElementsOrUnknownPlaceholder(getNestedField(spec, "volumes"))
     .map((volume) => getNestedField(volume, "image", "reference"))
     .filter(({ value }) => value !== undefined);
   return [...containerFields, ...volumeFields];
@@ -106,7 +106,7 @@ function checkResources(
   ranges: readonly KubernetesObject[],
 ): readonly CheckResult[] {
   const defaults = ranges
-    .flatMap((range) => listElementsOrUnknownField(getObjectField(range, "spec", "limits")))
+    .flatMap((range) => listElementsOrUnknownPlaceholder(getObjectField(range, "spec", "limits")))
     .filter(({ value }) => getAtPath(value, "type") === "Container");
   return containers
     .filter(({ field }) => !field.includes("ephemeralContainers"))
@@ -165,10 +165,10 @@ export const noSecretsInEnvVarsPolicy = definePodPolicy({
   check: ({ containers }) =>
     containers.flatMap((container) =>
       [
-        ...listElementsOrUnknownField(getNestedField(container, "env")).map((item) =>
+        ...listElementsOrUnknownPlaceholder(getNestedField(container, "env")).map((item) =>
           getNestedField(item, "valueFrom", "secretKeyRef"),
         ),
-        ...listElementsOrUnknownField(getNestedField(container, "envFrom")).map((item) =>
+        ...listElementsOrUnknownPlaceholder(getNestedField(container, "envFrom")).map((item) =>
           getNestedField(item, "secretRef"),
         ),
       ].map((section) => checkFieldIs(section, "absent: mount the Secret as a file", (value) => value === undefined)),

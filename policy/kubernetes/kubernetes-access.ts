@@ -17,7 +17,7 @@ import {
   getObjectField,
   isKind,
   type KubernetesObject,
-  listElementsOrUnknownField,
+  listElementsOrUnknownPlaceholder,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
 import { defineObjectPolicy, evaluateObjects, evaluateObjectsAndRequireAddOns } from "./object-evaluation";
@@ -102,7 +102,7 @@ function checkBinding(object: KubernetesObject, check: CheckSubject): readonly C
   const role = getObjectField(object, "roleRef", "name");
   return [
     PASS,
-    ...listElementsOrUnknownField(getObjectField(object, "subjects")).map((subject) => {
+    ...listElementsOrUnknownPlaceholder(getObjectField(object, "subjects")).map((subject) => {
       // If the binding names no role, the result is undecided instead of a failure. Only a patch of an existing binding
       // can leave out `roleRef`, and the role is then not known.
       const hidden = [getNestedField(subject, "name"), role].find(
@@ -244,7 +244,7 @@ export const noRbacEscalationPolicy = defineStackPolicy({
     evaluateObjectsAndRequireAddOns(stack, (object) => {
       if (!isKind(object, ...ROLE_KINDS)) return [];
       const excepted = EXCEPTIONS.get(String(object.name));
-      const rules = listElementsOrUnknownField(getObjectField(object, "rules"));
+      const rules = listElementsOrUnknownPlaceholder(getObjectField(object, "rules"));
       return [PASS, ...rules.flatMap((rule) => checkRule(rule, excepted)), ...checkWhereBound(stack, object)];
     }),
 });
@@ -261,7 +261,7 @@ function checkWhereBound(stack: StackView, role: KubernetesObject): readonly Che
   if (isFromAddOnsComponent(role.resource)) return [];
   const [widest] = (indexBindingsByRole(stack).get(role) ?? [])
     .filter((binding) =>
-      listElementsOrUnknownField(getObjectField(binding, "subjects")).some(
+      listElementsOrUnknownPlaceholder(getObjectField(binding, "subjects")).some(
         (subject) => !isAdministrator(stack, subject),
       ),
     )
@@ -316,7 +316,7 @@ export const boundServiceAccountTokensPolicy = defineObjectPolicy({
     if (!isKind(object, ...ROLE_BINDING_KINDS)) return [];
     return [
       PASS,
-      ...listElementsOrUnknownField(getObjectField(object, "subjects")).map(checkSubjectIsNotDefaultAccount),
+      ...listElementsOrUnknownPlaceholder(getObjectField(object, "subjects")).map(checkSubjectIsNotDefaultAccount),
     ];
   },
 });

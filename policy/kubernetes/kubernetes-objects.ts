@@ -125,7 +125,7 @@ export function getObjectField(
  * Returns the elements of a list, each with its field path. If the whole list is unknown or a hidden secret, the result
  * has one element with that unknown or secret value, so that a check of the elements is undecided instead of passing.
  */
-export function listElementsOrUnknownField(section: ValueWithFieldPath): readonly ValueWithFieldPath[] {
+export function listElementsOrUnknownPlaceholder(section: ValueWithFieldPath): readonly ValueWithFieldPath[] {
   const list = toListUnlessUnknownOrSecret(section.value);
   return isUnknownOrSecret(list)
     ? [section]
@@ -148,7 +148,7 @@ export function indexByNamespace(
  * The location of a Kubernetes object in its Pulumi resource, with the API version and kind that this location implies,
  * and whether the object is a patch.
  */
-export interface ObjectLocation {
+export interface ObjectPositionInPulumiResource {
   readonly stack: StackView;
   readonly resource: ResourceView;
   readonly field: string;
@@ -164,7 +164,7 @@ export interface ObjectLocation {
  */
 export function parseKubernetesObjectOrList(
   value: ResourceValue,
-  location: ObjectLocation,
+  location: ObjectPositionInPulumiResource,
 ): readonly (KubernetesObject | string)[] {
   if (isUnknownOrSecret(value)) return ["is not known"];
   const apiVersion = getAtPath(value, "apiVersion") ?? location.apiVersion;
@@ -176,7 +176,7 @@ export function parseKubernetesObjectOrList(
     return [toKubernetesObject(value, { ...location, apiVersion, kind })];
   // The items of a typed list, such as a PodList, may leave out their API version and kind.
   const own = kind === "List" ? {} : { apiVersion, kind: kind.slice(0, -"List".length) };
-  return listElementsOrUnknownField(getNestedField({ field: location.field, value }, "items")).flatMap(
+  return listElementsOrUnknownPlaceholder(getNestedField({ field: location.field, value }, "items")).flatMap(
     ({ field, value: item }) =>
       parseKubernetesObjectOrList(item ?? null, { stack: location.stack, resource: location.resource, field, ...own }),
   );
@@ -184,7 +184,7 @@ export function parseKubernetesObjectOrList(
 
 function toKubernetesObject(
   body: ResourceProperties,
-  location: ObjectLocation & { readonly apiVersion: string; readonly kind: string },
+  location: ObjectPositionInPulumiResource & { readonly apiVersion: string; readonly kind: string },
 ): KubernetesObject {
   const { stack, resource, field, apiVersion, kind, partial = false } = location;
   const object = { apiVersion, kind, body, resource, field, partial };
@@ -355,8 +355,11 @@ function readGroup(stack: StackView, resource: ResourceView): readonly ObjectOrU
   return found.length > 0 ? found : [undecided("its objects are not in the stack, so they cannot be evaluated")];
 }
 
-function readObjectList(value: ResourceValue | undefined, location: ObjectLocation): readonly ObjectOrUndecided[] {
-  return listElementsOrUnknownField({ field: location.field, value }).flatMap(({ field, value: item = null }) =>
+function readObjectList(
+  value: ResourceValue | undefined,
+  location: ObjectPositionInPulumiResource,
+): readonly ObjectOrUndecided[] {
+  return listElementsOrUnknownPlaceholder({ field: location.field, value }).flatMap(({ field, value: item = null }) =>
     parseKubernetesObjectOrList(item, { ...location, field }).map((object) => toObjectOrUndecided(field, object)),
   );
 }
@@ -365,7 +368,10 @@ function readObjectList(value: ResourceValue | undefined, location: ObjectLocati
  * Reads the objects in one or more YAML strings, and numbers their documents consecutively. Empty documents are
  * skipped, as Kubernetes does.
  */
-function readYamlObjects(value: ResourceValue | undefined, location: ObjectLocation): readonly ObjectOrUndecided[] {
+function readYamlObjects(
+  value: ResourceValue | undefined,
+  location: ObjectPositionInPulumiResource,
+): readonly ObjectOrUndecided[] {
   const read = toValueList(value).map((text) =>
     typeof text === "string" ? parseYamlDocuments(text, "parsed") : { problem: "is not known" },
   );
@@ -410,7 +416,7 @@ export function findPodSpec(object: KubernetesObject): WorkloadPodSpec | undefin
     ? {
         object,
         spec,
-        containers: CONTAINER_LISTS.flatMap((name) => listElementsOrUnknownField(getNestedField(spec, name))),
+        containers: CONTAINER_LISTS.flatMap((name) => listElementsOrUnknownPlaceholder(getNestedField(spec, name))),
       }
     : undefined;
 }
@@ -431,7 +437,7 @@ export function canRunOnControlPlaneNodes(spec: ValueWithFieldPath): MaybeUnknow
   const selector = getNestedField(spec, "nodeSelector").value;
   const toleratesTaint: MaybeUnknown<boolean> = isUnknownOrSecret(tolerations.value)
     ? UNKNOWN
-    : listElementsOrUnknownField(tolerations).some(({ value }) => toleratesControlPlaneTaint(value));
+    : listElementsOrUnknownPlaceholder(tolerations).some(({ value }) => toleratesControlPlaneTaint(value));
   const selectsControlPlaneNodes: MaybeUnknown<boolean> = isUnknownOrSecret(selector)
     ? UNKNOWN
     : Object.keys(selector ?? {}).every((key) => /^kubernetes\.io\/|control-plane$/.test(key));

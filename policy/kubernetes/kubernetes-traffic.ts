@@ -27,7 +27,7 @@ import {
   isKind,
   isNamespace,
   type KubernetesObject,
-  listElementsOrUnknownField,
+  listElementsOrUnknownPlaceholder,
   parseIntegerValue,
 } from "./kubernetes-objects";
 import {
@@ -69,7 +69,7 @@ export const noPublicDatabaseServicesPolicy = defineStackPolicy({
 
 function checkServicePorts(object: KubernetesObject): readonly CheckResult[] {
   if (!isInternetFacingService(object)) return [PASS];
-  return listElementsOrUnknownField(getObjectField(object, "spec", "ports")).map(({ field, value }) => {
+  return listElementsOrUnknownPlaceholder(getObjectField(object, "spec", "ports")).map(({ field, value }) => {
     const database = ["port", "targetPort"]
       .map((name) => DATABASES_BY_PORT.get(parseIntegerValue(getAtPath(value, name))))
       .find(Boolean);
@@ -90,7 +90,7 @@ export function isInternetFacingService(object: KubernetesObject): boolean {
   const scheme =
     annotation("scheme") ??
     (annotation("internal") === "true" || usesLoadBalancerController ? "internal" : "internet-facing");
-  const clients = listElementsOrUnknownField(getObjectField(object, "spec", "loadBalancerSourceRanges")).map(
+  const clients = listElementsOrUnknownPlaceholder(getObjectField(object, "spec", "loadBalancerSourceRanges")).map(
     ({ value }) => parseCidrBlock(value),
   );
   const isOpen = clients.length === 0 || clients.some((client) => client !== undefined && isWidePublicCidr(client));
@@ -164,7 +164,7 @@ function isCiliumDefaultDeny(spec: ResourceValue | undefined, direction: Traffic
 /** Returns the specs of a network policy. A Cilium policy can have one in `spec` and several in `specs`. */
 function listPolicySpecs(policy: KubernetesObject): readonly ValueWithFieldPath[] {
   if (isKind(policy, NETWORK_POLICY_KIND)) return [getObjectField(policy, "spec")];
-  return [getObjectField(policy, "spec"), ...listElementsOrUnknownField(getObjectField(policy, "specs"))].filter(
+  return [getObjectField(policy, "spec"), ...listElementsOrUnknownPlaceholder(getObjectField(policy, "specs"))].filter(
     ({ value }) => value !== undefined,
   );
 }
@@ -177,7 +177,7 @@ function checkNoAllowAllRule(policy: KubernetesObject): readonly CheckResult[] {
   const isKubernetesPolicy = isKind(policy, NETWORK_POLICY_KIND);
   return listPolicySpecs(policy).flatMap((spec) =>
     TRAFFIC_DIRECTIONS.flatMap((direction) =>
-      listElementsOrUnknownField(getNestedField(spec, direction)).map((rule) => {
+      listElementsOrUnknownPlaceholder(getNestedField(spec, direction)).map((rule) => {
         const isOpen = isKubernetesPolicy ? isOpenRule(rule.value, direction) : isOpenCiliumRule(rule.value, policy);
         if (isOpen) return fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
         // An unknown value makes the result undecided only if it could turn the rule into one that allows all traffic.

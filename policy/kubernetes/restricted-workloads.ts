@@ -25,7 +25,7 @@ import {
   collectKubernetesObjects,
   isNamespace,
   type KubernetesObject,
-  listElementsOrUnknownField,
+  listElementsOrUnknownPlaceholder,
   parseIntegerValue,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
@@ -151,7 +151,7 @@ export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadP
     ...["hostNetwork", "hostPID", "hostIPC"]
       .filter((name) => !isAllowedHostAccess(object, name))
       .map((name) => checkPodField(getNestedField(spec, name), checkFieldIsFalseOrUnset)),
-    ...listElementsOrUnknownField(getNestedField(spec, "volumes")).map((volume) =>
+    ...listElementsOrUnknownPlaceholder(getNestedField(spec, "volumes")).map((volume) =>
       checkPodFieldIs(
         getNestedField(volume, "hostPath"),
         "absent",
@@ -173,7 +173,7 @@ export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadP
         // `hostPort` is not checked for a pod on the host's network, where every port is a host port anyway.
         ...(parseTalosBoolean(getAtPath(spec.value, "hostNetwork")) === true
           ? []
-          : listElementsOrUnknownField(getNestedField(container, "ports"))
+          : listElementsOrUnknownPlaceholder(getNestedField(container, "ports"))
         ).map((port) =>
           checkPodFieldIs(
             getNestedField(port, "hostPort"),
@@ -194,7 +194,7 @@ export function checkRestrictedPodSecurity(pod: WorkloadPodSpec): readonly PodFi
     object.partial ? checkIfSet(section, check) : checkPodField(section, check);
   return [
     ...checkBaselinePodSecurity(pod),
-    ...listElementsOrUnknownField(getNestedField(spec, "volumes")).map(({ field, value }) => {
+    ...listElementsOrUnknownPlaceholder(getNestedField(spec, "volumes")).map(({ field, value }) => {
       const kinds = Object.keys(isObjectValue(value) ? value : {}).filter((key) => !["name", "hostPath"].includes(key));
       const check = requireThat(
         kinds.every((key) => RESTRICTED_VOLUME_TYPES.includes(key)),

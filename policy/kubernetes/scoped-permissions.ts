@@ -6,7 +6,7 @@
 import { type CheckResult, fail } from "../definition";
 import type { ValueWithFieldPath } from "../machine-config/machine-config";
 import { getAtPath, isObjectValue, type ResourceValue, toValueList } from "../stack/value";
-import { getObjectField, type KubernetesObject, listElementsOrUnknownField } from "./kubernetes-objects";
+import { getObjectField, type KubernetesObject, listElementsOrUnknownPlaceholder } from "./kubernetes-objects";
 import { BindingScope, readAggregationSelectors } from "./role-bindings";
 
 const UPDATE_VERBS = ["update", "patch"];
@@ -111,7 +111,7 @@ export function checkRolePermissionsInBindingScope(
   const name = binding.field === "" ? binding.resource.name : String(binding.name);
   const where = `${describeScope(scope, binding)}, where ${binding.kind} ${name} grants it`;
   const permissions = SCOPED_PERMISSIONS.filter(({ from }) => from <= scope);
-  const checks = listElementsOrUnknownField(getObjectField(role, "rules")).flatMap((rule) => {
+  const checks = listElementsOrUnknownPlaceholder(getObjectField(role, "rules")).flatMap((rule) => {
     const allowed = permissions.filter((permission) => grantsPermission(rule, permission)).map(({ what }) => what);
     return allowed.length === 0 ? [] : fail(`${rule.field} must not allow to ${allowed.join(" or ")} ${where}`);
   });

@@ -21,23 +21,29 @@ import {
 } from "./machine-config";
 import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 
-export type ClusterComponentName = "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "kubelet" | "etcd";
+export type KubernetesOrEtcdComponentName =
+  | "kube-apiserver"
+  | "kube-controller-manager"
+  | "kube-scheduler"
+  | "kubelet"
+  | "etcd";
 
 /**
  * The location of each component's settings: the kind of its document in Talos 1.14, and then its path in the v1alpha1
  * document.
  */
-const CONFIG_LOCATIONS: Readonly<Record<ClusterComponentName, readonly [kind: string, ...legacy: string[]]>> = {
-  "kube-apiserver": ["KubeAPIServerConfig", "cluster", "apiServer"],
-  "kube-controller-manager": ["KubeControllerManagerConfig", "cluster", "controllerManager"],
-  "kube-scheduler": ["KubeSchedulerConfig", "cluster", "scheduler"],
-  kubelet: ["KubeletConfig", "machine", "kubelet"],
-  // Talos has no separate document for etcd. "EtcdConfig" is a placeholder kind that no configuration has, so etcd's
-  // settings come from the v1alpha1 document.
-  etcd: ["EtcdConfig", "cluster", "etcd"],
-};
+const CONFIG_LOCATIONS: Readonly<Record<KubernetesOrEtcdComponentName, readonly [kind: string, ...legacy: string[]]>> =
+  {
+    "kube-apiserver": ["KubeAPIServerConfig", "cluster", "apiServer"],
+    "kube-controller-manager": ["KubeControllerManagerConfig", "cluster", "controllerManager"],
+    "kube-scheduler": ["KubeSchedulerConfig", "cluster", "scheduler"],
+    kubelet: ["KubeletConfig", "machine", "kubelet"],
+    // Talos has no separate document for etcd. "EtcdConfig" is a placeholder kind that no configuration has, so etcd's
+    // settings come from the v1alpha1 document.
+    etcd: ["EtcdConfig", "cluster", "etcd"],
+  };
 
-export const CLUSTER_COMPONENT_NAMES = Object.keys(CONFIG_LOCATIONS) as readonly ClusterComponentName[];
+export const KUBERNETES_AND_ETCD_COMPONENTS = Object.keys(CONFIG_LOCATIONS) as readonly KubernetesOrEtcdComponentName[];
 
 type Arguments = Readonly<Record<string, string>>;
 
@@ -48,7 +54,7 @@ const LOOPBACK_ARGUMENTS: Arguments = {
 };
 
 /** The arguments that Talos itself gives each component, limited to those that policies read. */
-const TALOS_ARGUMENTS: Readonly<Record<ClusterComponentName, Arguments>> = {
+const TALOS_ARGUMENTS: Readonly<Record<KubernetesOrEtcdComponentName, Arguments>> = {
   "kube-apiserver": {
     "anonymous-auth": "false",
     "audit-log-path": "/var/log/audit/kube/kube-apiserver.log",
@@ -85,8 +91,8 @@ export class ComponentArguments {
   readonly given: Readonly<Record<string, ResourceValue>>;
   private readonly own: Arguments;
 
-  constructor(config: MachineConfig, component: ClusterComponentName) {
-    const { field, value } = getNestedField(getComponentConfig(config, component), "extraArgs");
+  constructor(config: MachineConfig, component: KubernetesOrEtcdComponentName) {
+    const { field, value } = getNestedField(getKubernetesComponentConfig(config, component), "extraArgs");
     this.field = field;
     this.given = isObjectValue(value) ? value : {};
     const tls: Arguments = component === "kube-apiserver" ? { "tls-min-version": API_SERVER_TLS[config.contract] } : {};
@@ -175,7 +181,10 @@ export function parseBooleanArgument(text: string | undefined): boolean | undefi
   return /^(?:0|f|false)$/i.test(text ?? "") ? false : undefined;
 }
 
-export function readComponentArguments(config: MachineConfig, component: ClusterComponentName): ComponentArguments {
+export function readComponentArguments(
+  config: MachineConfig,
+  component: KubernetesOrEtcdComponentName,
+): ComponentArguments {
   return new ComponentArguments(config, component);
 }
 
@@ -183,7 +192,10 @@ export function readComponentArguments(config: MachineConfig, component: Cluster
  * Returns the part of a machine configuration that configures a component: its own document, or its field in the
  * v1alpha1 document.
  */
-export function getComponentConfig(config: MachineConfig, component: ClusterComponentName): ValueWithFieldPath {
+export function getKubernetesComponentConfig(
+  config: MachineConfig,
+  component: KubernetesOrEtcdComponentName,
+): ValueWithFieldPath {
   return config.section(...CONFIG_LOCATIONS[component]);
 }
 
@@ -304,7 +316,7 @@ const UNKNOWN_SETTING = "must not be set: no policy knows what it does";
 /**
  * Returns what is wrong with a component's setting, as text that follows its name, or undefined if the setting is safe.
  */
-export function findComponentSettingProblem(
+export function explainWhySettingIsUnsafe(
   name: string,
   values: readonly string[],
   required: Readonly<Record<string, ArgumentRequirement>>,
@@ -336,11 +348,11 @@ export const componentArgumentsSafePolicy = defineMachineConfigPolicy({
  */
 export function listArgumentProblems(config: MachineConfig, facts: MachineConfigPolicySettings): readonly string[] {
   const required = { ...ARGUMENT_REQUIREMENTS, "listen-metrics-urls": buildMetricsUrlRequirement(facts) };
-  return CLUSTER_COMPONENT_NAMES.filter((component) => component !== "kubelet").flatMap((component) => {
+  return KUBERNETES_AND_ETCD_COMPONENTS.filter((component) => component !== "kubelet").flatMap((component) => {
     const args = readComponentArguments(config, component);
     const hasOwnPolicy = (name: string) => component !== "etcd" && CHECKED_BY_OTHER_POLICIES.test(name);
     return Object.keys(args.given).flatMap((name) => {
-      const message = hasOwnPolicy(name) ? undefined : findComponentSettingProblem(name, args.values(name), required);
+      const message = hasOwnPolicy(name) ? undefined : explainWhySettingIsUnsafe(name, args.values(name), required);
       return message === undefined ? [] : [`${args.nameOf(name)} ${message}`];
     });
   });
@@ -398,7 +410,7 @@ export const kubeletHardenedPolicy = defineMachineConfigPolicy({
   remediation:
     "Set serverTLSBootstrap, podPidsLimit, defaultRuntimeSeccompProfileEnabled and, in the v1alpha1 document, disableManifestsDirectory; remove the other settings that are named.",
   check: (config) => {
-    const kubelet = getComponentConfig(config, "kubelet");
+    const kubelet = getKubernetesComponentConfig(config, "kubelet");
     const isDocument = config.has("KubeletConfig");
     const file = getNestedField(kubelet, isDocument ? "config" : "extraConfig");
     const settings = isObjectValue(file.value) ? file.value : {};
@@ -429,7 +441,7 @@ export const kubeletHardenedPolicy = defineMachineConfigPolicy({
 });
 
 function checkKubeletSetting(field: string, name: string, values: readonly string[]): CheckResult {
-  const problem = findComponentSettingProblem(name, values, KUBELET_REQUIREMENTS);
+  const problem = explainWhySettingIsUnsafe(name, values, KUBELET_REQUIREMENTS);
   return requireThat(problem === undefined, `${field} ${problem}`);
 }
 

@@ -4,9 +4,9 @@ import type { MachineConfigPolicySettings } from "../stack/environment";
 import { getAtPath, isObjectValue, type ResourceValue, toArrayOrEmpty } from "../stack/value";
 import {
   type ArgumentRequirement,
-  type ClusterComponentName,
-  getComponentConfig,
+  getKubernetesComponentConfig,
   HARMLESS_FEATURE_GATES_REQUIREMENT,
+  type KubernetesOrEtcdComponentName,
   readComponentArguments,
   requireBoolean,
   requireOneOf,
@@ -395,7 +395,7 @@ function isRoutine(rule: ResourceValue | undefined): boolean {
  */
 function checkBindAddress(
   config: MachineConfig,
-  component: ClusterComponentName,
+  component: KubernetesOrEtcdComponentName,
   { scraped = [] }: MachineConfigPolicySettings,
 ): CheckResult {
   const allowed = ["127.0.0.1", "::1", ...(scraped.includes(component) ? ["0.0.0.0"] : [])];
@@ -436,7 +436,9 @@ export const controlPlaneHardenedPolicy = defineMachineConfigPolicy({
     readControllerManagerArgs(config).allows("use-service-account-credentials", requireOneOf("true")),
     // The scheduler ignores the `profiling` argument that Talos sets. Its configuration file decides, and there
     // profiling is on by default (cmd/kube-scheduler/app/options).
-    checkFieldIsFalse(getNestedField(getComponentConfig(config, "kube-scheduler"), "config", "enableProfiling")),
+    checkFieldIsFalse(
+      getNestedField(getKubernetesComponentConfig(config, "kube-scheduler"), "config", "enableProfiling"),
+    ),
   ],
 });
 
@@ -467,7 +469,7 @@ export const podSecurityDefaultSetPolicy = defineMachineConfigPolicy({
     const plugins = config.has(kind) ? config.all(kind) : listElementsWithFieldPaths(legacy);
     const podSecurityPlugins = plugins.filter((plugin) => getNestedField(plugin, "name").value === "PodSecurity");
     const field = config.has("KubeAPIServerConfig") ? kind : legacy.field;
-    const image = String(getNestedField(getComponentConfig(config, "kube-apiserver"), "image").value);
+    const image = String(getNestedField(getKubernetesComponentConfig(config, "kube-apiserver"), "image").value);
     const minor = Number(/:v1\.(\d+)\.\d+(?:@|$)/.exec(image)?.[1] ?? Number.NaN);
     return [
       requireThat(

@@ -5,7 +5,7 @@ import {
   defineStackPolicy,
   type PolicyMetadataArgs,
   type PolicyResult,
-  prefixMessageWithPart,
+  prefixMessageWithSubjectName,
   type StackScopedPolicy,
   toPolicyResults,
   undecided,
@@ -226,7 +226,7 @@ export function evaluateMachineConfigs(
       "config" in embedded
         ? checkOnce(embedded.config).map(({ outcome, message }) => ({
             outcome,
-            message: prefixMessageWithPart(embedded.name, message),
+            message: prefixMessageWithSubjectName(embedded.name, message),
           }))
         : [undecided(`${embedded.name} ${embedded.problem}`)],
     );

@@ -5,7 +5,7 @@
 import { type CheckResult, requireThat } from "../definition";
 import { CONTROL_PLANE_ROLE_LABEL } from "../kubernetes/kubernetes-objects";
 import { getAtPath, isObjectValue } from "../stack/value";
-import { CLUSTER_COMPONENT_NAMES, getComponentConfig } from "./component-arguments";
+import { getKubernetesComponentConfig, KUBERNETES_AND_ETCD_COMPONENTS } from "./component-arguments";
 import { checkDangerousSettings, isNvidiaKernelModule } from "./dangerous-settings";
 import {
   checkFieldIs,
@@ -75,8 +75,8 @@ export const talosAndKubernetesSupportedPolicy = defineMachineConfigPolicy({
   check: (config) => {
     const images = {
       Talos: [getInstallerImage(config)],
-      Kubernetes: CLUSTER_COMPONENT_NAMES.filter((component) => component !== "etcd").map((component) =>
-        getNestedField(getComponentConfig(config, component), "image"),
+      Kubernetes: KUBERNETES_AND_ETCD_COMPONENTS.filter((component) => component !== "etcd").map((component) =>
+        getNestedField(getKubernetesComponentConfig(config, component), "image"),
       ),
     };
     return (["Talos", "Kubernetes"] as const).map((program) => {

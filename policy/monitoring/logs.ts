@@ -4,9 +4,9 @@ import {
   type CheckResult,
   checkProperty,
   defineResourcePolicy,
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   fail,
-  pickChecksOfBestCandidate,
+  pickCheckListClosestToPassing,
   requireThat,
   undecided,
 } from "../definition";
@@ -16,7 +16,7 @@ import { isInProductionStack } from "../stack/environment";
 import { isPropertySet, type ResourceView, type StackView } from "../stack/stack";
 import { type ResourceValue, UNKNOWN } from "../stack/value";
 
-export const vpcHasFlowLogPolicy = defineStackPolicyForEach({
+export const vpcHasFlowLogPolicy = defineStackPolicyPerResource({
   id: "MON-01",
   name: "flow-log-must-record-all-traffic",
   since: "0.2.0",
@@ -29,7 +29,7 @@ export const vpcHasFlowLogPolicy = defineStackPolicyForEach({
   check: (vpc, stack) => {
     const { resources, unknown } = stack.referrers(vpc, "aws:ec2/flowLog:FlowLog", "vpcId");
     // One compliant flow log is enough, so the VPC's other flow logs may record less.
-    if (resources.length > 0) return pickChecksOfBestCandidate(resources.map((log) => checkFlowLog(stack, log)));
+    if (resources.length > 0) return pickCheckListClosestToPassing(resources.map((log) => checkFlowLog(stack, log)));
     return [
       unknown ? undecided("it is not known which VPC a flow log of the stack belongs to") : fail("it has no flow log"),
     ];
@@ -130,7 +130,7 @@ export const logGroupsKeptLongEnoughPolicy = defineResourcePolicy({
       : [],
 });
 
-export const logGroupsEncryptedPolicy = defineStackPolicyForEach({
+export const logGroupsEncryptedPolicy = defineStackPolicyPerResource({
   id: "MON-04",
   name: "log-groups-must-be-encrypted-with-own-key",
   since: "0.2.0",

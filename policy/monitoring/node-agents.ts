@@ -17,7 +17,7 @@ import {
   collectKubernetesObjects,
   findPodSpec,
   HELM_RELEASE_TYPE,
-  listElementsOrUnknownField,
+  listElementsOrUnknownPlaceholder,
   type WorkloadPodSpec,
 } from "../kubernetes/kubernetes-objects";
 import { getNestedField, type ValueWithFieldPath } from "../machine-config/machine-config";
@@ -143,7 +143,7 @@ const AUDIT_LOG_FOLDER = "/var/log/audit/kube/";
 function findAuditLogShippers(stack: StackView): readonly WorkloadPodSpec[] {
   return collectKubernetesObjects(stack).objects.flatMap((object) => {
     const pod = object.kind === "DaemonSet" ? findPodSpec(object) : undefined;
-    const folders = listElementsOrUnknownField(
+    const folders = listElementsOrUnknownPlaceholder(
       getNestedField(pod?.spec ?? { field: "", value: undefined }, "volumes"),
     ).map(({ value }) => `${String(getAtPath(value, "hostPath", "path")).replace(/\/+$/, "")}/`);
     const containingFolders = folders.filter((folder) => AUDIT_LOG_FOLDER.startsWith(folder));
@@ -160,7 +160,7 @@ function findAuditLogShippers(stack: StackView): readonly WorkloadPodSpec[] {
  */
 function listConfigurationStrings(stack: StackView, pod: WorkloadPodSpec | undefined): readonly string[] {
   if (pod === undefined) return [];
-  const mounted = listElementsOrUnknownField(getNestedField(pod.spec, "volumes")).map(
+  const mounted = listElementsOrUnknownPlaceholder(getNestedField(pod.spec, "volumes")).map(
     (volume) => getNestedField(volume, "configMap", "name").value,
   );
   const maps = collectKubernetesObjects(stack).objects.filter(

@@ -14,7 +14,7 @@ import {
   defineStackPolicy,
   fail,
   isTrueValue,
-  pickChecksOfBestCandidate,
+  pickCheckListClosestToPassing,
   requireThat,
   toPolicyResults,
   toPolicyResultsIfApplicable,
@@ -157,7 +157,7 @@ export const cloudTrailCoversAllRegionsPolicy = defineStackPolicy({
       checks: checkTrail(stack, cloudTrail, trails),
     }));
     // One compliant trail is enough, so only the best one is reported and the other trails may record less.
-    const bestChecks = pickChecksOfBestCandidate(checkedTrails.map(({ checks }) => checks));
+    const bestChecks = pickCheckListClosestToPassing(checkedTrails.map(({ checks }) => checks));
     return checkedTrails
       .filter(({ checks }) => checks === bestChecks)
       .flatMap(({ urn, checks }) => toPolicyResults(urn, checks));

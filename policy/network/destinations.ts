@@ -6,9 +6,9 @@
 import { fail, type PolicyResult, toPolicyResults, undecided } from "../definition";
 import {
   findServicePort,
-  listDestinationServiceInterfaces,
+  listEgressDestinationTags,
+  listEnisOfEgressDestinations,
   listManagedServiceInterfaces,
-  listSecurityGroupDestinationTags,
   SUBNET_GROUP_TYPES,
 } from "../reachability/managed-services";
 import type { DeclaredPortMatrix } from "../stack/environment";
@@ -25,8 +25,7 @@ export function evaluateDatabaseSubnetResources(stack: StackView): readonly Poli
     "is in the database subnets without a destination's security group; attach cluster.network.destinations[NAME].securityGroupId";
   return listManagedServiceInterfaces(stack).flatMap(({ resources: [resource], subnets, groups }) => {
     const isInside = subnets.resources.some((subnet) => isSubnetInTier(subnet, "database"));
-    if (resource === undefined || !isInside || listSecurityGroupDestinationTags(groups?.resources).length > 0)
-      return [];
+    if (resource === undefined || !isInside || listEgressDestinationTags(groups?.resources).length > 0) return [];
     return toPolicyResults(resource.urn, [
       groups?.unknown ? undecided("its security groups are not known") : fail(message),
     ]);
@@ -55,16 +54,16 @@ export function reportEmptySubnetGroups(stack: StackView): readonly PolicyResult
  *
  * Network policies allow only the entry's subnets and ports, so pods can't reach a resource anywhere else.
  */
-export function evaluateDestinationSubnetsAndPorts(
+export function evaluateDeclaredEgressDestinations(
   stack: StackView,
   { destinations = [], segments }: DeclaredPortMatrix,
 ): readonly PolicyResult[] {
-  const interfaces = [...listNetworkInterfaces(stack), ...listDestinationServiceInterfaces(stack)];
+  const interfaces = [...listNetworkInterfaces(stack), ...listEnisOfEgressDestinations(stack)];
   return destinations.flatMap(({ name, peer, protocol, ports }, index) => {
     const key = `network.destinations[${index}]`;
     const tier = segments.get(peer);
     const members = interfaces.flatMap(({ resources: [resource], groups, subnets }) => {
-      const peers = listSecurityGroupDestinationTags(groups?.resources);
+      const peers = listEgressDestinationTags(groups?.resources);
       return resource === undefined || !peers.includes(peer)
         ? []
         : { resource, subnets, peers, port: findServicePort(resource) };

@@ -6,7 +6,7 @@
 import {
   type CheckResult,
   defineStackPolicy,
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   evaluateEachResource,
   fail,
   PASS,
@@ -88,7 +88,7 @@ const CUSTOMER_SERVICE_NAME_PATTERN = /^com\.amazonaws\.vpce\./;
  */
 const NARROWING_KEY_PATTERN = /^aws:(?:principal(?:account|arn|org)|resource(?:account|org))/;
 
-export const vpcEndpointAccessRestrictedPolicy = defineStackPolicyForEach({
+export const vpcEndpointAccessRestrictedPolicy = defineStackPolicyPerResource({
   id: "INF-21",
   name: "endpoint-must-have-a-narrow-policy",
   since: "0.2.0",

@@ -13,14 +13,14 @@ import {
   undecided,
 } from "../definition";
 import {
-  describePathStep,
-  findBlockingStep,
+  describeNetworkHop,
+  findBlockingOrUndecidedHop,
   findReachableHostPairs,
   type HostPair,
-  listStepsThatAllowTraffic,
-  type NetworkPathStep,
-  pickStepToCloseNetworkPath,
-  traceStepsBetweenHosts,
+  listHopsThatAllowTraffic,
+  type NetworkHopResult,
+  suggestHopAtWhichToBlockTraffic,
+  traceHopsBetweenHosts,
 } from "../reachability/host-pairs";
 import type { NetworkModel } from "../reachability/network";
 import {
@@ -34,7 +34,7 @@ import { SECURITY_GROUP } from "../stack/aws-types";
 import { appendToMapList, type ResourceView } from "../stack/stack";
 import {
   evaluateDatabaseSubnetResources,
-  evaluateDestinationSubnetsAndPorts,
+  evaluateDeclaredEgressDestinations,
   reportEmptySubnetGroups,
 } from "./destinations";
 
@@ -61,7 +61,7 @@ export const networkMatchesPortMatrixPolicy = defineStackPolicy({
       ...[environment, ...stack.ofType(SECURITY_GROUP)].map(({ urn }): PolicyResult => ({ urn, ...PASS })),
       ...reportEmptySubnetGroups(stack),
       ...evaluateDatabaseSubnetResources(stack),
-      ...evaluateDestinationSubnetsAndPorts(stack, matrix),
+      ...evaluateDeclaredEgressDestinations(stack, matrix),
       ...analysis.differences.map((difference) => evaluateDifference(analysis, environment, difference)),
     ];
   },
@@ -77,14 +77,14 @@ function evaluateDifference(
   difference: PortMatrixDifference,
 ): PolicyResult {
   const { kind, from, to, traffic, certain, pair, shown } = difference;
-  const steps = traceStepsBetweenHosts(network, pair, shown, kind === "missing");
-  const toResult = (check: CheckResult, step: NetworkPathStep | undefined): PolicyResult => ({
+  const steps = traceHopsBetweenHosts(network, pair, shown, kind === "missing");
+  const toResult = (check: CheckResult, step: NetworkHopResult | undefined): PolicyResult => ({
     urn: (step?.by ?? step?.on ?? environment).urn,
     ...check,
   });
   const flow = `${to} on ${describeTrafficSet(traffic)}`;
-  const blockingStep = findBlockingStep(steps);
-  const because = blockingStep === undefined ? "" : `, because of ${describePathStep(blockingStep)}`;
+  const blockingStep = findBlockingOrUndecidedHop(steps);
+  const because = blockingStep === undefined ? "" : `, because of ${describeNetworkHop(blockingStep)}`;
   if (kind === "missing") {
     const check = certain
       ? fail(`${from} does not reach ${flow}, which the port matrix has${because}`)
@@ -92,14 +92,14 @@ function evaluateDifference(
     return toResult(check, blockingStep);
   }
   if (!certain) {
-    const why = blockingStep === undefined ? "" : `: ${describePathStep(blockingStep)}`;
+    const why = blockingStep === undefined ? "" : `: ${describeNetworkHop(blockingStep)}`;
     return toResult(undecided(`${from} may reach ${flow}, which the port matrix does not have${why}`), blockingStep);
   }
-  const opened = listStepsThatAllowTraffic(steps);
+  const opened = listHopsThatAllowTraffic(steps);
   const names = opened.map(({ by }) => by?.name).join(", ");
   return toResult(
     fail(`${from} reaches ${flow}, which the port matrix does not have, by ${names}`),
-    pickStepToCloseNetworkPath(opened),
+    suggestHopAtWhichToBlockTraffic(opened),
   );
 }
 
@@ -154,12 +154,12 @@ export const internetCannotReachClusterPortsPolicy = defineStackPolicy({
 function checkPort(network: NetworkModel, pairs: readonly HostPair[], title: string, traffic: TrafficSet): CheckResult {
   const open = pairs.find(({ outcome }) => trafficOverlaps(outcome.can.sure, traffic));
   if (open !== undefined) {
-    const names = listStepsThatAllowTraffic(traceStepsBetweenHosts(network, open, traffic)).map(({ by }) => by?.name);
+    const names = listHopsThatAllowTraffic(traceHopsBetweenHosts(network, open, traffic)).map(({ by }) => by?.name);
     return fail(`the internet reaches ${title} by ${names.join(", ")}`);
   }
   const possiblyOpen = pairs.find(({ outcome }) => trafficOverlaps(outcome.can.maybe, traffic));
   if (possiblyOpen === undefined) return PASS;
-  const unclearStep = findBlockingStep(traceStepsBetweenHosts(network, possiblyOpen, traffic));
-  const explanation = unclearStep === undefined ? "" : `: ${describePathStep(unclearStep)}`;
+  const unclearStep = findBlockingOrUndecidedHop(traceHopsBetweenHosts(network, possiblyOpen, traffic));
+  const explanation = unclearStep === undefined ? "" : `: ${describeNetworkHop(unclearStep)}`;
   return undecided(`the internet may reach ${title}${explanation}`);
 }

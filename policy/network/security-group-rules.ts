@@ -31,7 +31,7 @@ const EGRESS_RULE_TYPE = "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRul
 export const STANDALONE_RULE_TYPES: readonly string[] = [LEGACY_RULE_TYPE, INGRESS_RULE_TYPE, EGRESS_RULE_TYPE];
 
 /** The source of an ingress rule or the destination of an egress rule. */
-export type ParsedRulePeer =
+export type RuleSourceOrDestination =
   /** A security group in the stack. `self` is true if it is the group that the rule belongs to. */
   | { readonly kind: "group"; readonly group: ResourceView; readonly self: boolean }
   | { readonly kind: "external-group" }
@@ -52,7 +52,7 @@ export interface ParsedSecurityGroupRule {
   readonly group: ResourceView | undefined;
   readonly ports: AllowedTraffic;
   /** The rule's sources or destinations. A rule with an empty list allows no traffic. */
-  readonly peers: readonly ParsedRulePeer[];
+  readonly peers: readonly RuleSourceOrDestination[];
 }
 
 /**
@@ -115,14 +115,17 @@ function parseRuleAt(
   return { resource, direction, group, ports, peers };
 }
 
-function parseSelfPeers(value: ResourceValue | undefined, group: ResourceView | undefined): readonly ParsedRulePeer[] {
+function parseSelfPeers(
+  value: ResourceValue | undefined,
+  group: ResourceView | undefined,
+): readonly RuleSourceOrDestination[] {
   const self = parseBooleanValue(value);
   if (isUnknownOrSecret(self) || (self === true && group === undefined)) return [{ kind: "unknown" }];
   return self === true && group !== undefined ? [{ kind: "group", group, self: true }] : [];
 }
 
-function parseCidrPeers(value: ResourceValue | undefined): readonly ParsedRulePeer[] {
-  return toValueList(value).map((text): ParsedRulePeer => {
+function parseCidrPeers(value: ResourceValue | undefined): readonly RuleSourceOrDestination[] {
+  return toValueList(value).map((text): RuleSourceOrDestination => {
     const block = parseCidrBlock(text);
     return block === undefined ? { kind: "unknown" } : { kind: "block", block };
   });
@@ -133,7 +136,11 @@ const indexEndpointsByPrefixList = memoizePerStack(
   (stack) => new Map(stack.ofType(VPC_ENDPOINT).map((endpoint) => [endpoint.props["prefixListId"], endpoint])),
 );
 
-function parsePrefixListPeers(stack: StackView, from: ResourceView, path: PropertyPath): readonly ParsedRulePeer[] {
+function parsePrefixListPeers(
+  stack: StackView,
+  from: ResourceView,
+  path: PropertyPath,
+): readonly RuleSourceOrDestination[] {
   const { resources, externalIds, unknown } = stack.refer(from, path, VPC_ENDPOINT, PREFIX_LIST);
   const others = externalIds.map((id) => indexEndpointsByPrefixList(stack).get(id));
   return [...resources, ...others, ...(unknown ? [undefined] : [])].map((list) => ({ kind: "prefix-list", list }));
@@ -144,10 +151,10 @@ function parseSecurityGroupPeers(
   from: ResourceView,
   path: PropertyPath,
   own: ResourceView | undefined,
-): readonly ParsedRulePeer[] {
+): readonly RuleSourceOrDestination[] {
   const { resources, external, unknown } = stack.refer(from, path, ...SECURITY_GROUP_TYPES);
   return [
-    ...resources.map((group): ParsedRulePeer => ({ kind: "group", group, self: group === own })),
+    ...resources.map((group): RuleSourceOrDestination => ({ kind: "group", group, self: group === own })),
     ...(external ? [{ kind: "external-group" } as const] : []),
     ...(unknown ? [{ kind: "unknown" } as const] : []),
   ];

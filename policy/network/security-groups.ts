@@ -7,7 +7,7 @@ import {
   type CheckResult,
   defineResourcePolicy,
   defineStackPolicy,
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   fail,
   PASS,
   type PolicyMetadataArgs,
@@ -37,13 +37,13 @@ import { blockContains, type CidrBlock, isPrivateBlock } from "./cidr-block";
 import { inferSecurityGroupRole, isUsedByWorkers } from "./interfaces";
 import {
   listSecurityGroupRules,
-  type ParsedRulePeer,
   type ParsedSecurityGroupRule,
+  type RuleSourceOrDestination,
   readPalisadeRoleTag,
   STANDALONE_RULE_TYPES,
 } from "./security-group-rules";
 
-export const ingressListsPortsPolicy = defineStackPolicy({
+export const noAllPortsIngressPolicy = defineStackPolicy({
   id: "INF-09",
   name: "ingress-must-list-its-ports",
   since: "0.2.0",
@@ -85,7 +85,7 @@ const MIN_NETWORK_PREFIX_LENGTH = { 4: 16, 6: 32 } as const;
  * Requires egress rules to name their ports, and only a single port for the internet. A security group without egress
  * rules allows nothing out, because the provider removes the allow-all rule that AWS adds to a new group.
  */
-export const egressListsPortsPolicy = defineStackPolicy({
+export const noAllPortsEgressPolicy = defineStackPolicy({
   id: "INF-10",
   name: "outgoing-traffic-must-be-listed",
   since: "0.2.0",
@@ -169,7 +169,7 @@ function listDescriptions({ type, props }: ResourceView): readonly (readonly [st
   return type === SECURITY_GROUP ? [own, ...inline] : inline;
 }
 
-export const defaultSecurityGroupEmptyPolicy = defineStackPolicyForEach({
+export const defaultSecurityGroupEmptyPolicy = defineStackPolicyPerResource({
   id: "INF-12",
   name: "default-security-group-must-be-empty",
   since: "0.2.0",
@@ -364,7 +364,7 @@ function checkPeer(
   stack: StackView,
   port: RestrictedPort,
   rule: ParsedSecurityGroupRule,
-  peer: ParsedRulePeer,
+  peer: RuleSourceOrDestination,
 ): CheckResult {
   const reportSource = (outcome: typeof fail, who: string) =>
     outcome(`opens ${port.title} to ${who}; only ${port.allowed} may reach it`);

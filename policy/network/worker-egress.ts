@@ -8,7 +8,7 @@ import { NO_TRAFFIC, trafficContains, unionTraffic } from "../reachability/traff
 import { formatDocsPath } from "../spelling";
 import { listSecurityGroupRules, readPalisadeRoleTag } from "./security-group-rules";
 
-export const ingressFromWorkersHasEgressPolicy = defineStackPolicy({
+export const workerEgressMatchesIngressRulesPolicy = defineStackPolicy({
   id: "INF-10",
   name: "ingress-from-workers-must-match-their-egress",
   since: "0.2.0",

@@ -5,7 +5,7 @@
 
 import type { ResourceView } from "../stack/stack";
 import type { ListenerForwardingRoute } from "./balancers";
-import { DESTINATION_ROLE_PREFIX } from "./managed-services";
+import { EGRESS_DESTINATION_TAG_PREFIX } from "./managed-services";
 import type { ExternalHost, InternalHost, NetworkModel } from "./network";
 import {
   buildGatewayEndpointPath,
@@ -65,7 +65,7 @@ export interface LoadBalancedFlow {
 
 /** Returns a host's name for messages, such as "worker" or "internet". */
 export function getHostDisplayName(end: NetworkHost): string {
-  return ("place" in end ? end.place.name : end.name).replace(DESTINATION_ROLE_PREFIX, "");
+  return ("place" in end ? end.place.name : end.name).replace(EGRESS_DESTINATION_TAG_PREFIX, "");
 }
 
 /**
@@ -201,7 +201,7 @@ function listForwardedFlows(
  * One step on a network path between two hosts. It records whether one filter, such as a security group or a route
  * table, lets the ports under examination through, and which rule or route decides that.
  */
-export interface NetworkPathStep {
+export interface NetworkHopResult {
   /**
    * The filter's name in messages, such as "egress rules of security group". A name appears again for the path from a
    * load balancer to its target.
@@ -235,8 +235,8 @@ function tracePath(
   { requests, answers, clientPorts }: NetworkPath,
   asked: TrafficSet,
   serving: boolean,
-): readonly NetworkPathStep[] {
-  const steps: NetworkPathStep[] = [];
+): readonly NetworkHopResult[] {
+  const steps: NetworkHopResult[] = [];
   let left: TrafficSet = asked;
   for (const trafficFilter of requests) {
     const { sure, maybe } = serving ? (trafficFilter.serves ?? trafficFilter.passes) : trafficFilter.passes;
@@ -269,7 +269,7 @@ function describeStep(
   answers: boolean,
   open: boolean,
   surely: boolean,
-): Omit<NetworkPathStep, "traffic"> {
+): Omit<NetworkHopResult, "traffic"> {
   const decides = (filterRule: TrafficFilterRule) => {
     const isAllowRule = filterRule.denies !== true;
     return isAllowRule === open && trafficOverlaps(filterRule.passes.maybe, traffic);
@@ -289,7 +289,7 @@ function toStepState(
   { isAssumed }: TrafficFilter,
   mayBeOpen: boolean,
   isCertainlyOpen: boolean,
-): NetworkPathStep["state"] {
+): NetworkHopResult["state"] {
   if (isAssumed) return "assumed";
   if (isCertainlyOpen) return "open";
   return mayBeOpen ? "undecided" : "closed";
@@ -300,12 +300,12 @@ function toStepState(
  * way, such as a security group or a route table. If a load balancer is in between, the steps from the client to the
  * listener's port come first. If several paths are possible, the one on which the traffic gets furthest is used.
  */
-export function traceStepsBetweenHosts(
+export function traceHopsBetweenHosts(
   network: NetworkModel,
   { from, to, forwarded }: HostPair,
   traffic: TrafficSet,
   serving = false,
-): readonly NetworkPathStep[] {
+): readonly NetworkHopResult[] {
   if (forwarded === undefined) return traceFurthestPath(listPathsBetweenHosts(network, from, to), traffic, serving);
   const { balancer, forward, paths } = forwarded;
   return [
@@ -323,9 +323,9 @@ function traceFurthestPath(
   paths: readonly NetworkPath[],
   traffic: TrafficSet,
   serving: boolean,
-): readonly NetworkPathStep[] {
+): readonly NetworkHopResult[] {
   const traces = paths.map((path) => tracePath(path, traffic, serving));
-  const closed = (steps: readonly NetworkPathStep[]) => steps.some(({ state }) => state === "closed");
+  const closed = (steps: readonly NetworkHopResult[]) => steps.some(({ state }) => state === "closed");
   return traces.find((steps) => !closed(steps)) ?? traces.toSorted((a, b) => b.length - a.length)[0] ?? [];
 }
 
@@ -334,9 +334,9 @@ function traceFurthestPath(
  * route or listener appears once. Steps that apply to replies are left out. Steps for network ACLs are returned only if
  * there are no other steps, because ACL rules are less specific.
  */
-export function listStepsThatAllowTraffic(steps: readonly NetworkPathStep[]): readonly NetworkPathStep[] {
+export function listHopsThatAllowTraffic(steps: readonly NetworkHopResult[]): readonly NetworkHopResult[] {
   const seen = new Set<ResourceView>();
-  const opened: NetworkPathStep[] = [];
+  const opened: NetworkHopResult[] = [];
   for (const candidate of steps) {
     const { by, answers } = candidate;
     if (by === undefined || answers || seen.has(by)) continue;
@@ -351,17 +351,17 @@ export function listStepsThatAllowTraffic(steps: readonly NetworkPathStep[]): re
  * Returns the step of a network path that a user should change in order to block unwanted traffic. This is the last
  * security group on the path, or the path's last step if it has no security group.
  */
-export function pickStepToCloseNetworkPath(opened: readonly NetworkPathStep[]): NetworkPathStep | undefined {
+export function suggestHopAtWhichToBlockTraffic(opened: readonly NetworkHopResult[]): NetworkHopResult | undefined {
   return opened.findLast(({ kind }) => kind === "security-group") ?? opened.at(-1);
 }
 
 /** Returns the step that blocks a path, or else the first step that is undecided. */
-export function findBlockingStep(steps: readonly NetworkPathStep[]): NetworkPathStep | undefined {
+export function findBlockingOrUndecidedHop(steps: readonly NetworkHopResult[]): NetworkHopResult | undefined {
   return steps.find(({ state }) => state === "closed") ?? steps.find(({ state }) => state === "undecided");
 }
 
 /** Describes a step of a path for messages, such as "ingress rules of network ACL nodes (deny-ssh)". */
-export function describePathStep({ what, on, by, answers, reason }: NetworkPathStep): string {
+export function describeNetworkHop({ what, on, by, answers, reason }: NetworkHopResult): string {
   const where = `${what}${on === undefined ? "" : ` ${on.name}`}`;
   return [
     answers ? `${where}, for answers` : where,

@@ -18,7 +18,7 @@ import { getAtPath } from "../stack/value";
  * The prefix that marks the name of an entry of `network.destinations`, such as a database. The prefixed name
  * identifies the entry in the port matrix, and is the role tag of its security group.
  */
-export const DESTINATION_ROLE_PREFIX = "destination:";
+export const EGRESS_DESTINATION_TAG_PREFIX = "destination:";
 
 /** The properties in which a managed service's resource names its security groups and subnets, and its default port. */
 interface ManagedService {
@@ -80,19 +80,19 @@ const ENGINE_PORTS: readonly (readonly [engine: RegExp, port: number])[] = [
  * Returns the role tags, such as "destination:orders", of those given security groups that belong to an entry of
  * `network.destinations`.
  */
-export function listSecurityGroupDestinationTags(groups: readonly ResourceView[] = []): readonly string[] {
+export function listEgressDestinationTags(groups: readonly ResourceView[] = []): readonly string[] {
   return groups
     .flatMap((group) => readPalisadeRoleTag(group) ?? [])
-    .filter((role) => role.startsWith(DESTINATION_ROLE_PREFIX));
+    .filter((role) => role.startsWith(EGRESS_DESTINATION_TAG_PREFIX));
 }
 
 /**
  * Returns the network interfaces of the managed services that have a declared destination's security group. Other
  * services are left out, because the port matrix doesn't cover them.
  */
-export function listDestinationServiceInterfaces(stack: StackView): readonly ResourceNetworkInterfaces[] {
+export function listEnisOfEgressDestinations(stack: StackView): readonly ResourceNetworkInterfaces[] {
   return listManagedServiceInterfaces(stack).filter(
-    ({ groups }) => listSecurityGroupDestinationTags(groups?.resources).length > 0,
+    ({ groups }) => listEgressDestinationTags(groups?.resources).length > 0,
   );
 }
 

@@ -25,7 +25,7 @@ import {
   listIndividuallyRegisteredTargets,
   listListenerForwardingRoutes,
 } from "./balancers";
-import { listDestinationServiceInterfaces, listSecurityGroupDestinationTags } from "./managed-services";
+import { listEgressDestinationTags, listEnisOfEgressDestinations } from "./managed-services";
 import { NetworkAclIndex } from "./network-acls";
 import { type AttachedSecurityGroups, type RemoteHost, SecurityGroupIndex } from "./security-groups";
 
@@ -119,7 +119,7 @@ export class NetworkModel {
       vpns: stack.refer(resource, ["clientVpnEndpointId"], CLIENT_VPN_ENDPOINT).resources,
       block: parseCidrBlock(String(getAtPath(resource.props, "targetNetworkCidr"))),
     }));
-    const stackInterfaces = [...listNetworkInterfaces(stack), ...listDestinationServiceInterfaces(stack)];
+    const stackInterfaces = [...listNetworkInterfaces(stack), ...listEnisOfEgressDestinations(stack)];
     const interfaces = [
       ...stackInterfaces,
       ...(matrix === undefined ? [] : listFutureInterfaces(stack, matrix, stackInterfaces)),
@@ -256,7 +256,7 @@ function listFutureInterfaces(
     const subnets = stack.ofType(SUBNET).filter((subnet) => isSubnetInTier(subnet, tier));
     return [
       {
-        kind: listSecurityGroupDestinationTags([group]).length > 0 ? "endpoint" : "caller",
+        kind: listEgressDestinationTags([group]).length > 0 ? "endpoint" : "caller",
         resources: [group],
         subnets: { ...reference, resources: subnets },
         groups: { ...reference, resources: [group] },
@@ -374,7 +374,5 @@ function findInterfaceRole(
     .find((role) => typeof role === "string" && roles.has(role));
   if (typeof own === "string") return own;
   const [group] = groups ?? [];
-  return (
-    listSecurityGroupDestinationTags(groups)[0] ?? readPalisadeRoleTag(group) ?? group?.name ?? resources[0]?.name ?? ""
-  );
+  return listEgressDestinationTags(groups)[0] ?? readPalisadeRoleTag(group) ?? group?.name ?? resources[0]?.name ?? "";
 }

@@ -20,7 +20,7 @@ import {
   type AllowedTraffic,
   buildAllOrNothingFilter,
   buildAssumedAllowAllFilter,
-  buildFilterFromRules,
+  buildTrafficFilterFromAllowRules,
   CLIENT_EPHEMERAL_PORTS,
   EVERYTHING_ALLOWED,
   EVERYTHING_POSSIBLY_ALLOWED,
@@ -183,7 +183,7 @@ function listVpnAuthorizationFilters(
     if (block === undefined) return [{ resource, passes: EVERYTHING_POSSIBLY_ALLOWED }];
     return network.addresses.has(block, to) ? [{ resource, passes: EVERYTHING_ALLOWED }] : [];
   });
-  return [buildFilterFromRules("authorization rules of VPN", place.resources[0], openers)];
+  return [buildTrafficFilterFromAllowRules("authorization rules of VPN", place.resources[0], openers)];
 }
 
 /**
@@ -195,7 +195,7 @@ function listListenerFilters(network: NetworkModel, { place }: InternalHost): re
   const openers = network.forwards
     .filter(({ balancer }) => place.resources.includes(balancer))
     .map(({ listener, listens }) => ({ resource: listener, passes: listens }));
-  return [buildFilterFromRules("listeners of load balancer", place.resources[0], openers)];
+  return [buildTrafficFilterFromAllowRules("listeners of load balancer", place.resources[0], openers)];
 }
 
 /**
@@ -214,7 +214,7 @@ function buildTargetFilter(network: NetworkModel, { place }: InternalHost, to: I
     (all, targets) => unionAllowedTraffic(all, targets.to(to.place)),
     NOTHING_ALLOWED,
   );
-  return { ...buildFilterFromRules("targets of load balancer", place.resources[0], openers), serves };
+  return { ...buildTrafficFilterFromAllowRules("targets of load balancer", place.resources[0], openers), serves };
 }
 
 /**

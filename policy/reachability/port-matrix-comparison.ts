@@ -18,7 +18,7 @@ import {
   listSourceHosts,
   type NetworkHost,
 } from "./host-pairs";
-import { listSecurityGroupDestinationTags } from "./managed-services";
+import { listEgressDestinationTags } from "./managed-services";
 import { type EquivalentNetworkInterfaces, type ExternalHost, NetworkModel } from "./network";
 import {
   intersectTraffic,
@@ -129,7 +129,7 @@ export function destinationPortsToTrafficSet({
  * `network.destinations`.
  */
 function listRoles({ role, groups }: EquivalentNetworkInterfaces): readonly string[] {
-  const peers = listSecurityGroupDestinationTags(groups);
+  const peers = listEgressDestinationTags(groups);
   return peers.includes(role) ? peers : [role];
 }
 

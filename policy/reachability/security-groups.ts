@@ -4,8 +4,8 @@ import type { TrafficDirection } from "../kubernetes/network-policies";
 import type { CidrBlock } from "../network/cidr-block";
 import {
   listSecurityGroupRules,
-  type ParsedRulePeer,
   type ParsedSecurityGroupRule,
+  type RuleSourceOrDestination,
   readPrefixListBlocks,
 } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES, VPC_ENDPOINT } from "../stack/aws-types";
@@ -13,7 +13,7 @@ import { appendToMapList, getOrCompute, type ResourceView, type StackView } from
 import type { IpAddressPartition, IpEquivalenceClassIndex } from "./addresses";
 import {
   type AllowedTraffic,
-  buildFilterFromRules,
+  buildTrafficFilterFromAllowRules,
   EVERYTHING_ALLOWED,
   EVERYTHING_POSSIBLY_ALLOWED,
   markTrafficUncertain,
@@ -69,8 +69,8 @@ class RuleIndex {
 
   add(
     rule: IndexedRule,
-    peers: readonly ParsedRulePeer[],
-    blocksOf: (peer: ParsedRulePeer) => readonly CidrBlock[] | undefined,
+    peers: readonly RuleSourceOrDestination[],
+    blocksOf: (peer: RuleSourceOrDestination) => readonly CidrBlock[] | undefined,
     all: IpAddressPartition,
   ) {
     this.all.push(rule);
@@ -119,7 +119,7 @@ export class SecurityGroupIndex {
     this.parsedRules = listSecurityGroupRules(stack);
   }
 
-  private blocksOf(peer: ParsedRulePeer): readonly CidrBlock[] | undefined {
+  private blocksOf(peer: RuleSourceOrDestination): readonly CidrBlock[] | undefined {
     if (peer.kind === "block") return [peer.block];
     return peer.kind === "prefix-list" ? readPrefixListBlocks(this.stack, peer.list) : undefined;
   }
@@ -134,7 +134,7 @@ export class SecurityGroupIndex {
    * every CIDR block of the stack has been collected.
    */
   bind(addresses: IpAddressPartition): void {
-    const blocksOf = (peer: ParsedRulePeer) => this.blocksOf(peer);
+    const blocksOf = (peer: RuleSourceOrDestination) => this.blocksOf(peer);
     for (const [order, { resource, direction, group, ports, peers }] of this.parsedRules.entries()) {
       const tests = peers.map((peer) => buildRemoteHostTest(peer, blocksOf(peer), addresses));
       const rule = { order, resource, passes: ports, tests };
@@ -174,7 +174,7 @@ export class SecurityGroupIndex {
       ...own.flatMap((rule) => toFilterRules(rule, far, true)),
       ...this.anywhere[direction].flatMap((rule) => toFilterRules(rule, far, false)),
     ];
-    const gate = buildFilterFromRules(`${direction} rules of security group`, groups[0], openers);
+    const gate = buildTrafficFilterFromAllowRules(`${direction} rules of security group`, groups[0], openers);
     if (!moreGroups) return gate;
     const reason = "it has a security group whose rules the stack does not show";
     return { ...gate, passes: { ...EVERYTHING_POSSIBLY_ALLOWED, sure: gate.passes.sure }, reason };
@@ -196,13 +196,13 @@ function toFilterRules(
 }
 
 /** Returns the URN of the security group or gateway endpoint that a rule names, or undefined for any other peer. */
-function findNamedUrn(peer: ParsedRulePeer): string | undefined {
+function findNamedUrn(peer: RuleSourceOrDestination): string | undefined {
   if (peer.kind === "group") return peer.group.urn;
   return peer.kind === "prefix-list" && peer.list?.type === VPC_ENDPOINT ? peer.list.urn : undefined;
 }
 
 function buildRemoteHostTest(
-  peer: ParsedRulePeer,
+  peer: RuleSourceOrDestination,
   blocks: readonly CidrBlock[] | undefined,
   addresses: IpAddressPartition,
 ): RemoteHostTest {

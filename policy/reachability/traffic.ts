@@ -280,7 +280,7 @@ export interface NetworkPath {
 }
 
 /** Creates a filter that allows whatever any of its rules allows. */
-export function buildFilterFromRules(
+export function buildTrafficFilterFromAllowRules(
   what: string,
   resource: ResourceView | undefined,
   openers: readonly TrafficFilterRule[],

@@ -4,7 +4,7 @@
  * refresh doesn't report such a change (pulumi/pulumi#16072).
  */
 import { createHash } from "node:crypto";
-import { defineStackPolicyForEach, requireThat } from "../definition";
+import { defineStackPolicyPerResource, requireThat } from "../definition";
 import { TRAFFIC_DIRECTIONS } from "../kubernetes/network-policies";
 import { IAM_ROLE, SECURITY_GROUP } from "./aws-types";
 import {
@@ -150,7 +150,7 @@ export const TYPES_WITH_OUT_OF_BAND_RULES: Readonly<Record<string, Container>> =
  * group's outputs from the last refresh still have that rule. Unlike other policies, it may quote values in messages,
  * because they come from AWS and not from the program.
  */
-export const noRulesAddedOutsidePulumiPolicy = defineStackPolicyForEach({
+export const noRulesAddedOutsidePulumiPolicy = defineStackPolicyPerResource({
   id: "INF-25",
   name: "resources-must-have-no-additions",
   since: "0.4.0",

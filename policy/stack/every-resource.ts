@@ -6,7 +6,7 @@ import {
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   fail,
   isNotTrueValue,
   PASS,
@@ -123,7 +123,7 @@ const STATEFUL_TYPES = [
   "aws:backup/vault:Vault",
 ];
 
-export const statefulResourcesProtectedPolicy = defineStackPolicyForEach({
+export const statefulResourcesProtectedPolicy = defineStackPolicyPerResource({
   id: "BCK-08",
   name: "stateful-resources-must-be-protected-from-deletion",
   since: "0.2.0",

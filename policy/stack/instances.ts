@@ -7,7 +7,7 @@ import {
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   evaluateEachResource,
   fail,
   isTrueValue,
@@ -93,7 +93,7 @@ const UNPINNED_SSM_PARAMETER = /^resolve:ssm:(?!.+:\d+$)/;
  * as the newest image with `getAmi`. The stack doesn't show how the ID was found, and a new image shows up as a changed
  * ID.
  */
-export const amiPinnedPolicy = defineStackPolicyForEach({
+export const amiPinnedPolicy = defineStackPolicyPerResource({
   id: "INF-22",
   name: "image-must-be-pinned",
   since: "0.2.0",

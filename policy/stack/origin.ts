@@ -11,6 +11,6 @@ export function isFromStackFile(urn: string): boolean {
  * Returns whether the team's own code added the resource beside a Palisade cluster. It is false in a stack without a
  * Palisade environment, where any resource may be a part of the cluster.
  */
-export function isAddedByTeam(stack: StackView, { urn }: Pick<ResourceView, "urn">): boolean {
+export function isResourceAddedByUserCode(stack: StackView, { urn }: Pick<ResourceView, "urn">): boolean {
   return findEnvironmentComponent(stack) !== undefined && !isFromStackFile(urn);
 }

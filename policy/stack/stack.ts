@@ -48,12 +48,12 @@ export type PropertyPath = readonly (string | number)[];
 /**
  * The location of a value: a resource, and a path in its properties. It is used to resolve references, and in messages.
  */
-export interface PropertyLocation {
+export interface ResourceAndPropertyPath {
   readonly on: ResourceView;
   readonly path: PropertyPath;
 }
 
-export function getValueAtLocation({ on, path }: PropertyLocation): ResourceValue | undefined {
+export function getResourcePropertyValue({ on, path }: ResourceAndPropertyPath): ResourceValue | undefined {
   return getAtPath(on.props, ...path);
 }
 

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findChangedLockfile, linkPackagesIntoBaseCheckout } from "../../cli/commands/preview/base-packages";
+import { findChangedLockfile, linkNodeModulesIntoBaseCheckout } from "../../cli/commands/preview/base-packages";
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "palisade-packages-")));
 const [top, tree] = [join(folder, "top"), join(folder, "tree")];
@@ -12,7 +12,7 @@ it("takes a workspace's package from the earlier commit, and the others from tod
     mkdirSync(join(folder, path), { recursive: true });
   }
   symlinkSync("../../libs/stores", join(top, "node_modules/@shop/stores"));
-  linkPackagesIntoBaseCheckout(join(top, "node_modules"), top, tree);
+  linkNodeModulesIntoBaseCheckout(join(top, "node_modules"), top, tree);
   expect(["@shop/stores", "zod"].map((name) => realpathSync(join(tree, "node_modules", name)))).toEqual([
     join(tree, "libs/stores"),
     join(top, "node_modules/zod"),

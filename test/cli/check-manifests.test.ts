@@ -7,7 +7,7 @@ import { evaluateManifests } from "../../cli/commands/admission/check-manifests"
 import { selectAdmissionRules } from "../../cli/commands/admission/export-rules";
 import { readManifests } from "../../cli/commands/admission/manifests";
 import { readAdmissionRulesFile } from "../../cli/commands/admission/rules-file";
-import { getPolicyStackViewFromState } from "../../cli/evaluate/evaluator";
+import { getStackViewForPolicies } from "../../cli/evaluate/evaluator";
 import { checkConfig } from "../../config/read/check";
 import { planRepositoryNamespaces } from "../../model/kubernetes/git-ops";
 import { planProblems } from "../../model/plan";
@@ -38,7 +38,7 @@ const planned = toKubernetesResources(
   planRepositoryNamespaces(config, { requirements: "0.5.0" }).flatMap(({ objects }) => objects),
 );
 const { objects } = collectKubernetesObjects(
-  getPolicyStackViewFromState(createState(...createAdmissionResources(), ...planned, secret)),
+  getStackViewForPolicies(createState(...createAdmissionResources(), ...planned, secret)),
 );
 const RULES = selectAdmissionRules(config, objects, "shop");
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { S3StateBackend } from "../../cli/commands/bootstrap/backend";
 import { downloadMissingCharts } from "../../cli/commands/charts/charts";
-import { cachePinnedFilesInStateBucket, restorePinnedFilesFromStateBucket } from "../../cli/commands/up/download-cache";
+import { cacheDownloadsInStateBucket, restoreDownloadsFromStateBucket } from "../../cli/commands/up/download-cache";
 import { loadEnvironment } from "../../cli/lib/environment";
 import { listLocalChartFiles, type PinnedChart } from "../../model/add-ons/release";
 import { buildStateBackendGrants } from "../../model/deploy-role/state-grants";
@@ -95,8 +95,8 @@ function shortenTimeouts(): void {
 /** The steps of `up` and of its program in a checkout. Returns the published files that it has afterwards. */
 async function deploy(checkout: string): Promise<readonly string[]> {
   const root = join(folder, checkout);
-  const notKept = await restorePinnedFilesFromStateBucket(backend, charts, root);
-  await downloadMissingCharts(charts, root).finally(() => cachePinnedFilesInStateBucket(backend, notKept, root));
+  const notKept = await restoreDownloadsFromStateBucket(backend, charts, root);
+  await downloadMissingCharts(charts, root).finally(() => cacheDownloadsInStateBucket(backend, notKept, root));
   expect(charts.flatMap(listLocalChartFiles).filter((file) => !existsSync(join(root, file)))).toEqual([]);
   return charts.map((chart) => readFileSync(join(root, listLocalChartFiles(chart)[0]), "utf8"));
 }
@@ -127,7 +127,7 @@ it("uploads the files that a checkout already has, once, and then only lists the
 it("never uses a changed copy, and replaces it", async () => {
   await deploy("first");
   for (const key of objects.keys()) objects.set(key, Buffer.from("an archivE"));
-  expect(await restorePinnedFilesFromStateBucket(backend, charts, join(folder, "fresh"))).toEqual(charts);
+  expect(await restoreDownloadsFromStateBucket(backend, charts, join(folder, "fresh"))).toEqual(charts);
   expect(existsSync(join(folder, "fresh"))).toBe(false);
   expect(printed).toContain("copy of archive 1.0.0 is not used: it has the wrong SHA-256");
   await deploy("fresh");
@@ -137,7 +137,7 @@ it("never uses a changed copy, and replaces it", async () => {
 it("uploads no changed file", async () => {
   await downloadMissingCharts(charts, folder);
   for (const chart of charts) writeFileSync(join(folder, listLocalChartFiles(chart)[0]), "changed");
-  await cachePinnedFilesInStateBucket(backend, charts, folder);
+  await cacheDownloadsInStateBucket(backend, charts, folder);
   expect(requests).toEqual([]);
 });
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { readDataToRestore } from "../../cli/commands/failover/restoration";
 import { readEtcdDatabase } from "../../cli/commands/incidents/snapshot-files";
-import { readFailoverObjects } from "../../operations/failover/contents";
+import { readFailoverObjectsFromBackup } from "../../operations/failover/contents";
 import { type AgeDecrypter, generateAgeIdentity } from "../../pki/age";
 import { decryptAgeStream, encryptAgeStream } from "../../pki/age-stream";
 import { prodConfig } from "../support/model/environments";
@@ -26,10 +26,10 @@ async function read(isRightIdentity: boolean): Promise<unknown> {
   const manifest = { secrets: { recipients: [right.recipient] } };
   const source = { store: { secrets }, backup: { id: "1", taken: new Date() }, manifest };
   jest.mocked(readEtcdDatabase).mockImplementation((_, __, use) => use({} as never, source as never));
-  jest.mocked(readFailoverObjects).mockResolvedValue({ claims: [] } as never);
+  jest.mocked(readFailoverObjectsFromBackup).mockResolvedValue({ claims: [] } as never);
   const primary = { config: prodConfig, region: prodConfig.account.region };
   await readDataToRestore(prodConfig, primary, {} as never, { secretsIdentity, profile: "reader" });
-  return jest.mocked(readFailoverObjects).mock.lastCall?.[1];
+  return jest.mocked(readFailoverObjectsFromBackup).mock.lastCall?.[1];
 }
 
 it("reads the backup's Secrets with the key in its bundle", async () => {

@@ -40,7 +40,7 @@ function rendered(passed: boolean, id: EvaluationFinding["id"] = "K8S-18"): read
   return renderPreviewSummary({
     plan: { ...plan, workers: pools },
     source: "Pulumi.staging.yaml",
-    verdict,
+    evaluation: verdict,
     flows: [],
     proof: { matrix: undefined, differences: [] },
     cost: estimateMonthlyCost([], plan.account.region),

@@ -1,7 +1,11 @@
 import { renderHardening } from "../../cli/lib/render/hardening";
 import { OUTPUT_COLUMNS } from "../../cli/lib/terminal";
 import { buildMachineConfigDocuments } from "../../model/machine/documents";
-import { formatFieldLocation, HARDENING_MEASURES, readMachineConfigField } from "../../model/machine/hardening";
+import {
+  formatMachineConfigFieldReference,
+  HARDENING_MEASURES,
+  readMachineConfigField,
+} from "../../model/machine/hardening";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { loadTestEnvironment } from "../support/stack/test-environments";
 
@@ -35,7 +39,7 @@ describe.each(["staging", "prod"])("the hardening table of %s", (environment) =>
     const values = lines.map((line) => line.slice(60)).join("");
     for (const { measure, at, setting } of HARDENING_MEASURES) {
       const place = at[machines.cluster.contract];
-      const field = "own" in place ? `No setting: ${place.own}` : formatFieldLocation(place);
+      const field = "own" in place ? `No setting: ${place.own}` : formatMachineConfigFieldReference(place);
       expect([measure, solid(fields).includes(solid(field))]).toEqual([measure, true]);
       if ("own" in place) continue;
       const value = readMachineConfigField(documents, place) ?? (setting === undefined ? undefined : `off: ${setting}`);

@@ -18,7 +18,7 @@ import type { InitOptions } from "../../cli/commands/init/options";
 import { findUnverifiedValues, replaceUnverifiedValues } from "../../cli/commands/init/unverified-values";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { readStackFile } from "../../config/read/stack-file";
-import { NEWEST_REQUIREMENTS_PIN } from "../../config/schema/requirements";
+import { NEWEST_REQUIREMENTS_VERSION } from "../../config/schema/requirements";
 import { decryptAgeFile, encryptTextWithAge } from "../../pki/age";
 import { POLICIES } from "../../policy/catalogue";
 import { formatUtcDay, parseSuppressions } from "../../policy/suppressions";
@@ -244,6 +244,6 @@ it("marks what depends on the account, and pinning changes nothing but the value
 it("pins the newest requirements", async () => {
   await runInitCommand(DEV, folder);
   expect(parse(readFileSync(join(folder, "Pulumi.dev.yaml"), "utf8")).config["palisade:requirements"]).toEqual({
-    version: NEWEST_REQUIREMENTS_PIN,
+    version: NEWEST_REQUIREMENTS_VERSION,
   });
 });

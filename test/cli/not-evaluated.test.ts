@@ -40,7 +40,7 @@ const SENTENCES = [
 test("JSON has the team's types, without components, covered types and Palisade's own", () => {
   const json = renderGateReport("json", {
     report,
-    verdict: evaluation,
+    evaluation,
     difference: undefined,
     passed: true,
     disposable: false,
@@ -55,7 +55,7 @@ test("JSON has the team's types, without components, covered types and Palisade'
 test.each(["text", "sarif", "junit", "markdown"] as const)("the gate's %s names them", (format) => {
   const text = renderGateReport(format, {
     report,
-    verdict: evaluation,
+    evaluation,
     difference: undefined,
     passed: true,
     disposable: false,

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { renderPackageJson, renderProjectFiles } from "../../cli/commands/init/template";
-import { locateNpmrc, NPMRC_FILE_CONTENT, warnOfNpxDownloads } from "../../cli/lib/npmrc";
+import { locateNpmrc, NPMRC_FILE_CONTENT, warnIfNpxMayDownloadPalisade } from "../../cli/lib/npmrc";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-npx-"));
@@ -110,6 +110,6 @@ it.each([
 ])("with %s, warns an installed project only if npx would download", (_, files, warns) => {
   const project = writeFiles({ "package-lock.json": "{}", "node_modules/palisade/package.json": "{}", ...files });
   const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
-  warnOfNpxDownloads(project);
+  warnIfNpxMayDownloadPalisade(project);
   expect(write.mock.calls.join().includes("yes=false")).toBe(warns);
 });

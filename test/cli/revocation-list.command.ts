@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkVpnRevocationList } from "../../cli/commands/doctor/resource-lookups";
 import {
-  findRevocationListProblem,
   importRevocationList,
   requireValidRevocationList,
+  validateCertificateRevocationList,
 } from "../../cli/commands/up/revocation-list";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
@@ -111,12 +111,12 @@ it("rejects a file name, and a list that is damaged or expired", () => {
   expect(() => load("pki/crl.pem")).toThrow("in PEM");
   expect(() => requireValidRevocationList(load(createList(-1, 90).replace(/\n.*/, "")))).toThrow("cannot be parsed");
   expect(() => requireValidRevocationList(load(createList(-2, -1)))).toThrow("expired on");
-  expect(findRevocationListProblem(createList(-1, 29))?.status).toBe("warn");
+  expect(validateCertificateRevocationList(createList(-1, 29))?.status).toBe("warn");
 });
 
 it("takes as many entries as AWS does", () => {
-  expect(findRevocationListProblem(createList(-1, 90, 20_000))).toBeUndefined();
-  expect(findRevocationListProblem(createList(-1, 90, 20_001))?.message).toContain("got 20001");
+  expect(validateCertificateRevocationList(createList(-1, 90, 20_000))).toBeUndefined();
+  expect(validateCertificateRevocationList(createList(-1, 90, 20_001))?.message).toContain("got 20001");
 }, 120_000);
 
 it.each(["Export", "Import"])("the deploy role may %s the list of its own endpoint only", (verb) => {

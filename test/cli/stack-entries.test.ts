@@ -1,7 +1,8 @@
 /** Adding and replacing keys of a stack file as people write it. */
-import { setStackFileEntry } from "../../cli/commands/upgrade/stack-edits";
+import { setValueInStackFileSection } from "../../cli/commands/upgrade/stack-edits";
 
-const set = (text: string, key: string, value: unknown) => setStackFileEntry(text, ["network", key], value, "palisade");
+const set = (text: string, key: string, value: unknown) =>
+  setValueInStackFileSection(text, ["network", key], value, "palisade");
 
 it("keeps comments, CRLF and the byte order mark", () => {
   const file = (...lines: readonly string[]) =>

@@ -4,7 +4,7 @@ import { InterfaceEndpoints } from "../../components/network/interface-endpoints
 import { getBaseTags } from "../../model/names";
 import { planApiLoadBalancers } from "../../model/network/api-load-balancer";
 import { planDns } from "../../model/network/dns";
-import { planEndpoints } from "../../model/network/endpoints";
+import { planVpcEndpoints } from "../../model/network/endpoints";
 import { ProgramRecording } from "../support/components/recording";
 import { createStackConfig } from "../support/model/stack-config";
 
@@ -118,7 +118,7 @@ describe("Dns", () => {
 
 describe("InterfaceEndpoints", () => {
   it("creates one endpoint per planned service, with private DNS, its group and its policy", async () => {
-    const { interfaces } = planEndpoints(config);
+    const { interfaces } = planVpcEndpoints(config);
     const made = await ProgramRecording.of(() => {
       new InterfaceEndpoints("interface-endpoints", {
         endpoints: interfaces,

@@ -7,11 +7,11 @@ import { parse } from "yaml";
 import type { ApplicationClusterContext } from "../../components/kubernetes/application-home";
 import { ApplicationNamespace } from "../../components/kubernetes/application-namespace";
 import { PodRole } from "../../components/kubernetes/pod-role";
-import { collectProgramBuckets } from "../../components/storage/team-buckets";
+import { trackBucketsCreatedByProgram } from "../../components/storage/team-buckets";
 import { listGateways } from "../../config/schema/gateways";
 import { selectPodBoundary } from "../../model/deploy-role/pod-boundary";
 import { buildServiceAccountTrustPolicy } from "../../model/iam/pod-identity";
-import { planEndpoints } from "../../model/network/endpoints";
+import { planVpcEndpoints } from "../../model/network/endpoints";
 import { ProgramRecording } from "../support/components/recording";
 import { createStackConfig } from "../support/model/stack-config";
 
@@ -117,7 +117,7 @@ it("warns that an isolated cluster has no route to the internet", async () => {
 it("warns of a bucket that the S3 endpoint denies, without quoting a secret policy", async () => {
   const made = await ProgramRecording.of(() => {
     const base = home(true);
-    const cluster = { ...base, applications: { ...base.applications, endpoints: planEndpoints(config) } };
+    const cluster = { ...base, applications: { ...base.applications, endpoints: planVpcEndpoints(config) } };
     const policy = { Statement: [{ Effect: "Allow", Action: "s3:GetObject", Resource: "arn:aws:s3:::hidden/*" }] };
     new PodRole("reader", { cluster, namespace: "shop", serviceAccount: "web", policy: pulumi.secret(policy) });
   });
@@ -193,7 +193,7 @@ describe("a PodRole with a boundary", () => {
   it("is rejected if the S3 endpoint would deny its calls, and there is no other way", async () => {
     const recording = ProgramRecording.of(() => {
       const base = home(false);
-      const limits = { endpoints: planEndpoints(config), surroundings: { isolated: true } };
+      const limits = { endpoints: planVpcEndpoints(config), surroundings: { isolated: true } };
       const cluster = { ...base, applications: { ...base.applications, ...limits } };
       const Statement = [{ Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::shop/*" }];
       new PodRole("uploads", { cluster, namespace: "shop", serviceAccount: "web", policy: { Statement } });
@@ -227,8 +227,8 @@ describe("a PodRole for a bucket of the program", () => {
       const applications = {
         ...base.applications,
         ...selectPodBoundary(changed),
-        endpoints: planEndpoints(changed),
-        buckets: collectProgramBuckets(base.aws, account.region),
+        endpoints: planVpcEndpoints(changed),
+        buckets: trackBucketsCreatedByProgram(base.aws, account.region),
         deployPermissions: account.deployPermissions,
         requirements: given.requirements ?? ("0.4.0" as const),
       };

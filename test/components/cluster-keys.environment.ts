@@ -15,9 +15,9 @@ import { computeControlPlaneConfigDigests } from "../../model/machine/digests";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { omitUndefined } from "../../model/optional-properties";
 import { buildPlan } from "../../model/plan";
-import { findEncryptionKeys } from "../../operations/etcd/encryption-keys";
+import { findEtcdEncryptionKeysInYaml } from "../../operations/etcd/encryption-keys";
 import { parseClusterIdentity } from "../../operations/reconcile/cluster-identity";
-import { retireSecondaryRotationKeys, type SecretsBundle } from "../../pki/bundle";
+import { removeSecondKeySetFromBundle, type SecretsBundle } from "../../pki/bundle";
 import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
 import { formatKeyGenerationNumberLine } from "../../pki/ca-text";
 import { createSelfSignedCa } from "../../pki/certificate-authority";
@@ -90,7 +90,10 @@ it.each(POSITIONS)(
     expect("bundle" in read && isDeepStrictEqual(read.bundle, bundle)).toBe(true);
     expect(identity.secretboxKeys.length).toBe(Math.ceil(position / 3) + 1);
     expect(
-      isDeepStrictEqual(findEncryptionKeys(renderBundle(retireSecondaryRotationKeys(bundle))), identity.secretboxKeys),
+      isDeepStrictEqual(
+        findEtcdEncryptionKeysInYaml(renderBundle(removeSecondKeySetFromBundle(bundle))),
+        identity.secretboxKeys,
+      ),
     ).toBe(true);
     expect(
       (await generations)

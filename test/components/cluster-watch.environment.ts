@@ -2,14 +2,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ClusterWatch } from "../../components/run/cluster-watch";
 import { startClusterWatch } from "../../components/run/preparation";
-import { failAtEnd } from "../../components/run/unfinished";
+import { failPulumiRunAtExit } from "../../components/run/unfinished";
 import type { ClusterStatus, ControlPlaneNodeState } from "../../model/control-plane/cluster-target";
 import { buildPlan } from "../../model/plan";
 import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../components/run/unfinished", () => ({
   ...jest.requireActual("../../components/run/unfinished"),
-  failAtEnd: jest.fn(),
+  failPulumiRunAtExit: jest.fn(),
 }));
 
 const plan = buildPlan(prodConfig);
@@ -89,7 +89,7 @@ async function failure(work: Promise<unknown>, minutes: number): Promise<string 
 beforeEach(async () => {
   jest.useFakeTimers({ doNotFake: ["nextTick", "setImmediate", "queueMicrotask"] });
   questions = [];
-  jest.mocked(failAtEnd).mockClear();
+  jest.mocked(failPulumiRunAtExit).mockClear();
   [earlier, later] = [[], []];
   jest.spyOn(pulumi.log, "info").mockResolvedValue();
   jest.spyOn(pulumi.log, "warn").mockResolvedValue();
@@ -348,7 +348,7 @@ describe("while a control plane node is down", () => {
     const waits = [Promise.resolve(watch.turnAfter("b", new TestResource("b"), new TestResource("f"))), wait(watch)];
     await failure(Promise.all(waits).then(done), 0.2);
     expect(done).toHaveBeenCalledTimes(continues ? 1 : 0);
-    const reports = jest.mocked(failAtEnd).mock.calls.join();
+    const reports = jest.mocked(failPulumiRunAtExit).mock.calls.join();
     expect(reports.includes("control plane node b: is still down")).toBe(continues);
     expect(reports.includes("--refresh")).toBe(after === GONE);
   });
@@ -359,7 +359,7 @@ describe("while a control plane node is down", () => {
       node.identity === "b" ? { ...node, isUnavailable: true as const } : node,
     );
     await wait(await ClusterWatch.begin({ ...plan, controlPlane: { ...plan.controlPlane, nodes } }, {}));
-    expect(failAtEnd).not.toHaveBeenCalled();
+    expect(failPulumiRunAtExit).not.toHaveBeenCalled();
   });
 
   const alterLast = (more: object) => ({
@@ -374,7 +374,7 @@ describe("while a control plane node is down", () => {
   ])("the run %s", async (_, last, errors) => {
     answers = [NO_API, NO_API, NO_API, last];
     expect(await failure(wait(await begin()), 2)).toBeUndefined();
-    expect(failAtEnd).toHaveBeenCalledTimes(errors);
+    expect(failPulumiRunAtExit).toHaveBeenCalledTimes(errors);
   });
 
   it("a node that breaks in place fails its turn after four minutes", async () => {

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { REDACTED_SECRET } from "../../cli/offline/deployment";
-import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
+import { PreviewPrivateKeyGenerator } from "../../cli/offline/throw-away-keys";
 import { KubernetesAccess } from "../../components/access/kubernetes-access";
 import type { SecretsBundle } from "../../pki/bundle";
 import { generateSecretsBundle } from "../../pki/new-bundle";
@@ -31,7 +31,7 @@ interface Kubeconfig {
 }
 
 /** The provider keeps its key from run to run. */
-const keys = new ThrowAwayKeys();
+const keys = new PreviewPrivateKeyGenerator();
 let bundle: SecretsBundle;
 
 async function build(now: string) {

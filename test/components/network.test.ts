@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { Network } from "../../components/network/network";
 import { NetworkAcls } from "../../components/network/network-acls";
 import { getBaseTags, getClusterTags } from "../../model/names";
-import { planEndpoints } from "../../model/network/endpoints";
+import { planVpcEndpoints } from "../../model/network/endpoints";
 import { planNetwork } from "../../model/network/network";
 import { planNetworkAcls } from "../../model/network/network-acl";
 import { planNetworkFlows } from "../../model/network/ports";
@@ -17,7 +17,7 @@ function build(change: Partial<NetworkOptions> = {}) {
   const recording = ProgramRecording.of(() => {
     const made = new Network("network", {
       network,
-      s3: planEndpoints(config).s3,
+      s3: planVpcEndpoints(config).s3,
       flowLogGroupArn: pulumi.output("arn:aws:logs:eu-central-1:111122223333:log-group:flow"),
       flowLogRoleArn: pulumi.output("arn:aws:iam::111122223333:role/flow"),
       prefix: "palisade-test",
@@ -135,7 +135,7 @@ describe("Network", () => {
     const { network, recording } = build();
     const inputs = (await recording).inputs("aws:ec2/vpcEndpoint:VpcEndpoint", "network-s3");
     expect(inputs["routeTableIds"]).toHaveLength(network.routeTables.filter((table) => table.s3Gateway).length);
-    expect(JSON.parse(String(inputs["policy"]))).toEqual(planEndpoints(createStackConfig()).s3.policy);
+    expect(JSON.parse(String(inputs["policy"]))).toEqual(planVpcEndpoints(createStackConfig()).s3.policy);
   });
 
   it("tags everything and leaves nothing outside its component", async () => {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { REDACTED_SECRET } from "../../cli/offline/deployment";
 import type { RecordingOptions } from "../../cli/offline/recorder";
-import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
+import { PreviewPrivateKeyGenerator } from "../../cli/offline/throw-away-keys";
 import { TalosSecrets } from "../../components/nodes/talos-secrets";
 import type { SecretsBundle } from "../../pki/bundle";
 import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
@@ -21,7 +21,7 @@ const crypto = require("node:crypto") as typeof import("node:crypto");
 const TYPES = [KEY, CERTIFICATE, BYTES, WORD];
 
 /** One RSA key is enough for all tests. */
-const keys = new ThrowAwayKeys();
+const keys = new PreviewPrivateKeyGenerator();
 let recording: ProgramRecording;
 let bundle: SecretsBundle;
 let secret: boolean;

@@ -1,5 +1,9 @@
 import { SUPPORTED_TALOS_CONTRACTS } from "../../config/schema/contracts";
-import { findMinorVersionInfo, getUpstreamSupportStatus, SUPPORTED_MINOR_VERSIONS } from "../../config/schema/releases";
+import {
+  findSupportedMinorVersion,
+  getUpstreamSupportStatus,
+  SUPPORTED_MINOR_VERSIONS,
+} from "../../config/schema/releases";
 
 test("the table has exactly the versions that a stack file can name", () => {
   expect(SUPPORTED_MINOR_VERSIONS.talos.map(({ minor }) => `1.${minor}`)).toEqual(
@@ -13,7 +17,7 @@ test("the table has exactly the versions that a stack file can name", () => {
 
 test.each(["talos", "kubernetes"] as const)("each release of %s belongs to its row", (product) => {
   for (const series of SUPPORTED_MINOR_VERSIONS[product])
-    expect(findMinorVersionInfo(product, series.release)).toBe(series);
+    expect(findSupportedMinorVersion(product, series.release)).toBe(series);
 });
 
 test.each([

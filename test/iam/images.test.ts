@@ -3,7 +3,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
 import { findIamProblems } from "../../model/iam/iam-problems";
 import { planRoles } from "../../model/iam/roles";
-import { planEndpoints } from "../../model/network/endpoints";
+import { planVpcEndpoints } from "../../model/network/endpoints";
 import { prodConfig } from "../support/model/environments";
 import { simulatePolicySet, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
@@ -65,7 +65,7 @@ it.each([
 
 it("an isolated environment gets both ECR endpoints, which admit the listed repositories of other accounts", () => {
   const select = (config: StackConfig) =>
-    planEndpoints(config).interfaces.filter(({ service }) => service.startsWith("ecr"));
+    planVpcEndpoints(config).interfaces.filter(({ service }) => service.startsWith("ecr"));
   const config = withSources(SOURCES.slice(0, 2), "isolated");
   expect([...select(withSources(SOURCES)), ...select(withSources([], "isolated"))]).toEqual([]);
   expect(select(config).map(({ serviceName }) => serviceName)).toEqual([
@@ -86,7 +86,7 @@ it("an isolated environment gets both ECR endpoints, which admit the listed repo
     expect(ask("ecr:BatchGetImage", locate(SHARED, "base/node"), SHARED)).toBe(false);
   }
   const layer = { action: "s3:GetObject", resource: "arn:aws:s3:::prod-eu-central-1-starport-layer-bucket/layer" };
-  expect(simulateSinglePolicy(planEndpoints(config).s3.policy, layer)).toBe("allowed");
+  expect(simulateSinglePolicy(planVpcEndpoints(config).s3.policy, layer)).toBe("allowed");
 });
 
 it("another source needs no new boundary, and too many for the role are rejected", () => {

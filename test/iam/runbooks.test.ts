@@ -1,5 +1,10 @@
 /** The runbooks and the troubleshooting page run in `palisade shell`, which is the deploy role. */
-import { ALERT_LOG_GROUP_KEYS, getLogGroupArn, LAMBDA_FUNCTION_KEYS, type LogGroupKey } from "../../model/arns";
+import {
+  ALERT_LOG_GROUP_SHORT_NAMES,
+  getLogGroupArn,
+  LAMBDA_FUNCTION_SHORT_NAMES,
+  type LogGroupShortName,
+} from "../../model/arns";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { DOCS, readPage } from "../docs/pages";
 import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
@@ -18,17 +23,23 @@ function search(resource: string) {
   return simulatePolicySet({ principal, action: "logs:FilterLogEvents", resource, accountId, context }, { identity });
 }
 
-it.each(["kubernetes-audit", "nodes", "gateway", ...ALERT_LOG_GROUP_KEYS, ...LAMBDA_FUNCTION_KEYS] as const)(
-  "the deploy role may search %s",
+it.each([
+  "kubernetes-audit",
+  "nodes",
+  "gateway",
+  ...ALERT_LOG_GROUP_SHORT_NAMES,
+  ...LAMBDA_FUNCTION_SHORT_NAMES,
+] as const)("the deploy role may search %s", (key) => {
+  for (const end of ["", ":*"]) expect(search(getLogGroupArn(prodConfig, key) + end)).toBe("allowed");
+  expect(search(getLogGroupArn({ ...prodConfig, environment: "prod2" }, key))).not.toBe("allowed");
+});
+
+it.each<LogGroupShortName>(["sessions", "trail", "flow-logs", "client-vpn"])(
+  "the deploy role may not search %s",
   (key) => {
-    for (const end of ["", ":*"]) expect(search(getLogGroupArn(prodConfig, key) + end)).toBe("allowed");
-    expect(search(getLogGroupArn({ ...prodConfig, environment: "prod2" }, key))).not.toBe("allowed");
+    expect(search(getLogGroupArn(prodConfig, key))).not.toBe("allowed");
   },
 );
-
-it.each<LogGroupKey>(["sessions", "trail", "flow-logs", "client-vpn"])("the deploy role may not search %s", (key) => {
-  expect(search(getLogGroupArn(prodConfig, key))).not.toBe("allowed");
-});
 
 // Compares only names of actions, because the commands have placeholders for their resources.
 it("the deploy role has the action of each AWS CLI command, unless the text names who runs it", () => {

@@ -18,7 +18,7 @@ import {
   ETCD_STARTED_MARKERS_S3_PREFIX,
   getKmsKeyAlias,
   getLambdaFunctionName,
-  LAMBDA_FUNCTION_KEYS,
+  LAMBDA_FUNCTION_SHORT_NAMES,
 } from "../../model/arns";
 import { CLUSTER_TARGET_ENV_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
 import { SIGNING_KEY_TAGS } from "../../model/talos-access";
@@ -45,7 +45,7 @@ import { AwsCloud } from "../../operations/reconcile/aws-cloud";
 import { createEc2RepairActions } from "../../operations/reconcile/healing";
 import { createWorkerGroupsClient } from "../../operations/reconcile/worker-groups";
 import { listInstanceRefreshes, listMetricAlarms } from "../../operations/status";
-import { findLaunchProblem } from "../../operations/trial-launch";
+import { explainWhyEc2LaunchWouldFail } from "../../operations/trial-launch";
 import { type VerifyContext, verifyAuditLogDelivery, verifyGateways } from "../../operations/verify/checks";
 import { listVolumeSources } from "../../operations/volumes/sources";
 import { renderBundle } from "../../pki/bundle-yaml";
@@ -388,7 +388,8 @@ test("cluster access, status, verify, and calls of functions", async () => {
     lookups.bastions(plan),
     readDeployedClusterTarget(plan),
   ]);
-  for (const key of LAMBDA_FUNCTION_KEYS) await invokeEnvironmentLambda(plan, getLambdaFunctionName(config, key));
+  for (const key of LAMBDA_FUNCTION_SHORT_NAMES)
+    await invokeEnvironmentLambda(plan, getLambdaFunctionName(config, key));
   await listInstanceRefreshes(plan);
   await listMetricAlarms(plan);
   await verifyAuditLogDelivery({
@@ -408,7 +409,7 @@ test("the trial launch before a roll", async () => {
   finishSetup();
   const { image } = plan.controlPlane;
   const ami = "id" in image ? image.id : "ami-0123456789abcdef0";
-  expect(await findLaunchProblem(createClient(EC2, plan.account), plan, ami, instance)).toBeUndefined();
+  expect(await explainWhyEc2LaunchWouldFail(createClient(EC2, plan.account), plan, ami, instance)).toBeUndefined();
   expect(review("deploy")).toEqual([]);
 });
 

@@ -5,7 +5,7 @@ import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildTeamInlinePolicy, findTypesWithoutDeployPermission } from "../../model/deploy-role/team-permissions";
 import { findIamProblems } from "../../model/iam/iam-problems";
 import { findPodRoleProblems, findPodRoleWarnings } from "../../model/iam/pod-role-problems";
-import { planEndpoints } from "../../model/network/endpoints";
+import { planVpcEndpoints } from "../../model/network/endpoints";
 import { listMessagesAfterEdits } from "../support/config/sample";
 import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
 import { ALL_RESOURCE_TYPES } from "../support/model/deploy-role/decision";
@@ -91,7 +91,7 @@ describe("account.deployPermissions", () => {
 });
 
 describe("a PodRole behind the VPC endpoints", () => {
-  const endpoints = planEndpoints({
+  const endpoints = planVpcEndpoints({
     ...base,
     network: { ...base.network, workloadBuckets: ["shop-uploads"], workloadAccounts: [PARTNER] },
   });

@@ -3,7 +3,7 @@
 import { getOwnProperty } from "../../config/read/schema-walk";
 import { CONTROL_PLANE_LABEL } from "../../model/add-ons/placement";
 import { isHelmRelease } from "../../model/add-ons/plan";
-import { BACKUPS_S3_PREFIX, getLogGroupArn, type LogGroupKey } from "../../model/arns";
+import { BACKUPS_S3_PREFIX, getLogGroupArn, type LogGroupShortName } from "../../model/arns";
 import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
 import { buildPodPermissionsBoundary } from "../../model/deploy-role/pod-boundary";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
@@ -99,7 +99,8 @@ it("no role that a worker can get writes to the Kubernetes audit log", () => {
     .filter(({ key, trust }) => key === "worker" || accounts.some((account) => JSON.stringify(trust).includes(account)))
     .map(({ key }): string => key);
   for (const action of ["logs:CreateLogStream", "logs:PutLogEvents"]) {
-    const listWriters = (group: LogGroupKey) => listAllowed(action, `${getLogGroupArn(prod, group)}:log-stream:one`);
+    const listWriters = (group: LogGroupShortName) =>
+      listAllowed(action, `${getLogGroupArn(prod, group)}:log-stream:one`);
     expect(listWriters("kubernetes-audit").filter((role) => onWorkers.includes(role))).toEqual([]);
     const others = action === "logs:CreateLogStream" ? ["deploy"] : [];
     expect(listWriters("kubernetes-audit")).toEqual([...others, "pod-logs"]);

@@ -2,12 +2,12 @@ import fc from "fast-check";
 import {
   cidrContains,
   countCidrAddresses,
+  formatCidrForResourceName,
   getAddressAtOffset,
   getCidrSubBlock,
   isPrivateCidr,
   mergeCidrs,
   toCanonicalCidr,
-  toCidrResourceKey,
 } from "../../model/network/cidr";
 
 const cidr = fc
@@ -23,7 +23,7 @@ test("splits, sizes and addresses at the edges of the address space", () => {
   expect(countCidrAddresses("0.0.0.0/0")).toBe(4294967296);
   expect(getAddressAtOffset("10.0.0.0/16", 2)).toBe("10.0.0.2");
   expect(getAddressAtOffset("255.255.255.254/31", 1)).toBe("255.255.255.255");
-  expect(toCidrResourceKey("10.8.0.0/16")).toBe("10-8-0-0-16");
+  expect(formatCidrForResourceName("10.8.0.0/16")).toBe("10-8-0-0-16");
 });
 
 test("refuses invalid blocks, and sub-blocks and addresses outside a block", () => {

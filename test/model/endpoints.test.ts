@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { ADD_ONS } from "../../model/add-ons/catalog";
 import { planImages } from "../../model/images";
-import { listRegistryLayerBuckets, planEndpoints } from "../../model/network/endpoints";
+import { listRegistryLayerBuckets, planVpcEndpoints } from "../../model/network/endpoints";
 import { buildPlan } from "../../model/plan";
 import { prodConfig } from "../support/model/environments";
 import { simulateSinglePolicy } from "../support/model/iam-evaluator";
@@ -9,7 +9,7 @@ import { createStackConfig, networkOptionsArbitrary } from "../support/model/sta
 
 test("both modes have the same services, because the management segment never has a way to the internet", () => {
   const services = (mode: "public-egress" | "isolated") =>
-    planEndpoints(createStackConfig({ mode })).interfaces.map(({ service }) => service);
+    planVpcEndpoints(createStackConfig({ mode })).interfaces.map(({ service }) => service);
   expect(services("public-egress")).toEqual([
     "ec2",
     "kms",
@@ -28,12 +28,12 @@ test("both modes have the same services, because the management segment never ha
 });
 
 test("none but the one of S3 where the configuration leaves them out", () => {
-  const plan = planEndpoints(createStackConfig({ endpoints: "s3" }));
+  const plan = planVpcEndpoints(createStackConfig({ endpoints: "s3" }));
   expect([plan.interfaces, plan.s3.serviceName]).toEqual([[], "com.amazonaws.eu-central-1.s3"]);
 });
 
 test("an interface endpoint allows only callers of this account, and only its resources unless the service also needs others", () => {
-  const byService = new Map(planEndpoints(createStackConfig()).interfaces.map((plan) => [plan.service, plan]));
+  const byService = new Map(planVpcEndpoints(createStackConfig()).interfaces.map((plan) => [plan.service, plan]));
   expect(byService.get("kms")).toEqual({
     service: "kms",
     serviceName: "com.amazonaws.eu-central-1.kms",
@@ -62,7 +62,7 @@ test("an interface endpoint allows only callers of this account, and only its re
 
 test("S3: the environment's own buckets, and read access to a few named buckets of others", () => {
   const statements = (mode: "public-egress" | "isolated") =>
-    planEndpoints(createStackConfig({ mode })).s3.policy.Statement;
+    planVpcEndpoints(createStackConfig({ mode })).s3.policy.Statement;
   expect(statements("isolated").map(({ Sid }) => Sid)).toEqual(["OwnBuckets", "EcrLayers"]);
   expect(statements("public-egress").map(({ Sid }) => Sid)).toEqual(["OwnBuckets", "EcrLayers", "RegistryLayers"]);
   expect(statements("isolated")[0]?.Resource).toEqual([
@@ -75,7 +75,7 @@ test("S3: the environment's own buckets, and read access to a few named buckets 
     ...createStackConfig(),
     logs: { ...createStackConfig().logs, trail: { mode: "existing", arn: "arn:x" } },
   } as const;
-  expect(JSON.stringify(planEndpoints(elsewhere).s3.policy)).not.toContain("palisade-test-audit");
+  expect(JSON.stringify(planVpcEndpoints(elsewhere).s3.policy)).not.toContain("palisade-test-audit");
   expect(statements("public-egress").slice(1)).toEqual([
     {
       Sid: "EcrLayers",
@@ -100,7 +100,7 @@ test("S3: the environment's own buckets, and read access to a few named buckets 
 
 test("S3: callers of the account use workload buckets as IAM allows, and others may read them", () => {
   const config = createStackConfig();
-  const { policy } = planEndpoints({
+  const { policy } = planVpcEndpoints({
     ...config,
     network: { ...config.network, workloadBuckets: ["example-shop-images"] },
   }).s3;
@@ -119,7 +119,7 @@ test("S3: callers of the account use workload buckets as IAM allows, and others 
 test("no statement allows everything to everyone: without a condition on the account it only allows reading named buckets", () => {
   fc.assert(
     fc.property(networkOptionsArbitrary, (on) => {
-      const { interfaces, s3 } = planEndpoints(createStackConfig(on));
+      const { interfaces, s3 } = planVpcEndpoints(createStackConfig(on));
       for (const statement of [...interfaces.flatMap(({ policy }) => policy.Statement), ...s3.policy.Statement]) {
         const resources = [statement.Resource].flat();
         const into = statement.Condition?.["StringEquals"]?.["aws:ResourceAccount"];
@@ -141,7 +141,7 @@ test.each([
   ["eu-west-1", "prod-registry-k8s-io-eu-west-1"],
   ["eu-west-2", "767373bbdcb8270361b96548387bf2a9ad0d48758c35-eu-west-2"],
 ])("S3: nodes in %s can pull image layers from %s", (region, bucket) => {
-  const { policy } = planEndpoints({ ...prodConfig, account: { ...prodConfig.account, region } }).s3;
+  const { policy } = planVpcEndpoints({ ...prodConfig, account: { ...prodConfig.account, region } }).s3;
   expect(simulateSinglePolicy(policy, { action: "s3:GetObject", resource: `arn:aws:s3:::${bucket}/layer` })).toBe(
     "allowed",
   );

@@ -5,7 +5,7 @@ import { KUBE_BENCH_ADD_ON } from "../../model/add-ons/kube-bench";
 import { LOG_FORWARDER_ADD_ON } from "../../model/add-ons/log-forwarder";
 import { listHelmReleases, planAddOns } from "../../model/add-ons/plan";
 import { getTalosImageTags, type ImageReference, planImages, TALOS_IMAGE_TAGS } from "../../model/images";
-import { planEndpoints } from "../../model/network/endpoints";
+import { planVpcEndpoints } from "../../model/network/endpoints";
 import { planNetwork } from "../../model/network/network";
 import { createStackConfig } from "../support/model/stack-config";
 
@@ -121,7 +121,7 @@ describe("machine images", () => {
 describe("endpoints", () => {
   it.each([["public-egress"], ["isolated"]] as const)("name every AWS service of the %s plan", (mode) => {
     const from = mode === "isolated" ? isolated : config();
-    const { interfaces, s3 } = planEndpoints(from);
+    const { interfaces, s3 } = planVpcEndpoints(from);
     const services = references("endpoint", from).filter((reference) => reference.startsWith("com.amazonaws."));
     expect(services).toEqual([...interfaces.map(({ serviceName }) => serviceName), s3.serviceName]);
   });

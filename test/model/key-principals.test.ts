@@ -1,6 +1,6 @@
 /** What a key's own policy allows the roles that run Pulumi, whatever the account's IAM policies say. */
 import type { PolicyDocument } from "../../model/iam/iam-document";
-import { planKmsKeys, planReplicaKey } from "../../model/keys";
+import { planBackupReplicaKmsKey, planKmsKeys } from "../../model/keys";
 import { prodConfig } from "../support/model/environments";
 import { type SimulatedRequest, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
@@ -23,7 +23,7 @@ describe("the roles that run Pulumi, before a new key's tag counts for their IAM
       return { ...statement, Principal: Object.fromEntries(named) as Record<string, readonly string[]> };
     }),
   });
-  const keys = [...planKmsKeys(prodConfig), planReplicaKey(prodConfig, "eu-west-1")];
+  const keys = [...planKmsKeys(prodConfig), planBackupReplicaKmsKey(prodConfig, "eu-west-1")];
 
   it.each([
     "EnableKeyRotation",

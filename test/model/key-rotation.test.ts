@@ -1,6 +1,6 @@
 import { readDeployedEnvironment } from "../../model/change/deployed";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
-import { listRotationRejections } from "../../model/control-plane/key-rotation";
+import { listKeyRotationBlockers } from "../../model/control-plane/key-rotation";
 import { buildHealthRows } from "../../operations/status";
 
 function reject(
@@ -12,7 +12,7 @@ function reject(
 ): string {
   const nodes = running && Object.fromEntries(running.split(" ").map((keys) => [keys, ["10.0.0.1"]]));
   const status = (stored === "" ? {} : { rotation: { stored, nodes } }) as unknown as ClusterStatus;
-  return listRotationRejections(status, { keys: { rotation }, controlPlaneCount, isHeld }).join();
+  return listKeyRotationBlockers(status, { keys: { rotation }, controlPlaneCount, isHeld }).join();
 }
 
 it.each([

@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../config/schema/schema";
 import type { KmsKeyPurpose } from "../../model/arns";
 import type { PolicyDocument } from "../../model/iam/iam-document";
-import { planKmsKeys, planReplicaKey } from "../../model/keys";
+import { planBackupReplicaKmsKey, planKmsKeys } from "../../model/keys";
 import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
 import { type SimulatedRequest, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
@@ -27,7 +27,7 @@ describe("every key", () => {
     ...planKmsKeys(prodConfig),
     ...planKmsKeys(stagingConfig),
     ...planKmsKeys(disposableConfig),
-    planReplicaKey(prodConfig, "eu-west-1"),
+    planBackupReplicaKmsKey(prodConfig, "eu-west-1"),
   ];
 
   it("can be recovered for 30 days", () => {
@@ -284,7 +284,7 @@ describe("backup keys", () => {
   });
 
   it("replica: written by the replication role only, read by everyone whom IAM allows", () => {
-    const { policy } = planReplicaKey(prodConfig, "eu-west-1");
+    const { policy } = planBackupReplicaKmsKey(prodConfig, "eu-west-1");
     const write = (principal: string) => ({
       principal,
       action: "kms:GenerateDataKey",

@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../config/schema/schema";
-import type { IamRoleKey } from "../../model/arns";
+import type { IamRoleShortName } from "../../model/arns";
 import { getAutoScalingRoleArn } from "../../model/arns";
 import { NODE_SECRET_READ_ACTIONS } from "../../model/iam/role-policies";
 import { planRoles, type RolePlan } from "../../model/iam/roles";
@@ -23,14 +23,14 @@ const busy: StackConfig = {
 };
 const configs = [stagingConfig, prodConfig, disposableConfig, busy];
 
-function roleOf(key: IamRoleKey, config = prodConfig): RolePlan {
+function roleOf(key: IamRoleShortName, config = prodConfig): RolePlan {
   const role = planRoles(config).find((plan) => plan.key === key);
   if (role === undefined) throw new Error(`no role ${key}`);
   return role;
 }
 
 /** Evaluates all inline policies of the role: a deny in one overrides an allow in another. */
-function may(key: IamRoleKey, request: SimulatedRequest): IamDecision {
+function may(key: IamRoleShortName, request: SimulatedRequest): IamDecision {
   return simulateSinglePolicy(
     { Statement: roleOf(key).policies.flatMap((policy) => policy.document.Statement) },
     request,
@@ -203,7 +203,7 @@ describe("the role of the function", () => {
 });
 
 describe("service roles", () => {
-  const assume = (key: IamRoleKey, principal: string, context: Readonly<Record<string, string>>) =>
+  const assume = (key: IamRoleShortName, principal: string, context: Readonly<Record<string, string>>) =>
     simulateSinglePolicy(roleOf(key).trust, { principal, action: "sts:AssumeRole", context });
 
   it("flow logs: assumed for this account's flow logs only", () => {
@@ -290,7 +290,7 @@ describe("roles of pods", () => {
     });
   });
 
-  const does = (key: IamRoleKey, action: string, resource: string, context: SimulatedRequest["context"] = {}) =>
+  const does = (key: IamRoleShortName, action: string, resource: string, context: SimulatedRequest["context"] = {}) =>
     simulateSinglePolicy(
       { Statement: roleOf(key, busy).policies.flatMap((policy) => policy.document.Statement) },
       { action, resource, context },

@@ -1,7 +1,7 @@
 /** What follows from `applications.scraper.components` in each layer of the plan. */
 
 import { formatProblem } from "../../config/error";
-import { METRICS_SCRAPE_COMPONENTS, type MetricsScrapeComponent } from "../../config/schema/applications-schema";
+import { METRICS_SCRAPE_TARGETS, type MetricsScrapeTarget } from "../../config/schema/applications-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { readTalosPatches } from "../../config/talos/patches";
 import { planCilium } from "../../model/add-ons/cilium";
@@ -28,7 +28,7 @@ const CONTROL_PLANE: Party = { peer: "control-plane", address: "10.40.16.10" };
 const ADMIN: Party = { peer: "admin", address: "10.40.32.9" };
 const PORTS = [2379, 2380, 2381, 2383, 9962, 9963, 10257, 10259];
 
-function scrape(components: readonly MetricsScrapeComponent[], contract: TalosMinorVersion = "1.14"): StackConfig {
+function scrape(components: readonly MetricsScrapeTarget[], contract: TalosMinorVersion = "1.14"): StackConfig {
   const base = createMinimalConfig(contract);
   const scraper = { namespace: "monitoring", serviceAccount: "prometheus", components: [...components] };
   return { ...base, applications: { ...base.applications, scraper } };
@@ -49,7 +49,7 @@ function listPatchProblems(config: StackConfig, patch: string): readonly string[
   return [...problems, ...findPatchProblems({ ...machines, controlPlanes })].map(formatProblem);
 }
 
-test.each<[MetricsScrapeComponent[], number[]]>([
+test.each<[MetricsScrapeTarget[], number[]]>([
   [[], []],
   [["etcd"], [2381]],
   [["kube-controller-manager"], [10257]],
@@ -97,7 +97,7 @@ test("Cilium serves metrics, and kube-bench expects its failures, only for what 
 
 describe.each(TALOS_MINOR_VERSIONS)("with contract %s", (contract) => {
   test("only listed components listen beyond loopback", () => {
-    const findListeners = (components: readonly MetricsScrapeComponent[]): readonly string[] =>
+    const findListeners = (components: readonly MetricsScrapeTarget[]): readonly string[] =>
       render(scrape(components, contract), "controlPlanes").match(/(?:listen-metrics-urls|bind-address): .*/g) ?? [];
     const addresses = planMachinesForConfig(createMinimalConfig(contract)).cluster.controlPlanes;
     expect(findListeners(["cilium"])).toEqual([]);
@@ -109,8 +109,8 @@ describe.each(TALOS_MINOR_VERSIONS)("with contract %s", (contract) => {
     const workers = render(scrape([], contract), "workers");
     expect(render(scrape(["etcd", "kube-controller-manager", "kube-scheduler"], contract), "workers")).toBe(workers);
     expect(render(scrape(["cilium"], contract), "workers")).toContain("9962");
-    expect(render(scrape(METRICS_SCRAPE_COMPONENTS.toReversed(), contract), "controlPlanes")).toBe(
-      render(scrape(METRICS_SCRAPE_COMPONENTS, contract), "controlPlanes"),
+    expect(render(scrape(METRICS_SCRAPE_TARGETS.toReversed(), contract), "controlPlanes")).toBe(
+      render(scrape(METRICS_SCRAPE_TARGETS, contract), "controlPlanes"),
     );
   });
 

@@ -2,7 +2,12 @@ import type { StackConfig } from "../../config/schema/schema";
 import { getSecretArnPattern } from "../../model/arns";
 import { planRoles } from "../../model/iam/roles";
 import { planKmsKeys } from "../../model/keys";
-import { BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX, planSecrets, type SecretPlan } from "../../model/secrets";
+import {
+  MACHINE_CONFIG_SECRET_PREFIX,
+  planSecrets,
+  SECRETS_BUNDLE_NAME_PREFIX,
+  type SecretPlan,
+} from "../../model/secrets";
 import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
 import { type IamDecision, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
@@ -200,10 +205,10 @@ describe("names", () => {
 
   it("are distinct in policies: none is a prefix of another", () => {
     expect(
-      BUNDLE_SECRET_PREFIX.startsWith(MACHINE_CONFIG_SECRET_PREFIX) ||
-        MACHINE_CONFIG_SECRET_PREFIX.startsWith(BUNDLE_SECRET_PREFIX),
+      SECRETS_BUNDLE_NAME_PREFIX.startsWith(MACHINE_CONFIG_SECRET_PREFIX) ||
+        MACHINE_CONFIG_SECRET_PREFIX.startsWith(SECRETS_BUNDLE_NAME_PREFIX),
     ).toBe(false);
-    expect(getSecretArnPattern(prodConfig, BUNDLE_SECRET_PREFIX)).toBe(
+    expect(getSecretArnPattern(prodConfig, SECRETS_BUNDLE_NAME_PREFIX)).toBe(
       `arn:aws:secretsmanager:eu-central-1:${ACCOUNT}:secret:/palisade/prod/talos-secrets*`,
     );
   });

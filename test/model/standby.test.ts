@@ -1,4 +1,4 @@
-import { planStandbyPodValueRewrites } from "../../model/standby";
+import { planStandbyPodImageAndEnvRewrites } from "../../model/standby";
 import { prodConfig } from "../support/model/environments";
 
 const OWN = prodConfig.account.id;
@@ -18,5 +18,5 @@ test.each([
 ])("images are redirected only to an allowed source: %s", (_, images, expected) => {
   const standby = { region: "eu-north-1", stage: "waiting" } as const;
   const config = { ...prodConfig, standby, registryMirrors: [], applications: { ...prodConfig.applications, images } };
-  expect(planStandbyPodValueRewrites(config).images.map(({ from, to }) => [from, to])).toEqual(expected);
+  expect(planStandbyPodImageAndEnvRewrites(config).images.map(({ from, to }) => [from, to])).toEqual(expected);
 });

@@ -1,5 +1,5 @@
 /** The drill version-upgrade updates the manifests of real nodes on a real API server. */
-import { type BootstrapManifestObject, omitConflictingField } from "../../operations/kubernetes/talos-objects";
+import { type BootstrapManifestObject, omitFieldAtApplyConflictPath } from "../../operations/kubernetes/talos-objects";
 import { selectManifestsSameOnAllNodes } from "../../operations/reconcile/bootstrap-manifests";
 
 function createObject(kind: string, name: string, more: object = {}): BootstrapManifestObject {
@@ -67,6 +67,6 @@ describe("a field that another manager has set", () => {
     ['.ports[port=80,protocol="TCP"].name', { ports: [{ port: 80, name: "web" }] }, { ports: [{ port: 80 }] }],
     [".ports", { ports }, {}],
   ])("is left out: %s", (path, object, expected) => {
-    expect(omitConflictingField(object, path)).toEqual(expected);
+    expect(omitFieldAtApplyConflictPath(object, path)).toEqual(expected);
   });
 });

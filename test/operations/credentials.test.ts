@@ -3,7 +3,7 @@ import {
   listKubernetesObjects,
   sendKubernetesRequest,
 } from "../../operations/kubernetes/api";
-import { type BootstrapTokens, planTokenAndBindingChanges } from "../../operations/kubernetes/credentials";
+import { type BootstrapTokens, planBootstrapTokenAndRbacChanges } from "../../operations/kubernetes/credentials";
 import { digestControlPlaneToken } from "../../pki/join-tokens";
 
 jest.mock("../../operations/kubernetes/api");
@@ -25,7 +25,7 @@ test("both sets of tokens and groups work during a rotation, and only the new on
     text: JSON.stringify(stored.get(path)),
   }));
   const apply = async (tokens: BootstrapTokens) => {
-    const changes = await planTokenAndBindingChanges({} as KubernetesApiConnection, tokens);
+    const changes = await planBootstrapTokenAndRbacChanges({} as KubernetesApiConnection, tokens);
     for (const { path, content } of changes) stored.set(path, content);
     const groups = [...stored.values()].flatMap(({ subjects = [] }) => subjects);
     return {

@@ -1,7 +1,7 @@
 import { planRollingUpdate } from "../../model/control-plane/rolling-update";
 import { toClusterStatus } from "../../operations/reconcile/cluster-status";
 import type { ControlPlaneObservation } from "../../operations/reconcile/observation";
-import { findPersistentProblem } from "../../operations/reconcile/persistent-problems";
+import { findPersistentControlPlaneError } from "../../operations/reconcile/persistent-problems";
 import { decideMemberRemoval } from "../../operations/reconcile/removal-decision";
 import { createObservation } from "../support/operations/observations";
 
@@ -32,7 +32,7 @@ test.each([
   ["memberID:2 alarm:7", "7 for control plane node c", "full-etcd.md"],
 ])("%s degrades the cluster, and holds every node", (error, message, runbook) => {
   const seen = observeAlarms("voter voter voter", error);
-  const status = toClusterStatus(seen, findPersistentProblem(seen));
+  const status = toClusterStatus(seen, findPersistentControlPlaneError(seen));
   expect(status).toMatchObject({ cluster: "degraded", settled: false });
   expect(status.problem).toMatchObject({
     message: expect.stringContaining(message),
@@ -43,7 +43,7 @@ test.each([
 
 test("an election is no alarm", () => {
   const seen = observeAlarms("voter voter voter", "etcdserver: no leader");
-  expect(findPersistentProblem(seen)).toBeUndefined();
+  expect(findPersistentControlPlaneError(seen)).toBeUndefined();
   expect(toClusterStatus(seen).cluster).toBe("whole");
 });
 

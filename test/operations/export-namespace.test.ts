@@ -3,7 +3,7 @@ import { xsalsa20poly1305 } from "@noble/ciphers/salsa.js";
 import { Writer } from "protobufjs";
 import { parseAllDocuments } from "yaml";
 import { renderNamespaceYaml, summarizeNamespaceExport } from "../../cli/commands/incidents/export-text";
-import { findEncryptionKeys } from "../../operations/etcd/encryption-keys";
+import { findEtcdEncryptionKeysInYaml } from "../../operations/etcd/encryption-keys";
 import { exportNamespace, type NamespaceExportOptions } from "../../operations/incidents/export-namespace";
 
 type Entry = readonly [key: string, value: Buffer];
@@ -119,8 +119,8 @@ test("finds the keys of bundles and of machine configurations", () => {
     "cluster: {secret: other, secretboxEncryptionSecret: c}",
     "{kind: KubeEtcdEncryptionConfig, config: {resources: [{providers: [{secretbox: {keys: [{secret: d}]}}]}]}}",
   ];
-  expect(findEncryptionKeys(documents.join("\n---\n"))).toEqual(["a", "b", "c", "d"]);
-  expect(["", "text", "a: ["].flatMap(findEncryptionKeys)).toEqual([]);
+  expect(findEtcdEncryptionKeysInYaml(documents.join("\n---\n"))).toEqual(["a", "b", "c", "d"]);
+  expect(["", "text", "a: ["].flatMap(findEtcdEncryptionKeysInYaml)).toEqual([]);
 });
 
 test("removes what the old cluster assigned, and marks what depends on it", async () => {

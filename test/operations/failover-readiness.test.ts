@@ -1,7 +1,7 @@
 import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
 import type { Plan } from "../../model/plan";
-import { listReadinessProblems } from "../../operations/failover/readiness";
-import { checkGatewayTargets } from "../../operations/gateways";
+import { describeUnreadyObjects } from "../../operations/failover/readiness";
+import { checkGatewayTargetHealth } from "../../operations/gateways";
 import { findKubernetesObject, listKubernetesObjectPages } from "../../operations/kubernetes/api";
 import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
 import { buildPvc } from "./memory-cluster";
@@ -36,12 +36,12 @@ function check(changes: object): Promise<readonly string[]> {
   jest.mocked(listKubernetesObjectPages).mockImplementation(async function* () {
     yield { items: answers.pods, next: "" };
   });
-  jest.mocked(checkGatewayTargets).mockResolvedValue([answers.areTargetsHealthy, "public: 0 of 1 healthy"]);
+  jest.mocked(checkGatewayTargetHealth).mockResolvedValue([answers.areTargetsHealthy, "public: 0 of 1 healthy"]);
   const cluster = new KubernetesObjectClient({
     config: {},
     session: async () => ({ readyKubernetes: async () => ({}) }),
   } as never);
-  return listReadinessProblems(cluster, PLAN, [buildPvc()]);
+  return describeUnreadyObjects(cluster, PLAN, [buildPvc()]);
 }
 
 test("accepts a cluster that serves, whatever its Jobs, suspended releases and kube-system do", async () => {

@@ -1,6 +1,6 @@
 import type { StandbyStage } from "../../config/schema/standby-schema";
 import { buildPlan } from "../../model/plan";
-import { readFailoverObjects } from "../../operations/failover/contents";
+import { readFailoverObjectsFromBackup } from "../../operations/failover/contents";
 import {
   type FailoverOperations,
   type FailoverStepOptions,
@@ -8,7 +8,7 @@ import {
   PulumiUpFailedError,
   planFailover,
 } from "../../operations/failover/failover";
-import { listReadinessProblems } from "../../operations/failover/readiness";
+import { describeUnreadyObjects } from "../../operations/failover/readiness";
 import { chooseFailoverPvcSources, type PvcSourceOptions } from "../../operations/failover/sources";
 import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
 import { listVolumeSources, type VolumeSource } from "../../operations/volumes/sources";
@@ -70,7 +70,7 @@ const listNames = (objects: readonly { metadata: { name: string } }[]) => object
 
 describe("the backup", () => {
   test("gives Secrets early, and of the rest only what no deployer creates again", async () => {
-    const { namespaces, claims, secrets, objects, guards, mounted, unsupported } = await readFailoverObjects(
+    const { namespaces, claims, secrets, objects, guards, mounted, unsupported } = await readFailoverObjectsFromBackup(
       database,
       [],
     );
@@ -94,7 +94,8 @@ describe("the backup", () => {
     [undefined, "Always"],
   ])("expects no pod for a PVC whose pod had the controller %s", async (owner, restartPolicy) => {
     expect(
-      (await readFailoverObjects(storeObjects(buildPvc(), buildVolume(), buildPod(owner, restartPolicy)), [])).mounted,
+      (await readFailoverObjectsFromBackup(storeObjects(buildPvc(), buildVolume(), buildPod(owner, restartPolicy)), []))
+        .mounted,
     ).toEqual([]);
   });
 
@@ -102,12 +103,12 @@ describe("the backup", () => {
     "gives the Secret of a hook or of a chart without a release, which has only the label %j",
     async (labels) => {
       const secret = build("Secret", "password", { ...by("pulumi-kubernetes-1"), labels });
-      expect(listNames((await readFailoverObjects(storeObjects(secret), [])).secrets)).toEqual(["password"]);
+      expect(listNames((await readFailoverObjectsFromBackup(storeObjects(secret), [])).secrets)).toEqual(["password"]);
     },
   );
 
   test("gives only PVCs without the keys, and no label that sets a namespace's Pod Security level", async () => {
-    const { namespaces, claims, secrets, objects } = await readFailoverObjects(database, undefined);
+    const { namespaces, claims, secrets, objects } = await readFailoverObjectsFromBackup(database, undefined);
     expect([namespaces.map(({ metadata }) => metadata), claims.length, secrets, objects]).toEqual([
       [{ name: "shop" }],
       1,
@@ -119,7 +120,7 @@ describe("the backup", () => {
 
 async function choose(sources: readonly VolumeSource[], choices: Partial<PvcSourceOptions> = {}) {
   jest.mocked(listVolumeSources).mockResolvedValue(sources);
-  const { claims } = await readFailoverObjects(database, undefined);
+  const { claims } = await readFailoverObjectsFromBackup(database, undefined);
   const defaults = { from: "lost", region: "eu-west-1", fromSnapshots: false, allowEmpty: false, wanted: new Map() };
   return await chooseFailoverPvcSources(prodConfig, claims, { ...defaults, ...choices });
 }
@@ -161,7 +162,7 @@ describe("the steps", () => {
     memory = new MemoryCluster();
     adoptions = [];
     onDeploy = async () => {};
-    jest.mocked(listReadinessProblems).mockResolvedValue([]);
+    jest.mocked(describeUnreadyObjects).mockResolvedValue([]);
   });
   afterEach(() => jest.useRealTimers());
 
@@ -188,7 +189,7 @@ describe("the steps", () => {
     const restoration = {
       origin: "prod/1",
       description: "",
-      contents: await readFailoverObjects(database, []),
+      contents: await readFailoverObjectsFromBackup(database, []),
       volumes,
     };
     const problems: string[] = [];
@@ -249,7 +250,7 @@ describe("the steps", () => {
 
   test("write no DNS record while a workload is not ready, unless the user accepts that", async () => {
     jest.useFakeTimers({ advanceTimers: true });
-    jest.mocked(listReadinessProblems).mockImplementation(async () => {
+    jest.mocked(describeUnreadyObjects).mockImplementation(async () => {
       jest.setSystemTime(Date.now() + 16 * 60_000);
       return ["db is down"];
     });

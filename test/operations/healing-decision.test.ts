@@ -1,6 +1,6 @@
 import { decideHealing } from "../../operations/reconcile/healing-decision";
 import type { ControlPlaneObservation } from "../../operations/reconcile/observation";
-import { findPersistentProblem } from "../../operations/reconcile/persistent-problems";
+import { findPersistentControlPlaneError } from "../../operations/reconcile/persistent-problems";
 import { createEtcdMember, createObservation } from "../support/operations/observations";
 
 /** `history`: "EVENT NODE MINUTES_AGO", with commas between. `leases`: their ages in seconds, by node. */
@@ -109,7 +109,7 @@ test("a node that left etcd in an interrupted update is rebooted", () => {
 test("a stuck learner is not rebooted, and the advice is to replace it", () => {
   const seen = createObservation("voter learner voter");
   expect(decide(seen, "down b 5")).toMatch(/^b is a learner/);
-  expect(findPersistentProblem(seen)?.next).toMatch(/ up .*--replace '\S+::control-plane-b'$/);
+  expect(findPersistentControlPlaneError(seen)?.next).toMatch(/ up .*--replace '\S+::control-plane-b'$/);
 });
 
 test("a flapping node stops adding records", () => {

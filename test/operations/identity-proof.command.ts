@@ -3,7 +3,7 @@ import { createHash, createHmac } from "node:crypto";
 import { STS } from "@aws-sdk/client-sts";
 import { createClient } from "../../operations/aws-client";
 import { createIdentityProof, verifyIdentityProof } from "../../operations/certificates/identity-proof";
-import { buildIdentityProofBinding, issueClientCertificate } from "../../operations/certificates/issue";
+import { buildIdentityProofTextToSign, issueClientCertificate } from "../../operations/certificates/issue";
 import { createCaSigner, generateClientKeyPair } from "../../pki/client-certificate";
 import { extractCaPublicData } from "../../pki/issuer";
 import { AwsApi, type Call, nest, reject } from "../rigs/aws-api/aws-api";
@@ -71,14 +71,14 @@ beforeAll(async () => {
 afterAll(() => aws.stop());
 
 it("issues a certificate for the key and the environment that the proofs were signed for", async () => {
-  expect((await requestCertificate(buildIdentityProofBinding(rolePrefix, publicKey))).crt).toContain(
+  expect((await requestCertificate(buildIdentityProofTextToSign(rolePrefix, publicKey))).crt).toContain(
     "BEGIN CERTIFICATE",
   );
 });
 
 it.each([
-  ["key", buildIdentityProofBinding(rolePrefix, generateClientKeyPair().publicKey)],
-  ["environment", buildIdentityProofBinding(rolePrefix.replace("prod", "staging"), publicKey)],
+  ["key", buildIdentityProofTextToSign(rolePrefix, generateClientKeyPair().publicKey)],
+  ["environment", buildIdentityProofTextToSign(rolePrefix.replace("prod", "staging"), publicKey)],
 ])("rejects proofs that were signed for another %s", async (_, purpose) => {
   await expect(requestCertificate(purpose)).rejects.toThrow("STS did not confirm the caller's identity");
 });

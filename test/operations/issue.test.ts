@@ -1,7 +1,7 @@
 /** What the issuer signs and refuses. A local key stands in for KMS, and a table for STS. */
 
 import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
-import { buildIdentityProofBinding, issueClientCertificate } from "../../operations/certificates/issue";
+import { buildIdentityProofTextToSign, issueClientCertificate } from "../../operations/certificates/issue";
 import type { LogEntry } from "../../operations/log";
 import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { generateClientKeyPair } from "../../pki/client-certificate";
@@ -50,7 +50,7 @@ async function asked(change: object) {
       kubectlRoles: ["admin", "reader"],
       log: (entry) => void records.push(entry),
       provenBy: async ({ authorization }, purpose) =>
-        purpose === buildIdentityProofBinding(rolePrefix, publicKey)
+        purpose === buildIdentityProofTextToSign(rolePrefix, publicKey)
           ? CALLERS[authorization.split(/[=,]/)[1] ?? ""]
           : undefined,
     },

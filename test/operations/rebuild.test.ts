@@ -2,7 +2,7 @@
 import { NoBackupError } from "../../operations/backup/source";
 import { planRebuild, type RebuildOperations } from "../../operations/incidents/rebuild";
 import {
-  ensureClusterExistsMarker,
+  ensureEtcdBootstrappedMarker,
   mergeLocalAndLambdaNodeStatus,
 } from "../../operations/incidents/rebuild-operations";
 import { type RebuildProgress, readRebuildProgress } from "../../operations/incidents/rebuild-progress";
@@ -89,7 +89,7 @@ const EFFECTS: RebuildOperations = {
   },
   readStamp: async (node) => (node.isReadyForEtcd ? undefined : getState(node)),
   ensureMarker: () =>
-    ensureClusterExistsMarker({
+    ensureEtcdBootstrappedMarker({
       plan: { reconcile: {} },
       session: async () => ({ records: { recordFirstMember: async () => act("marker") } }),
       invoke: async () => toClusterStatus(createObservation(nodes.join(" "), { hadMembers })),

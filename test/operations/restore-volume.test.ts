@@ -1,4 +1,4 @@
-import { copyVolumeSources } from "../../operations/volumes/copies";
+import { copySourceVolumesAndSnapshots } from "../../operations/volumes/copies";
 import { type SavedPvc, toSavedPvc } from "../../operations/volumes/pvcs";
 import { planVolumeRestore, type RestoreVolumeOptions } from "../../operations/volumes/restore";
 import { findVolumeSource, listVolumeSources, type VolumeSource } from "../../operations/volumes/sources";
@@ -15,7 +15,7 @@ let cluster: MemoryCluster;
 beforeEach(() => {
   cluster = new MemoryCluster();
   jest
-    .mocked(copyVolumeSources)
+    .mocked(copySourceVolumesAndSnapshots)
     .mockImplementation(async (_, sources) => new Map(sources.map(({ id }) => [id, `snap-copy-of-${id}`])));
 });
 

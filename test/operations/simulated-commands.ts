@@ -10,7 +10,7 @@ import { decideNextActions, type ReconcileAction } from "../../operations/reconc
 import { runAutomaticHealing } from "../../operations/reconcile/healing";
 import { pauseHealing } from "../../operations/reconcile/healing-journal";
 import { observeControlPlane } from "../../operations/reconcile/observe";
-import { findPersistentProblem } from "../../operations/reconcile/persistent-problems";
+import { findPersistentControlPlaneError } from "../../operations/reconcile/persistent-problems";
 import { observeControlPlaneReadiness } from "../../operations/reconcile/readiness";
 import { prepareInstanceDeletion, removeNodeFromEtcd } from "../../operations/reconcile/removal";
 import type { RunningEnvironment } from "../../operations/running-environment";
@@ -54,7 +54,7 @@ export class SimulatedCommands {
       const seen = await observeControlPlaneReadiness(session);
       const actions = round < rounds ? decideNextActions(seen, scaleDown) : [];
       this.#cluster.require(scaleDown || actions.every((one) => one.do !== "leave"), "a live member left without up");
-      if (actions.length === 0) return toClusterStatus(seen, findPersistentProblem(seen));
+      if (actions.length === 0) return toClusterStatus(seen, findPersistentControlPlaneError(seen));
       await onEffect("fast");
       // A step that fails is tried again, and a kill shows at the next effect.
       for (const action of actions) await this.#take(action, session).catch(rethrowCrash);

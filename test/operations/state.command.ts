@@ -1,14 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exportState } from "../../operations/state";
+import { exportPulumiStackState } from "../../operations/state";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-state-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function exportWith(script: string) {
   writeFileSync(join(folder, "pulumi"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  return exportState({ stack: "dev", env: { PATH: folder } });
+  return exportPulumiStackState({ stack: "dev", env: { PATH: folder } });
 }
 
 it.each(['{"version":3,"deployment":null}', '{"version":3}'])("reads %s as a stack without resources", async (text) => {

@@ -1,6 +1,6 @@
 import { EC2 } from "@aws-sdk/client-ec2";
 import { createClient } from "../../operations/aws-client";
-import { findLaunchProblem } from "../../operations/trial-launch";
+import { explainWhyEc2LaunchWouldFail } from "../../operations/trial-launch";
 import { Account } from "../rigs/drills/account";
 import { type Moto, type Reply, startMoto } from "../rigs/drills/moto";
 import { planOf } from "../rigs/drills/site";
@@ -27,7 +27,7 @@ function check(given: typeof replies): Promise<string | undefined> {
       }
     },
   );
-  return findLaunchProblem(client, plan, "ami-0123456789abcdef1", instance).finally(() => client.destroy());
+  return explainWhyEc2LaunchWouldFail(client, plan, "ami-0123456789abcdef1", instance).finally(() => client.destroy());
 }
 
 beforeAll(async () => {

@@ -8,9 +8,9 @@ import { formatProblem } from "../../config/error";
 import { parseStackFile } from "../../config/read/stack-file";
 import type { DescribedVpc } from "../../operations/network/describe-vpc";
 import {
-  checkForOtherWorkloadEnis,
   type ExistingVpcSettings,
   findVpcProblems,
+  reportEnisOfOtherWorkloads,
 } from "../../operations/network/vpc-problems";
 
 const text = readFileSync(join(PALISADE_ROOT, "examples", "existing-vpc", "Pulumi.prod.yaml"), "utf8");
@@ -119,7 +119,7 @@ describe("network interfaces", () => {
   const atNode: NetworkInterface = { NetworkInterfaceId: "eni-1", SubnetId: FIRST, PrivateIpAddress: "10.60.0.10" };
   const tag = (Value: string): NetworkInterface => ({ TagSet: [{ Key: "palisade:environment", Value }] });
   const count = (changes: NetworkInterface): readonly number[] => {
-    const { problems, warnings } = checkForOtherWorkloadEnis(config, plan, [{ ...atNode, ...changes }]);
+    const { problems, warnings } = reportEnisOfOtherWorkloads(config, plan, [{ ...atNode, ...changes }]);
     return [problems.length, warnings.length];
   };
 

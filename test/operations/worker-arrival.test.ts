@@ -3,7 +3,7 @@ import { listKubernetesNodes } from "../../operations/kubernetes/api";
 import type { TargetGroupHealth } from "../../operations/reconcile/cloud";
 import { ClusterSession, type ReconcileDependencies } from "../../operations/reconcile/session";
 import {
-  completeLaunchHooksOfLateWorkers,
+  completeLaunchHooksOfReadyWorkers,
   completeLaunchHookWhenReady,
 } from "../../operations/reconcile/worker-arrival";
 import { createWorkerGroupsClient } from "../../operations/reconcile/worker-groups";
@@ -92,7 +92,7 @@ test.each<[string, Gateways, Fault, string[]]>([
   ["waits if AWS denies the registration", { a: SERVING }, "denied", []],
 ])("a gateway node %s", async (_, gateways, fault, expected) => {
   const [calls, dependencies] = arrange(gateways, fault);
-  await completeLaunchHooksOfLateWorkers(TARGET, dependencies);
+  await completeLaunchHooksOfReadyWorkers(TARGET, dependencies);
   expect(calls).toEqual([...expected, "admit plain"]);
 });
 
@@ -107,7 +107,7 @@ test.each([
     if (withPlugin.includes(metadata.name)) Object.assign(metadata, { annotations });
   }
   const clock = jest.spyOn(Date, "now").mockReturnValue(Date.now() + seconds * 1000);
-  await completeLaunchHooksOfLateWorkers(TARGET, dependencies).finally(() => clock.mockRestore());
+  await completeLaunchHooksOfReadyWorkers(TARGET, dependencies).finally(() => clock.mockRestore());
   expect(calls).toEqual(expected);
 });
 

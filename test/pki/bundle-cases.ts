@@ -1,7 +1,7 @@
 /** A valid bundle, and variations of it. */
 import { parse, stringify } from "yaml";
 import type { SecretsBundle } from "../../pki/bundle";
-import type { BundleProblem } from "../../pki/bundle-problem";
+import type { BundleValidationIssue } from "../../pki/bundle-problem";
 import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
 import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
@@ -42,7 +42,7 @@ export function encoded(pem: string): string {
 }
 
 /** The lines that people see. */
-export function lines(problems: readonly BundleProblem[]): readonly string[] {
+export function lines(problems: readonly BundleValidationIssue[]): readonly string[] {
   return problems.map(
     ({ path, message, got, fix }) => `${path}: ${message}${got === undefined ? "" : `, got ${got}`}; ${fix}`,
   );

@@ -9,7 +9,7 @@ import { renderReportPage } from "../../cli/commands/report/page";
 import type { StackEvaluation } from "../../cli/evaluate/evaluation";
 import {
   evaluatePoliciesOnState,
-  getPolicyStackViewFromState,
+  getStackViewForPolicies,
   type PulumiStateForPolicies,
 } from "../../cli/evaluate/evaluator";
 import { listReachableFlows } from "../../cli/evaluate/flows";
@@ -100,14 +100,14 @@ describe.each(ID_RECORDING_MODES)("an existing VPC with ids %s", (ids) => {
   });
 
   test("reach calls open paths assumed, and blocks by security group", () => {
-    const proof = analyzeReachability(getPolicyStackViewFromState(state));
+    const proof = analyzeReachability(getStackViewForPolicies(state));
     const ask = (from: string, to: string, port: number) =>
       traceConnection(proof, from, to, portRangeToTraffic("tcp", port, port)).state;
     expect(ask("admin-network", "control-plane", 50000)).toBe("assumed");
     expect(ask("worker", "control-plane", 6443)).toBe("assumed");
     expect(ask("worker", "s3", 443)).toBe("assumed");
     expect(ask("other-hosts", "control-plane", 50000)).toBe("blocked");
-    const flows = listReachableFlows(getPolicyStackViewFromState(state));
+    const flows = listReachableFlows(getStackViewForPolicies(state));
     expect(flows.filter(({ from }) => /^(?:other-|internet)/.test(from))).toEqual([]);
     expect(flows.filter(({ to, assumed }) => to === "internet" && !assumed)).toEqual([]);
   });
@@ -190,7 +190,7 @@ describe.each([
     expect(listFindings(verdict)).toEqual([]);
     expect(listAssumed(verdict)).toEqual(assumed);
     const { state: result, steps } = traceConnection(
-      analyzeReachability(getPolicyStackViewFromState(state)),
+      analyzeReachability(getStackViewForPolicies(state)),
       "worker",
       "internet",
       portRangeToTraffic("tcp", 443, 443),

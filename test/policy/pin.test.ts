@@ -6,9 +6,9 @@ import { buildOscalAssessmentResults } from "../../cli/commands/report/oscal";
 import { renderReportPage } from "../../cli/commands/report/page";
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { renderPolicyEvaluation } from "../../cli/lib/render/evaluation";
-import { describeNewerRequirements } from "../../cli/lib/render/pin";
+import { describeRequirementsUpgradeImpact } from "../../cli/lib/render/pin";
 import {
-  defineStackPolicyForEach,
+  defineStackPolicyPerResource,
   type PolicyDefinition,
   type PolicyMetadataArgs,
   requireThat,
@@ -30,7 +30,7 @@ const createTestPolicy = (
   field: string,
   facts: Pick<PolicyMetadataArgs, "since"> & Partial<PolicyMetadataArgs>,
 ): PolicyDefinition =>
-  defineStackPolicyForEach({
+  defineStackPolicyPerResource({
     id: "BCK-01",
     name,
     statement: "It holds",
@@ -231,7 +231,7 @@ describe("a pull request", () => {
 
 test("the preview says what raising the pin would enforce", () => {
   const describe = (pin: string) =>
-    describeNewerRequirements(evaluatePoliciesOnState(createPinnedState(pin, "a"), [OLD, NEW]));
+    describeRequirementsUpgradeImpact(evaluatePoliciesOnState(createPinnedState(pin, "a"), [OLD, NEW]));
   expect(describe("0.2.0")).toEqual([
     expect.stringMatching(/^0.2.0\. .* 0.5.0 would enforce 1 more policy \(1 finding: new-must-hold\); see docs/),
   ]);

@@ -18,8 +18,8 @@ const ALL_POLICIES = [...POLICIES, createSuppressionsFilePolicy(NO_SUPPRESSIONS)
 test("the pack and the stack file have the same versions", () => {
   expect([REQUIREMENTS_VERSIONS, DEFAULT_REQUIREMENTS_PIN, NEWEST_REQUIREMENTS_PIN]).toEqual([
     ofConfig.REQUIREMENTS_VERSIONS,
-    ofConfig.DEFAULT_REQUIREMENTS_PIN,
-    ofConfig.NEWEST_REQUIREMENTS_PIN,
+    ofConfig.DEFAULT_REQUIREMENTS_VERSION,
+    ofConfig.NEWEST_REQUIREMENTS_VERSION,
   ]);
   expect(NEWEST_REQUIREMENTS_PIN).toBe(REQUIREMENTS_VERSIONS.at(-1));
   for (const since of REQUIREMENTS_VERSIONS) {

@@ -1,7 +1,11 @@
 import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { groupIdenticalFindings } from "../../cli/lib/render/findings";
 import { POLICIES } from "../../policy/catalogue";
-import { findStackFileAdvice, STACK_FILE_ADVICE, STACK_FILE_KEYS_BY_COMPONENT } from "../../policy/stack-file-advice";
+import {
+  findStackFileAdvice,
+  STACK_FILE_ADVICE,
+  STACK_FILE_KEYS_BY_PULUMI_COMPONENT,
+} from "../../policy/stack-file-advice";
 import { readReleasedStack } from "../e2e/released/projects";
 import { createResource, createState } from "../support/policy/fixture";
 import { namesOnlyStackFileKeys } from "../support/policy/stack-file-keys";
@@ -12,7 +16,7 @@ test.each(Object.entries(STACK_FILE_ADVICE))("the advice for %s names a rule and
   expect(namesOnlyStackFileKeys(advice)).toBe(true);
 });
 
-test.each(Object.keys(STACK_FILE_KEYS_BY_COMPONENT))(
+test.each(Object.keys(STACK_FILE_KEYS_BY_PULUMI_COMPONENT))(
   "a rule without advice of its own names the keys of %s",
   (component) => {
     const urn = `urn:pulumi:prod::palisade::palisade:index:Environment$palisade:aws:${component}$aws:a/b:C::made`;

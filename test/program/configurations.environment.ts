@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import type { RecordedResource } from "../../cli/offline/deployment";
-import { type PrivateKeyRequest, ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
+import { PreviewPrivateKeyGenerator, type PrivateKeyRequest } from "../../cli/offline/throw-away-keys";
 import { checkConfig } from "../../config/read/check";
 import type { StackConfig } from "../../config/schema/schema";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
@@ -20,7 +20,7 @@ import { recordStackFile } from "../support/stack/recorded-environment";
 import { readTestStackFile } from "../support/stack/test-environments";
 
 /** The same keys for every environment: nothing here is about their separation, and each RSA key takes half a second. */
-class SharedKeys extends ThrowAwayKeys {
+class SharedKeys extends PreviewPrivateKeyGenerator {
   override privateKey(urn: string, request: PrivateKeyRequest): Promise<string> {
     return super.privateKey(urn.slice(urn.lastIndexOf("::")), request);
   }

@@ -13,7 +13,7 @@ it.each(["18.20.0", "20.18.3", "21.7.0", "22.11.0"])("Node %s is too old for the
 
 /** Exit code, and what is said, of a program that waits for this. */
 function ended(work: string): { readonly status: number | null; readonly stderr: string } {
-  const script = `require("./components/run/unfinished.ts").failIfUnfinished(${work}).catch(() => { process.exitCode = 7; })`;
+  const script = `require("./components/run/unfinished.ts").failIfProcessExitsBeforeDone(${work}).catch(() => { process.exitCode = 7; })`;
   const { status, stderr } = spawnSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", script], {
     cwd: PALISADE_ROOT,
     encoding: "utf8",

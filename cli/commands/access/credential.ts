@@ -17,7 +17,7 @@ import { ExitCode, ExpectedError } from "../../lib/exit";
 import { PRIVATE_FILE_MODE } from "../../lib/system";
 import { printNotice } from "../../lib/terminal";
 import { createBackgroundApiRelayLauncher } from "./listener";
-import { getCredentialLogPath, locateClusterAccessFile } from "./log";
+import { getClusterAccessFilePath, getCredentialLogPath } from "./log";
 
 /** The time limit for connecting to the API. client-go gives a request 32 s, and that includes this command. */
 const CONNECT_TIMEOUT_SECONDS = 20;
@@ -28,7 +28,7 @@ const CONNECT_TIMEOUT_SECONDS = 20;
  */
 export async function printExecCredential(selection: EnvironmentSelection, role?: TalosRole): Promise<number> {
   const { environment } = selection;
-  const file = locateClusterAccessFile(environment, role, "refusal");
+  const file = getClusterAccessFilePath(environment, role, "refusal");
   const cachedFailure = readCachedFailure(file);
   if (cachedFailure !== undefined) throw new ExpectedError(cachedFailure);
   const listener = createBackgroundApiRelayLauncher(environment);
@@ -121,7 +121,7 @@ const FAILURE_CACHE_MILLISECONDS = 10_000;
 
 /** Deletes the credential plugin's cached failure, so that its next call tries to connect again. */
 export function clearCachedCredentialFailure(environment: string, role: TalosRole | undefined): void {
-  rmSync(locateClusterAccessFile(environment, role, "refusal"), { force: true });
+  rmSync(getClusterAccessFilePath(environment, role, "refusal"), { force: true });
 }
 
 /** Returns the message of the credential plugin's last failure, or undefined if there is no recent failure. */

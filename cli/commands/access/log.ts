@@ -21,7 +21,7 @@ export function getCredentialLogPath(environment: string): string {
  * Returns the absolute path of a role's kubeconfig, cached failure or saved AWS session. Each role has its own files.
  * For the deploy role, `role` is undefined and the file name has no role in it.
  */
-export function locateClusterAccessFile(
+export function getClusterAccessFilePath(
   environment: string,
   role: string | undefined,
   kind: "kubeconfig" | "refusal" | "session",

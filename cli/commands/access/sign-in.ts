@@ -16,7 +16,7 @@ import { getErrorName } from "../../../operations/aws-failure";
 import { type CallerIdentity, requireCallerInAccount } from "../../../operations/aws-identity";
 import { createIdentityProof } from "../../../operations/certificates/identity-proof";
 import {
-  buildIdentityProofBinding,
+  buildIdentityProofTextToSign,
   type CertificateIssueRequest,
   type IssuedCertificate,
   KUBECTL_CERTIFICATE_HOURS,
@@ -34,7 +34,7 @@ import { withProgress } from "../../lib/terminal";
 import { writeNewPrivateFile } from "../secrets/private-file";
 import { askForMfaCode, fromStsCredentials, type MfaOptions, setProcessCredentials } from "../up/role-session";
 import { invokeEnvironmentLambda, LambdaFunctionError } from "./deployed";
-import { locateClusterAccessFile } from "./log";
+import { getClusterAccessFilePath } from "./log";
 
 type IssuedClientCertificate = IssuedCertificate & { readonly client: CertificateAndKey };
 
@@ -75,13 +75,13 @@ export async function signInWithRole(
   const proveIdentity = () =>
     createIdentityProof(
       createClient(STS, config.account),
-      buildIdentityProofBinding(getTalosSessionArnPrefix(config), publicKey),
+      buildIdentityProofTextToSign(getTalosSessionArnPrefix(config), publicKey),
     );
   if (config.disabledParts?.includes("talos-access")) {
     throw new ExpectedError("palisade:disabledParts: has talos-access, which issues users' certificates; remove it");
   }
   const caller = await showProgress(mfa, requireCallerInAccount(config.account));
-  const file = locateClusterAccessFile(config.environment, role, "session");
+  const file = getClusterAccessFilePath(config.environment, role, "session");
   const minutesNeeded = mfa ? MIN_SESSION_MINUTES : 1;
   const saved = mfa?.mfaCode === undefined ? readSavedSession(file, caller, minutesNeeded) : undefined;
   const credentials = saved ?? (await assumeRole(loaded, role, caller, mfa, savesSession ? file : undefined));

@@ -8,16 +8,16 @@ import { joinTrustedCaCertificates } from "../../../pki/bundle";
 import { type EnvironmentSelection, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
-import { PALISADE_ROOT, resolveFromUserFolder } from "../../lib/root";
+import { PALISADE_ROOT, toAbsolutePathFromUserCwd } from "../../lib/root";
 import { quoteShellWord } from "../../lib/terminal";
 import { clearCachedCredentialFailure } from "./credential";
-import { locateClusterAccessFile } from "./log";
+import { getClusterAccessFilePath } from "./log";
 import type { RoleOptions } from "./role-options";
 import { signInForKubernetes } from "./sign-in";
 
 /** Returns the default path of the kubeconfig for an environment and a role. */
 export function locateKubeconfig(environment: string, role?: TalosRole): string {
-  return locateClusterAccessFile(environment, role, "kubeconfig");
+  return getClusterAccessFilePath(environment, role, "kubeconfig");
 }
 
 /** Writes a kubeconfig that contains no secret, and prints how to use it. Returns the exit code. */
@@ -44,14 +44,14 @@ export async function writeKubeconfig(
       command,
       args: [
         ...args,
-        ...(file === undefined ? [] : ["--config", resolveFromUserFolder(file)]),
+        ...(file === undefined ? [] : ["--config", toAbsolutePathFromUserCwd(file)]),
         ...(role ? ["--role", role] : []),
       ],
       provideClusterInfo: true,
     },
   });
   writeOutputFile("--out", target, `${text}\n`);
-  const path = resolveFromUserFolder(target);
+  const path = toAbsolutePathFromUserCwd(target);
   process.stdout.write(
     `Written. The file holds no secret. To use it:\n  export KUBECONFIG=${quoteShellWord(path)}\n  kubectl get nodes\n`,
   );

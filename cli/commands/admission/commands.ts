@@ -6,8 +6,8 @@ import {
   CONFIG_FILE_OPTION,
   type ConfigFileOption,
   parseNonEmptyValue,
-  prepareThrowAwayKeys,
   REQUIRED_ENVIRONMENT_ARGUMENT,
+  startPreviewPrivateKeyGenerator,
   toEnvironmentSelection,
 } from "../../lib/options";
 import type { CheckManifestsOptions } from "./check-manifests";
@@ -37,7 +37,7 @@ Exit codes:
   2  the stack has no such namespace, or cannot be evaluated`,
     )
     .action(async (environment: string, namespace: string, options: ConfigFileOption & { readonly out?: string }) => {
-      const source = { ...toEnvironmentSelection(environment, options), keys: prepareThrowAwayKeys() };
+      const source = { ...toEnvironmentSelection(environment, options), keys: startPreviewPrivateKeyGenerator() };
       const { exportAdmissionRules } = require("./export-rules") as typeof import("./export-rules");
       await exportAdmissionRules(source, namespace, options.out);
       process.exitCode = ExitCode.passed;

@@ -21,14 +21,14 @@ import {
   type ResourceValue,
   toArrayOrEmpty,
 } from "../../../policy/stack/value";
-import { getPolicyStackViewFromState } from "../../evaluate/evaluator";
+import { getStackViewForPolicies } from "../../evaluate/evaluator";
 import { recordProgramResourcesOffline } from "../../evaluate/program";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
 import { clearProgressLine, showProgressLine } from "../../lib/terminal";
 import { UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
-import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
+import type { PreviewPrivateKeyGenerator } from "../../offline/throw-away-keys";
 import { ADMISSION_RULES_FORMAT_VERSION, type NamespaceAdmissionRules } from "./rules-file";
 
 /** The resources that Kubernetes' ClusterRole `edit` may create (plugin/pkg/auth/authorizer/rbac/bootstrappolicy). */
@@ -59,7 +59,7 @@ const EDIT_ROLE_RESOURCES = [
 
 /** Writes a namespace's admission rules as JSON, to the file `out` or else to standard output. */
 export async function exportAdmissionRules(
-  source: EnvironmentSelection & { readonly keys: ThrowAwayKeys },
+  source: EnvironmentSelection & { readonly keys: PreviewPrivateKeyGenerator },
   namespace: string,
   out: string | undefined,
 ): Promise<void> {
@@ -73,7 +73,7 @@ export async function exportAdmissionRules(
   );
   const rules = selectAdmissionRules(
     config,
-    collectKubernetesObjects(getPolicyStackViewFromState(deployment)).objects,
+    collectKubernetesObjects(getStackViewForPolicies(deployment)).objects,
     namespace,
   );
   const text = `${JSON.stringify(rules, (_, value: ResourceValue) => (isUnknownOrSecret(value) ? UNKNOWN_VALUE_MARKER : value), 2)}\n`;

@@ -7,7 +7,7 @@ import { isObjectValue, type ResourceValue, UNKNOWN } from "../../../policy/stac
 import { parseYamlDocuments, splitYamlDocuments } from "../../../policy/stack/yaml-documents";
 import { ExpectedError } from "../../lib/exit";
 import { formatFileNameOrStdin, readFileOrStandardInput, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
-import { resolveFromUserFolder } from "../../lib/root";
+import { toAbsolutePathFromUserCwd } from "../../lib/root";
 import { getSystemErrorCode } from "../../lib/system";
 
 /** One YAML document of a team's manifests. */
@@ -71,7 +71,7 @@ export function readManifests(
  */
 function listInputReaders(path: string): readonly (() => ManifestInput)[] {
   const isFolder = (candidate: string): boolean =>
-    statSync(resolveFromUserFolder(candidate), { throwIfNoEntry: false })?.isDirectory() === true;
+    statSync(toAbsolutePathFromUserCwd(candidate), { throwIfNoEntry: false })?.isDirectory() === true;
   if (path === STANDARD_INPUT_ARGUMENT || !isFolder(path))
     return [
       () => ({
@@ -80,9 +80,9 @@ function listInputReaders(path: string): readonly (() => ManifestInput)[] {
         isBuilt: false,
       }),
     ];
-  if (KUSTOMIZATION_FILE_NAMES.some((name) => existsSync(resolveFromUserFolder(join(path, name)))))
+  if (KUSTOMIZATION_FILE_NAMES.some((name) => existsSync(toAbsolutePathFromUserCwd(join(path, name)))))
     return [() => buildKustomization(path)];
-  return readdirSync(resolveFromUserFolder(path), { withFileTypes: true })
+  return readdirSync(toAbsolutePathFromUserCwd(path), { withFileTypes: true })
     .filter(({ name }) => !name.startsWith(".") && name !== "node_modules")
     .filter((entry) => entry.isDirectory() || /\.ya?ml$/.test(entry.name))
     .map(({ name }) => join(path, name))
@@ -94,7 +94,7 @@ function buildKustomization(folder: string): ManifestInput {
   const name = escapeControlCharacters(folder);
   for (const [program, command] of KUSTOMIZE_COMMANDS) {
     // Turn off the load restrictions, because Flux lets a kustomization read files outside its own folder.
-    const args = [command, "--load-restrictor=LoadRestrictionsNone", resolveFromUserFolder(folder)];
+    const args = [command, "--load-restrictor=LoadRestrictionsNone", toAbsolutePathFromUserCwd(folder)];
     const limits = { timeout: BUILD_TIMEOUT_SECONDS * 1000, maxBuffer: MAX_MANIFEST_BYTES };
     const { error, status, stdout, stderr } = spawnSync(program, args, { encoding: "utf8", ...limits });
     if (status === 0) return { name, text: stdout, isBuilt: true };

@@ -20,7 +20,12 @@ import { clearProgressLine, formatHeading, formatJson, printNotice } from "../..
 import { renderTitledList } from "../upgrade/render";
 import { saveStackFile } from "../upgrade/upgrade";
 import { buildAmiIamPolicy, DEFAULT_EBS_KEY_ALIAS } from "./policy";
-import { type PreparedDiskImage, prepareDiskImage, type ResolvedAmiRequest, resolveAmiRequest } from "./prepare";
+import {
+  type AmiRequestWithFactoryData,
+  completeAmiRequestFromFactory,
+  type PreparedDiskImage,
+  prepareDiskImage,
+} from "./prepare";
 import { type AmiOptions, parseAmiOptions } from "./request";
 import {
   type AmiTargetNodes,
@@ -49,7 +54,7 @@ export async function runAmiCommand(environment: string, options: AmiOptions): P
   const unresolvedRequest = parseAmiOptions(options, stack);
   await requireCallerInAccount(stack.config.account);
   const keyArn = await requireKmsKeyArn(stack, key);
-  const request = await resolveAmiRequest(unresolvedRequest);
+  const request = await completeAmiRequestFromFactory(unresolvedRequest);
   const { target, contents } = request;
   requireImageFits(stack, target, { id: PLACEHOLDER_AMI_ID, contents }, options.pin === true);
 
@@ -96,7 +101,7 @@ function requireImageFits(stack: EditableStackFile, target: AmiTargetNodes, imag
 /** Returns the ID of the AMI that was created from the same input, or else publishes a new AMI and returns its ID. */
 async function findOrPublishAmi(
   stack: EditableStackFile,
-  request: ResolvedAmiRequest,
+  request: AmiRequestWithFactoryData,
   keyArn: string,
 ): Promise<string> {
   const ec2 = createRetryingAwsClient(EC2, stack.plan.account);
@@ -139,7 +144,7 @@ async function findOrPublishAmi(
  */
 function buildAmiName(
   { config }: EditableStackFile,
-  { contents, certificate }: ResolvedAmiRequest,
+  { contents, certificate }: AmiRequestWithFactoryData,
   keyArn: string,
   disk = "",
 ): string {
@@ -152,7 +157,7 @@ function buildAmiName(
 /** Uploads the prepared disk, registers it as a tagged AMI, and returns the AMI's ID. A signal cancels the upload. */
 async function publishAmi(
   { config, plan }: EditableStackFile,
-  { contents, certificate }: ResolvedAmiRequest,
+  { contents, certificate }: AmiRequestWithFactoryData,
   { disk, sha256, blocks, boot }: PreparedDiskImage,
   { name, keyArn }: { readonly name: string; readonly keyArn: string },
 ): Promise<string> {
@@ -209,7 +214,7 @@ async function pinImage(
 /** Lists what the user has to run or set next so that the nodes use the AMI. */
 function listNextSteps(
   { config }: EditableStackFile,
-  request: ResolvedAmiRequest,
+  request: AmiRequestWithFactoryData,
   options: AmiOptions,
   id: string,
 ): readonly string[] {

@@ -5,7 +5,7 @@ import { escapeControlCharacters } from "../../../config/read/visible-text";
 import type { CustomAmiContents } from "../../../config/schema/image-contents";
 import { parseCertificate } from "../../../pki/pem";
 import { ExpectedError } from "../../lib/exit";
-import { resolveFromUserFolder } from "../../lib/root";
+import { toAbsolutePathFromUserCwd } from "../../lib/root";
 import { getSystemErrorCode } from "../../lib/system";
 import { printNotice } from "../../lib/terminal";
 import { chooseBlocksToUpload } from "./blocks";
@@ -18,7 +18,7 @@ import type { AmiRequest } from "./request";
 import { type UnpackedDiskImage, unpackDiskImage } from "./unpack";
 
 /** A request for an AMI, completed with the schematic and the signing certificate from Image Factory. */
-export interface ResolvedAmiRequest extends AmiRequest {
+export interface AmiRequestWithFactoryData extends AmiRequest {
   /** The certificate that signed the kernel. It is set only for Secure Boot. */
   readonly certificate: X509Certificate | undefined;
 }
@@ -37,7 +37,7 @@ export interface PreparedDiskImage {
  * Completes a request with data from Image Factory: the schematic's ID and extensions, and the signing certificate. A
  * request for a local file is returned unchanged.
  */
-export async function resolveAmiRequest(request: AmiRequest): Promise<ResolvedAmiRequest> {
+export async function completeAmiRequestFromFactory(request: AmiRequest): Promise<AmiRequestWithFactoryData> {
   const { source, contents } = request;
   if ("file" in source) return request;
   const factory = new ImageFactoryClient(request.factory);
@@ -66,7 +66,7 @@ export async function resolveAmiRequest(request: AmiRequest): Promise<ResolvedAm
  * Downloads or reads the disk image, unpacks it, and checks its digest, partitions and boot files. Throws
  * `ExpectedError` if the image is damaged or doesn't match the request.
  */
-export async function prepareDiskImage(request: ResolvedAmiRequest): Promise<PreparedDiskImage> {
+export async function prepareDiskImage(request: AmiRequestWithFactoryData): Promise<PreparedDiskImage> {
   const { source, contents, certificate, target } = request;
   const factory = "file" in source ? undefined : new ImageFactoryClient(request.factory);
   if (factory !== undefined)
@@ -123,7 +123,7 @@ export async function prepareDiskImage(request: ResolvedAmiRequest): Promise<Pre
 
 function openFile(file: string): DiskImageDownload {
   const name = escapeControlCharacters(file);
-  const path = resolveFromUserFolder(file);
+  const path = toAbsolutePathFromUserCwd(file);
   async function* read(): AsyncIterable<Uint8Array> {
     try {
       yield* createReadStream(path, { highWaterMark: SNAPSHOT_BLOCK_BYTES });

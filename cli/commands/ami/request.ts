@@ -10,7 +10,7 @@ import { parseCertificate } from "../../../pki/pem";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import type { ConfigFileOption } from "../../lib/options";
-import { resolveFromUserFolder } from "../../lib/root";
+import { toAbsolutePathFromUserCwd } from "../../lib/root";
 import { getSystemErrorCode } from "../../lib/system";
 import { isHttpsOrLocalhost, parseSchematic } from "./factory";
 import { type AmiTargetNodes, type EditableStackFile, findAmiTargetNodes } from "./stack";
@@ -38,7 +38,7 @@ export interface AmiRequest {
   readonly target: AmiTargetNodes;
   /**
    * The description of the AMI, such as its Talos release and architecture. For an image from Image Factory,
-   * `resolveAmiRequest` adds the schematic ID and the extensions later.
+   * `completeAmiRequestFromFactory` adds the schematic ID and the extensions later.
    */
   readonly contents: CustomAmiContents;
   readonly source: { readonly file: string } | { readonly id: string } | { readonly text: string };
@@ -127,8 +127,8 @@ function chooseSource(
 ): AmiRequest["source"] | undefined {
   if (file !== undefined) {
     try {
-      accessSync(resolveFromUserFolder(file), constants.R_OK);
-      if (statSync(resolveFromUserFolder(file)).isFile()) return { file };
+      accessSync(toAbsolutePathFromUserCwd(file), constants.R_OK);
+      if (statSync(toAbsolutePathFromUserCwd(file)).isFile()) return { file };
       return reject("--file", "is not a regular file", "name a disk image", file);
     } catch (error) {
       return reject(
@@ -158,7 +158,7 @@ function chooseSource(
 }
 
 function readSchematicFile(file: string, reject: RecordProblem): AmiRequest["source"] | undefined {
-  const read = readFileText(resolveFromUserFolder(file), "schematic");
+  const read = readFileText(toAbsolutePathFromUserCwd(file), "schematic");
   if ("fault" in read) {
     return reject("--schematic", `is no ID of 64 digits, and the file ${read.fault.wrong}`, read.fault.fix, file);
   }
@@ -167,7 +167,7 @@ function readSchematicFile(file: string, reject: RecordProblem): AmiRequest["sou
 }
 
 function readCertificate(file: string, reject: RecordProblem): X509Certificate | undefined {
-  const read = readFileText(resolveFromUserFolder(file), "PEM certificate");
+  const read = readFileText(toAbsolutePathFromUserCwd(file), "PEM certificate");
   if ("fault" in read) return reject("--signing-cert", read.fault.wrong, read.fault.fix, file);
   return parseCertificate(read.text) ?? reject("--signing-cert", "is no certificate", "name one in PEM format", file);
 }

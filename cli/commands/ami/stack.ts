@@ -17,7 +17,7 @@ import { customAmiContentsSchema } from "../../../config/schema/value-schema";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../../lib/root";
 import {
   applyStackFileEdits,
   type EditedStackText,
@@ -68,7 +68,7 @@ export const PLACEHOLDER_AMI_ID = "ami-00000000";
  */
 export function loadStackIgnoringAmis(environment: string, config: string | undefined): EditableStackFile {
   const file =
-    config === undefined ? join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`) : resolveFromUserFolder(config);
+    config === undefined ? join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`) : toAbsolutePathFromUserCwd(config);
   const name = basename(file);
   const read = readFileText(file);
   if ("fault" in read && config !== undefined) {

@@ -11,7 +11,11 @@ import {
   formatBackupSize,
   openBackupCatalog,
 } from "../../../operations/backup/source";
-import { checkBackupSignatures, isBackupAccepted, type SignatureCheckedBackup } from "../../../operations/backup/trust";
+import {
+  checkBackupSignatures,
+  isBackupUnsignedOrValidlySigned,
+  type SignatureCheckedBackup,
+} from "../../../operations/backup/trust";
 import { formatDocsPath } from "../../../policy/spelling";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -88,7 +92,7 @@ export async function runBackupsCommand(environment: string, options: BackupsOpt
   );
   const hours = backup.alarm.overdueHours ?? 0;
   const isRecent = ({ taken }: SignatureCheckedBackup): boolean => Date.now() - taken.getTime() < hours * 3_600_000;
-  if (all.some((reviewed) => isBackupAccepted(reviewed) && isRecent(reviewed))) return ExitCode.passed;
+  if (all.some((reviewed) => isBackupUnsignedOrValidlySigned(reviewed) && isRecent(reviewed))) return ExitCode.passed;
   printNotice(`No complete backup in the last ${hours} hours; add --now to create one, or to see why that fails.`);
   return ExitCode.failed;
 }

@@ -9,7 +9,7 @@ import { ExpectedError } from "../../lib/exit";
 import type { S3StateBackend } from "./backend";
 import { buildStateBucketStatements, dropDeletedPrincipals, parseIamPolicyJson } from "./iam-documents";
 import type { BootstrapKmsKey } from "./kms-key";
-import { type BootstrapStep, describeRemovedPrincipals, planBootstrapStepIfNeeded } from "./step";
+import { type BootstrapStep, describeDeletedPrincipalCleanup, planBootstrapStepIfNeeded } from "./step";
 
 const BLOCK_ALL_PUBLIC_ACCESS = {
   BlockPublicAcls: true,
@@ -95,7 +95,7 @@ export async function planStateBucketSteps(
     ),
     ...planBootstrapStepIfNeeded(
       missing.length > 0,
-      `Deny plain HTTP and the deletion of versions in the state bucket${describeRemovedPrincipals(deleted)}`,
+      `Deny plain HTTP and the deletion of versions in the state bucket${describeDeletedPrincipalCleanup(deleted)}`,
       () => s3.putBucketPolicy({ ...bucket, Policy: JSON.stringify({ ...rest, Statement: [...kept, ...missing] }) }),
     ),
   ];

@@ -14,7 +14,7 @@ import {
   isEquivalentIamJson,
   parseIamPolicyJson,
 } from "./iam-documents";
-import { type BootstrapStep, describeRemovedPrincipals, planBootstrapStepIfNeeded } from "./step";
+import { type BootstrapStep, describeDeletedPrincipalCleanup, planBootstrapStepIfNeeded } from "./step";
 
 /**
  * One of the two KMS keys that `bootstrap` manages. The "state" key encrypts the state bucket, and the "config" key
@@ -96,7 +96,7 @@ export class BootstrapKmsKey {
       ...steps,
       ...planBootstrapStepIfNeeded(
         isLifted || !isEquivalentIamJson(current, wanted),
-        `Let only the deploy role decrypt the stack's secrets${describeRemovedPrincipals(deleted)}`,
+        `Let only the deploy role decrypt the stack's secrets${describeDeletedPrincipalCleanup(deleted)}`,
         () => write([wanted]),
       ),
     ];

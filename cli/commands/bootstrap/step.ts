@@ -20,7 +20,7 @@ export interface BootstrapStep {
  * exist: ...", or "" if `deleted` is empty. It is used by steps that rewrite an existing policy document, which others
  * may have edited, and that drop deleted IAM users and roles from it.
  */
-export function describeRemovedPrincipals(deleted: readonly string[]): string {
+export function describeDeletedPrincipalCleanup(deleted: readonly string[]): string {
   return deleted.length === 0 ? "" : `, and remove principals that no longer exist: ${deleted.join(", ")}`;
 }
 

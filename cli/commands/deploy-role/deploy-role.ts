@@ -22,7 +22,7 @@ import { IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../../model/deploy-role/type-ac
 import { IAM_LIMITS } from "../../../model/iam/iam-document";
 import { omitUndefined } from "../../../model/optional-properties";
 import { formatDocsPath } from "../../../policy/spelling";
-import { describeMissingPermissions } from "../../evaluate/deployment-warnings";
+import { describeMissingDeployPermissions } from "../../evaluate/deployment-warnings";
 import { recordResourcesWithUnknownIds } from "../../evaluate/program";
 import { type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -60,7 +60,7 @@ export async function buildDeployIamPolicies(
   const { deployment } = await recordResourcesWithUnknownIds(stackFile);
   const resources = deployment.deployment.resources.filter(({ custom }) => custom);
   const types = resources.map(({ type }) => type).filter((type) => type in IAM_ACTIONS_BY_RESOURCE_TYPE);
-  for (const warning of describeMissingPermissions(config, deployment)) printNotice(`Warning: ${warning}`);
+  for (const warning of describeMissingDeployPermissions(config, deployment)) printNotice(`Warning: ${warning}`);
   if (deployment.reads !== undefined) {
     printNotice(
       `Not evaluated: whether the deploy role may read ${deployment.reads.join(", ")} (${formatDocsPath("docs/guides/pulumi.md")}).`,

@@ -9,7 +9,7 @@ import { getClusterTags } from "../../../model/names";
 import { type ExportedState, getResourceNameFromUrn, type StateResource } from "../../../model/state";
 import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
-import { exportState } from "../../../operations/state";
+import { exportPulumiStackState } from "../../../operations/state";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ENVIRONMENT_COMPONENT_TYPE } from "../../../policy/stack/environment";
@@ -58,7 +58,7 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
   const renew = async () => await session?.renew().catch(() => session.first);
   const readState = async () => {
     const env = { AWS_REGION: region, ...(await buildPulumiEnvVariables(new S3StateBackend(config, await renew()))) };
-    return (await withProgress(exportState({ stack: environment, env }))).deployment;
+    return (await withProgress(exportPulumiStackState({ stack: environment, env }))).deployment;
   };
   const deployment = await readState();
   const { resources = [] } = deployment;

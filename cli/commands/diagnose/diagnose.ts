@@ -3,7 +3,7 @@
 import { ConfigError } from "../../../config/error";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { CHECK_TIMEOUT_SECONDS, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
-import { type DiagnosisCheckResult, findFirstProblem } from "../../../operations/diagnose/finding";
+import { type DiagnosisCheckResult, findFirstFailedOrPendingResult } from "../../../operations/diagnose/finding";
 import type { FailedPulumiRun } from "../../../operations/diagnose/run-errors";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
@@ -45,7 +45,7 @@ export async function runDiagnoseCommand(environment: string, options: DiagnoseO
   const run = await findCurrentRun(loaded);
   if (run !== undefined) printNotice(`Including the errors of the up that failed here at ${run.ended}.`);
   const { results } = await runDiagnosis(loaded, run);
-  const first = findFirstProblem(results);
+  const first = findFirstFailedOrPendingResult(results);
   const report = { environment, first: first ?? null, results };
   process.stdout.write(options.json ? formatJson(report) : renderDiagnosis(results));
   if (options.out !== undefined) {
@@ -83,7 +83,7 @@ export async function runDiagnosis(
   const results = await withProgress(diagnoseEnvironment({ ...loaded, state, cleanUpOnSignal }, run));
   return {
     results: results.map(sanitizeCheckResult),
-    needsStateRecovery: findFirstProblem(results)?.needsStateRecovery === true,
+    needsStateRecovery: findFirstFailedOrPendingResult(results)?.needsStateRecovery === true,
   };
 }
 

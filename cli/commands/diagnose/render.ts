@@ -4,7 +4,7 @@ import { omitUndefined } from "../../../model/optional-properties";
 import {
   type DiagnosisCheckResult,
   type DiagnosisStatus,
-  findFirstProblem,
+  findFirstFailedOrPendingResult,
 } from "../../../operations/diagnose/finding";
 import { OUTPUT_COLUMNS, terminalColors } from "../../lib/terminal";
 import { redactSecrets } from "./redact";
@@ -91,7 +91,7 @@ export function renderProblemDetails(
 
 /** Renders the complete output of `diagnose`. */
 export function renderDiagnosis(results: readonly DiagnosisCheckResult[]): string {
-  const first = findFirstProblem(results);
+  const first = findFirstFailedOrPendingResult(results);
   const unknown = results.filter(({ status }) => status === "unknown");
   // Warnings get no details if a check has failed, because they would distract from the failure.
   const warnings = first?.status === "fail" ? [] : results.filter(({ status }) => status === "warn");

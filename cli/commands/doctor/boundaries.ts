@@ -22,10 +22,10 @@ import {
   toIamPolicyJson,
 } from "../bootstrap/iam-documents";
 import {
-  combineIamRequestCoverages,
+  combineIamRequestMatchExtents,
   evaluateBoundaryCoverage,
   type IamRequestContext,
-  type IamRequestCoverage,
+  type IamRequestMatchExtent,
 } from "./boundary-coverage";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
@@ -74,9 +74,12 @@ export function checkBoundaryAllowsRoleActions(
 ): DoctorResults {
   const name = arn.split("/").at(-1);
   const fix = `ask its owner to allow them (${formatCliCommand("bootstrap", config.environment, "--print")} lists all)`;
-  const measured = roles.map((role) => ({ role, actions: [...evaluateBoundaryPerRoleAction(config, role, document)] }));
+  const measured = roles.map((role) => ({
+    role,
+    actions: [...evaluateRoleActionsAgainstBoundary(config, role, document)],
+  }));
   const describe = (
-    extent: IamRequestCoverage,
+    extent: IamRequestMatchExtent,
     status: "fail" | "warn",
     verb: string,
     advice: string,
@@ -107,11 +110,11 @@ export function checkBoundaryAllowsRoleActions(
  * Returns, for each IAM action of the role, whether the boundary allows all, some or none of the role's requests. The
  * map is sorted by action.
  */
-export function evaluateBoundaryPerRoleAction(
+export function evaluateRoleActionsAgainstBoundary(
   config: StackConfig,
   role: RoleWithBoundary,
   boundary: IamPolicyJson,
-): ReadonlyMap<string, IamRequestCoverage> {
+): ReadonlyMap<string, IamRequestMatchExtent> {
   const read = (document: IamPolicyJson): readonly ParsedIamStatement[] =>
     parseIamStatements(JSON.stringify(document)) ?? [];
   const limits = read(boundary);
@@ -127,7 +130,7 @@ export function evaluateBoundaryPerRoleAction(
         context: predictRequestContext(config, role, action, need.resource),
       }),
     );
-    return [action, combineIamRequestCoverages(extents)] as const;
+    return [action, combineIamRequestMatchExtents(extents)] as const;
   });
   return new Map(entries.toSorted(([firstAction], [secondAction]) => firstAction.localeCompare(secondAction)));
 }

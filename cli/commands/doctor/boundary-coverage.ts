@@ -9,7 +9,7 @@ import type { ParsedIamCondition, ParsedIamStatement } from "../../../policy/ide
  * How much of a set of IAM requests a statement matches or a boundary allows. "some" also stands for a result that
  * can't be determined.
  */
-export type IamRequestCoverage = "all" | "some" | "none";
+export type IamRequestMatchExtent = "all" | "some" | "none";
 
 /**
  * The values that each IAM condition key may have in a request, by the key's name in lower case. An empty list means
@@ -25,22 +25,22 @@ export interface NeededPermission {
   readonly context: IamRequestContext;
 }
 
-function negate(extent: IamRequestCoverage): IamRequestCoverage {
+function negate(extent: IamRequestMatchExtent): IamRequestMatchExtent {
   if (extent === "some") return extent;
   return extent === "all" ? "none" : "all";
 }
 
-function intersect(extents: readonly IamRequestCoverage[]): IamRequestCoverage {
+function intersect(extents: readonly IamRequestMatchExtent[]): IamRequestMatchExtent {
   if (extents.includes("none")) return "none";
   return extents.includes("some") ? "some" : "all";
 }
 
-function unite(extents: readonly IamRequestCoverage[]): IamRequestCoverage {
+function unite(extents: readonly IamRequestMatchExtent[]): IamRequestMatchExtent {
   return negate(intersect(extents.map(negate)));
 }
 
 /** Combines the results of disjoint sets of requests: their common result if they agree, and "some" otherwise. */
-export function combineIamRequestCoverages(extents: readonly IamRequestCoverage[]): IamRequestCoverage {
+export function combineIamRequestMatchExtents(extents: readonly IamRequestMatchExtent[]): IamRequestMatchExtent {
   return extents.every((extent) => extent === extents[0]) ? (extents[0] ?? "all") : "some";
 }
 
@@ -48,10 +48,10 @@ export function combineIamRequestCoverages(extents: readonly IamRequestCoverage[
 export function evaluateBoundaryCoverage(
   boundary: readonly ParsedIamStatement[],
   need: NeededPermission,
-): IamRequestCoverage {
+): IamRequestMatchExtent {
   const pinned = need.conditions.filter(({ operator }) => operator === "stringequals");
   const context = { ...need.context, ...Object.fromEntries(pinned.map(({ key, values }) => [key, values])) };
-  const measure = (effect: ParsedIamStatement["effect"]): IamRequestCoverage => {
+  const measure = (effect: ParsedIamStatement["effect"]): IamRequestMatchExtent => {
     const statements = boundary.filter((statement) => statement.effect === effect);
     return unite(statements.map((statement) => matchStatement(statement, { ...need, context })));
   };
@@ -62,7 +62,7 @@ export function evaluateBoundaryCoverage(
  * Returns whether a statement of the boundary applies to all, some or none of the requests in `need`, by its actions,
  * resources and conditions.
  */
-function matchStatement(statement: ParsedIamStatement, need: NeededPermission): IamRequestCoverage {
+function matchStatement(statement: ParsedIamStatement, need: NeededPermission): IamRequestMatchExtent {
   const listed = unite(
     statement.actions.map((pattern) => matchWildcards(pattern.toLowerCase(), need.action.toLowerCase())),
   );
@@ -81,12 +81,12 @@ function matchStatement(statement: ParsedIamStatement, need: NeededPermission): 
  * only for the part of an ARN after the account ID. If the pattern has a variable before that part, all its variables
  * count as unknown.
  */
-function matchResource(pattern: string, { resource, context }: NeededPermission): IamRequestCoverage {
+function matchResource(pattern: string, { resource, context }: NeededPermission): IamRequestMatchExtent {
   const hasEarlyVariable = /^(?:[^:$]*:){0,4}[^:$]*\$\{/.test(pattern);
   return matchWithVariables(matchArn, pattern, resource, hasEarlyVariable ? {} : context);
 }
 
-type PatternMatcher = (pattern: string, text: string) => IamRequestCoverage;
+type PatternMatcher = (pattern: string, text: string) => IamRequestMatchExtent;
 
 const matchExactly: PatternMatcher = (value, text) => (value === text ? "all" : "none");
 const matchIgnoringCase: PatternMatcher = (value, text) => matchExactly(value.toLowerCase(), text.toLowerCase());
@@ -105,7 +105,10 @@ const MATCHERS_BY_OPERATOR: Readonly<Record<string, PatternMatcher>> = {
 };
 
 /** Returns how many of the needed requests satisfy one condition of a boundary statement. */
-function matchCondition(condition: ParsedIamCondition, { conditions, context }: NeededPermission): IamRequestCoverage {
+function matchCondition(
+  condition: ParsedIamCondition,
+  { conditions, context }: NeededPermission,
+): IamRequestMatchExtent {
   const { operator, key, values } = condition;
   const isRequiredByRole = conditions.some((own) => serializeCondition(own) === serializeCondition(condition));
   if (isRequiredByRole) return "all";
@@ -120,9 +123,9 @@ function matchCondition(condition: ParsedIamCondition, { conditions, context }: 
   }
   const match = MATCHERS_BY_OPERATOR[name.replace("not", "")];
   if (match === undefined) return "some";
-  const matchAnyValue = (text: string): IamRequestCoverage =>
+  const matchAnyValue = (text: string): IamRequestMatchExtent =>
     unite(values.map((value) => matchWithVariables(match, value, text, context)));
-  const matched = combineIamRequestCoverages(actual.map(matchAnyValue));
+  const matched = combineIamRequestMatchExtents(actual.map(matchAnyValue));
   return isNegated ? negate(matched) : matched;
 }
 
@@ -139,7 +142,7 @@ function matchWithVariables(
   pattern: string,
   text: string,
   context: IamRequestContext,
-): IamRequestCoverage {
+): IamRequestMatchExtent {
   let isKnown = true;
   const replaced = pattern.replace(/\$\{([^}]*)\}/g, (_, key: string) => {
     const [value, ...others] = Object.hasOwn(context, key.toLowerCase()) ? (context[key.toLowerCase()] ?? []) : [];
@@ -155,7 +158,7 @@ function matchWithVariables(
  * Matches an ARN against a pattern field by field, because a wildcard in one of an ARN's first five fields stays within
  * that field. Missing fields match everything.
  */
-function matchArn(pattern: string, arn: string): IamRequestCoverage {
+function matchArn(pattern: string, arn: string): IamRequestMatchExtent {
   const split = (text: string): readonly string[] => {
     const fields = text.split(":");
     const head = ["arn", ...[1, 2, 3, 4].map((index) => fields[index] ?? "*")];
@@ -169,7 +172,7 @@ function matchArn(pattern: string, arn: string): IamRequestCoverage {
  * Returns whether `pattern` matches all, some or none of the strings that `wanted` matches. Both may contain the
  * wildcards `*` and `?`.
  */
-function matchWildcards(pattern: string, wanted: string): IamRequestCoverage {
+function matchWildcards(pattern: string, wanted: string): IamRequestMatchExtent {
   if (canAlign(pattern, wanted, false)) return "all";
   return /[*?]/.test(wanted) && canAlign(pattern, wanted, true) ? "some" : "none";
 }

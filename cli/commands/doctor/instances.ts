@@ -12,7 +12,7 @@ import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { describeMissingAmi, findNewestAmi, listInstanceTypesByZone } from "../../lib/aws/catalog";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
-import { BASTION_CONFIG_KEY, listPlannedInstances, type PlannedInstances } from "../../lib/instances";
+import { BASTION_SETTING_PATH, listPlannedInstances, type PlannedInstances } from "../../lib/instances";
 import { listAmiContentDifferences, readAmiContentTags } from "../ami/tags";
 import { type ConfiguredAmi, listConfiguredAmis } from "../upgrade/images";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
@@ -60,7 +60,7 @@ async function checkInstanceImage(
       `${key}: ${ami.ImageId} is for ${ami.Architecture}; use an AMI for ${architecture}, as ${instanceType} needs`,
     );
   }
-  if (config.encryption.diskKey !== "tpm" || key === BASTION_CONFIG_KEY) return [];
+  if (config.encryption.diskKey !== "tpm" || key === BASTION_SETTING_PATH) return [];
   const [type] = await fetchInstanceTypeInfo(ec2, [instanceType]);
   const reportMissingTpm = (subject: string, fix: string): DoctorResults =>
     toDoctorResults(

@@ -177,7 +177,7 @@ function proposeFix(
   }
   const entry = { ports, cidr: findCidrForEntry(network, far) };
   if (resource?.type === NETWORK_ACL_TYPE) {
-    const denying = openers.find(({ denies: refuses, passes }) => refuses && trafficOverlaps(passes.maybe, ports));
+    const denying = openers.find(({ denies, passes }) => denies && trafficOverlaps(passes.maybe, ports));
     const number = Number(denying?.resource.props["ruleNumber"] ?? DEFAULT_DENY_RULE_NUMBER);
     const order = number >= DEFAULT_DENY_RULE_NUMBER ? "" : `, before the deny rule ${number}`;
     const remark = `${isReply ? " (replies)" : ""}${order}`;

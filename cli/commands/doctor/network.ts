@@ -8,10 +8,10 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { cidrContains } from "../../../model/network/cidr";
 import { listEndpointServices } from "../../../model/network/endpoints";
 import { listInterfaceEndpointCidrs } from "../../../model/network/existing-vpc";
-import { findOtherWorkloadEniProblems } from "../../../operations/network/check-vpc";
+import { checkSubnetsForUnrelatedEnis } from "../../../operations/network/check-vpc";
 import { type DescribedVpc, describeVpc, listVpcCidrBlocks } from "../../../operations/network/describe-vpc";
 import { findVpcProblems, isVpcOwnedByOtherAccount } from "../../../operations/network/vpc-problems";
-import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
+import { getStackViewForPolicies, type PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { checkPortMatrixFlows } from "./network-flows";
@@ -34,7 +34,7 @@ export async function checkExistingVpcInAws(
   const subnetIds = subnets.map(({ id }) => id);
   const [described, interfaces] = await Promise.all([
     describeVpc(client, vpcId, subnetIds),
-    findOtherWorkloadEniProblems(client, config, plan),
+    checkSubnetsForUnrelatedEnis(client, config, plan),
   ]);
   const problems = [...findVpcProblems(config, described), ...interfaces.problems];
   const compared = [
@@ -47,7 +47,7 @@ export async function checkExistingVpcInAws(
     checkPortMatrixFlows(
       await readStackViewWithExistingVpc(
         client,
-        getPolicyStackViewFromState(await record()),
+        getStackViewForPolicies(await record()),
         described,
         plan.endpoints.s3.serviceName,
       ),

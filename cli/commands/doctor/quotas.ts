@@ -74,7 +74,7 @@ export function checkServiceQuotas(plan: Plan): Promise<DoctorResults> {
     needed: number,
     list: Promise<readonly Tagged[]>,
   ) =>
-    checkDemandFitsServiceQuota(plan, {
+    checkServiceQuotaHeadroom(plan, {
       name,
       ServiceCode,
       QuotaCode,
@@ -96,7 +96,7 @@ export function checkServiceQuotas(plan: Plan): Promise<DoctorResults> {
   const gateways = collectPageItems(paginateDescribeInternetGateways({ client }, {}), (page) => page.InternetGateways);
   return collectDoctorResults([
     listVcpuDemands(client, plan).then((demands) =>
-      collectDoctorResults(demands.map((demand) => checkDemandFitsServiceQuota(plan, demand))),
+      collectDoctorResults(demands.map((demand) => checkServiceQuotaHeadroom(plan, demand))),
     ),
     checkResourceCount("Elastic IPs", "ec2", "L-0263D0A3", natZoneKeys.length, addresses),
     checkResourceCount("VPCs", "vpc", "L-F678F1CE", Number(vpcId === undefined), vpcs),
@@ -139,7 +139,7 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly QuotaD
   const uses = await countInstances(client, plan);
   const typeNames = uses.map(({ type }) => type);
   const types = await fetchInstanceTypeInfo(client, typeNames);
-  // An unknown number of vCPUs is NaN. It makes the sums NaN too, and `checkDemandFitsServiceQuota` then reports "unknown".
+  // An unknown number of vCPUs is NaN. It makes the sums NaN too, and `checkServiceQuotaHeadroom` then reports "unknown".
   const readVcpus = (type: string) =>
     types.find(({ InstanceType }) => InstanceType === type)?.VCpuInfo?.DefaultVCpus ?? Number.NaN;
   return VCPU_QUOTAS.flatMap((quota) =>
@@ -171,7 +171,7 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly QuotaD
  * Reads a service quota, and checks that the environment fits into the part that other workloads don't use. The result
  * is a warning instead of a failure if the initial size (`needed`) fits, but the maximum size (`most`) doesn't.
  */
-export async function checkDemandFitsServiceQuota(
+export async function checkServiceQuotaHeadroom(
   { account }: Pick<Plan, "account">,
   demand: QuotaDemand,
 ): Promise<DoctorResults> {

@@ -1,6 +1,6 @@
 /**
  * The `doctor` check that looks up the AWS resources which the stack file refers to. So that no reference is forgotten,
- * a test compares `AWS_LOOKUP_CHECKS_BY_CONFIG_KEY` with the stack file's schema.
+ * a test compares `AWS_RESOURCE_CHECKS_BY_SETTING` with the stack file's schema.
  */
 
 import { getOwnProperty } from "../../../config/read/schema-walk";
@@ -8,11 +8,11 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { formatErrorMessage } from "../../../operations/step-error";
 import {
   checkAcmCertificate,
+  checkBackupAccountBucketAndKmsKey,
   checkEcrRepositories,
   checkExistingTrailIsLogging,
   checkIamPrincipalExists,
   checkSamlProvider,
-  checkSecondBackupAccount,
   checkVpnRevocationList,
   checkWorkloadBucket,
   warnOfUnverifiableAccount,
@@ -37,7 +37,7 @@ import {
 /**
  * The lookup for each stack file key that refers to something in AWS. In a key, `[]` stands for each entry of a list.
  */
-export const AWS_LOOKUP_CHECKS_BY_CONFIG_KEY: Readonly<Record<string, ReferencedAwsResourceCheck>> = {
+export const AWS_RESOURCE_CHECKS_BY_SETTING: Readonly<Record<string, ReferencedAwsResourceCheck>> = {
   "network.vpcCidr": checkVpcCidrOverlap,
   "network.hostedZoneId": checkPrivateHostedZone,
   "network.workloadBuckets[]": checkWorkloadBucket,
@@ -59,7 +59,7 @@ export const AWS_LOOKUP_CHECKS_BY_CONFIG_KEY: Readonly<Record<string, Referenced
   "applications.allowList.prefixListId": checkAllowListPrefixList,
   "applications.images[]": checkEcrRepositories,
   "logs.trail.arn": checkExistingTrailIsLogging,
-  "backups.secondAccount.keyArn": checkSecondBackupAccount,
+  "backups.secondAccount.keyArn": checkBackupAccountBucketAndKmsKey,
 };
 
 /** A value of the stack file, with its key and the map or list that contains it. */
@@ -87,7 +87,7 @@ function listValues(config: StackConfig, pattern: string): readonly StackFileVal
 
 /** Runs the lookup of each AWS reference in the stack file, and puts the reference's key before each message. */
 export function checkReferencedAwsResources(context: DoctorContext): Promise<DoctorResults> {
-  const parts = Object.entries(AWS_LOOKUP_CHECKS_BY_CONFIG_KEY).flatMap(([pattern, lookUp]) =>
+  const parts = Object.entries(AWS_RESOURCE_CHECKS_BY_SETTING).flatMap(([pattern, lookUp]) =>
     listValues(context.config, pattern).map(async ({ key, value, parent }) => {
       const results = await lookUp(String(value), { ...context, key, parent }).catch((error: unknown) =>
         toDoctorResults("unknown", `not checked: ${formatErrorMessage(error)}`),

@@ -15,7 +15,11 @@ import { ignoreMissingResource, isAwsErrorOfKind } from "../../../operations/aws
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { matchesStarPattern } from "../../../policy/stack/wildcard";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
-import { compareRevocationLists, findRevocationListProblem, VPN_HAS_NEWER_CRL_MESSAGE } from "../up/revocation-list";
+import {
+  compareRevocationLists,
+  VPN_HAS_NEWER_CRL_MESSAGE,
+  validateCertificateRevocationList,
+} from "../up/revocation-list";
 import { listBucketNameIfTaken } from "./account";
 import { type DoctorResults, type ReferencedAwsResourceCheck, toDoctorResults } from "./result";
 
@@ -63,7 +67,7 @@ export const checkAcmCertificate: ReferencedAwsResourceCheck = async (Certificat
 
 /** Checks the Client VPN's certificate revocation list, and compares it with the list that the VPN endpoint has. */
 export const checkVpnRevocationList: ReferencedAwsResourceCheck = async (pem, { config }) => {
-  const problem = findRevocationListProblem(pem);
+  const problem = validateCertificateRevocationList(pem);
   if (problem?.status === "fail") return [problem];
   const states = (await compareRevocationLists(createRetryingAwsClient(EC2, config.account), config, pem)).map(
     ({ state }) => state,
@@ -139,7 +143,7 @@ export const checkWorkloadBucket: ReferencedAwsResourceCheck = (Bucket, { config
     );
 
 /** Checks that the second account for backups has its bucket, and that its KMS key is enabled. */
-export const checkSecondBackupAccount: ReferencedAwsResourceCheck = async (KeyId, { config }) => {
+export const checkBackupAccountBucketAndKmsKey: ReferencedAwsResourceCheck = async (KeyId, { config }) => {
   const [, , , region = "", id = ""] = KeyId.split(":");
   const deploy = `deploy the template there, and use its output KeyArn (${formatDocsPath("docs/guides/backups.md")})`;
   const bucket = getSecondAccountBucketName(config, id, region);

@@ -13,7 +13,7 @@ import { planDns } from "../../../model/network/dns";
 import { planNetworkFlows } from "../../../model/network/ports";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
-import { checkDemandFitsServiceQuota } from "./quotas";
+import { checkServiceQuotaHeadroom } from "./quotas";
 import { type DoctorResults, type ReferencedAwsResourceCheck, toDoctorResults } from "./result";
 
 /**
@@ -174,7 +174,7 @@ export const checkAllowListPrefixList: ReferencedAwsResourceCheck = async (id, {
   const name = `Rules per security group${listeners > 1 ? " (twice the list, for redirectHttp)" : ""}`;
   const flows = planNetworkFlows(config).filter(({ to }) => to === "web-public-load-balancer");
   const needed = flows.reduce((sum, { from }) => sum + (from === "internet" ? weight : 1), 0);
-  return checkDemandFitsServiceQuota(config, {
+  return checkServiceQuotaHeadroom(config, {
     name,
     ServiceCode: "vpc",
     QuotaCode: "L-0EA8095F",

@@ -13,7 +13,7 @@ import { planIamSteps } from "../bootstrap/iam";
 import type { ManagedPolicyRenderer } from "../bootstrap/iam-documents";
 import type { BootstrapStep } from "../bootstrap/step";
 import { describeUntestedPulumiVersion, requirePulumiCli } from "../up/pulumi";
-import { listMfaCodeDevices, NO_MFA_DEVICE_MESSAGE, requireCallerCanAssumeRoles } from "../up/role-session";
+import { listTotpMfaDeviceSerials, NO_MFA_DEVICE_MESSAGE, requireCallerCanAssumeRoles } from "../up/role-session";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 function reportPulumi(version: string): DoctorResults {
@@ -43,7 +43,8 @@ export async function checkLocalTools(plan: Plan): Promise<DoctorResults> {
 export async function checkCallerIdentity({ account }: StackConfig, caller: CallerIdentity): Promise<DoctorResults> {
   requireCallerCanAssumeRoles(caller);
   const lacksMfa =
-    caller.type === "user" && (await listMfaCodeDevices(createRetryingAwsClient(IAM, account), caller)).length === 0;
+    caller.type === "user" &&
+    (await listTotpMfaDeviceSerials(createRetryingAwsClient(IAM, account), caller)).length === 0;
   return lacksMfa
     ? toDoctorResults("warn", `${caller.arn} ${NO_MFA_DEVICE_MESSAGE}`)
     : toDoctorResults("pass", caller.arn);

@@ -4,7 +4,7 @@ import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { CONFIG_FILE_OPTION, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import type { IncidentOptions } from "../incidents/procedure";
 
-export function addRaiseQuotaCommand(program: Command): void {
+export function addRaiseEtcdQuotaCommand(program: Command): void {
   program
     .command("raise-quota")
     .description("raise the storage quota of a full etcd")

@@ -20,7 +20,7 @@ import {
 } from "../../../operations/failover/failover";
 import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
 import { requireSnapshotAddOns } from "../../../operations/volumes/binding";
-import { copyVolumeSources } from "../../../operations/volumes/copies";
+import { copySourceVolumesAndSnapshots } from "../../../operations/volumes/copies";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
@@ -40,9 +40,9 @@ import {
 import { runUpCommand } from "../up/up";
 import { prepareStackEdit } from "../upgrade/step";
 import { saveStackFile } from "../upgrade/upgrade";
-import { findPrimaryCluster, type RestorationOptions, readDataToRestore } from "./restoration";
+import { type FailoverRestoreOptions, findPrimaryCluster, readDataToRestore } from "./restoration";
 
-export type FailoverOptions = IncidentOptions & MfaOptions & FailoverStepOptions & RestorationOptions;
+export type FailoverOptions = IncidentOptions & MfaOptions & FailoverStepOptions & FailoverRestoreOptions;
 
 /**
  * The environment variables that let the Kubernetes provider adopt a declared object that already exists, such as a
@@ -93,7 +93,7 @@ export async function runFailoverCommand(environment: string, options: FailoverO
       withCredentials(undefined, () => deployStage(environment, next, adopts)),
     copy: (sources) =>
       withCredentials(undefined, () =>
-        copyVolumeSources(config, sources, omitUndefined({ region: primary?.region }), report),
+        copySourceVolumesAndSnapshots(config, sources, omitUndefined({ region: primary?.region }), report),
       ),
     report,
   };

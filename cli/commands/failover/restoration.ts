@@ -8,8 +8,8 @@ import { omitUndefined } from "../../../model/optional-properties";
 import { withCredentials } from "../../../operations/aws-client";
 import type { CallerIdentity } from "../../../operations/aws-identity";
 import { type AuthenticatedBackup, formatBackupAge } from "../../../operations/backup/source";
-import { findEncryptionKeys } from "../../../operations/etcd/encryption-keys";
-import { readFailoverObjects } from "../../../operations/failover/contents";
+import { findEtcdEncryptionKeysInYaml } from "../../../operations/etcd/encryption-keys";
+import { readFailoverObjectsFromBackup } from "../../../operations/failover/contents";
 import type { FailoverRestoreData } from "../../../operations/failover/failover";
 import { chooseFailoverPvcSources } from "../../../operations/failover/sources";
 import { formatErrorMessage } from "../../../operations/step-error";
@@ -20,7 +20,7 @@ import { withAgeDecrypter } from "../backups/source";
 import { type EtcdSnapshotOptions, readEtcdDatabase } from "../incidents/snapshot-files";
 import { assumeDeployRole, createRenewingCredentialProvider } from "../up/role-session";
 
-export interface RestorationOptions extends EtcdSnapshotOptions {
+export interface FailoverRestoreOptions extends EtcdSnapshotOptions {
   readonly secretsIdentity?: string;
   readonly onlyVolumes?: true;
   readonly fromSnapshots?: true;
@@ -43,7 +43,7 @@ export interface PrimaryCluster {
  * With `--from-snapshots`, the default is the first of these that applies: the standby's region if it has the data, the
  * primary's first backup region, the primary's own region.
  */
-export function findPrimaryCluster({ account, standby }: StackConfig, options: RestorationOptions): PrimaryCluster {
+export function findPrimaryCluster({ account, standby }: StackConfig, options: FailoverRestoreOptions): PrimaryCluster {
   const config = standby?.of === undefined ? undefined : loadEnvironmentLeniently({ environment: standby.of }).config;
   const home = config?.account.region ?? standby?.region ?? account.region;
   const copies = config?.account.backupRegions ?? [];
@@ -66,7 +66,7 @@ export async function readDataToRestore(
   standby: StackConfig,
   primary: PrimaryCluster,
   caller: CallerIdentity,
-  options: RestorationOptions,
+  options: FailoverRestoreOptions,
 ): Promise<FailoverRestoreData> {
   const backup = await readBackup(standby, primary, caller, options).catch((error: unknown) => {
     if (options.fromSnapshots || primary.region === standby.account.region) throw error;
@@ -88,7 +88,7 @@ async function readBackup(
   standby: StackConfig,
   { config = standby, region }: PrimaryCluster,
   caller: CallerIdentity,
-  options: RestorationOptions,
+  options: FailoverRestoreOptions,
 ): Promise<Omit<FailoverRestoreData, "volumes">> {
   const { secondAccount, profile, file, secretsIdentity } = options;
   const readOptions = { ...options, ...omitUndefined({ region: secondAccount ? undefined : region }) };
@@ -111,7 +111,7 @@ async function readBackup(
             backup === undefined
               ? "The PVCs come from the file."
               : `The backup ${backup.id} of ${config.environment} is ${formatBackupAge(backup)} old. WHAT WAS WRITTEN TO KUBERNETES AFTER IT, AND TO A VOLUME AFTER ITS SNAPSHOT, IS NOT RESTORED.`,
-          contents: await readFailoverObjects(database, keys),
+          contents: await readFailoverObjectsFromBackup(database, keys),
         };
       },
     ),
@@ -129,6 +129,6 @@ function readEncryptionKeys(
   return withAgeDecrypter(
     identity,
     () => manifest.secrets.recipients,
-    async (decrypter) => findEncryptionKeys(await text(store.secrets(backup, manifest, decrypter))),
+    async (decrypter) => findEtcdEncryptionKeysInYaml(await text(store.secrets(backup, manifest, decrypter))),
   );
 }

@@ -6,7 +6,7 @@ import { configSnapshotSchema } from "../../../model/change/config-snapshot";
 import { groupByKey } from "../../../model/grouping";
 import { omitUndefined } from "../../../model/optional-properties";
 import { tryOrUndefined } from "../../../pki/attempt";
-import { removeNeededQuotaAmount } from "../../../policy/admission/quotas";
+import { stripNeededAmountFromQuotaMessage } from "../../../policy/admission/quotas";
 import { formatCliCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { listBlockingFindings } from "../../evaluate/evaluation";
@@ -21,7 +21,7 @@ import {
   resourceLifecycleSchema,
 } from "./lifecycle";
 import { compareMachineConfigFields, type MachineConfigDifference } from "./machine-fields";
-import { mockDigestsSchema } from "./mocks";
+import { programAndMockDigestsSchema } from "./mocks";
 import { GATE_REPORT_VERSION, type GateReport, type ReportedFinding } from "./report";
 import { compareResourceDigests, type ResourceDifference } from "./resource-changes";
 
@@ -71,7 +71,7 @@ const baselineSchema = z.object({
   configuration: configSnapshotSchema.required().optional().catch(undefined),
   monthlyCost: z.number().optional(),
   types: typeCheckResultSchema.optional().catch(undefined),
-  mocked: mockDigestsSchema.optional().catch(undefined),
+  mocked: programAndMockDigestsSchema.optional().catch(undefined),
 });
 
 export type BaselineReport = z.infer<typeof baselineSchema>;
@@ -403,7 +403,8 @@ function rankWorstFinding(findings: readonly Pick<ReportedFinding, "severity" | 
  */
 function hasNewMessage(findings: readonly ReportedFinding[], old: BaselineReport["findings"]): boolean {
   const tally = (of: readonly { readonly message: string }[], text: string) =>
-    of.filter(({ message }) => removeNeededQuotaAmount(message) === removeNeededQuotaAmount(text)).length;
+    of.filter(({ message }) => stripNeededAmountFromQuotaMessage(message) === stripNeededAmountFromQuotaMessage(text))
+      .length;
   return findings.some(({ message }) => tally(findings, message) > tally(old, message));
 }
 

@@ -10,20 +10,25 @@ import { computeDigest, hashChartFiles } from "../../../policy/kubernetes/helm-d
 import { collectKubernetesObjects, type KubernetesObject } from "../../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../../../policy/stack/value";
-import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
+import { getStackViewForPolicies, type PulumiStateForPolicies } from "../../evaluate/evaluator";
 import type { UntypedStateResource } from "../../evaluate/state-view";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { PULUMI_SECRET_SIGNATURE, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
 import { type ChartDigestsByUrn, collectResourceLifecycles } from "./lifecycle";
 import type { GateReportResourceData } from "./replacements";
-import { computeShortDigest, digestEachInput, listDifferingKeys, toOptionDigestKey } from "./resource-changes";
+import {
+  computeShortDigest,
+  digestEachInput,
+  listKeysWithDifferentValues,
+  toResourceOptionDigestName,
+} from "./resource-changes";
 import { normalizeInputsForDigest } from "./stable-inputs";
 import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
 
 type ChartEntry = ChartDigestsByUrn[string];
 type RenderedObjectEntry = NonNullable<ChartEntry["objects"]>[string];
 
-const RETAIN_ON_DELETE_KEY = toOptionDigestKey("retainOnDelete");
+const RETAIN_ON_DELETE_KEY = toResourceOptionDigestName("retainOnDelete");
 
 /** Matches the texts of the secrets in the JSON of a resource's inputs. */
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${PULUMI_SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
@@ -63,7 +68,7 @@ function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: Pul
   const isPartial = type.includes("kustomize") || (type.includes("yaml") && paths.length < names.length);
   if (isPartial) return { files, isPartial: true };
 
-  const { objects, sources } = collectKubernetesObjects(getPolicyStackViewFromState(state));
+  const { objects, sources } = collectKubernetesObjects(getStackViewForPolicies(state));
   const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
   if (!isRendered || !type.includes("helm")) return { files };
 
@@ -123,7 +128,7 @@ export function addChartObjectsAsResources<Report extends GateReportResourceData
     const otherChart = other.charts?.[urn];
     if (urn in other.resources && otherChart === undefined) continue;
     properties[urn] = { ...properties[urn], "local files": files };
-    const secrets = listDifferingKeys(lifecycles[urn]?.secretInputs, other.lifecycles?.[urn]?.secretInputs);
+    const secrets = listKeysWithDifferentValues(lifecycles[urn]?.secretInputs, other.lifecycles?.[urn]?.secretInputs);
     const isSame = files === otherChart?.files && resources[urn] === other.resources[urn] && secrets.length === 0;
     if (isSame || (urn in other.resources && otherChart?.objects === undefined)) continue;
     if (!(urn in other.resources) && RETAIN_ON_DELETE_KEY in properties[urn]) continue;

@@ -4,11 +4,11 @@ import { type Command, Option } from "commander";
 import { formatCliCommand } from "../../../policy/spelling";
 import {
   CONFIG_FILE_OPTION,
-  ENVIRONMENT_OR_STATE_ARGUMENT,
+  ENVIRONMENT_ARGUMENT_NO_DEFAULT,
   parseNonEmptyValue,
-  resolveStackSource,
   STATE_FILE_OPTION,
-  type StackSourceOptions,
+  type StateOrConfigFileOptions,
+  selectStateFileOrEnvironment,
 } from "../../lib/options";
 import type { GateCommandOptions } from "./gate";
 import type { GateOutputFormat } from "./report-formats";
@@ -19,7 +19,7 @@ export function addGateCommand(program: Command): void {
   program
     .command("gate")
     .description("evaluate the policies in CI, and compare with a baseline")
-    .argument(...ENVIRONMENT_OR_STATE_ARGUMENT)
+    .argument(...ENVIRONMENT_ARGUMENT_NO_DEFAULT)
     .option(...STATE_FILE_OPTION)
     .option("--refresh-log <file>", "with --state: find additions in this event log of a refresh", parseNonEmptyValue)
     .option(...CONFIG_FILE_OPTION)
@@ -54,8 +54,11 @@ Exit codes:
   2  could not be evaluated (invalid configuration or file, wrong usage)`,
     )
     .action(
-      async (environment: string | undefined, options: StackSourceOptions & Omit<GateCommandOptions, "source">) => {
-        const source = resolveStackSource(environment, options);
+      async (
+        environment: string | undefined,
+        options: StateOrConfigFileOptions & Omit<GateCommandOptions, "source">,
+      ) => {
+        const source = selectStateFileOrEnvironment(environment, options);
         const { runGateCommand } = require("./gate") as typeof import("./gate");
         process.exitCode = await runGateCommand({ ...options, source });
       },

@@ -17,7 +17,7 @@ import { estimateMonthlyCost, type PricedResource } from "../../lib/cost/cost";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { readPalisadeVersion } from "../../lib/project";
 import { collectChartDigests } from "./charts";
-import { formatFlow } from "./flow-text";
+import { formatNetworkFlow } from "./flow-text";
 import { collectResourceLifecycles } from "./lifecycle";
 import { digestMachineConfigFields } from "./machine-fields";
 import { digestProgramAndMocks } from "./mocks";
@@ -110,6 +110,6 @@ function listFlows(resources: readonly ResourceView[]): readonly string[] {
       ? { ...resource, props: { ...resource.props, prefixListId: null, cidrIpv4: PREFIX_LIST_PLACEHOLDER_CIDR } }
       : resource,
   );
-  const flows = listReachableFlows(buildStackView(traced)).map(formatFlow);
+  const flows = listReachableFlows(buildStackView(traced)).map(formatNetworkFlow);
   return typeof id === "string" ? flows.map((text) => text.replace(PREFIX_LIST_PLACEHOLDER_CIDR, () => id)) : flows;
 }

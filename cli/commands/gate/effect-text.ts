@@ -5,12 +5,12 @@
 import { isObject } from "../../../config/read/schema-walk";
 import type { SettingChange, SettingValue } from "../../../config/schema/change-conditions";
 import type { ChangeEffect } from "../../../model/change/effect";
-import { isSecretSettingValue, removeDigestFromLabel } from "../../../model/change/settings";
+import { isSecretSettingValue, removeDigestSuffix } from "../../../model/change/settings";
 import { groupByKey } from "../../../model/grouping";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
 import { toShortTypeName } from "./resource-changes";
 import type { ChangeEffectOnResource } from "./resource-effects";
-import { isPathWithin } from "./values";
+import { isInputPathAtOrBelow } from "./values";
 
 /** Formats names and text from the project for one output format, escaping them so that they are not read as markup. */
 export interface TextFormatter {
@@ -89,12 +89,12 @@ export function describeSettingChange({ key, before, after }: SettingChange, sty
 function describeEntryChanges(added: readonly string[], removed: readonly string[], style: TextFormatter): string {
   // Entries for Talos patches and certificates have the form "name (digest)". The digest is stripped, so that an entry
   // whose name is both added and removed can be reported as edited.
-  const removedNames = removed.map(removeDigestFromLabel);
-  const edited = added.map(removeDigestFromLabel).filter((entry) => removedNames.includes(entry));
+  const removedNames = removed.map(removeDigestSuffix);
+  const edited = added.map(removeDigestSuffix).filter((entry) => removedNames.includes(entry));
   const list = (verb: string, entries: readonly string[]): readonly string[] =>
     entries.length === 0 ? [] : [`${verb} ${formatTruncatedList(entries.map((entry) => styleValue(entry, style)))}`];
   const others = (entries: readonly string[]): readonly string[] =>
-    entries.map(removeDigestFromLabel).filter((entry) => !edited.includes(entry));
+    entries.map(removeDigestSuffix).filter((entry) => !edited.includes(entry));
   const parts = [...list("edits", edited), ...list("adds", others(added)), ...list("drops", others(removed))];
   return parts.join("; ");
 }
@@ -147,7 +147,7 @@ export function describeChangeEffects(
     // `deletedWith` is set if this resource may be deleted because other resources are replaced. Its inputs are then
     // not listed as causes, because the end of the line names those other resources.
     const inputs = effect.deletedWith === undefined ? effect.inputs : [];
-    const others = inputs.filter((input) => !effect.causes.some(({ key }) => isPathWithin(key, input)));
+    const others = inputs.filter((input) => !effect.causes.some(({ key }) => isInputPathAtOrBelow(key, input)));
     const causes = [...describeCauses(effect), ...others.map(style.code)];
     return `${causes.length === 0 ? "" : ` (${formatTruncatedList(causes)})`}: ${withFix(effect)}`;
   };

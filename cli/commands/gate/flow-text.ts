@@ -6,7 +6,7 @@ import { type CidrBlock, parseCidrBlock } from "../../../policy/network/cidr-blo
 import type { ReachableFlow } from "../../evaluate/flows";
 
 /** A network flow, as read from its text in a report. */
-export interface ParsedFlow {
+export interface ParsedNetworkFlow {
   readonly text: string;
   readonly from: string;
   readonly to: string;
@@ -31,7 +31,7 @@ export interface ParsedFlow {
  * Formats a flow as text, such as "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for
  * 10.200.10.0/24".
  */
-export function formatFlow({ from, to, protocol, ports, via, addresses, certain }: ReachableFlow): string {
+export function formatNetworkFlow({ from, to, protocol, ports, via, addresses, certain }: ReachableFlow): string {
   const what = [
     ports === "" ? protocol : `${protocol} ${ports}`,
     ...(via.length === 0 ? [] : [`by ${via.join(", ")}`]),
@@ -41,16 +41,16 @@ export function formatFlow({ from, to, protocol, ports, via, addresses, certain 
 }
 
 /** Splits the text of a flow into its route and its addresses outside the VPC. */
-export function splitFlowText(flow: string): { readonly way: string; readonly addresses: string } {
+export function splitFlowIntoRouteAndAddresses(flow: string): { readonly way: string; readonly addresses: string } {
   const [, way = flow, addresses = ""] = /^(.+) for (.+)$/.exec(flow) ?? [];
   return { way, addresses };
 }
 
-/** Parses a flow from the text that `formatFlow` writes. */
-export function parseFlow(text: string): ParsedFlow {
+/** Parses a flow from the text that `formatNetworkFlow` writes. */
+export function parseNetworkFlow(text: string): ParsedNetworkFlow {
   const uncertainSuffix = text.endsWith(", perhaps") ? ", perhaps" : "";
   const certain = text.slice(0, text.length - uncertainSuffix.length);
-  const { way: path, addresses } = splitFlowText(certain);
+  const { way: path, addresses } = splitFlowIntoRouteAndAddresses(certain);
   const [, from = path, to = "", way = ""] = /^(.+?) to (.+?): (.+)$/.exec(path) ?? [];
   const [range = "", first = "0", last = first] = /(?<=^(?:tcp|udp)) (\d+)(?:-(\d+))?/.exec(way) ?? [];
   const entries = addresses.split(", ");

@@ -11,7 +11,7 @@ import { readRequirementsPin } from "../../../policy/stack/environment";
 import type { Suppressions } from "../../../policy/suppressions";
 import {
   evaluatePoliciesOnState,
-  getPolicyStackViewFromState,
+  getStackViewForPolicies,
   type PulumiStateForPolicies,
 } from "../../evaluate/evaluator";
 import { loadEnforcementLevels, loadSuppressions } from "../../evaluate/policy-settings";
@@ -20,7 +20,7 @@ import type { LoadedEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError, isPalisadeError } from "../../lib/exit";
 import { readStateForPolicies } from "../../lib/exported-state";
 import { formatFileNameOrStdin, readFileOrStandardInput } from "../../lib/input-text";
-import type { StackSource } from "../../lib/options";
+import type { StateFileOrEnvironment } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
 import { readProjectName } from "../../lib/project";
 import { describeCurrentCommit } from "../../lib/repository";
@@ -39,7 +39,7 @@ import {
 } from "./report-formats";
 
 export interface GateCommandOptions {
-  readonly source: StackSource;
+  readonly source: StateFileOrEnvironment;
   readonly format: GateOutputFormat;
   readonly refreshLog?: string;
   /** The path of an earlier JSON report to compare this run with. */
@@ -122,7 +122,7 @@ export function evaluateStackForGate(
   const { disposable, from, levels, reported, stack, state } = target;
   const allPolicies = target.plan === undefined ? [...POLICIES, noRulesAddedOutsidePulumiPolicy] : POLICIES;
   return runInterruptibly(() => {
-    let verdict = addFindingIfNothingChecked(
+    let evaluation = addFindingIfNothingChecked(
       evaluatePoliciesOnState(state, allPolicies, suppressions, levels),
       stack,
       state.deployment.resources,
@@ -132,16 +132,17 @@ export function evaluateStackForGate(
       // exported state.
       const { addWarningsAndTypeErrors } =
         require("../preview/extra-checks") as typeof import("../preview/extra-checks");
-      verdict = addWarningsAndTypeErrors(verdict, target.loaded, state, target.types);
+      evaluation = addWarningsAndTypeErrors(evaluation, target.loaded, state, target.types);
     }
     const report = buildGateReport(
       stack,
       from,
       reported,
-      verdict,
+      evaluation,
       includesComparisonData ? collectAllComparisonData(target) : undefined,
     );
-    if (baseline === undefined) return { report, verdict, difference: undefined, passed: verdict.passed, disposable };
+    if (baseline === undefined)
+      return { report, verdict: evaluation, difference: undefined, passed: evaluation.passed, disposable };
     const { compareWithBaseline } = require("./baseline") as typeof import("./baseline");
     const difference = compareWithBaseline(report, baseline, {
       evaluate: (policies) => {
@@ -151,7 +152,7 @@ export function evaluateStackForGate(
       reviewed: suppressions.entries.map(({ digest }) => digest),
     });
     const passed = difference.fresh.length + difference.worsened.length + difference.impact.rejected.length === 0;
-    return { report, verdict, difference, passed, disposable };
+    return { report, verdict: evaluation, difference, passed, disposable };
   });
 }
 
@@ -196,7 +197,7 @@ function writeFailureReport(
  * ExpectedError or ConfigError.
  */
 export async function loadStackToEvaluate(
-  source: StackSource,
+  source: StateFileOrEnvironment,
   refreshLog?: string,
   typeCheck?: { readonly earlier?: TypeCheckResult | undefined },
 ): Promise<StackToEvaluate> {
@@ -208,7 +209,7 @@ export async function loadStackToEvaluate(
     const { stack = "state", project } = parseStackAndProject(resources[0]?.urn ?? "") ?? {};
     const levels =
       project === readProjectName()
-        ? loadEnforcementLevels(stack, PROJECT_FOLDER, readRequirementsPin(getPolicyStackViewFromState(state)))
+        ? loadEnforcementLevels(stack, PROJECT_FOLDER, readRequirementsPin(getStackViewForPolicies(state)))
         : DEFAULT_ENFORCEMENT_LEVELS;
     return {
       stack,
@@ -233,14 +234,14 @@ export async function loadStackToEvaluate(
   const { result, types } = typeCheck
     ? await runAlongsideTypeCheck(record, typeCheck.earlier)
     : { result: await record(), types: undefined };
-  const { withSecrets: judged, deployment } = result;
+  const { withSecrets, deployment } = result;
   return {
     ...omitUndefined({ types }),
     plan,
     loaded,
     stack: plan.environment,
     from: source.file === undefined ? `Pulumi.${plan.environment}.yaml` : basename(source.file),
-    state: judged,
+    state: withSecrets,
     reported: deployment,
     levels,
     secrets: "throw-away",

@@ -30,7 +30,11 @@ const BUILT_IN_ROLE_NOTES: Readonly<Record<string, string>> = {
  * Returns one line for each grant of an RBAC role, a role binding or an ApplicationNamespace, such as "get list on pods
  * in shop". Returns undefined for other resource types.
  */
-export function listKubernetesGrants({ type, inputs, outputs }: UntypedStateResource): readonly string[] | undefined {
+export function listKubernetesRbacGrants({
+  type,
+  inputs,
+  outputs,
+}: UntypedStateResource): readonly string[] | undefined {
   if (type === APPLICATION_NAMESPACE_TYPE) {
     const { access } = outputs;
     return Array.isArray(access) ? access.map(String) : undefined;

@@ -2,9 +2,9 @@
  * Assesses what a change does to a running environment: the effects of changed stack file keys and resources, the newly
  * opened ports and the new cost.
  */
-import { formatMockedReadName } from "../../../config/read/mock-file";
+import { labelLookupAsMocked } from "../../../config/read/mock-file";
 import { isObject } from "../../../config/read/schema-walk";
-import { SECRET_CONFIG_KEYS, SECRET_KEY_DECLARATIONS } from "../../../config/schema/schema";
+import { SECRET_CONFIG_KEY_DECLARATIONS, SECRET_CONFIG_KEYS } from "../../../config/schema/schema";
 import { WORKLOAD_NAMES } from "../../../model/add-ons/workload-names";
 import { compareConfigurations } from "../../../model/change/compare";
 import type { ConfigSnapshot } from "../../../model/change/config-snapshot";
@@ -14,7 +14,7 @@ import { getResourceNameFromUrn, getResourceTypeFromUrn, parseStackAndProject } 
 import { isFromAddOnsComponent } from "../../../policy/kubernetes/reviewed-charts";
 import { formatCliCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import type { MockDigests } from "./mocks";
+import type { ProgramAndMockDigests } from "./mocks";
 import { findNewlyOpenedFlows } from "./opened-ports";
 import {
   areNodesUnchanged,
@@ -23,7 +23,7 @@ import {
   listChangedInputs,
   listPossiblyDisruptedNodes,
 } from "./replacements";
-import { isOptionDigestKey, listDifferingKeys } from "./resource-changes";
+import { isResourceOptionDigestName, listKeysWithDifferentValues } from "./resource-changes";
 import { type ChangeEffectOnResource, findChangeEffectsOnResources } from "./resource-effects";
 
 /** What deploying a change would do to a running environment. */
@@ -85,7 +85,7 @@ export interface GateReportForComparison extends GateReportResourceData {
   readonly configuration?: ConfigSnapshot | undefined;
   readonly encryption?: Readonly<Record<string, string>> | undefined;
   readonly flows?: readonly string[] | undefined;
-  readonly mocked?: MockDigests | undefined;
+  readonly mocked?: ProgramAndMockDigests | undefined;
   readonly monthlyCost?: number | undefined;
   readonly nodeCosts?: Readonly<Record<string, number>> | undefined;
   readonly notEvaluated?:
@@ -99,7 +99,7 @@ export interface ChangesSinceBaseline extends Pick<BaselineResourceComparison, "
 }
 
 const NODE_SECRET_KEYS = SECRET_CONFIG_KEYS.filter((key) =>
-  SECRET_KEY_DECLARATIONS[key].onChange.some(({ kind }) => kind === "nodes"),
+  SECRET_CONFIG_KEY_DECLARATIONS[key].onChange.some(({ kind }) => kind === "nodes"),
 );
 
 /** Assesses what deploying the report `now` would do to an environment that runs the report `before`. */
@@ -112,7 +112,7 @@ export function assessChangeImpact(
   const renamed = findRenamedProject(now, before);
   const keyEffects =
     now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
-  const changedMocks = listDifferingKeys(now.mocked?.mocks, before.mocked?.mocks);
+  const changedMocks = listKeysWithDifferentValues(now.mocked?.mocks, before.mocked?.mocks);
   const isSameProgram = now.mocked !== undefined && now.mocked.program === before.mocked?.program;
   // In an offline preview, mocks replace the values that the program reads from outside its stack. If a mock has
   // changed but the program has not, resources may differ only because of the mock, and a real deployment might not
@@ -141,7 +141,7 @@ export function assessChangeImpact(
   );
   const { added, changed, removed, properties } = changes.resources;
   const changedBeyondTags = changed.filter(
-    (urn) => properties[urn]?.every((input) => input === "tags" || isOptionDigestKey(input)) !== true,
+    (urn) => properties[urn]?.every((input) => input === "tags" || isResourceOptionDigestName(input)) !== true,
   );
   const areMocksUnaffected =
     isSameProgram && changedMocks.length === 0 && [...added, ...changed, ...removed].every(isFromStackFile);
@@ -260,7 +260,7 @@ function listUnknownReads(
   areMocksUnaffected: boolean,
 ): readonly string[] {
   const reads = new Set([before, now].flatMap(({ notEvaluated }) => notEvaluated?.values ?? []));
-  const mocked = areMocksUnaffected ? Object.keys(now.mocked?.mocks ?? {}).map(formatMockedReadName) : [];
+  const mocked = areMocksUnaffected ? Object.keys(now.mocked?.mocks ?? {}).map(labelLookupAsMocked) : [];
   return [...reads].filter((read) => !mocked.includes(read));
 }
 

@@ -10,9 +10,14 @@ import { getResourceNameFromUrn, getResourceTypeFromUrn, readProviderUrn } from 
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { UntypedStateResource } from "../../evaluate/state-view";
 import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
-import { listKubernetesGrants } from "./grants";
+import { listKubernetesRbacGrants } from "./grants";
 import { computeShortDigest, digestEachInput } from "./resource-changes";
-import { findReplacingInputs, isDataStore, isStatelessType, RETENTION_RESOURCE_TYPE_PATTERN } from "./resource-types";
+import {
+  DATA_RETENTION_CONFIG_TYPE_PATTERN,
+  findInputsThatForceReplacement,
+  isDataStore,
+  isStatelessType,
+} from "./resource-types";
 import { pickInputValuesSafeToReport } from "./values";
 
 export const resourceLifecycleSchema = z.object({
@@ -20,7 +25,7 @@ export const resourceLifecycleSchema = z.object({
   nested: z.record(z.string(), z.string()).optional(),
   /** The input values that are safe to show, by path. `pickInputValuesSafeToReport` selects them. */
   guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
-  /** The access that the resource grants, one line for each grant, as `listKubernetesGrants` returns it. */
+  /** The access that the resource grants, one line for each grant, as `listKubernetesRbacGrants` returns it. */
   grants: z.array(z.string()).readonly().optional(),
   /**
    * A digest that is set only for a resource that expires data, such as an S3 lifecycle configuration. It is computed
@@ -134,7 +139,8 @@ export function collectResourceLifecycles(
     resources.flatMap((resource) => {
       const { urn, type, inputs, parent, provider = "" } = resource;
       const isTeamResource = !isFromStackFile(urn);
-      const replacing = isTeamResource && resource.custom ? Object.values(findReplacingInputs(type)).flat() : [];
+      const replacing =
+        isTeamResource && resource.custom ? Object.values(findInputsThatForceReplacement(type)).flat() : [];
       const replacedOn = isTeamResource ? resource.replaceOnChanges : undefined;
       const paths = listNestedReplacingPaths(resource, replacing, replacedOn);
       const former = [
@@ -144,7 +150,7 @@ export function collectResourceLifecycles(
       aliases.set(urn, former);
       const holdsData = mayResourceHoldData(resource, parents.has(urn));
       const guards = isTeamResource || isDataStore(urn) ? pickInputValuesSafeToReport(inputs) : {};
-      const isExpiryRule = isTeamResource && RETENTION_RESOURCE_TYPE_PATTERN.test(type);
+      const isExpiryRule = isTeamResource && DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type);
       const trigger = isTeamResource ? resource.replacementTrigger : undefined;
       const lifecycle = omitUndefined({
         nested:
@@ -152,7 +158,7 @@ export function collectResourceLifecycles(
             ? undefined
             : digestEachInput(Object.fromEntries(paths.map((path) => [path, getAtDottedPath(inputs, path) ?? null]))),
         guards: Object.keys(guards).length === 0 ? undefined : guards,
-        grants: isTeamResource ? listKubernetesGrants(resource) : undefined,
+        grants: isTeamResource ? listKubernetesRbacGrants(resource) : undefined,
         scope: isExpiryRule
           ? computeShortDigest(JSON.stringify(inputs).replace(EXPIRY_PERIOD_PATTERN, ""), 8)
           : undefined,

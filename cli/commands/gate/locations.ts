@@ -4,7 +4,7 @@ import { join, posix, relative } from "node:path";
 import { isMap, isScalar, LineCounter, parseDocument } from "yaml";
 import { readFileText } from "../../../config/read/file-text";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { findSuppressionProblemLine, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
+import { parseLineNumberFromSuppressionError, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
 import type { FindingSourceLocation } from "../../evaluate/evaluation";
 import { resolveProgramPath } from "../../lib/project";
 import { getPathInRepository } from "../../lib/repository";
@@ -25,7 +25,7 @@ export function createFindingLocator(
   const stackFile = `Pulumi.${stack}.yaml`;
   const keys = existsSync(join(folder, stackFile)) ? readKeyLines(join(folder, stackFile)) : undefined;
   const locate = ({ message, remediation, source, urn }: ReportedFinding): FindingSourceLocation => {
-    const line = findSuppressionProblemLine(message);
+    const line = parseLineNumberFromSuppressionError(message);
     if (line !== undefined) return { file: SUPPRESSIONS_FILE, line };
     if (source !== undefined || keys === undefined) return source ?? program;
     const keyLine = findKeyLine(keys, remediation);

@@ -6,7 +6,7 @@ import { countPolicyOutcomes, formatPolicyOutcomeCounts } from "../../evaluate/e
 import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
 import { type BaselineDifference, formatResourceChangeCounts } from "./baseline";
 import { formatTruncatedList, type TextFormatter } from "./effect-text";
-import { splitFlowText } from "./flow-text";
+import { splitFlowIntoRouteAndAddresses } from "./flow-text";
 import type { GateReport } from "./report";
 import { describeFindings, type SummarySection, summarizeGateReport } from "./summary";
 
@@ -88,15 +88,15 @@ function listDetails(report: GateReport, difference: BaselineDifference): readon
  * line shows both the new and the old addresses.
  */
 function describeFlowChanges({ added, removed }: NonNullable<BaselineDifference["flows"]>): readonly string[] {
-  const former = groupByKey(removed, (flow) => splitFlowText(flow).way);
-  const current = groupByKey(added, (flow) => splitFlowText(flow).way);
+  const former = groupByKey(removed, (flow) => splitFlowIntoRouteAndAddresses(flow).way);
+  const current = groupByKey(added, (flow) => splitFlowIntoRouteAndAddresses(flow).way);
   const isMoved = (flow: string) =>
-    [former, current].every((flows) => flows.get(splitFlowText(flow).way)?.length === 1);
+    [former, current].every((flows) => flows.get(splitFlowIntoRouteAndAddresses(flow).way)?.length === 1);
   return [
     ...added.map((flow) => {
       if (!isMoved(flow)) return `new ${code(flow)}`;
-      const { way, addresses } = splitFlowText(flow);
-      const formerAddresses = splitFlowText(former.get(way)?.[0] ?? "").addresses;
+      const { way, addresses } = splitFlowIntoRouteAndAddresses(flow);
+      const formerAddresses = splitFlowIntoRouteAndAddresses(former.get(way)?.[0] ?? "").addresses;
       return `${code(way)} for ${code(addresses)} instead of ${code(formerAddresses)}`;
     }),
     ...removed.filter((flow) => !isMoved(flow)).map((flow) => `gone ${code(flow)}`),

@@ -14,16 +14,16 @@ import { computeFileDigests } from "../../evaluate/type-check";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { computeShortDigest } from "./resource-changes";
 
-export const mockDigestsSchema = z.object({
+export const programAndMockDigestsSchema = z.object({
   /** A digest of the program's source files, and of the stack file's keys that are not Palisade's. */
   program: z.string(),
   /** Short digests of the mocks, by the name of the outside read that they replace in an offline preview. */
   mocks: z.record(z.string(), z.string()),
 });
-export type MockDigests = z.infer<typeof mockDigestsSchema>;
+export type ProgramAndMockDigests = z.infer<typeof programAndMockDigestsSchema>;
 
 /** Returns the digests of the program and its mocks, or undefined for an environment without mocks. */
-export function digestProgramAndMocks({ environment, values }: StackFile): MockDigests | undefined {
+export function digestProgramAndMocks({ environment, values }: StackFile): ProgramAndMockDigests | undefined {
   const mocks = readMockFile(PROJECT_FOLDER, environment);
   if (mocks.length === 0) return undefined;
   const settings = Object.entries(values).filter(([key]) => !key.startsWith(`${CONFIG_NAMESPACE}:`));

@@ -5,7 +5,7 @@
 import { groupByKey } from "../../../model/grouping";
 import { ALL_IPV4_ADDRESSES } from "../../../policy/network/cidr-block";
 import { IpAddressPartition, type IpEquivalenceClassIndex } from "../../../policy/reachability/addresses";
-import { type ParsedFlow, parseFlow } from "./flow-text";
+import { type ParsedNetworkFlow, parseNetworkFlow } from "./flow-text";
 
 /** The baseline's flows, prepared for checking whether they cover an added flow. */
 interface BaselineFlows {
@@ -18,9 +18,9 @@ interface BaselineFlows {
   /** The names of the flows' sources and destinations that are known to be inside the VPC. */
   readonly insideNames: ReadonlySet<string>;
   /** The baseline's flows, by the key that `toRouteKey` returns. */
-  readonly flowsByRoute: ReadonlyMap<string, readonly ParsedFlow[]>;
+  readonly flowsByRoute: ReadonlyMap<string, readonly ParsedNetworkFlow[]>;
   /** The baseline's flows for which it is known which end is outside the VPC. */
-  readonly outsideFlows: readonly ParsedFlow[];
+  readonly outsideFlows: readonly ParsedNetworkFlow[];
 }
 
 /**
@@ -29,8 +29,8 @@ interface BaselineFlows {
  * outside end.
  */
 export function findNewlyOpenedFlows(added: readonly string[], before: readonly string[]): readonly string[] {
-  const flows = added.map(parseFlow);
-  const former = before.map(parseFlow);
+  const flows = added.map(parseNetworkFlow);
+  const former = before.map(parseNetworkFlow);
   const all = [...flows, ...former];
   const insideNames = new Set(all.filter((flow) => !hasOutsideEnd(flow)).flatMap(({ from, to }) => [from, to]));
   const baseline: BaselineFlows = {
@@ -39,7 +39,7 @@ export function findNewlyOpenedFlows(added: readonly string[], before: readonly 
     flowsByRoute: groupByKey(former, (flow) => toRouteKey(flow, insideNames)),
     outsideFlows: former.filter((flow) => findOutsideEnd(flow, insideNames) !== undefined),
   };
-  const rankInternetFirst = (flow: ParsedFlow): number => (flow.passesInternetGateway ? 0 : 1);
+  const rankInternetFirst = (flow: ParsedNetworkFlow): number => (flow.passesInternetGateway ? 0 : 1);
   return flows
     .filter((flow) => !wasPossibleBefore(flow, baseline))
     .toSorted((a, b) => rankInternetFirst(a) - rankInternetFirst(b))
@@ -47,7 +47,7 @@ export function findNewlyOpenedFlows(added: readonly string[], before: readonly 
 }
 
 /** Checks whether the baseline's flows on the same route already allow all ports and addresses of a flow. */
-function wasPossibleBefore(flow: ParsedFlow, baseline: BaselineFlows): boolean {
+function wasPossibleBefore(flow: ParsedNetworkFlow, baseline: BaselineFlows): boolean {
   const { addresses, insideNames, flowsByRoute } = baseline;
   const sameRoute = flowsByRoute.get(toRouteKey(flow, insideNames)) ?? [];
   const wider = sameRoute.filter(({ ports }) => ports[0] <= flow.ports[0] && ports[1] >= flow.ports[1]);
@@ -55,7 +55,7 @@ function wasPossibleBefore(flow: ParsedFlow, baseline: BaselineFlows): boolean {
   if (flow.prefixList !== undefined) {
     return wider.some((old) => old.prefixList === flow.prefixList || includesEveryAddress(old));
   }
-  const coversRange = (old: ParsedFlow, range: IpEquivalenceClassIndex): boolean => {
+  const coversRange = (old: ParsedNetworkFlow, range: IpEquivalenceClassIndex): boolean => {
     if (!includesRange(old, range, addresses)) return false;
     const hasSameEnds = old.from === flow.from && old.to === flow.to;
     return hasSameEnds || !belongedToOtherNetwork(old, range, baseline);
@@ -72,30 +72,39 @@ function wasPossibleBefore(flow: ParsedFlow, baseline: BaselineFlows): boolean {
  * flow from the internet is written with "0.0.0.0/0", but doesn't include the networks that have their own name, such
  * as an admin network.
  */
-function belongedToOtherNetwork(old: ParsedFlow, range: IpEquivalenceClassIndex, baseline: BaselineFlows): boolean {
+function belongedToOtherNetwork(
+  old: ParsedNetworkFlow,
+  range: IpEquivalenceClassIndex,
+  baseline: BaselineFlows,
+): boolean {
   const { addresses, insideNames, outsideFlows } = baseline;
   if (findOutsideEnd(old, insideNames) === undefined) return false;
-  const nameOutsideEnd = (flow: ParsedFlow): string => flow[findOutsideEnd(flow, insideNames) ?? "from"];
-  const findPrefixLength = (flow: ParsedFlow): number => findNarrowestBlock(flow, range, addresses)?.block.prefix ?? 0;
+  const nameOutsideEnd = (flow: ParsedNetworkFlow): string => flow[findOutsideEnd(flow, insideNames) ?? "from"];
+  const findPrefixLength = (flow: ParsedNetworkFlow): number =>
+    findNarrowestBlock(flow, range, addresses)?.block.prefix ?? 0;
   return outsideFlows.some(
     (other) => nameOutsideEnd(other) !== nameOutsideEnd(old) && findPrefixLength(other) > findPrefixLength(old),
   );
 }
 
 function findNarrowestBlock(
-  { blocks }: ParsedFlow,
+  { blocks }: ParsedNetworkFlow,
   range: IpEquivalenceClassIndex,
   addresses: IpAddressPartition,
-): ParsedFlow["blocks"][number] | undefined {
+): ParsedNetworkFlow["blocks"][number] | undefined {
   const containing = blocks.filter(({ block }) => addresses.has(block, range));
   return containing.toSorted((a, b) => b.block.prefix - a.block.prefix)[0];
 }
 
-function includesRange(flow: ParsedFlow, range: IpEquivalenceClassIndex, addresses: IpAddressPartition): boolean {
+function includesRange(
+  flow: ParsedNetworkFlow,
+  range: IpEquivalenceClassIndex,
+  addresses: IpAddressPartition,
+): boolean {
   return findNarrowestBlock(flow, range, addresses)?.isExcluded === false;
 }
 
-function includesEveryAddress({ blocks }: ParsedFlow): boolean {
+function includesEveryAddress({ blocks }: ParsedNetworkFlow): boolean {
   return (
     blocks.some(({ block }) => block.text === ALL_IPV4_ADDRESSES.text) && blocks.every(({ isExcluded }) => !isExcluded)
   );
@@ -105,17 +114,17 @@ function includesEveryAddress({ blocks }: ParsedFlow): boolean {
  * Returns a key that identifies a flow by its source, destination, protocol and gateways. If one end is outside the
  * VPC, its name is left out, because that name can change.
  */
-function toRouteKey(flow: ParsedFlow, insideNames: ReadonlySet<string>): string {
+function toRouteKey(flow: ParsedNetworkFlow, insideNames: ReadonlySet<string>): string {
   const outside = findOutsideEnd(flow, insideNames);
   return `${outside === "from" ? "" : flow.from} to ${outside === "to" ? "" : flow.to}: ${flow.route}`;
 }
 
 /** Returns which end of a flow is outside the VPC, or undefined if neither is or if that can't be determined. */
-function findOutsideEnd(flow: ParsedFlow, insideNames: ReadonlySet<string>): "from" | "to" | undefined {
+function findOutsideEnd(flow: ParsedNetworkFlow, insideNames: ReadonlySet<string>): "from" | "to" | undefined {
   if (!hasOutsideEnd(flow) || insideNames.has(flow.from) === insideNames.has(flow.to)) return undefined;
   return insideNames.has(flow.to) ? "from" : "to";
 }
 
-function hasOutsideEnd({ blocks, prefixList }: ParsedFlow): boolean {
+function hasOutsideEnd({ blocks, prefixList }: ParsedNetworkFlow): boolean {
   return blocks.length > 0 || prefixList !== undefined;
 }

@@ -13,14 +13,14 @@ import {
 import type { MachineConfigDifference } from "./machine-fields";
 import {
   digestEachInput,
-  isOptionDigestKey,
-  listDifferingKeys,
+  isResourceOptionDigestName,
+  listKeysWithDifferentValues,
   type ResourceDifference,
   type ResourceDigests,
 } from "./resource-changes";
-import { findReplacingInputs } from "./resource-types";
-import { isReplacedByValueChange } from "./value-changes";
-import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin, parseStoredPermissions } from "./values";
+import { findInputsThatForceReplacement } from "./resource-types";
+import { doesInputChangeForceReplacement } from "./value-changes";
+import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow, parsePermissionsFromReportValue } from "./values";
 
 /** The resource data of one of the two compared reports. An older baseline lacks some of the fields. */
 export interface GateReportResourceData extends ResourceDigests {
@@ -70,16 +70,19 @@ export function listChangedInputs(
   { now, before, resources }: BaselineResourceComparison,
   urn: string,
 ): readonly string[] {
-  const secrets = listDifferingKeys(now.lifecycles?.[urn]?.secretInputs, before.lifecycles?.[urn]?.secretInputs);
+  const secrets = listKeysWithDifferentValues(
+    now.lifecycles?.[urn]?.secretInputs,
+    before.lifecycles?.[urn]?.secretInputs,
+  );
   const named = [...new Set([...(resources.properties[urn] ?? []), ...secrets])].filter(
-    (input) => !isOptionDigestKey(input),
+    (input) => !isResourceOptionDigestName(input),
   );
   if (named.length === 0) return now.resources[urn] === before.resources[urn] ? [] : [UNIDENTIFIED_INPUTS];
   return named.filter((input) => !isIgnored(now, urn, input));
 }
 
 function isIgnored(side: GateReportResourceData, urn: string, path: string): boolean {
-  return side.lifecycles?.[urn]?.ignored?.some((ignoredPath) => isPathWithin(path, ignoredPath)) === true;
+  return side.lifecycles?.[urn]?.ignored?.some((ignoredPath) => isInputPathAtOrBelow(path, ignoredPath)) === true;
 }
 
 /**
@@ -107,7 +110,7 @@ function readStoredValue(
   path: string,
 ): SettingValue | undefined {
   const value = lifecycles?.[urn]?.guards?.[path];
-  if (value !== undefined) return parseStoredPermissions(value) ?? value;
+  if (value !== undefined) return parsePermissionsFromReportValue(value) ?? value;
   const topLevelInput = path.replace(/\..*/, "");
   return release === undefined && properties?.[urn]?.[topLevelInput] ? undefined : null;
 }
@@ -116,11 +119,11 @@ function readStoredValue(
 export function listChangedInputValues(comparison: BaselineResourceComparison, urn: string): readonly SettingChange[] {
   const old = comparison.before.lifecycles?.[urn]?.guards ?? {};
   const current = comparison.now.lifecycles?.[urn]?.guards ?? {};
-  return listDifferingKeys(old, current).flatMap((key) => {
+  return listKeysWithDifferentValues(old, current).flatMap((key) => {
     const before = readStoredValue(comparison.before, urn, key);
     const after = readStoredValue(comparison.now, urn, key);
     if (before === undefined || after === undefined || isHidden(comparison, urn, key)) return [];
-    return compareInputAtPath(comparison, urn, key) === "same" ? [] : [{ key, before, after }];
+    return compareResourceInputWithBaseline(comparison, urn, key) === "same" ? [] : [{ key, before, after }];
   });
 }
 
@@ -128,7 +131,7 @@ export function listChangedInputValues(comparison: BaselineResourceComparison, u
  * Compares the input at `path` between the current report and the baseline. Returns "unknown" if the top-level input
  * has changed, and `path` is a nested path that is inside a secret or has no digest in one of the reports.
  */
-export function compareInputAtPath(
+export function compareResourceInputWithBaseline(
   comparison: BaselineResourceComparison,
   urn: string,
   path: string,
@@ -201,12 +204,12 @@ export function predictReplacement(
   const { always, sometimes } =
     isRendered || changed.length === 0
       ? RENDERED_RELEASE_REPLACING_INPUTS
-      : findReplacingInputs(getResourceTypeFromUrn(urn));
+      : findInputsThatForceReplacement(getResourceTypeFromUrn(urn));
   const values = new Map(listChangedInputValues(comparison, urn).map((change) => [change.key, change]));
   const risky: readonly string[] = [...always, ...sometimes];
   const isReplacing = (path: string): boolean | undefined =>
     isReplacedByInput(comparison, urn, path, always.includes(path), values.get(path));
-  const compare = (path: string): string => compareInputAtPath(comparison, urn, path);
+  const compare = (path: string): string => compareResourceInputWithBaseline(comparison, urn, path);
   // A change of an input that is listed in the `replaceOnChanges` option forces a replacement. For a path with a
   // wildcard or a list index, the gate's reports show only whether the top-level input has changed, and not whether the
   // listed part has. The replacement is then predicted as possible instead of certain.
@@ -279,11 +282,11 @@ function isReplacedByInput(
   change: SettingChange | undefined,
 ): boolean | undefined {
   const current = comparison.now.lifecycles?.[urn];
-  const result = compareInputAtPath(comparison, urn, path);
+  const result = compareResourceInputWithBaseline(comparison, urn, path);
   // Scaling a StatefulSet deletes PVCs only if it has a PVC retention policy.
   const keepsPvcs = current?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] === UNSET_DIGEST;
   if (result === "same" || (path === "spec.replicas" && keepsPvcs)) return false;
-  if (!alwaysReplaces) return isReplacedByValueChange(getResourceTypeFromUrn(urn), change, current?.guards);
+  if (!alwaysReplaces) return doesInputChangeForceReplacement(getResourceTypeFromUrn(urn), change, current?.guards);
   const isCertain = result === "differs" && !mayBeDefault(comparison, urn, path) && !isHidden(comparison, urn, path);
   return isCertain ? true : undefined;
 }
@@ -362,7 +365,10 @@ export function listPossiblyDisruptedNodes(comparison: BaselineResourceCompariso
         (input) => input !== "rootBlockDevice" && !NON_DISRUPTIVE_INSTANCE_INPUTS.includes(input),
       );
       return (
-        isStopped || INSTANCE_REPLACING_INPUT_PATHS.some((path) => compareInputAtPath(comparison, urn, path) !== "same")
+        isStopped ||
+        INSTANCE_REPLACING_INPUT_PATHS.some(
+          (path) => compareResourceInputWithBaseline(comparison, urn, path) !== "same",
+        )
       );
     }
     const group = listChangedInputs(

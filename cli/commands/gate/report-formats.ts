@@ -9,7 +9,7 @@ import type { GateReport } from "./report";
 /** The result of one run of the gate, from which each output format is rendered. */
 export interface GateResult {
   readonly report: GateReport;
-  readonly verdict: StackEvaluation;
+  readonly evaluation: StackEvaluation;
   /** The differences from the baseline. Undefined if the gate ran without a baseline. */
   readonly difference: BaselineDifference | undefined;
   /**
@@ -32,7 +32,7 @@ export const REPORT_FILE_FORMATS = [
 
 export function renderGateReport(
   format: GateOutputFormat,
-  { report, verdict, difference, passed, disposable }: GateResult,
+  { report, evaluation, difference, passed, disposable }: GateResult,
 ): string {
   switch (format) {
     case "json":
@@ -52,7 +52,7 @@ export function renderGateReport(
     }
     case "text": {
       const { renderGateText } = require("./text") as typeof import("./text");
-      return renderGateText(report, { ...verdict, passed }, difference, disposable);
+      return renderGateText(report, { ...evaluation, passed }, difference, disposable);
     }
   }
 }

@@ -11,8 +11,13 @@ import type { PulumiStateForPolicies } from "../../evaluate/evaluator";
 import type { TypeCheckResult } from "../../evaluate/type-check";
 import type { ChartDigestsByUrn, ResourceLifecyclesByUrn } from "./lifecycle";
 import type { MachineConfigFieldDigests } from "./machine-fields";
-import type { MockDigests } from "./mocks";
-import { computeShortDigest, digestEachInput, type InputDigestsByUrn, toOptionDigestKey } from "./resource-changes";
+import type { ProgramAndMockDigests } from "./mocks";
+import {
+  computeShortDigest,
+  digestEachInput,
+  type InputDigestsByUrn,
+  toResourceOptionDigestName,
+} from "./resource-changes";
 import { normalizeInputsForDigest } from "./stable-inputs";
 
 /** The version of the JSON report's format. Increase it when the format changes. */
@@ -63,7 +68,7 @@ export interface ReportComparisonData {
    * type-check the program.
    */
   readonly types?: TypeCheckResult;
-  readonly mocked?: MockDigests;
+  readonly mocked?: ProgramAndMockDigests;
   /**
    * The evaluated Git commit, such as "commit 1a2b3c4". It is set only with `--format markdown` or `--reports`, and if
    * the project is in a Git repository.
@@ -146,6 +151,8 @@ function readProtectingOptions(resource: object): Readonly<Record<string, unknow
   const options = resource as Readonly<Partial<Record<(typeof PROTECTING_OPTIONS)[number], unknown>>>;
   const isSet = (value: unknown) => value === true || (Array.isArray(value) && value.length > 0);
   return Object.fromEntries(
-    PROTECTING_OPTIONS.flatMap((name) => (isSet(options[name]) ? [[toOptionDigestKey(name), options[name]]] : [])),
+    PROTECTING_OPTIONS.flatMap((name) =>
+      isSet(options[name]) ? [[toResourceOptionDigestName(name), options[name]]] : [],
+    ),
   );
 }

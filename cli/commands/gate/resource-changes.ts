@@ -44,7 +44,7 @@ export function digestEachInput(inputs: Readonly<Record<string, unknown>>): Read
 const OPTION_KEY_PREFIX = "option ";
 
 /** Returns the key under which a report stores the digest of a resource option, among those of the inputs. */
-export function toOptionDigestKey(option: string): string {
+export function toResourceOptionDigestName(option: string): string {
   return OPTION_KEY_PREFIX + option;
 }
 
@@ -53,7 +53,7 @@ export function toOptionDigestKey(option: string): string {
  * than for an input. The key's prefix has to be checked, because reports of released Palisade versions don't
  * distinguish options from inputs in any other way.
  */
-export function isOptionDigestKey(key: string): boolean {
+export function isResourceOptionDigestName(key: string): boolean {
   return key.startsWith(OPTION_KEY_PREFIX);
 }
 
@@ -70,7 +70,7 @@ export function compareResourceDigests(now: ResourceDigests, before: ResourceDig
   const urns = Object.keys(now.resources);
   const kept = urns.filter((urn) => before.resources[urn] !== undefined);
   const properties = new Map(
-    kept.map((urn) => [urn, listDifferingKeys(now.properties?.[urn], before.properties?.[urn])]),
+    kept.map((urn) => [urn, listKeysWithDifferentValues(now.properties?.[urn], before.properties?.[urn])]),
   );
   const changed = kept.filter(
     (urn) => before.resources[urn] !== now.resources[urn] || (properties.get(urn) ?? []).length > 0,
@@ -84,7 +84,7 @@ export function compareResourceDigests(now: ResourceDigests, before: ResourceDig
 }
 
 /** Returns the keys whose values differ between two records, or no keys if either record is missing. */
-export function listDifferingKeys(
+export function listKeysWithDifferentValues(
   now: Readonly<Record<string, unknown>> | undefined,
   before: Readonly<Record<string, unknown>> | undefined,
 ): readonly string[] {

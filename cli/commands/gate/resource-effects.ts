@@ -13,11 +13,16 @@ import { isFromStackFile } from "../../../policy/stack/origin";
 import { APPLICATION_NAMESPACE_TYPE, findOwningApplicationNamespace } from "./grants";
 import { resourceMayHoldData } from "./lifecycle";
 import type { BaselineResourceComparison, GateReportResourceData, ReplacementPrediction } from "./replacements";
-import { compareInputAtPath, listChangedInputs, listChangedInputValues, predictReplacement } from "./replacements";
-import { toOptionDigestKey, toShortTypeName } from "./resource-changes";
-import { isDataStore, RETENTION_RESOURCE_TYPE_PATTERN } from "./resource-types";
+import {
+  compareResourceInputWithBaseline,
+  listChangedInputs,
+  listChangedInputValues,
+  predictReplacement,
+} from "./replacements";
+import { toResourceOptionDigestName, toShortTypeName } from "./resource-changes";
+import { DATA_RETENTION_CONFIG_TYPE_PATTERN, isDataStore } from "./resource-types";
 import { findDeletionProtectionInput, listEffectsOfInputChange } from "./value-changes";
-import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin } from "./values";
+import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow } from "./values";
 
 /** The effect of a change on one resource. */
 export interface ChangeEffectOnResource extends ChangeEffect {
@@ -110,7 +115,7 @@ function findEffectsOnResource(
     getResourceTypeFromUrn(urn) === NAMESPACE_TYPE &&
     (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
   return effects.map((effect) => {
-    const causes = values.filter(({ key }) => effect.inputs.some((input) => isPathWithin(key, input)));
+    const causes = values.filter(({ key }) => effect.inputs.some((input) => isInputPathAtOrBelow(key, input)));
     return {
       ...effect,
       ...(effect.causes.length === 0 && { causes }),
@@ -149,7 +154,7 @@ function createEffect(
 }
 
 function hasOption(side: GateReportResourceData, urn: string, option: string): boolean {
-  return side.properties?.[urn]?.[toOptionDigestKey(option)] !== undefined;
+  return side.properties?.[urn]?.[toResourceOptionDigestName(option)] !== undefined;
 }
 
 /**
@@ -231,7 +236,7 @@ function describeReplacement(
   const { is, inputs } = replacement;
   const hasData =
     (holdsData(before, urn) || holdsData(now, urn)) &&
-    !RETENTION_RESOURCE_TYPE_PATTERN.test(getResourceTypeFromUrn(urn));
+    !DATA_RETENTION_CONFIG_TYPE_PATTERN.test(getResourceTypeFromUrn(urn));
   if (is === "none" || (!hasData && !getResourceTypeFromUrn(urn).includes("/"))) return [];
   if (is === "possible" && isInHelmRelease(urn) && getResourceTypeFromUrn(urn).endsWith(":Secret")) return [];
   // A ConfigMap in a Helm release is never reported as replaced, because Helm updates it in place. Only Pulumi's
@@ -280,7 +285,7 @@ function describeDisruption(
     const text = `${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`;
     return [createWarning(urn, text, inputs)];
   }
-  if (hasData || RETENTION_RESOURCE_TYPE_PATTERN.test(type)) return [];
+  if (hasData || DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type)) return [];
   const kind = toEffectKind(type);
   if (onlyFollows !== undefined && type.startsWith("kubernetes:")) {
     return [createEffect(urn, kind, "may be deleted and created again", { inputs, deletedWith: onlyFollows })];
@@ -394,7 +399,7 @@ function describeRemainingChange(
   // A rule that expires data, such as an S3 lifecycle configuration, is not reported as a risk if the same change
   // creates the bucket or other data store that it applies to. A new store has no data that the rule could delete.
   const mayCoverExistingData = current?.sources?.some((source) => source in before.resources) !== false;
-  if (verb !== "removed" && RETENTION_RESOURCE_TYPE_PATTERN.test(type) && mayCoverExistingData) {
+  if (verb !== "removed" && DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type) && mayCoverExistingData) {
     const isVersioned = current?.guards?.["versioningConfiguration.status"] === "Enabled";
     if (isVersioned && !changed.includes("bucket")) return toEffects("in-place", verb);
     const rises = listChangedInputValues(comparison, urn).map((value) => Number(value.after) > Number(value.before));
@@ -407,8 +412,10 @@ function describeRemainingChange(
   if (toEffectKind(type) === "access" || inputs.includes("policy")) return toEffects("access", verb);
   if (verb === "removed") return toEffects(toEffectKind(type), verb);
   if (verb === "added") return toEffects("in-place", current?.isImported ? "imported" : verb);
-  if (type.endsWith(":Service") && compareInputAtPath(comparison, urn, "spec.selector") === "differs") {
+  if (type.endsWith(":Service") && compareResourceInputWithBaseline(comparison, urn, "spec.selector") === "differs") {
     return toEffects("capacity", "may interrupt requests", { inputs: ["spec.selector"] });
   }
-  return inputs.every((input) => named.some((path) => isPathWithin(path, input))) ? [] : toEffects("in-place", verb);
+  return inputs.every((input) => named.some((path) => isInputPathAtOrBelow(path, input)))
+    ? []
+    : toEffects("in-place", verb);
 }

@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { getResourceTypeFromUrn } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { PALISADE_ROOT } from "../../lib/root";
-import { isPathWithin } from "./values";
+import { isInputPathAtOrBelow } from "./values";
 
 /**
  * The path of the generated table of inputs that replace a resource. It has one entry for each module, in the format
  * "aws:sqs Queue=name,other? ...;aws:ssm ...". A "?" marks an input whose change may replace the resource, and "*"
  * stands for every input.
  */
-export const REPLACING_INPUTS_TABLE_FILE = join(PALISADE_ROOT, "cli", "commands", "gate", "replacing-inputs.txt");
+export const FORCE_NEW_INPUTS_TABLE_FILE = join(PALISADE_ROOT, "cli", "commands", "gate", "replacing-inputs.txt");
 let table: readonly string[] | undefined;
 
 /** Shortens a type token to its module and name, such as "rds:Instance" or "apps:StatefulSet". */
@@ -77,8 +77,10 @@ export const DATA_STORE_TYPES = [...Object.keys(DATA_RISK_INPUTS_BY_TYPE), ...OT
  * Returns the inputs of a resource type whose change always replaces the resource, and those whose change may replace
  * it or delete data.
  */
-export function findReplacingInputs(type: string): Readonly<Record<"always" | "sometimes", readonly string[]>> {
-  table ??= readFileSync(REPLACING_INPUTS_TABLE_FILE, "utf8").split(/;|\r?\n/);
+export function findInputsThatForceReplacement(
+  type: string,
+): Readonly<Record<"always" | "sometimes", readonly string[]>> {
+  table ??= readFileSync(FORCE_NEW_INPUTS_TABLE_FILE, "utf8").split(/;|\r?\n/);
   const modulePrefix = `${type.split("/")[0]} `;
   const namePrefix = `${type.split(":").at(-1)}=`;
   const rows = table.find((line) => line.startsWith(modulePrefix))?.split(" ");
@@ -87,7 +89,7 @@ export function findReplacingInputs(type: string): Readonly<Record<"always" | "s
   const entries = (isObject ? `metadata.name,metadata.namespace,${listed ?? ""}` : (listed ?? "*?")).split(",");
   const atRisk = DATA_RISK_INPUTS_BY_TYPE[toModuleAndTypeName(type)]?.split(" ") ?? [];
   return {
-    always: entries.filter((entry) => /\w$/.test(entry) && !atRisk.some((path) => isPathWithin(path, entry))),
+    always: entries.filter((entry) => /\w$/.test(entry) && !atRisk.some((path) => isInputPathAtOrBelow(path, entry))),
     sometimes: [
       ...new Set([...entries.flatMap((entry) => (entry.endsWith("?") ? entry.slice(0, -1) : [])), ...atRisk]),
     ],
@@ -125,5 +127,5 @@ export function isStatelessType(type: string): boolean {
 }
 
 /** Matches the resource types that set how long another resource keeps its data. */
-export const RETENTION_RESOURCE_TYPE_PATTERN =
+export const DATA_RETENTION_CONFIG_TYPE_PATTERN =
   /^aws:.*(?:Lifecycle(?:Policy|Configuration)|BucketVersioning|BackupPolicy|backup\/plan:)/;

@@ -11,7 +11,7 @@ import { getResourceNameFromUrn } from "../../../model/state";
 import { REQUIREMENTS_VERSIONS } from "../../../policy/requirements";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { listBlockingFindings } from "../../evaluate/evaluation";
-import { describeValuesNotReadOffline } from "../../evaluate/not-evaluated";
+import { describeUnreadExternalValues } from "../../evaluate/not-evaluated";
 import { formatCountWithNoun, groupIdenticalFindings, sortFindingsBySeverity } from "../../lib/render/findings";
 import { type BaselineDifference, describeWeakenedPolicy } from "./baseline";
 import {
@@ -47,7 +47,7 @@ export function summarizeGateReport(
   const assumedNote =
     assumed === 0 ? "" : ` (${formatCountWithNoun(assumed, "policy", "policies")} assumed of the network, not checked)`;
   const describeUnknown = (values: readonly string[] = []): readonly string[] =>
-    values.length === 0 ? [] : describeValuesNotReadOffline({ ...report.notEvaluated, values }).map(style.text);
+    values.length === 0 ? [] : describeUnreadExternalValues({ ...report.notEvaluated, values }).map(style.text);
   if (difference === undefined) {
     const deferred = report.findings.filter((entry) => entry.deferred !== undefined && entry.suppression === undefined);
     const sections = [

@@ -151,7 +151,7 @@ export function listEffectsOfInputChange(
  * tier". `npm run test:providers -- change-tables` verifies them by planning each change in both directions with the
  * real provider.
  */
-export const REPLACEMENT_CONDITIONS: Readonly<
+export const RESOURCE_REPLACEMENT_CONDITIONS: Readonly<
   Record<string, (change: SettingChange, now: InputValuesByPath) => boolean | undefined>
 > = {
   "ec2:Instance enablePrimaryIpv6": ({ after }) => !after,
@@ -177,11 +177,11 @@ export const REPLACEMENT_CONDITIONS: Readonly<
  * Checks whether the change of a value replaces the resource. Returns undefined if that is not known, for example
  * because it depends on a value that the program doesn't set.
  */
-export function isReplacedByValueChange(
+export function doesInputChangeForceReplacement(
   type: string,
   change: SettingChange | undefined,
   now: InputValuesByPath = {},
 ): boolean | undefined {
   if (change === undefined || change.before === null || change.after === null) return undefined;
-  return REPLACEMENT_CONDITIONS[`${toModuleAndTypeName(type)} ${change.key}`]?.(change, now);
+  return RESOURCE_REPLACEMENT_CONDITIONS[`${toModuleAndTypeName(type)} ${change.key}`]?.(change, now);
 }

@@ -43,7 +43,7 @@ function listPermissions(statements: unknown): string {
  * any other value. Such a value is recognized by its final newline, because reports of released Palisade versions don't
  * mark it in any other way.
  */
-export function parseStoredPermissions(value: unknown): string[] | undefined {
+export function parsePermissionsFromReportValue(value: unknown): string[] | undefined {
   return typeof value === "string" && value.endsWith("\n") ? value.trim().split("\n") : undefined;
 }
 
@@ -90,6 +90,6 @@ export function pickInputValuesSafeToReport(inputs: object, above: readonly stri
 }
 
 /** Checks whether an input path equals `outer` or lies below it. "*" contains every path. */
-export function isPathWithin(path: string, outer: string): boolean {
+export function isInputPathAtOrBelow(path: string, outer: string): boolean {
   return outer === "*" || `${path}.`.startsWith(`${outer}.`);
 }

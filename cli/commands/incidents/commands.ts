@@ -3,7 +3,7 @@ import { type Command, Option } from "commander";
 import { formatCliCommand, formatDocsPath, formatPipedCliCommand } from "../../../policy/spelling";
 import { CONFIG_FILE_OPTION, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import { addBackupSelectionOptions } from "../backups/commands";
-import type { IsolateCommandOptions, RevokeOptions } from "./incidents";
+import type { IsolateCommandOptions, RevokeCommandOptions } from "./incidents";
 import type { RebuildCommandOptions } from "./rebuild";
 import type { RestoreNamespaceOptions } from "./restore-namespace";
 
@@ -74,7 +74,7 @@ export function addIncidentCommands(program: Command): void {
     pulumi config set -s prod --secret palisade:talosAuthority`,
       ),
     )
-    .action(async (environment: string, options: RevokeOptions) => {
+    .action(async (environment: string, options: RevokeCommandOptions) => {
       process.exitCode = await (require("./incidents") as typeof import("./incidents")).runRevokeCommand(
         environment,
         options,

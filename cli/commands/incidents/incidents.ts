@@ -19,7 +19,7 @@ import { type IncidentOptions, runIncidentProcedure } from "./procedure";
 
 export type IsolateCommandOptions = IncidentOptions & IsolateChoices;
 
-export interface RevokeOptions extends IncidentOptions {
+export interface RevokeCommandOptions extends IncidentOptions {
   readonly printAuthority?: true;
 }
 
@@ -31,7 +31,7 @@ export function runIsolateCommand(environment: string, name: string, options: Is
 }
 
 /** Revokes all client certificates and bootstrap tokens, or only prints the Talos CA. Returns the exit code. */
-export function runRevokeCommand(environment: string, options: RevokeOptions): Promise<number> {
+export function runRevokeCommand(environment: string, options: RevokeCommandOptions): Promise<number> {
   if (options.printAuthority) return printTalosCa(environment, options);
   return runIncidentProcedure("revoke", environment, options, async (deployed) =>
     planTalosCaRevocation(deployed, await new ClusterAccessLookups(deployed.config).storedBundle(), {
@@ -42,7 +42,7 @@ export function runRevokeCommand(environment: string, options: RevokeOptions): P
 }
 
 /** Prints the Talos CA with its key, and the join tokens, as the value of `palisade:talosAuthority`. */
-async function printTalosCa(environment: string, options: RevokeOptions): Promise<number> {
+async function printTalosCa(environment: string, options: RevokeCommandOptions): Promise<number> {
   if (process.stdout.isTTY) {
     throw new ExpectedError(
       "--print-authority: would show a key on the screen; pipe it into pulumi config set --secret palisade:talosAuthority",

@@ -9,7 +9,7 @@ import { getErrorName } from "../../../operations/aws-call";
 import { createClient } from "../../../operations/aws-client";
 import { identifyCaller } from "../../../operations/aws-identity";
 import type { IncidentProcedure } from "../../../operations/incidents/procedure";
-import { formatLogLine, type OperationLogger, STEP_BEGINS } from "../../../operations/log";
+import { formatLogLine, type OperationLogger, STARTED_LOG_MESSAGE } from "../../../operations/log";
 import type { RunningEnvironment } from "../../../operations/running-environment";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { loadEnvironmentLeniently } from "../../lib/environment";
@@ -72,7 +72,7 @@ export async function confirmAndRunProcedure(
 export function createDeduplicatingLog(): OperationLogger {
   let last = "";
   return (entry) => {
-    if (entry.what === STEP_BEGINS || formatLogLine(entry) === last) return;
+    if (entry.what === STARTED_LOG_MESSAGE || formatLogLine(entry) === last) return;
     last = formatLogLine(entry);
     printNotice(entry.step === "look" || entry.step === "connect" ? entry.what : last, INDENT);
   };

@@ -1,7 +1,7 @@
 /** The `restore-namespace` command restores a namespace from a backup or a snapshot file, or exports it as YAML. */
 
 import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
-import { findEncryptionKeys } from "../../../operations/etcd/encryption-keys";
+import { findEtcdEncryptionKeysInYaml } from "../../../operations/etcd/encryption-keys";
 import { exportNamespace } from "../../../operations/incidents/export-namespace";
 import { planNamespaceRestore, readSavedNamespace } from "../../../operations/incidents/restore-namespace";
 import { listSecretboxKeys } from "../../../pki/bundle";
@@ -80,7 +80,7 @@ async function exportNamespaceToFile(
 }
 
 async function readEncryptionKeys(file: string, identity: string | undefined): Promise<readonly string[]> {
-  const keys = findEncryptionKeys((await readBundleText(file, identity)).text);
+  const keys = findEtcdEncryptionKeysInYaml((await readBundleText(file, identity)).text);
   if (keys.length > 0) return keys;
   throw createInputFileError(
     file,

@@ -13,7 +13,7 @@ import { toRestorableSnapshot } from "../../../operations/incidents/rebuild-snap
 import type { RestorableSnapshot } from "../../../operations/incidents/rebuild-source";
 import { AgeError, createAgeDecrypter, isAgeFile, loadAgeLibrary } from "../../../pki/age";
 import { type ByteStream, decryptAgeStream, encryptAgeStream } from "../../../pki/age-stream";
-import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../../lib/root";
 import { getSystemErrorCode } from "../../lib/system";
 import { type BackupSelectionOptions, readNewestValidBackup } from "../backups/source";
 import { readAgeIdentities } from "../secrets/bundle-file";
@@ -50,7 +50,7 @@ export async function readSnapshotFile<T>(
   identity: string | undefined,
   open: (content: ByteStream) => Promise<T>,
 ): Promise<T> {
-  const path = resolveFromUserFolder(file);
+  const path = toAbsolutePathFromUserCwd(file);
   const head = await buffer(createReadStream(path, { end: 63 })).catch((error: unknown) => {
     throw createInputFileError(
       file,

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { collectRepeatedOption } from "../../lib/options";
-import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../../lib/root";
 import type { InitStandbyOptions } from "./standby";
 
 interface InitCommandOptions extends Partial<InitStandbyOptions> {
@@ -81,6 +81,6 @@ first environment also Pulumi.yaml, index.ts, policy/, .gitignore, package.json,
       process.exitCode =
         environment === undefined
           ? addMissingWorkflows(PROJECT_FOLDER)
-          : await runInitCommand({ ...answers, environment }, resolveFromUserFolder("."));
+          : await runInitCommand({ ...answers, environment }, toAbsolutePathFromUserCwd("."));
     });
 }

@@ -17,10 +17,10 @@ import {
   INSTANCE_TYPE_CANDIDATES,
   PLACEHOLDER_ALARM_EMAIL,
 } from "./defaults";
-import { findUnverifiedValues, type StringOrList, type UnverifiedValue } from "./unverified-values";
+import { findUnverifiedValues, type StringOrList, type UnverifiedStackFileValue } from "./unverified-values";
 
 /** The result of looking up a stack file's unverified values. */
-export interface StackFileValueLookupResult {
+export interface UnverifiedValuesLookupResult {
   /** The verified values, by stack file key. */
   readonly values: ReadonlyMap<string, StringOrList>;
   /** The reasons why the remaining values stay unverified. */
@@ -35,12 +35,12 @@ export async function lookUpUnverifiedValuesInAws(
   text: string,
   config: StackConfig,
   alarmEmail?: string,
-): Promise<StackFileValueLookupResult> {
+): Promise<UnverifiedValuesLookupResult> {
   const marks = findUnverifiedValues(text);
   const ec2 = createRetryingAwsClient(EC2, config.account);
   let placement: Promise<ReadonlyMap<string, StringOrList>> | undefined;
   let bastion: Promise<Ami> | undefined;
-  const resolve = async ({ key, value }: UnverifiedValue): Promise<StringOrList | undefined> => {
+  const resolve = async ({ key, value }: UnverifiedStackFileValue): Promise<StringOrList | undefined> => {
     if (key === ZONES_KEY || key.endsWith(".instanceType")) {
       placement ??= chooseZonesAndInstanceTypes(ec2, config, marks);
       return (await placement).get(key);
@@ -90,7 +90,7 @@ const BASTION_NAME_KEY = "access.bastion.image.name";
 async function chooseZonesAndInstanceTypes(
   ec2: EC2,
   { account, controlPlane, workers, access, network }: StackConfig,
-  marks: readonly UnverifiedValue[],
+  marks: readonly UnverifiedStackFileValue[],
 ): Promise<ReadonlyMap<string, StringOrList>> {
   const isMarked = (key: string) => marks.some((mark) => mark.key === key);
   const needs = [
@@ -144,7 +144,7 @@ function listAlternatives(type: string): readonly string[] {
 function listBastionSearches(
   image: AmiSelector,
   region: string,
-  marks: readonly UnverifiedValue[],
+  marks: readonly UnverifiedStackFileValue[],
 ): readonly [AmiSelector, AmiSelector?] {
   if ("id" in image) return [image];
   const isDefault = (key: string, value: string) => marks.some((mark) => mark.key === key && mark.value === value);

@@ -9,7 +9,7 @@ import { isClusterSpecificSecret } from "../../../config/read/standby-secrets";
 import { getPhysicalName } from "../../../model/names";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { isInProductionStack } from "../../../policy/stack/environment";
-import { describeMissingBackupCopies } from "../../lib/standby-copies";
+import { describeMissingBackupReplication } from "../../lib/standby-copies";
 import { chooseBackupRegion } from "./defaults";
 import { replaceWholeWord, type StandbySettingsDraft } from "./standby-draft";
 import { deriveStandbyBastion, deriveStandbyNodeAmis, deriveStandbyRegistries } from "./standby-images";
@@ -123,7 +123,7 @@ function deriveBackups(draft: StandbySettingsDraft): void {
   if (draft.isInOtherRegion && regions.includes(region)) {
     draft.notes.push(`Warning: up fails while ${region} is down, because it creates a bucket and keys there.`);
   }
-  const missing = describeMissingBackupCopies(primary, target.region);
+  const missing = describeMissingBackupReplication(primary, target.region);
   if (missing !== undefined) draft.notes.push(`Warning: ${missing}`);
   if (primary.backups?.secondAccount !== undefined) {
     draft.notes.push(

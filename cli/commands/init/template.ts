@@ -2,8 +2,8 @@
 import { NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB } from "../../../config/schema/backups-schema";
 import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
 import { getArnPartition, listRegionZones } from "../../../config/schema/regions";
-import { NEWEST_REQUIREMENTS_PIN } from "../../../config/schema/requirements";
-import { choosePodOrServiceCidr, POD_AND_SERVICE_CIDR_KEYS } from "../../../model/network/vpc-layout";
+import { NEWEST_REQUIREMENTS_VERSION } from "../../../config/schema/requirements";
+import { choosePodOrServiceCidr, POD_AND_SERVICE_CIDR_SETTING_NAMES } from "../../../model/network/vpc-layout";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { NPMRC_FILE_CONTENT } from "../../lib/npmrc";
 import {
@@ -124,9 +124,9 @@ function renderStackFile(values: EnvironmentTemplateValues): string {
     # Backups are copied there. Check that your data may be stored in that region.
     backupRegions: ${formatYamlValue([backupRegion])}`;
   const { summary, zones, network, sections } = production ? buildProductionVariant(values) : buildTrialVariant(values);
-  const ranges = POD_AND_SERVICE_CIDR_KEYS.map((key) => `\n    ${key}: ${choosePodOrServiceCidr(key, [vpcCidr])}`).join(
-    "",
-  );
+  const ranges = POD_AND_SERVICE_CIDR_SETTING_NAMES.map(
+    (key) => `\n    ${key}: ${choosePodOrServiceCidr(key, [vpcCidr])}`,
+  ).join("");
   const policies = `arn:${getArnPartition(region)}:iam::${account}:policy/palisade-${environment}`;
   // The official Talos AMIs exist only in the commercial partition, because AMIs can't be shared between partitions.
   const hasOfficialImage = getArnPartition(region) === "aws";
@@ -145,7 +145,7 @@ config:
     podBoundaryArn: ${policies}-pod-boundary
   palisade:requirements:
     # Requirements of later releases only warn until you raise this.
-    version: "${NEWEST_REQUIREMENTS_PIN}"
+    version: "${NEWEST_REQUIREMENTS_VERSION}"
   palisade:network:
     # Changing vpcCidr, podCidr or serviceCidr later means rebuilding the cluster. Pods can't reach
     # a network of yours that overlaps one of them. Each node takes a /24 of podCidr.

@@ -9,7 +9,7 @@ export const UNVERIFIED_VALUE_YAML_COMMENT = "# unverified";
 export type StringOrList = string | readonly string[];
 
 /** A stack file value that is followed by the comment `# unverified`. */
-export interface UnverifiedValue {
+export interface UnverifiedStackFileValue {
   /** The value's key, such as "account.zones" or "workers[0].instanceType". */
   readonly key: string;
   readonly value: StringOrList;
@@ -18,8 +18,8 @@ export interface UnverifiedValue {
 }
 
 /** Returns the values of a stack file that are marked as unverified, in the order of the file. */
-export function findUnverifiedValues(text: string): readonly UnverifiedValue[] {
-  const walk = (node: unknown, key: string): readonly UnverifiedValue[] => {
+export function findUnverifiedValues(text: string): readonly UnverifiedStackFileValue[] {
+  const walk = (node: unknown, key: string): readonly UnverifiedStackFileValue[] => {
     if (!isNode(node)) return [];
     if (isMap(node)) return node.items.flatMap((pair) => walk(pair.value, `${key}.${String(pair.key)}`));
     if (isSeq(node) && !node.flow) return node.items.flatMap((item, index) => walk(item, `${key}[${index}]`));

@@ -15,10 +15,10 @@ import { cidrContains, isPrivateCidr } from "../../../model/network/cidr";
 import {
   choosePodOrServiceCidr,
   listZonesWithRequiredTiers,
-  POD_AND_SERVICE_CIDR_KEYS,
+  POD_AND_SERVICE_CIDR_SETTING_NAMES,
 } from "../../../model/network/vpc-layout";
 import { omitUndefined } from "../../../model/optional-properties";
-import { findOtherWorkloadEniProblems } from "../../../operations/network/check-vpc";
+import { checkSubnetsForUnrelatedEnis } from "../../../operations/network/check-vpc";
 import { type DescribedVpc, describeVpc, listVpcCidrBlocks } from "../../../operations/network/describe-vpc";
 import {
   type ExistingVpcSettings,
@@ -30,7 +30,7 @@ import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../lib/en
 import { ExpectedError } from "../../lib/exit";
 import { listCidrsInStackFile, readRawStackFileSection } from "../../lib/stack-sections";
 import { withProgress } from "../../lib/terminal";
-import { setStackFileEntry } from "../upgrade/stack-edits";
+import { setValueInStackFileSection } from "../upgrade/stack-edits";
 import { SUBNET_TIER_TAG_KEY } from "./tier-tag";
 import { assignSubnetsToTiers, parseSubnetsOptions, type SubnetIdsByTier } from "./tiers";
 import { findUnverifiedValues } from "./unverified-values";
@@ -91,10 +91,9 @@ export async function addExistingVpcSettings(
   const { subnets, tagged } = await assignSubnetsToTiers(described, given, draft);
   const blocks = listVpcCidrBlocks(described);
   const taken = [...blocks, ...listCidrsInStackFile(stackFile), ...(options.endpointCidr ?? []).filter(isCidr)];
-  const ranges = POD_AND_SERVICE_CIDR_KEYS.filter((key) => !isPinned && before[key] === undefined).map((key) => [
-    key,
-    choosePodOrServiceCidr(key, taken, listRoutedRanges(described, subnets)),
-  ]);
+  const ranges = POD_AND_SERVICE_CIDR_SETTING_NAMES.filter((key) => !isPinned && before[key] === undefined).map(
+    (key) => [key, choosePodOrServiceCidr(key, taken, listRoutedRanges(described, subnets))],
+  );
   const keys = {
     vpcId,
     vpcCidr: chooseVpcCidrBlock(blocks, subnets),
@@ -137,7 +136,7 @@ export async function addExistingVpcSettings(
     });
   }
   if (loaded !== undefined) {
-    const found = await withProgress(findOtherWorkloadEniProblems(ec2, loaded.config, loaded.plan));
+    const found = await withProgress(checkSubnetsForUnrelatedEnis(ec2, loaded.config, loaded.plan));
     problems.push(...found.problems);
     notes.push(
       ...found.warnings.map((warning) => `Warning: ${formatProblem(replaceKeysWithOptions(warning, subnets))}.`),
@@ -173,7 +172,10 @@ function readSettings(
   account: StackFileDraft["account"],
   network: Readonly<Record<string, unknown>>,
 ): ExistingVpcSettings {
-  const invalid = POD_AND_SERVICE_CIDR_KEYS.filter((key) => !isCidr(network[key])).map((key) => [key, undefined]);
+  const invalid = POD_AND_SERVICE_CIDR_SETTING_NAMES.filter((key) => !isCidr(network[key])).map((key) => [
+    key,
+    undefined,
+  ]);
   return { account, network: { ...network, ...Object.fromEntries(invalid) } as ExistingVpcSettings["network"] };
 }
 
@@ -214,7 +216,7 @@ function setKeys(text: string, section: string, keys: object, project: PulumiPro
     // Each subnet is written on its own line, and any other list on a single line.
     const lines: readonly unknown[] = key === "subnets" && isCollection(node) ? node.items : [node];
     for (const line of lines) if (isCollection(line)) line.flow = true;
-    const edited = setStackFileEntry(result, [section, key], node as Node, project.name);
+    const edited = setValueInStackFileSection(result, [section, key], node as Node, project.name);
     if (edited !== undefined) return edited;
     throw new ExpectedError(
       `init: palisade:${section} is not a map in the stack file, so nothing was written; write it there as one`,

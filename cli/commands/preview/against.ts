@@ -11,7 +11,7 @@ import { formatCliCommand } from "../../../policy/spelling";
 import { loadSuppressions } from "../../evaluate/policy-settings";
 import type { EnvironmentSelection } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import type { StackSource } from "../../lib/options";
+import type { StateFileOrEnvironment } from "../../lib/options";
 import { runGit } from "../../lib/repository";
 import { PALISADE_ROOT, PROJECT_FOLDER } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
@@ -20,7 +20,7 @@ import { clearProgressLine, printNotice, showProgressLine } from "../../lib/term
 import { type BaselineReport, parseBaselineReport } from "../gate/baseline";
 import { evaluateStackForGate, loadStackToEvaluate } from "../gate/gate";
 import { renderChangeSummary } from "../gate/text";
-import { findChangedLockfile, linkPackagesIntoBaseCheckout } from "./base-packages";
+import { findChangedLockfile, linkNodeModulesIntoBaseCheckout } from "./base-packages";
 
 /** The supported lockfiles, each with the command that installs packages from it. */
 const INSTALL_COMMANDS = [
@@ -34,7 +34,7 @@ const INSTALL_COMMANDS = [
  * code.
  */
 export async function previewChangesSinceCommit(
-  source: StackSource & EnvironmentSelection,
+  source: StateFileOrEnvironment & EnvironmentSelection,
   ref: string,
 ): Promise<number> {
   try {
@@ -86,7 +86,7 @@ async function evaluateCommit(commit: string, environment: string, ref: string):
   const changed = folders.find((candidate) => findChangedLockfile(candidate, locate(candidate)) !== undefined);
   if (changed === undefined) {
     for (const packageFolder of folders)
-      linkPackagesIntoBaseCheckout(join(packageFolder, "node_modules"), repositoryRoot, tree);
+      linkNodeModulesIntoBaseCheckout(join(packageFolder, "node_modules"), repositoryRoot, tree);
   } else {
     await installEarlierPackages(changed, locate(changed), ref);
   }

@@ -19,13 +19,13 @@ export function findChangedLockfile(folder: string, earlier: string): string | u
  * `installed`. A package whose source is in the repository at `top`, such as a workspace package, is linked to its
  * earlier version in `tree` instead.
  */
-export function linkPackagesIntoBaseCheckout(installed: string, top: string, tree: string): void {
+export function linkNodeModulesIntoBaseCheckout(installed: string, top: string, tree: string): void {
   const target = join(tree, relative(top, installed));
   if (!existsSync(installed) || existsSync(target)) return;
   mkdirSync(target, { recursive: true });
   for (const name of readdirSync(installed)) {
     const path = join(installed, name);
-    if (name.startsWith("@")) linkPackagesIntoBaseCheckout(path, top, tree);
+    if (name.startsWith("@")) linkNodeModulesIntoBaseCheckout(path, top, tree);
     else if (existsSync(path)) {
       const real = relative(top, realpathSync(path));
       const isOwn = !real.startsWith("..") && !isAbsolute(real) && !real.split(sep).includes("node_modules");

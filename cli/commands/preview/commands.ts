@@ -7,7 +7,7 @@ import {
   type ConfigFileOption,
   OPTIONAL_ENVIRONMENT_ARGUMENT,
   parseNonEmptyValue,
-  prepareThrowAwayKeys,
+  startPreviewPrivateKeyGenerator,
   toEnvironmentSelection,
 } from "../../lib/options";
 
@@ -63,7 +63,7 @@ Exit codes:
         process.exitCode = await engine({ ...selection, download: options.download === true });
         return;
       }
-      const keys = prepareThrowAwayKeys();
+      const keys = startPreviewPrivateKeyGenerator();
       if (options.against !== undefined) {
         const { previewChangesSinceCommit } = require("./against") as typeof import("./against");
         process.exitCode = await previewChangesSinceCommit(

@@ -15,8 +15,8 @@ import type { ReachabilityAnalysis } from "../../../policy/reachability/port-mat
 import { formatCliCommand } from "../../../policy/spelling";
 import { hasAdvisoryFindings, listBlockingFindings, type StackEvaluation } from "../../evaluate/evaluation";
 import type { ReachableFlow } from "../../evaluate/flows";
-import { describeValuesNotReadOffline } from "../../evaluate/not-evaluated";
-import { separateStandbyWarnings } from "../../evaluate/warnings";
+import { describeUnreadExternalValues } from "../../evaluate/not-evaluated";
+import { splitStandbyFromOtherWarnings } from "../../evaluate/warnings";
 import { type CostEstimate, listCostAdvice } from "../../lib/cost/cost";
 import { countPlannedVcpus } from "../../lib/instances";
 import { formatCostSummary } from "../../lib/render/cost";
@@ -26,14 +26,14 @@ import {
   groupIdenticalFindings,
   sortFindingsBySeverity,
 } from "../../lib/render/findings";
-import { describeNewerRequirements } from "../../lib/render/pin";
+import { describeRequirementsUpgradeImpact } from "../../lib/render/pin";
 import { OUTPUT_COLUMNS, terminalColors, wrapText } from "../../lib/terminal";
 
 export interface PreviewSummaryInput {
   readonly plan: Plan;
   /** The name of the stack file. */
   readonly source: string;
-  readonly verdict: StackEvaluation;
+  readonly evaluation: StackEvaluation;
   readonly flows: readonly ReachableFlow[];
   readonly proof: Pick<ReachabilityAnalysis, "matrix" | "differences">;
   readonly cost: CostEstimate;
@@ -48,10 +48,10 @@ const TITLE_COLUMN_WIDTH = 11;
 const MAX_FAILURE_LINES = 14;
 
 export function renderPreviewSummary(screen: PreviewSummaryInput): string {
-  const { plan, source, verdict, cost, folder } = screen;
+  const { plan, source, evaluation, cost, folder } = screen;
   const { environment, account, versions } = plan;
   const vcpus = countPlannedVcpus(plan);
-  const warnings = separateStandbyWarnings(verdict.warnings);
+  const warnings = splitStandbyFromOtherWarnings(evaluation.warnings);
   const rows: readonly Row[] = [
     [
       "Cluster",
@@ -68,22 +68,22 @@ export function renderPreviewSummary(screen: PreviewSummaryInput): string {
     ["Assumed", ...summarizeAssumptions(plan.network)],
     [
       "Unchecked",
-      ...describeValuesNotReadOffline(verdict.notEvaluated).map(
+      ...describeUnreadExternalValues(evaluation.notEvaluated).map(
         (text) => `${text}. If a policy needs a value, add it to ${getMockFileName(plan.environment)}`,
       ),
-      ...describeTypesWithoutPolicies(verdict.notEvaluated, (types) => formatTruncatedNameList(types, 4)),
+      ...describeTypesWithoutPolicies(evaluation.notEvaluated, (types) => formatTruncatedNameList(types, 4)),
     ],
     // Advice is shown only if the stack passed, because otherwise the failures are enough to read.
-    ...(verdict.passed
-      ? [["Advice", ...truncateTexts([...listCostAdvice(plan), ...listAdvice(verdict)], 3)] as const]
+    ...(evaluation.passed
+      ? [["Advice", ...truncateTexts([...listCostAdvice(plan), ...listAdvice(evaluation)], 3)] as const]
       : []),
-    ["Pin", ...describeNewerRequirements(verdict)],
-    ["Lowered", ...describeLoweredPolicies(environment, verdict)],
-    ["Suppressed", ...summarizeSuppressions(verdict)],
+    ["Pin", ...describeRequirementsUpgradeImpact(evaluation)],
+    ["Lowered", ...describeLoweredPolicies(environment, evaluation)],
+    ["Suppressed", ...summarizeSuppressions(evaluation)],
   ];
   return `${[
-    renderHeadline(plan, verdict),
-    ...renderFailures(verdict),
+    renderHeadline(plan, evaluation),
+    ...renderFailures(evaluation),
     "",
     ...rows.filter((row) => row.length > 1).flatMap(renderRow),
     "",
@@ -203,7 +203,7 @@ const MAX_SHOWN_SOURCES = 5;
 
 /** Describes who can connect to the cluster from outside its nodes, and what the nodes can reach on the internet. */
 function summarizeReachability({
-  verdict,
+  evaluation,
   flows,
   proof: { matrix, differences },
 }: PreviewSummaryInput): readonly string[] {
@@ -220,7 +220,7 @@ function summarizeReachability({
   // An AWS resource can be public through its own settings, which the analysis of network connections doesn't show. So
   // the publicly exposed resources are taken from the failed findings of checklist item INF-23. Suppressed findings are
   // included.
-  const exposed = verdict.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
+  const exposed = evaluation.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
   const names = [...new Set(exposed.map(({ urn }) => getResourceNameFromUrn(urn)))];
   const isPublic = names.length > 0 || callers.some(([from]) => ["internet", "web-public-client"].includes(from));
   const differenceCount = formatCountWithNoun(differences.length, "difference");
@@ -305,8 +305,8 @@ function summarizeSuppressions({ findings }: StackEvaluation): readonly string[]
 }
 
 /** Renders as many failures as fit, the worst first. */
-function renderFailures(verdict: StackEvaluation): readonly string[] {
-  const groups = groupIdenticalFindings(sortFindingsBySeverity(listBlockingFindings(verdict)));
+function renderFailures(evaluation: StackEvaluation): readonly string[] {
+  const groups = groupIdenticalFindings(sortFindingsBySeverity(listBlockingFindings(evaluation)));
   const shown: string[] = [];
   for (const [index, { first, what, names }] of groups.entries()) {
     const verb = first.outcome === "fail" ? "" : "could not be decided: ";

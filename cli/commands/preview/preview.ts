@@ -6,7 +6,7 @@ import { relative } from "node:path";
 import { POLICIES } from "../../../policy/catalogue";
 import { analyzeReachability } from "../../../policy/reachability/port-matrix-comparison";
 import type { StackEvaluation } from "../../evaluate/evaluation";
-import { evaluatePoliciesOnState, getPolicyStackViewFromState } from "../../evaluate/evaluator";
+import { evaluatePoliciesOnState, getStackViewForPolicies } from "../../evaluate/evaluator";
 import { listReachableFlows } from "../../evaluate/flows";
 import { loadEnforcementLevels, loadSuppressions } from "../../evaluate/policy-settings";
 import { extractMachineConfigs, recordProgramResourcesOffline } from "../../evaluate/program";
@@ -14,13 +14,13 @@ import { runAlongsideTypeCheck } from "../../evaluate/type-check";
 import { type CostEstimate, estimateMonthlyCost } from "../../lib/cost/cost";
 import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { warnOfNpxDownloads } from "../../lib/npmrc";
+import { warnIfNpxMayDownloadPalisade } from "../../lib/npmrc";
 import { writePreviewFiles } from "../../lib/output-files";
 import { renderCost } from "../../lib/render/cost";
 import { formatEvaluationSummary, renderPolicyEvaluation } from "../../lib/render/evaluation";
 import { renderHardening } from "../../lib/render/hardening";
 import { renderNetworkTable, renderNodeTable } from "../../lib/render/network";
-import { describeNewerRequirements } from "../../lib/render/pin";
+import { describeRequirementsUpgradeImpact } from "../../lib/render/pin";
 import { renderPortMatrix } from "../../lib/render/ports";
 import { renderPortMatrixComparison } from "../../lib/render/reachability";
 import { renderResourceTree } from "../../lib/render/tree";
@@ -35,7 +35,7 @@ import {
   wrapText,
 } from "../../lib/terminal";
 import type { RecordedStack } from "../../offline/recorder";
-import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
+import type { PreviewPrivateKeyGenerator } from "../../offline/throw-away-keys";
 import { addWarningsAndTypeErrors } from "./extra-checks";
 import { renderPreviewSummary } from "./first-screen";
 
@@ -49,7 +49,7 @@ interface PreviewResult extends LoadedEnvironment {
   /** The name of the stack file. */
   readonly source: string;
   readonly recorded: RecordedStack;
-  readonly verdict: StackEvaluation;
+  readonly evaluation: StackEvaluation;
   readonly cost: CostEstimate;
   readonly timings: PhaseTimingsMs;
 }
@@ -62,7 +62,7 @@ export async function runPreviewCommand(
   selection: EnvironmentSelection & {
     readonly json: boolean;
     readonly full?: boolean;
-    readonly keys: ThrowAwayKeys;
+    readonly keys: PreviewPrivateKeyGenerator;
   },
 ): Promise<number> {
   const result = await recordAndEvaluate(selection).finally(clearProgressLine);
@@ -75,17 +75,17 @@ export async function runPreviewCommand(
   });
   const render = selection.full === true ? renderFull : renderShort;
   process.stdout.write(selection.json ? formatJson(summary) : render(result, relative(PROJECT_FOLDER, folder)));
-  return result.verdict.passed ? ExitCode.passed : ExitCode.failed;
+  return result.evaluation.passed ? ExitCode.passed : ExitCode.failed;
 }
 
 async function recordAndEvaluate(
-  selection: EnvironmentSelection & { readonly keys: ThrowAwayKeys },
+  selection: EnvironmentSelection & { readonly keys: PreviewPrivateKeyGenerator },
 ): Promise<PreviewResult> {
   const start = performance.now();
   showProgressLine("planning ...");
   const loaded = loadEnvironment(selection);
   const planned = performance.now();
-  warnOfNpxDownloads(PROJECT_FOLDER);
+  warnIfNpxMayDownloadPalisade(PROJECT_FOLDER);
   const { environment, facts } = loaded.plan;
   const levels = loadEnforcementLevels(environment, PROJECT_FOLDER, facts.requirements);
   showProgressLine("recording the program's resources ...");
@@ -98,13 +98,13 @@ async function recordAndEvaluate(
   const evaluated = runInterruptibly(() =>
     evaluatePoliciesOnState(recorded.withSecrets, POLICIES, loadSuppressions(), levels),
   );
-  const verdict = addWarningsAndTypeErrors(evaluated, loaded, recorded.withSecrets, types);
+  const evaluation = addWarningsAndTypeErrors(evaluated, loaded, recorded.withSecrets, types);
   const end = performance.now();
   return {
     ...loaded,
     source: selection.file ?? `Pulumi.${selection.environment}.yaml`,
     recorded,
-    verdict,
+    evaluation,
     cost: estimateMonthlyCost(recorded.deployment.deployment.resources, loaded.plan.account.region),
     timings: {
       start: Math.round(start),
@@ -115,20 +115,20 @@ async function recordAndEvaluate(
   };
 }
 
-function toPreviewJson({ plan, source, recorded, verdict, cost, timings }: PreviewResult) {
+function toPreviewJson({ plan, source, recorded, evaluation, cost, timings }: PreviewResult) {
   return {
     environment: plan.environment,
     stackFile: source,
     disposable: plan.facts.disposable,
-    passed: verdict.passed,
-    requirements: verdict.requirements,
+    passed: evaluation.passed,
+    requirements: evaluation.requirements,
     resources: recorded.registrations,
-    counts: verdict.counts,
-    rules: verdict.rules,
-    findings: verdict.findings,
-    notEvaluated: verdict.notEvaluated,
-    assumptions: verdict.assumptions,
-    warnings: verdict.warnings,
+    counts: evaluation.counts,
+    rules: evaluation.rules,
+    findings: evaluation.findings,
+    notEvaluated: evaluation.notEvaluated,
+    assumptions: evaluation.assumptions,
+    warnings: evaluation.warnings,
     cost,
     timings,
     peakMemoryMiB: Math.round(process.resourceUsage().maxRSS / 1024),
@@ -136,7 +136,7 @@ function toPreviewJson({ plan, source, recorded, verdict, cost, timings }: Previ
 }
 
 function renderShort({ recorded, ...result }: PreviewResult, folder: string): string {
-  const stack = getPolicyStackViewFromState(recorded.withSecrets);
+  const stack = getStackViewForPolicies(recorded.withSecrets);
   return renderPreviewSummary({
     ...result,
     folder,
@@ -145,7 +145,7 @@ function renderShort({ recorded, ...result }: PreviewResult, folder: string): st
   });
 }
 
-function renderFull({ plan, source, recorded, verdict, cost, timings }: PreviewResult, folder: string): string {
+function renderFull({ plan, source, recorded, evaluation, cost, timings }: PreviewResult, folder: string): string {
   const total = timings.start + timings.plan + timings.record + timings.judge;
   return `${[
     `${plan.environment} (${source})${plan.facts.disposable ? ": DISPOSABLE, nothing is protected from deletion" : ""}`,
@@ -159,18 +159,21 @@ function renderFull({ plan, source, recorded, verdict, cost, timings }: PreviewR
     "",
     renderNodeTable(plan),
     renderPortMatrix(plan.flows, plan.machines.cluster.kubeSpan),
-    renderPortMatrixComparison(analyzeReachability(getPolicyStackViewFromState(recorded.withSecrets))),
+    renderPortMatrixComparison(analyzeReachability(getStackViewForPolicies(recorded.withSecrets))),
     formatHeading(`Hardening of the nodes (Talos ${plan.machines.cluster.contract})`),
     renderHardening(plan.machines),
     renderCost(cost, plan.account.region),
     formatHeading("Policies"),
-    ...describeNewerRequirements(verdict).flatMap((text) => [...wrapText(`Pin: ${text}`, OUTPUT_COLUMNS), ""]),
-    renderPolicyEvaluation(verdict, "all"),
+    ...describeRequirementsUpgradeImpact(evaluation).flatMap((text) => [
+      ...wrapText(`Pin: ${text}`, OUTPUT_COLUMNS),
+      "",
+    ]),
+    renderPolicyEvaluation(evaluation, "all"),
     "",
     `Files in ${folder}:`,
     "  state.json, plan.json, preview.json, machine/*.yaml",
     `Time: ${total} ms (start ${timings.start}, plan ${timings.plan}, record ${timings.record}, policies ${timings.judge})`,
     "",
-    formatEvaluationSummary(plan.environment, verdict, plan.facts.disposable),
+    formatEvaluationSummary(plan.environment, evaluation, plan.facts.disposable),
   ].join("\n")}\n`;
 }

@@ -11,7 +11,7 @@ import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { type EcrImageSource, listEcrImageSources } from "../../../config/schema/ecr";
 import type { StackConfig } from "../../../config/schema/schema";
 import { supportsMutatingAdmissionPolicies } from "../../../model/kubernetes/admission";
-import { planStandbyPodValueRewrites } from "../../../model/standby";
+import { planStandbyPodImageAndEnvRewrites } from "../../../model/standby";
 import { tryOrUndefined } from "../../../pki/attempt";
 import {
   collectKubernetesObjects,
@@ -23,12 +23,12 @@ import { isFromStackFile } from "../../../policy/stack/origin";
 import type { ResourceView } from "../../../policy/stack/stack";
 import { getAtPath, isNonEmptyValue } from "../../../policy/stack/value";
 import type { StackEvaluation } from "../../evaluate/evaluation";
-import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
+import { getStackViewForPolicies, type PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { toResourceInputsView } from "../../evaluate/state-view";
 import { formatStandbyWarning } from "../../evaluate/warnings";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../lib/environment";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { describeMissingBackupCopies } from "../../lib/standby-copies";
+import { describeMissingBackupReplication } from "../../lib/standby-copies";
 import { isDataStore, toModuleAndTypeName } from "../gate/resource-types";
 
 /** What the checks read about a standby environment and its primary. */
@@ -89,7 +89,7 @@ export function addStandbyWarnings(
   const { region, stage } = config.standby;
   const primaryFile = readPrimaryStackFile(stackFile, PROJECT_FOLDER);
   const primary = primaryFile && tryOrUndefined(() => validateAndPlanEnvironment(primaryFile));
-  const objects = collectKubernetesObjects(getPolicyStackViewFromState(state)).objects.filter(
+  const objects = collectKubernetesObjects(getStackViewForPolicies(state)).objects.filter(
     ({ resource }) => !isFromStackFile(resource.urn),
   );
   // Until the failover, the image sources that the primary allows are checked too. Manifests in Git and in backups
@@ -113,7 +113,7 @@ export function addStandbyWarnings(
     images: listEcrImageSources(repositories, config.registryMirrors),
     sources: listEcrImageSources([...config.applications.images, ...primarySources], config.registryMirrors),
     redirected: supportsMutatingAdmissionPolicies(config)
-      ? planStandbyPodValueRewrites(config).images.map(({ from }) => from)
+      ? planStandbyPodImageAndEnvRewrites(config).images.map(({ from }) => from)
       : [],
   };
   const checks =
@@ -259,7 +259,7 @@ function checkPrimary({ config, primary, stackFile }: StandbyContext): readonly 
     ([, read]) => JSON.stringify(read(config)) !== JSON.stringify(read(primary.config)),
   );
   return [
-    ...[describeMissingBackupCopies(primary.config, config.account.region) ?? []].flat(),
+    ...[describeMissingBackupReplication(primary.config, config.account.region) ?? []].flat(),
     ...formatWarning(
       `Differs from ${name}`,
       differences.map(([key]) => key),

@@ -7,9 +7,9 @@ import {
   CONFIG_FILE_OPTION,
   DEFAULT_ENVIRONMENT,
   PROJECT_ENVIRONMENT_NAMES,
-  resolveStackSource,
   STATE_FILE_OPTION,
-  type StackSourceOptions,
+  type StateOrConfigFileOptions,
+  selectStateFileOrEnvironment,
 } from "../../lib/options";
 
 export function addReachCommand(program: Command): void {
@@ -45,7 +45,7 @@ Exit codes:
   1  not reachable: the last step shows what blocks it
   2  no answer: it depends on unknown values, or the name or usage is wrong`,
     )
-    .action(async (words: readonly string[], options: StackSourceOptions & { readonly json?: true }) => {
+    .action(async (words: readonly string[], options: StateOrConfigFileOptions & { readonly json?: true }) => {
       const [environment, from, to, port, ...more] = options.state === undefined ? words : [undefined, ...words];
       if (options.state === undefined && options.config === undefined && words.length > 1)
         rejectMissingEnvironment(words);
@@ -54,7 +54,7 @@ Exit codes:
           "reach: needs both from and to, and takes one port after them; see --help for examples",
         );
       }
-      const source = resolveStackSource(environment, options);
+      const source = selectStateFileOrEnvironment(environment, options);
       const { runReachCommand } = require("./reach") as typeof import("./reach");
       const question = from === undefined || to === undefined ? undefined : { from, to, port };
       process.exitCode = await runReachCommand({ source, json: options.json === true, ...omitUndefined({ question }) });

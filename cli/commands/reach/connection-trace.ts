@@ -9,9 +9,9 @@ import {
   type HostPair,
   listDestinationHosts,
   listSourceHosts,
+  type NetworkHopResult,
   type NetworkHost,
-  type NetworkPathStep,
-  traceStepsBetweenHosts,
+  traceHopsBetweenHosts,
 } from "../../../policy/reachability/host-pairs";
 import {
   destinationPortsToTrafficSet,
@@ -39,7 +39,7 @@ export interface ConnectionTrace {
   /** The requested protocols and ports that get through, or that may get through if `state` is "undecided". */
   readonly traffic: TrafficSet;
   /** The steps of one connection that demonstrates the result. Empty if there is no route at all. */
-  readonly steps: readonly NetworkPathStep[];
+  readonly steps: readonly NetworkHopResult[];
   /**
    * The one port, chosen as an example, whose path through the network is listed in `steps`. It is set only if the
    * traffic has other ports too, because other routes and rules may apply to those ports.
@@ -121,8 +121,8 @@ function tracePair(
   network: ReachabilityAnalysis["network"],
   pair: HostPair,
   traffic: TrafficSet,
-): { readonly pair: HostPair; readonly steps: readonly NetworkPathStep[] } {
-  return { pair, steps: traceStepsBetweenHosts(network, pair, traffic) };
+): { readonly pair: HostPair; readonly steps: readonly NetworkHopResult[] } {
+  return { pair, steps: traceHopsBetweenHosts(network, pair, traffic) };
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { describeNetworkAssumptions, listNetworkAssumptions } from "../../../policy/assumptions";
 import { networkMatchesPortMatrixPolicy } from "../../../policy/network/reachability";
-import { describePathStep, getHostDisplayName, type NetworkPathStep } from "../../../policy/reachability/host-pairs";
+import { describeNetworkHop, getHostDisplayName, type NetworkHopResult } from "../../../policy/reachability/host-pairs";
 import { analyzeReachability, type ReachabilityAnalysis } from "../../../policy/reachability/port-matrix-comparison";
 import {
   ALL_TRAFFIC,
@@ -12,13 +12,13 @@ import {
   parseAllowedTraffic,
   type TrafficSet,
 } from "../../../policy/reachability/traffic";
-import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../evaluate/evaluator";
+import { getStackViewForPolicies, type PulumiStateForPolicies } from "../../evaluate/evaluator";
 import { listReachableFlows } from "../../evaluate/flows";
 import { recordProgramResourcesOffline } from "../../evaluate/program";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { readStateForPolicies } from "../../lib/exported-state";
-import type { StackSource } from "../../lib/options";
+import type { StateFileOrEnvironment } from "../../lib/options";
 import { renderPacketPath, renderReachableFlows } from "../../lib/render/reachability";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { runInterruptibly } from "../../lib/run-command";
@@ -31,7 +31,7 @@ import {
 } from "./connection-trace";
 
 export interface ReachCommandOptions {
-  readonly source: StackSource;
+  readonly source: StateFileOrEnvironment;
   readonly question?: { readonly from: string; readonly to: string; readonly port: string | undefined };
   readonly json: boolean;
 }
@@ -41,7 +41,7 @@ export interface ReachCommandOptions {
  * invalid port.
  */
 export async function runReachCommand({ source, question, json }: ReachCommandOptions): Promise<number> {
-  const stack = getPolicyStackViewFromState(await loadState(source).finally(clearProgressLine));
+  const stack = getStackViewForPolicies(await loadState(source).finally(clearProgressLine));
   const assumptions = describeNetworkAssumptions(
     listNetworkAssumptions(stack).filter(({ policies }) => policies.includes(networkMatchesPortMatrixPolicy.name)),
   );
@@ -99,7 +99,7 @@ const EXIT_CODES: Readonly<Record<ConnectionTrace["state"], number>> = {
   undecided: ExitCode.noResult,
 };
 
-async function loadState(source: StackSource): Promise<PulumiStateForPolicies> {
+async function loadState(source: StateFileOrEnvironment): Promise<PulumiStateForPolicies> {
   if ("state" in source) return readStateForPolicies(source.state);
   showProgressLine("recording the program's resources ...");
   const { stackFile } = loadEnvironment(source);
@@ -154,13 +154,13 @@ function toTraceJson(
   { state, traffic, steps, packet }: ConnectionTrace,
   { from, to, port }: NonNullable<ReachCommandOptions["question"]>,
 ) {
-  const named = (step: NetworkPathStep) => ({
+  const named = (step: NetworkHopResult) => ({
     state: step.state,
     what: step.what,
     on: step.on?.urn,
     by: step.by?.urn,
     answers: step.answers,
-    text: describePathStep(step),
+    text: describeNetworkHop(step),
   });
   const shown = packet && describeTrafficSet(packet);
   return { from, to, port, state, traffic: describeTrafficSet(traffic), packet: shown, steps: steps.map(named) };

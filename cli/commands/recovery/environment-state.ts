@@ -2,7 +2,7 @@
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { type ExportedState, parseStackAndProject } from "../../../model/state";
 import {
-  exportState,
+  exportPulumiStackState,
   INVALID_STATE_FILE_ADVICE,
   STACK_EXPORT_COMMAND,
   type StateExportError,
@@ -46,13 +46,15 @@ export async function readEnvironmentPulumiState(
 }
 
 function exportFromBackend(stack: string): Promise<ExportedState> {
-  return exportState({ stack, cwd: PROJECT_FOLDER, isInteractive: true }).catch(({ reason }: StateExportError) => {
-    throw new ExpectedError(
-      reason === undefined
-        ? "pulumi: is not on PATH; install it, or name an export of the state with --state FILE"
-        : `${STACK_EXPORT_COMMAND}: failed (${reason}); see its message, or use --state FILE`,
-    );
-  });
+  return exportPulumiStackState({ stack, cwd: PROJECT_FOLDER, isInteractive: true }).catch(
+    ({ reason }: StateExportError) => {
+      throw new ExpectedError(
+        reason === undefined
+          ? "pulumi: is not on PATH; install it, or name an export of the state with --state FILE"
+          : `${STACK_EXPORT_COMMAND}: failed (${reason}); see its message, or use --state FILE`,
+      );
+    },
+  );
 }
 
 /**

@@ -113,14 +113,14 @@ function isSecret(value: PropertyValue): boolean {
  * The error for a resource input that a lookup command needs, but that is missing or secret. A missing input means that
  * another program wrote the state. A secret input can't be used, because the printed command would reveal it.
  */
-export class MissingInputError extends Error {
+export class MissingResourceInputError extends Error {
   override readonly name = "MissingInput";
 }
 
-/** Returns an input as text, and throws `MissingInputError` if the input is missing or secret. */
+/** Returns an input as text, and throws `MissingResourceInputError` if the input is missing or secret. */
 function requireInput(inputs: PropertyMap, path: string): string {
   const value = readInputText(inputs, path);
-  if (value === undefined) throw new MissingInputError(`${path} is missing or secret`);
+  if (value === undefined) throw new MissingResourceInputError(`${path} is missing or secret`);
   return value;
 }
 

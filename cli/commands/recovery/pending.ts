@@ -8,7 +8,12 @@ import {
   type StateResource,
 } from "../../../model/state";
 import { type AccountAndRegion, readProviderAccountAndRegion } from "../../offline/aws-resource-model";
-import { MissingInputError, RESOURCE_LOOKUPS_BY_TYPE, type ResourceLookupCommand, readInputAtPath } from "./lookups";
+import {
+  MissingResourceInputError,
+  RESOURCE_LOOKUPS_BY_TYPE,
+  type ResourceLookupCommand,
+  readInputAtPath,
+} from "./lookups";
 
 /** What an interrupted operation may have left behind, which decides how the state is repaired. */
 export type PendingOperationStatus =
@@ -99,7 +104,7 @@ function buildLookupFields(state: ExportedState, resource: StateResource, lookup
       ...omitUndefined({ id, note: lookup.note }),
     };
   } catch (error) {
-    if (!(error instanceof MissingInputError)) throw error;
+    if (!(error instanceof MissingResourceInputError)) throw error;
     return { note: `${error.message}: look for it by hand` };
   }
 }
@@ -129,9 +134,11 @@ function listIdsWithSameIdentity(
   { identity }: ResourceLookupCommand,
   successor: string | undefined,
 ) {
-  const wanted = toResourceIdentityKey(inputs, identity);
+  const wanted = serializeIdentifyingInputs(inputs, identity);
   return (deployment.resources ?? [])
-    .filter((resource) => resource.type === type && toResourceIdentityKey(resource.inputs ?? {}, identity) === wanted)
+    .filter(
+      (resource) => resource.type === type && serializeIdentifyingInputs(resource.inputs ?? {}, identity) === wanted,
+    )
     .filter((resource) => !(resource.urn === urn && resource.pendingReplacement === true && resource.id === successor))
     .flatMap(({ id }) => id ?? []);
 }
@@ -140,7 +147,7 @@ function listIdsWithSameIdentity(
  * Returns a key for comparing resources, built from their identifying inputs. The key includes the region, because
  * names are unique only within a region.
  */
-export function toResourceIdentityKey(inputs: PropertyMap, identity: readonly string[]): string {
+export function serializeIdentifyingInputs(inputs: PropertyMap, identity: readonly string[]): string {
   return JSON.stringify(["region", ...identity].map((path) => readInputAtPath(inputs, path) ?? null));
 }
 

@@ -10,7 +10,7 @@ import { rejectExistingFile, writeNewPrivateFile } from "../secrets/private-file
 import { readEnvironmentPulumiState } from "./environment-state";
 import { parseResourceIdFromLookupOutput } from "./found-ids";
 import { listPendingOperations } from "./pending";
-import { repairState } from "./repair";
+import { repairPendingOperationsInState } from "./repair";
 import { renderRecoveryReport } from "./report";
 import { listRecoverySteps } from "./steps";
 
@@ -49,7 +49,7 @@ export async function runRecoverCommand(environment: string, options: RecoverOpt
     return pending.length === 0 ? ExitCode.passed : ExitCode.failed;
   }
   if (pending.length === 0) throw new ExpectedError("-o: nothing is pending, so there is nothing to repair");
-  const repair = repairState(state, pending, { found, absent }, parseResourceIdFromLookupOutput);
+  const repair = repairPendingOperationsInState(state, pending, { found, absent }, parseResourceIdFromLookupOutput);
   // With `encrypted: false`, `writeNewPrivateFile` refuses to write to a disk that stores no file permissions. This
   // matters because a state that was exported with `--show-secrets` has its secrets in plain text.
   writeNewPrivateFile(output, `${JSON.stringify(repair.state, null, 4)}\n`, { encrypted: false });

@@ -12,7 +12,7 @@ import { ExpectedError } from "../../lib/exit";
 import { formatShellCommand } from "../../lib/terminal";
 import type { PendingOperation } from "./pending";
 import { RESOURCE_ID_PLACEHOLDER } from "./steps";
-import { rejectIdAlreadyInUse } from "./taken-ids";
+import { rejectResourceIdAlreadyInState } from "./taken-ids";
 
 /** The results of the lookup commands, which the user passes with `--found` and `--absent`. */
 export interface PendingResourceLookupResults {
@@ -23,7 +23,7 @@ export interface PendingResourceLookupResults {
 }
 
 /** A repaired state, with the URNs of the adopted resources and of the cleared operations. */
-export interface RepairedState {
+export interface RepairedPulumiState {
   readonly state: ExportedState;
   readonly adopted: readonly string[];
   readonly cleared: readonly string[];
@@ -34,18 +34,18 @@ export interface RepairedState {
  * `--found` or `--absent` option is missing, names no pending creation, or gives the ID of another resource. The
  * function doesn't guess, because a wrong guess could duplicate or delete a resource.
  */
-export function repairState(
+export function repairPendingOperationsInState(
   state: ExportedState,
   pending: readonly PendingOperation[],
   answers: PendingResourceLookupResults,
   parseId: (operation: PendingOperation, printed: string) => string,
-): RepairedState {
+): RepairedPulumiState {
   rejectUnknownNames(pending, answers);
   const ids = new Map<string, string>();
   for (const operation of pending.filter(({ operation }) => operation === "creating")) {
     const id = findIdToAdopt(operation, answers, parseId);
     if (id === undefined) continue;
-    if (operation.meaning === "unknown") rejectIdAlreadyInUse(state, ids, operation, id);
+    if (operation.meaning === "unknown") rejectResourceIdAlreadyInState(state, ids, operation, id);
     ids.set(operation.urn, id);
   }
   const adopted = collectAdoptedResources(state, ids);

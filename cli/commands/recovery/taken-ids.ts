@@ -14,7 +14,7 @@ import { findProviderRegionAndAccount, type PendingOperation } from "./pending";
  *
  * @param adopted The IDs that this repair has already adopted, by URN.
  */
-export function rejectIdAlreadyInUse(
+export function rejectResourceIdAlreadyInState(
   state: ExportedState,
   adopted: ReadonlyMap<string, string>,
   operation: PendingOperation,

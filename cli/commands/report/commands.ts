@@ -3,11 +3,11 @@ import { type Command, Option } from "commander";
 import { formatCliCommand } from "../../../policy/spelling";
 import {
   CONFIG_FILE_OPTION,
-  ENVIRONMENT_OR_STATE_ARGUMENT,
+  ENVIRONMENT_ARGUMENT_NO_DEFAULT,
   parseNonEmptyValue,
-  resolveStackSource,
   STATE_FILE_OPTION,
-  type StackSourceOptions,
+  type StateOrConfigFileOptions,
+  selectStateFileOrEnvironment,
 } from "../../lib/options";
 import type { ReportFormat } from "./report";
 
@@ -17,7 +17,7 @@ const DEFAULT_OUTPUT_FILES: Readonly<Record<ReportFormat, string>> = {
   oscal: "palisade-report.json",
 };
 
-interface ReportOptions extends StackSourceOptions {
+interface ReportOptions extends StateOrConfigFileOptions {
   readonly format: ReportFormat;
   readonly out?: string;
 }
@@ -26,7 +26,7 @@ export function addReportCommand(program: Command): void {
   program
     .command("report")
     .description("write a compliance report in HTML or OSCAL")
-    .argument(...ENVIRONMENT_OR_STATE_ARGUMENT)
+    .argument(...ENVIRONMENT_ARGUMENT_NO_DEFAULT)
     .option(...STATE_FILE_OPTION)
     .option(...CONFIG_FILE_OPTION)
     .addOption(
@@ -59,7 +59,7 @@ Exit codes:
   2  nothing written (bad configuration, bad file, wrong usage)`,
     )
     .action(async (environment: string | undefined, options: ReportOptions) => {
-      const source = resolveStackSource(environment, options);
+      const source = selectStateFileOrEnvironment(environment, options);
       const { runReportCommand } = require("./report") as typeof import("./report");
       process.exitCode = await runReportCommand(
         source,

@@ -7,17 +7,17 @@ import { groupByKey } from "../../../model/grouping";
 import type { NetworkFlow } from "../../../model/network/ports";
 
 /** A source or destination of a flow in the port matrix. */
-export type PortMatrixPeer = NetworkFlow["to"];
+export type FlowSourceOrDestination = NetworkFlow["to"];
 
 /** A group of port matrix flows in which every source can reach every destination on every listed service. */
 export interface NetworkFlowDiagramLane {
-  readonly from: readonly PortMatrixPeer[];
-  readonly to: readonly PortMatrixPeer[];
+  readonly from: readonly FlowSourceOrDestination[];
+  readonly to: readonly FlowSourceOrDestination[];
   readonly services: readonly Pick<NetworkFlow, "service" | "protocol" | "fromPort" | "toPort">[];
 }
 
 /** Groups flows with the same sources and destinations into lanes, in the order of the port matrix. */
-export function groupFlowsIntoLanes(flows: readonly NetworkFlow[]): readonly NetworkFlowDiagramLane[] {
+export function groupFlowsIntoDiagramLanes(flows: readonly NetworkFlow[]): readonly NetworkFlowDiagramLane[] {
   const byDestination = groupByKey(flows, ({ service, to }) => `${service} ${to}`);
   const destinations = [...byDestination.values()].map((group) => ({
     flow: group[0],
@@ -33,7 +33,7 @@ export function groupFlowsIntoLanes(flows: readonly NetworkFlow[]): readonly Net
   }));
 }
 
-function toPeersKey(peers: readonly PortMatrixPeer[]): string {
+function toPeersKey(peers: readonly FlowSourceOrDestination[]): string {
   return [...peers].sort().join(" ");
 }
 

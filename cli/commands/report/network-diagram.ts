@@ -14,7 +14,7 @@ import {
   TITLE_LINE_HEIGHT,
   toDiagramLane,
 } from "./lane-drawing";
-import { groupFlowsIntoLanes } from "./lanes";
+import { groupFlowsIntoDiagramLanes } from "./lanes";
 import { type EscapedHtml, type HtmlContent, html } from "./markup";
 import { listNetworkDiagramRows, listSubnetContents, type NetworkDiagramRow } from "./network-rows";
 
@@ -39,7 +39,7 @@ const NARROW_WIDTH = 292;
 /** Draws the network diagram of an environment, in its wide and its narrow layout. */
 export function drawNetworkDiagram(plan: Plan): EscapedHtml {
   const rows = listNetworkDiagramRows(plan);
-  const lanes = [...listAccessLanes(plan), ...groupFlowsIntoLanes(plan.flows).map(toDiagramLane)];
+  const lanes = [...listAccessLanes(plan), ...groupFlowsIntoDiagramLanes(plan.flows).map(toDiagramLane)];
   return html`<div class="picture wide">${drawDiagram(plan, rows, lanes, WIDE_LAYOUT, "picture")}</div>
 <div class="picture narrow">${splitLanesForPhone(lanes).map((laneGroup, index) => {
     const groupRows = rows.filter(({ key }) =>

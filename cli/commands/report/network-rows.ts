@@ -5,7 +5,7 @@ import { type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "../../../model/netw
 import type { SubnetTier } from "../../../model/network/subnet-tiers";
 import type { Plan } from "../../../model/plan";
 import { formatTruncatedNameList } from "../../lib/render/findings";
-import type { PortMatrixPeer } from "./lanes";
+import type { FlowSourceOrDestination } from "./lanes";
 
 /** A horizontal row of the network diagram, which stands for a source or destination of traffic. */
 export interface NetworkDiagramRow {
@@ -13,7 +13,7 @@ export interface NetworkDiagramRow {
    * Identifies the row: a source or destination of the port matrix, "people" for the users, or a subnet tier that
    * contains no source or destination.
    */
-  readonly key: PortMatrixPeer | "people" | SubnetTier;
+  readonly key: FlowSourceOrDestination | "people" | SubnetTier;
   readonly title: string;
   readonly note: string;
   /** The subnet tier that the row belongs to. It is missing for rows outside the VPC. */
@@ -39,8 +39,8 @@ const ROLE_NOTES: Readonly<Record<SecurityGroupRole, string>> = {
 export function listNetworkDiagramRows(plan: Plan): readonly NetworkDiagramRow[] {
   const { flows, facts, access, network } = plan;
   const gateway = hasCentralEgress(network) ? "transit gateway" : "NAT";
-  const hasFlows = (peer: PortMatrixPeer) => flows.some(({ from, to }) => from === peer || to === peer);
-  const listOutsideRow = (key: PortMatrixPeer, note: string): readonly NetworkDiagramRow[] =>
+  const hasFlows = (peer: FlowSourceOrDestination) => flows.some(({ from, to }) => from === peer || to === peer);
+  const listOutsideRow = (key: FlowSourceOrDestination, note: string): readonly NetworkDiagramRow[] =>
     hasFlows(key) ? [{ key, title: key, note }] : [];
   const accessMethods = [...(access.bastion ? ["Session Manager"] : []), ...(access.clientVpn ? ["VPN"] : [])];
   const usersRow: NetworkDiagramRow = { key: "people", title: "users", note: `by ${accessMethods.join(" and ")}` };
@@ -83,7 +83,7 @@ const TIER_ORDER: readonly SubnetTier[] = ["transit", "management", "endpoints",
 function listTierRows(
   { network, controlPlane, workers }: Plan,
   tier: SubnetTier,
-  hasFlows: (peer: PortMatrixPeer) => boolean,
+  hasFlows: (peer: FlowSourceOrDestination) => boolean,
 ): readonly NetworkDiagramRow[] {
   if (!network.segments.some(({ name }) => name === tier)) return [];
   const notes: Readonly<Record<string, string>> = {

@@ -7,7 +7,7 @@ import { KUBE_BENCH_RESULT_HEADINGS, listExpectedKubeBenchResults } from "../../
 import { groupByKey } from "../../../model/grouping";
 import { hasCentralEgress } from "../../../model/network/central-egress";
 import type { Plan } from "../../../model/plan";
-import { listHardeningMeasureValues } from "../../lib/render/hardening";
+import { listConfiguredHardeningMeasures } from "../../lib/render/hardening";
 import { describeDefaultRoute, listDisplayedTiers } from "../../lib/render/network";
 import { formatFlowPorts } from "./lanes";
 import { type EscapedHtml, type HtmlContent, html } from "./markup";
@@ -90,15 +90,17 @@ export function buildHardeningSection({ machines }: Plan): ReportSection {
       "reference",
       `Hardening of the nodes, Talos ${machines.cluster.contract}`,
       ["Measure", "Document and field", "Value", "Items"],
-      [...groupByKey(listHardeningMeasureValues(machines), ({ section }) => section)].map(([section, measures]) => [
-        section,
-        measures.map(({ measure, field, value, items }) => [
-          measure,
-          html`<code>${field}</code>`,
-          value,
-          items.join(", "),
-        ]),
-      ]),
+      [...groupByKey(listConfiguredHardeningMeasures(machines), ({ section }) => section)].map(
+        ([section, measures]) => [
+          section,
+          measures.map(({ measure, field, value, items }) => [
+            measure,
+            html`<code>${field}</code>`,
+            value,
+            items.join(", "),
+          ]),
+        ],
+      ),
     ),
   };
 }

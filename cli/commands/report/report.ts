@@ -8,7 +8,7 @@ import { POLICIES } from "../../../policy/catalogue";
 import { evaluatePoliciesOnState } from "../../evaluate/evaluator";
 import { loadSuppressions } from "../../evaluate/policy-settings";
 import { ExitCode } from "../../lib/exit";
-import type { StackSource } from "../../lib/options";
+import type { StateFileOrEnvironment } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
 import { readPalisadeVersion } from "../../lib/project";
 import { formatEvaluationSummary } from "../../lib/render/evaluation";
@@ -25,7 +25,11 @@ export type ReportFormat = "html" | "oscal";
  * Writes the compliance report, and returns the exit code: 0 if the gate passed, and 1 if it failed. The report is
  * written in both cases. Throws `ExpectedError` or `ConfigError` if the stack can't be evaluated.
  */
-export async function runReportCommand(source: StackSource, format: ReportFormat, out: string): Promise<number> {
+export async function runReportCommand(
+  source: StateFileOrEnvironment,
+  format: ReportFormat,
+  out: string,
+): Promise<number> {
   const createdAt = new Date();
   const { stack, from, state, reported, levels, disposable, plan } =
     await loadStackToEvaluate(source).finally(clearProgressLine);

@@ -1,6 +1,6 @@
 /** Decides which settings the `rotate` command writes next, and what it must wait for first. */
 import {
-  findRevertingRotationValue,
+  findSettingToRevertKeyRotation,
   formatKeyRotation,
   type KeyRotationSettings,
   parseKeyRotation,
@@ -34,7 +34,7 @@ export function chooseNextKeyRotationSettings(
 ): KeyRotationSettings {
   if (renew) return { ...keys, renewedOn: now.toISOString().slice(0, 10) };
   const next = { rotation: formatKeyRotation(parseKeyRotation(keys?.rotation).position + 1) };
-  return omitUndefined({ ...keys, ...(revert ? findRevertingRotationValue(keys?.rotation) : next) });
+  return omitUndefined({ ...keys, ...(revert ? findSettingToRevertKeyRotation(keys?.rotation) : next) });
 }
 
 /** Lists the reasons why the key rotation can't go on to its next stage yet. */
@@ -67,7 +67,7 @@ export function listRotationBlockers(
  * signed the bucket's oldest backup is trusted, so the setting must list both the old and the new key. In the last
  * stage, the old key gets an expiry time, because anyone who has the old key could otherwise forge a newer backup.
  */
-export function chooseBackupSigners(
+export function chooseTrustedBackupSigningKeys(
   { keys, backups }: StackConfig,
   { signers }: KeyRotationReport,
   now: Date,

@@ -5,14 +5,14 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import {
-  findRevertingRotationValue,
+  findSettingToRevertKeyRotation,
   KEY_ROTATION_RUNBOOK_LINK,
   type KeyRotationSettings,
   type KeyRotationStage,
   parseKeyRotation,
 } from "../../../config/schema/keys-schema";
 import { type ClusterStatus, parseClusterStatus } from "../../../model/control-plane/cluster-target";
-import { formatRotationStage, listRotationRejections } from "../../../model/control-plane/key-rotation";
+import { formatRotationStage, listKeyRotationBlockers } from "../../../model/control-plane/key-rotation";
 import { planRollingUpdate } from "../../../model/control-plane/rolling-update";
 import type { Plan } from "../../../model/plan";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
@@ -22,16 +22,16 @@ import { formatCliCommand } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { toEnvironmentSelection } from "../../lib/options";
-import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../../lib/root";
 import { formatHeading, printNotice, withProgress } from "../../lib/terminal";
 import { invokeEnvironmentLambda } from "../access/deployed";
 import { formatSettingChange, renderTitledList } from "../upgrade/render";
 import type { StackFileEdit } from "../upgrade/stack-edits";
 import { prepareStackEdit, type StackFileWithText } from "../upgrade/step";
-import { reportNothingWritten, saveStackFile } from "../upgrade/upgrade";
+import { reportRejectedStackFileEdit, saveStackFile } from "../upgrade/upgrade";
 import {
-  chooseBackupSigners,
   chooseNextKeyRotationSettings,
+  chooseTrustedBackupSigningKeys,
   listRotationBlockers,
   type RotateOptions,
 } from "./next-stage";
@@ -57,31 +57,31 @@ const STAGE_NOTICES: Readonly<Record<KeyRotationStage, readonly string[]>> = {
 export async function runRotateCommand(environment: string, options: RotateOptions): Promise<number> {
   const loaded = loadEnvironment(toEnvironmentSelection(environment, options));
   const file = options.config
-    ? resolveFromUserFolder(options.config)
+    ? toAbsolutePathFromUserCwd(options.config)
     : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
   const source: StackFileWithText = { ...loaded, name: basename(file), text: readFileSync(file, "utf8") };
   const { config, plan } = source;
   const now = new Date();
-  if (options.revert && findRevertingRotationValue(config.keys?.rotation) === undefined)
-    return reportNothingWritten(source, [
+  if (options.revert && findSettingToRevertKeyRotation(config.keys?.rotation) === undefined)
+    return reportRejectedStackFileEdit(source, [
       `--revert: no rotation is at the stage accept or issue; if you have not deployed the last change, restore the file (${KEY_ROTATION_RUNBOOK_LINK})`,
     ]);
   const keys = chooseNextKeyRotationSettings(config, options, now);
   const key = options.renew ? "renewedOn" : "rotation";
   const edit: StackFileEdit = { path: Object.keys(keys).length === 0 ? ["keys"] : ["keys", key], value: keys[key] };
   const keysStep = prepareStackEdit(source, [edit]);
-  if ("problems" in keysStep) return reportNothingWritten(source, keysStep.problems);
+  if ("problems" in keysStep) return reportRejectedStackFileEdit(source, keysStep.problems);
 
   const { problems, report } = await withProgress(checkCluster(source, keys, options, now));
-  if (problems.length > 0) return reportNothingWritten(source, problems);
+  if (problems.length > 0) return reportRejectedStackFileEdit(source, problems);
   const stage = options.renew || options.revert ? undefined : parseKeyRotation(keys.rotation).stage;
-  const signers = stage && report && chooseBackupSigners(config, report, now);
+  const signers = stage && report && chooseTrustedBackupSigningKeys(config, report, now);
   const step = signers ? prepareStackEdit(source, [edit, { path: ["backups", "signers"], value: signers }]) : keysStep;
-  if ("problems" in step) return reportNothingWritten(source, step.problems);
+  if ("problems" in step) return reportRejectedStackFileEdit(source, step.problems);
   if (!options.dryRun) {
     const failed = stage === "drop" ? await withProgress(rewriteSecrets(plan)) : [];
     if (failed.length > 0)
-      return reportNothingWritten(source, [
+      return reportRejectedStackFileEdit(source, [
         `the old key still encrypts ${abbreviateList(failed)}; let your admission webhooks allow an update of these Secrets`,
       ]);
     await saveStackFile(file, source, step.text);
@@ -129,7 +129,7 @@ async function checkCluster(
           `--revert: the cluster is not at ${formatRotationStage(config.keys)}; restore the file, or update your checkout`,
         ],
       };
-    return { problems: listRotationRejections(status, { keys, controlPlaneCount: config.controlPlane.count }) };
+    return { problems: listKeyRotationBlockers(status, { keys, controlPlaneCount: config.controlPlane.count }) };
   }
   const { clusterExists, reason } = planRollingUpdate(status, plan.controlPlane.nodes);
   if (!clusterExists || reason !== undefined) return { problems: [reason ?? "the cluster does not exist yet"] };

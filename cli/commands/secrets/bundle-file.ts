@@ -13,7 +13,7 @@ import {
 } from "./private-input";
 
 /** The text of a secrets bundle file, after decryption. */
-export interface BundleText {
+export interface SecretsBundleFileText {
   readonly text: string;
   readonly encrypted: boolean;
   /** The warnings to print on standard error, such as that other users can read the file. */
@@ -21,7 +21,7 @@ export interface BundleText {
 }
 
 /** Reads and decrypts the text of a secrets bundle without validating it. Throws ExpectedError if it can't be read. */
-export async function readBundleText(file: string, identityFile?: string): Promise<BundleText> {
+export async function readBundleText(file: string, identityFile?: string): Promise<SecretsBundleFileText> {
   if (file === STANDARD_INPUT_ARGUMENT && identityFile === STANDARD_INPUT_ARGUMENT) {
     throw new ExpectedError(
       "--identity: is - like the bundle; name a file for one of them, because there is only one standard input",
@@ -49,7 +49,7 @@ export async function readBundleText(file: string, identityFile?: string): Promi
 }
 
 /** Reads the text of an unencrypted secrets bundle without validating it. Rejects an encrypted file. */
-export async function readPlainBundleText(file: string): Promise<BundleText> {
+export async function readUnencryptedSecretsBundleText(file: string): Promise<SecretsBundleFileText> {
   const read = await readSecretFileOrStdin(file);
   if (isAgeFile(read.bytes)) throw createInputFileError(file, "is already encrypted", "name a plain file");
   return toPlainBundleText(file, read);
@@ -87,7 +87,11 @@ function rejectTextBeforeAgeHeader(file: string, { bytes }: SecretInputContent):
   );
 }
 
-function toPlainBundleText(file: string, read: SecretInputContent, warnings: readonly string[] = []): BundleText {
+function toPlainBundleText(
+  file: string,
+  read: SecretInputContent,
+  warnings: readonly string[] = [],
+): SecretsBundleFileText {
   rejectTextBeforeAgeHeader(file, read);
   return {
     text: decodeUtf8(file, read.bytes),

@@ -17,8 +17,8 @@ import { escapeControlCharacters } from "../../../config/read/visible-text";
 import type { ByteStream } from "../../../pki/age-stream";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { ExpectedError } from "../../lib/exit";
-import { resolveFromUserFolder } from "../../lib/root";
-import { cleanUpOnSignal, rememberWrittenPath } from "../../lib/run-command";
+import { toAbsolutePathFromUserCwd } from "../../lib/root";
+import { cleanUpOnSignal, recordWrittenFileForErrorMessage } from "../../lib/run-command";
 import {
   DISK_LACKS_FILE_MODES_ADVICE,
   DISK_LACKS_FILE_MODES_MESSAGE,
@@ -37,7 +37,7 @@ export function rejectExistingFile(file: string): void {
     throw createOutputFileError(file, "is the name of a folder", "name a file in an existing folder");
   let isTaken: boolean;
   try {
-    isTaken = lstatSync(resolveFromUserFolder(file), { throwIfNoEntry: false }) !== undefined;
+    isTaken = lstatSync(toAbsolutePathFromUserCwd(file), { throwIfNoEntry: false }) !== undefined;
   } catch (error) {
     throw toWriteError(file, error);
   }
@@ -51,7 +51,7 @@ export function rejectExistingFile(file: string): void {
  * stores no file permissions.
  */
 export function writeNewPrivateFile(file: string, text: string, { encrypted }: { readonly encrypted: boolean }): void {
-  const target = resolveFromUserFolder(file);
+  const target = toAbsolutePathFromUserCwd(file);
   const temporaryFile = join(dirname(target), `.${basename(target)}.${process.pid}.new`);
   let isReserved = false;
   try {
@@ -69,7 +69,7 @@ export function writeNewPrivateFile(file: string, text: string, { encrypted }: {
     isReserved = true;
     renameSync(temporaryFile, target);
     isReserved = false;
-    rememberWrittenPath(file);
+    recordWrittenFileForErrorMessage(file);
     // A failure to flush the folder is ignored, because the file has been written anyway.
     tryOrUndefined(() => flushFolder(dirname(target)));
   } catch (error) {
@@ -86,7 +86,7 @@ export function writeNewPrivateFile(file: string, text: string, { encrypted }: {
  * signal stops the process, or if the stream `content` fails.
  */
 export async function streamToNewPrivateFile(file: string, content: ByteStream): Promise<void> {
-  const target = resolveFromUserFolder(file);
+  const target = toAbsolutePathFromUserCwd(file);
   const temporaryFile = join(dirname(target), `.${basename(target)}.${process.pid}.new`);
   const remove = async () => rmSync(temporaryFile, { force: true });
   const cancelCleanUp = cleanUpOnSignal(remove);

@@ -4,7 +4,7 @@ import { Socket } from "node:net";
 import { isatty } from "node:tty";
 import { ExpectedError } from "../../lib/exit";
 import { formatFileNameOrStdin, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
-import { resolveFromUserFolder } from "../../lib/root";
+import { toAbsolutePathFromUserCwd } from "../../lib/root";
 import { formatFileMode, getSystemErrorCode } from "../../lib/system";
 import { containsAgeIdentity } from "./identity-text";
 
@@ -62,7 +62,7 @@ async function readStandardInput(): Promise<SecretInputContent> {
 async function readNamedFile(file: string): Promise<SecretInputContent> {
   rejectClosedDescriptor(file);
   // Without O_NONBLOCK, opening a pipe without a writer would block forever, and Ctrl-C couldn't end it.
-  const handle = openSync(resolveFromUserFolder(file), constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+  const handle = openSync(toAbsolutePathFromUserCwd(file), constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
   let rest: Socket | undefined;
   try {
     const status = fstatSync(handle);

@@ -17,7 +17,7 @@ import {
   splitLongWord,
   terminalColors,
 } from "../../lib/terminal";
-import { formatBundleProblems, readBundleText, readPlainBundleText } from "./bundle-file";
+import { formatBundleProblems, readBundleText, readUnencryptedSecretsBundleText } from "./bundle-file";
 import { rejectExistingFile, writeNewPrivateFile } from "./private-file";
 
 const STANDARD_OUTPUT = "-";
@@ -79,7 +79,7 @@ export async function runSecretsEncryptCommand(file: string, options: BundleWrit
   }
   withRecipientErrors(() => validateAgeRecipients(recipients));
   if (output !== STANDARD_OUTPUT) rejectExistingFile(output);
-  const { text, warnings } = await readPlainBundleText(file);
+  const { text, warnings } = await readUnencryptedSecretsBundleText(file);
   for (const warning of warnings) warn(warning);
   const reading = parseSecretsBundle(text, new Date());
   if ("problems" in reading) {

@@ -7,7 +7,7 @@ import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { isAwsErrorOfKind } from "../../../operations/aws-error";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { createBackupStore, openBackupCatalog } from "../../../operations/backup/source";
-import { checkBackupSignatures, isBackupAccepted } from "../../../operations/backup/trust";
+import { checkBackupSignatures, isBackupUnsignedOrValidlySigned } from "../../../operations/backup/trust";
 import type { HealthCheckResult } from "../../../operations/reconcile/health";
 import { listInstanceRefreshes, listMetricAlarms, readStatusRows, type StatusRow } from "../../../operations/status";
 import { listVolumeSources } from "../../../operations/volumes/sources";
@@ -38,7 +38,7 @@ export async function showStatus(environment: string, options: StatusOptions): P
           : invokeEnvironmentLambda(plan, plan.reconcile.name, request))) as Partial<HealthCheckResult>,
       backups: async (region) => {
         const { store, all, trust } = await openBackupCatalog(config, { region });
-        return (await checkBackupSignatures(store, all, trust, 4)).filter(isBackupAccepted);
+        return (await checkBackupSignatures(store, all, trust, 4)).filter(isBackupUnsignedOrValidlySigned);
       },
       // With `--role`, the replica buckets of the backups aren't checked, because the users' IAM roles have no
       // permission to read them. The permissions boundary of those roles has no space left for these permissions.

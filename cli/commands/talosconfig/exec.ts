@@ -7,7 +7,7 @@ import { TALOS_PORT } from "../../../operations/talos/client";
 import { renderTalosconfig, type TalosconfigContext } from "../../../pki/talosconfig";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { resolveFromUserFolder } from "../../lib/root";
+import { toAbsolutePathFromUserCwd } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
 
 /**
@@ -34,7 +34,7 @@ export async function runWithTalosctl(
   try {
     const { host, port } = await connection.reach(context.address, TALOS_PORT);
     const child = spawn("sh", ["-c", WRAPPER_SCRIPT, "palisade", command], {
-      cwd: resolveFromUserFolder("."),
+      cwd: toAbsolutePathFromUserCwd("."),
       env,
       stdio: ["inherit", "inherit", "inherit", "pipe"],
     });

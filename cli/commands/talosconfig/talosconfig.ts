@@ -10,7 +10,7 @@ import { renderTalosconfig, type TalosconfigContext } from "../../../pki/talosco
 import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
-import { resolveFromUserFolder } from "../../lib/root";
+import { toAbsolutePathFromUserCwd } from "../../lib/root";
 import { printNotice, quoteShellWord } from "../../lib/terminal";
 import { signInWithRole } from "../access/sign-in";
 import { readBundleFile } from "../secrets/bundle-file";
@@ -58,7 +58,7 @@ export async function runTalosconfigCommand(environment: string, options: Talosc
   if (exec !== undefined) return await runWithTalosctl(loaded, context, exec, variables);
   const text = renderTalosconfig(context);
   if (output !== undefined) writeNewPrivateFile(output, text, { encrypted: false });
-  const file = output === undefined ? saveDefaultTalosconfig(environment, text) : resolveFromUserFolder(output);
+  const file = output === undefined ? saveDefaultTalosconfig(environment, text) : toAbsolutePathFromUserCwd(output);
   printNotice(`${options.role} on ${environment} for ${request.hours} h. To use it:`);
   process.stdout.write(`export TALOSCONFIG=${quoteShellWord(file)}\n`);
   return ExitCode.passed;

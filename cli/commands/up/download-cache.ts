@@ -17,7 +17,7 @@ import { printWarningWithCiAnnotation } from "./warning";
  * missing there. Returns the downloads that the bucket lacks, or whose copy could not be used. A failure only prints a
  * warning, because the Pulumi program downloads any file that is still missing.
  */
-export async function restorePinnedFilesFromStateBucket(
+export async function restoreDownloadsFromStateBucket(
   backend: S3StateBackend,
   downloads: readonly PinnedChart[],
   root = PROJECT_FOLDER,
@@ -51,7 +51,7 @@ export async function restorePinnedFilesFromStateBucket(
 /**
  * Copies downloads to the state bucket, if this machine has them with their pinned digest. A failure is only a warning.
  */
-export async function cachePinnedFilesInStateBucket(
+export async function cacheDownloadsInStateBucket(
   backend: S3StateBackend,
   downloads: readonly PinnedChart[],
   root = PROJECT_FOLDER,

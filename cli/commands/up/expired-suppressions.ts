@@ -8,7 +8,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { exportState } from "../../../operations/state";
+import { exportPulumiStackState } from "../../../operations/state";
 import { POLICIES } from "../../../policy/catalogue";
 import {
   DEPLOYED_FINDINGS_ENV_VAR,
@@ -42,7 +42,7 @@ interface PulumiRunContext {
  * environment variable that gives the policy pack the file's path. Otherwise, it writes nothing, and returns that
  * variable with the value undefined.
  */
-export async function saveFindingsIfSuppressionsExpire(
+export async function saveDeployedFindingsForExpiryCheck(
   run: PulumiRunContext,
   now: Date = new Date(),
 ): Promise<NodeJS.ProcessEnv> {
@@ -58,7 +58,7 @@ export async function saveFindingsIfSuppressionsExpire(
   // The state is exported with its secrets in plain text, so that the policies see the same values here as they get
   // from Pulumi's engine. The secrets aren't written to disk: only the findings are, and findings don't quote values.
   const request = { stack: run.environment, cwd: run.project ?? PROJECT_FOLDER, env: run.env, showSecrets: true };
-  const state = await exportState(request).then(selectResourcesForPolicies, () => {
+  const state = await exportPulumiStackState(request).then(selectResourcesForPolicies, () => {
     printWarningWithCiAnnotation("pulumi stack export --show-secrets failed, so expired suppressions cover nothing");
   });
   const file = join(run.folder, "deployed-findings.json");

@@ -4,7 +4,7 @@
 
 import type { StateResource } from "../../../model/state";
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
-import { findFirstProblem } from "../../../operations/diagnose/finding";
+import { findFirstFailedOrPendingResult } from "../../../operations/diagnose/finding";
 import { UNPROBED_POD_MIN_READY_SECONDS } from "../../../operations/kubernetes/add-ons";
 import { formatCliCommand } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
@@ -67,7 +67,7 @@ async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {
   const results = (await withProgress(awaitAddOns({ ...loaded, cleanUpOnSignal }, ADD_ON_TIMEOUT_SECONDS))).map(
     sanitizeCheckResult,
   );
-  const problem = findFirstProblem(results) ?? results.find(({ status }) => status !== "pass");
+  const problem = findFirstFailedOrPendingResult(results) ?? results.find(({ status }) => status !== "pass");
   if (problem === undefined) {
     printNotice("The add-ons are ready.");
     printNotice(`${formatCliCommand("shell", environment)} (for kubectl, verify and pulumi)`, "Next: ");

@@ -36,7 +36,7 @@ interface RevocationListProblem {
 }
 
 /** Returns the problem of a revocation list that cannot be parsed, is too long, has expired or expires soon. */
-export function findRevocationListProblem(pem: string, now = Date.now()): RevocationListProblem | undefined {
+export function validateCertificateRevocationList(pem: string, now = Date.now()): RevocationListProblem | undefined {
   const describe = (status: RevocationListProblem["status"], what: string) => ({
     status,
     message: `${what}; generate a new list with your CA`,
@@ -57,7 +57,7 @@ export function findRevocationListProblem(pem: string, now = Date.now()): Revoca
 /** Throws if the stack file's revocation list is invalid or has expired, and warns if it expires soon. */
 export function requireValidRevocationList({ access }: StackConfig): void {
   const pem = access.clientVpn?.revocationList;
-  const problem = pem === undefined ? undefined : findRevocationListProblem(pem);
+  const problem = pem === undefined ? undefined : validateCertificateRevocationList(pem);
   if (problem?.status === "fail")
     throw new ExpectedError(`${REVOCATION_LIST_KEY}: ${problem.message}, or remove the key`);
   if (problem !== undefined) printNotice(`${REVOCATION_LIST_KEY}: ${problem.message}`, "Warning: ");

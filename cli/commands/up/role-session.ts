@@ -157,7 +157,7 @@ async function assumeFirstAllowedRole(
  * Lists the serial numbers of an IAM user's MFA devices that generate codes. Passkeys and security keys are left out,
  * because STS doesn't accept them.
  */
-export async function listMfaCodeDevices(iam: IAM, { name }: CallerIdentity): Promise<readonly string[]> {
+export async function listTotpMfaDeviceSerials(iam: IAM, { name }: CallerIdentity): Promise<readonly string[]> {
   const { MFADevices = [] } = await iam.listMFADevices({ UserName: name });
   return MFADevices.flatMap(({ SerialNumber }) => SerialNumber ?? []).filter((serial) => !serial.includes(":u2f/"));
 }
@@ -193,7 +193,7 @@ export async function askForMfaCode(
   const devices =
     mfaDevice !== undefined
       ? [mfaDevice]
-      : await listMfaCodeDevices(iam, caller).catch((error: unknown) => {
+      : await listTotpMfaDeviceSerials(iam, caller).catch((error: unknown) => {
           throw isAwsErrorOfKind(error, "denied")
             ? new ExpectedError(`${caller.arn} may not list its MFA devices; add --mfa-device`)
             : error;

@@ -8,7 +8,7 @@ import { formatCliCommand } from "../../../policy/spelling";
 import { warnOfConflictingBackend } from "../../lib/backend-settings";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { resolveFromUserFolder } from "../../lib/root";
+import { toAbsolutePathFromUserCwd } from "../../lib/root";
 import { printNotice, withProgress } from "../../lib/terminal";
 import { locateKubeconfig } from "../access/write-kubeconfig";
 import { S3StateBackend } from "../bootstrap/backend";
@@ -40,7 +40,7 @@ export async function runShellCommand(
     command: program === undefined ? [process.env["SHELL"] || "/bin/sh"] : [program, ...args],
     session,
     region: config.account.region,
-    cwd: resolveFromUserFolder("."),
+    cwd: toAbsolutePathFromUserCwd("."),
     // An interactive shell is stopped with SIGHUP, because it ignores SIGINT and SIGTERM.
     stopSignal: program === undefined ? "SIGHUP" : "SIGINT",
     variables: {

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { listDownloads } from "../../../model/downloads";
-import { formatStandbyAwaitsFailover } from "../../../model/standby";
+import { formatAwaitingFailoverMessage } from "../../../model/standby";
 import { isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatErrorMessage } from "../../../operations/step-error";
@@ -24,8 +24,8 @@ import { StackFileText } from "../bootstrap/stack-text";
 import { type PulumiRunSummary, readPulumiEventLog } from "../diagnose/last-run";
 import { preparePolicyPack } from "../policy/policy-pack";
 import { requireUpToDateDeployRole } from "./deploy-role-check";
-import { cachePinnedFilesInStateBucket, restorePinnedFilesFromStateBucket } from "./download-cache";
-import { saveFindingsIfSuppressionsExpire } from "./expired-suppressions";
+import { cacheDownloadsInStateBucket, restoreDownloadsFromStateBucket } from "./download-cache";
+import { saveDeployedFindingsForExpiryCheck } from "./expired-suppressions";
 import { isContinueOnErrorFlagSafe } from "./optional-parts";
 import { reportUpOutcome } from "./outcome";
 import { buildPulumiEnvVariables, describeUntestedPulumiVersion, requirePulumiCli } from "./pulumi";
@@ -103,9 +103,9 @@ export async function runUpCommand(
   const folder = mkdtempSync(join(tmpdir(), "palisade-up-"));
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
   process.once("exit", removeFolder);
-  const uncachedDownloads = await withProgress(restorePinnedFilesFromStateBucket(backend, listDownloads(loaded.plan)));
+  const uncachedDownloads = await withProgress(restoreDownloadsFromStateBucket(backend, listDownloads(loaded.plan)));
   const env = { AWS_REGION: config.account.region, ...(await buildPulumiEnvVariables(backend)) };
-  const policyVariables = await saveFindingsIfSuppressionsExpire({ environment, env, folder });
+  const policyVariables = await saveDeployedFindingsForExpiryCheck({ environment, env, folder });
   // The printed command leaves out the user's own options, because they may contain a secret.
   printNotice(formatShellCommand(["pulumi", ...args]), "Running: ");
   const ownLog = findEventLog(pulumiArgs);
@@ -141,7 +141,7 @@ export async function runUpCommand(
     // They are uploaded to the cache here. The deploy role's session is renewed first, because it may have expired
     // during the update.
     const credentials = await session?.renew().catch(() => session.first);
-    await withProgress(cachePinnedFilesInStateBucket(new S3StateBackend(config, credentials), uncachedDownloads));
+    await withProgress(cacheDownloadsInStateBucket(new S3StateBackend(config, credentials), uncachedDownloads));
   }
   let hasDeployed = code === 0;
   const ownVariables = { ...process.env };
@@ -227,7 +227,7 @@ async function requireStackInBackend(backend: S3StateBackend, environment: strin
  * created yet.
  */
 function isExpectedStandbyError(environment: string, { errors, violatesPolicy }: PulumiRunSummary): boolean {
-  const expected = formatStandbyAwaitsFailover(environment);
+  const expected = formatAwaitingFailoverMessage(environment);
   return !violatesPolicy && errors.length > 0 && errors.every(({ message }) => message.includes(expected));
 }
 

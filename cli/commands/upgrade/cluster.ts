@@ -13,7 +13,7 @@ import { ExpectedError } from "../../lib/exit";
 import { invokeEnvironmentLambda } from "../access/deployed";
 
 /** What the `upgrade` command could find out about the running cluster. */
-export interface ClusterObservation {
+export interface ClusterStatusLookupResult {
   readonly isSignedIn: boolean;
   readonly status?: ClusterStatus;
   /** The reason why the cluster's status is unknown, if `status` is missing. */
@@ -22,13 +22,13 @@ export interface ClusterObservation {
 }
 
 /** The observation of a run with `--offline`, which doesn't call AWS. */
-export const CLUSTER_OBSERVATION_WHEN_OFFLINE: ClusterObservation = {
+export const OFFLINE_CLUSTER_STATUS_RESULT: ClusterStatusLookupResult = {
   isSignedIn: false,
   reason: "--offline",
   refreshes: [],
 };
 /** The observation of an environment that has not been deployed yet. */
-export const UNDEPLOYED_CLUSTER_OBSERVATION: ClusterObservation = {
+export const UNDEPLOYED_CLUSTER_STATUS_RESULT: ClusterStatusLookupResult = {
   isSignedIn: true,
   reason: "the cluster does not exist yet",
   refreshes: [],
@@ -39,26 +39,26 @@ export const UNDEPLOYED_CLUSTER_OBSERVATION: ClusterObservation = {
  * unreachable, it returns the same result as for `--offline`, with the reason. It throws if the environment may be
  * deployed, but its status can't be read with the caller's credentials.
  */
-export async function observeRunningCluster(plan: Plan): Promise<ClusterObservation> {
+export async function lookUpRunningClusterStatus(plan: Plan): Promise<ClusterStatusLookupResult> {
   try {
     await requireCallerInAccount(plan.account);
   } catch (error) {
     if (!isAwsErrorOfKind(error, "credentials", "unreachable")) throw error;
-    return { ...CLUSTER_OBSERVATION_WHEN_OFFLINE, reason: error.message };
+    return { ...OFFLINE_CLUSTER_STATUS_RESULT, reason: error.message };
   }
   try {
     const status = parseClusterStatus(
       JSON.stringify(await invokeEnvironmentLambda(plan, plan.reconcile.name, { request: "look" })),
     );
-    // If etcd isn't running yet, the result is a copy of `UNDEPLOYED_CLUSTER_OBSERVATION`, and not the constant itself.
+    // If etcd isn't running yet, the result is a copy of `UNDEPLOYED_CLUSTER_STATUS_RESULT`, and not the constant itself.
     // The caller compares the result with the constant by identity, to recognize an environment that was never
     // deployed. An environment without etcd must not count as one, because its nodes may already exist, and `up` checks
     // the stack file against them.
-    if (status.cluster === "none") return { ...UNDEPLOYED_CLUSTER_OBSERVATION, reason: "etcd does not exist yet" };
+    if (status.cluster === "none") return { ...UNDEPLOYED_CLUSTER_STATUS_RESULT, reason: "etcd does not exist yet" };
     return { isSignedIn: true, status, refreshes: await listInstanceRefreshes(plan) };
   } catch (error) {
     if (!(error instanceof ExpectedError || error instanceof ClusterTargetError)) throw error;
-    if (error instanceof ExpectedError && error.code === ErrorCode.notDeployed) return UNDEPLOYED_CLUSTER_OBSERVATION;
+    if (error instanceof ExpectedError && error.code === ErrorCode.notDeployed) return UNDEPLOYED_CLUSTER_STATUS_RESULT;
     throw new ExpectedError(`${error.message}\nTo start from the stack file alone, add --offline.`);
   }
 }

@@ -22,7 +22,7 @@ export interface ConfiguredAmi {
 }
 
 /** An AMI of the stack file, together with its counterparts for other Talos releases. */
-export interface AmiFamily extends ConfiguredAmi {
+export interface AmiVariantsByTalosRelease extends ConfiguredAmi {
   /**
    * The pattern by which AMIs for other Talos releases are found: the AMI's owner, and the text before and after the
    * Talos version in the AMI's name. It is missing if the current AMI could not be looked up, or if its name contains
@@ -49,7 +49,11 @@ export function listConfiguredAmis({ talos, workers }: StackConfig): readonly Co
  * Finds the AMIs whose names differ from the current AMI's name only in the Talos release. If `ec2` is undefined, no
  * AMIs are looked up, and the result has a `naming` only if the stack file gives the AMI by name.
  */
-export async function findAmiFamily(ec2: EC2 | undefined, use: ConfiguredAmi, release: string): Promise<AmiFamily> {
+export async function findAmiVariantsByTalosRelease(
+  ec2: EC2 | undefined,
+  use: ConfiguredAmi,
+  release: string,
+): Promise<AmiVariantsByTalosRelease> {
   const ami = ec2 !== undefined && "id" in use.image ? await findNewestAmi(ec2, use.image) : undefined;
   const { owner, name = "" } = "id" in use.image ? { owner: ami?.OwnerId, name: ami?.Name } : use.image;
   // Find the Talos version in the AMI's name. The first pattern looks for the exact version that the stack file uses,
@@ -72,7 +76,7 @@ export async function findAmiFamily(ec2: EC2 | undefined, use: ConfiguredAmi, re
  * Lists the Talos releases for which every AMI of the stack file has a counterpart. An AMI whose naming scheme is
  * unknown is ignored.
  */
-export function listTalosReleasesInAllAmiFamilies(families: readonly AmiFamily[]): readonly string[] {
+export function listTalosReleasesWithRequiredAmis(families: readonly AmiVariantsByTalosRelease[]): readonly string[] {
   const known = families.filter(({ naming }) => naming !== undefined);
   return [...(known[0]?.amis.keys() ?? [])].filter((release) => known.every(({ amis }) => amis.has(release)));
 }
@@ -85,7 +89,7 @@ export function listTalosReleasesInAllAmiFamilies(families: readonly AmiFamily[]
  */
 export async function chooseAmiForRelease(
   ec2: EC2 | undefined,
-  family: AmiFamily,
+  family: AmiVariantsByTalosRelease,
   release: string,
   { account, encryption, environment }: StackConfig,
   given?: string,
@@ -132,7 +136,12 @@ export async function chooseAmiForRelease(
 }
 
 /** Lists the reasons why an AMI doesn't fit: another Talos release, another architecture, or no NitroTPM. */
-function listAmiProblems(ami: Ami, family: AmiFamily, release: string, needsTpm: boolean): readonly string[] {
+function listAmiProblems(
+  ami: Ami,
+  family: AmiVariantsByTalosRelease,
+  release: string,
+  needsTpm: boolean,
+): readonly string[] {
   const architecture = family.architecture === "arm64" ? "arm64" : "x86_64";
   const releaseInName = /talos-v?(1\.\d+\.\d+)/i.exec(ami.Name ?? "")?.[1];
   const contents = readAmiContentTags(ami);

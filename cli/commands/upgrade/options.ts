@@ -2,7 +2,7 @@
 
 import { formatRedactedValue } from "../../../config/read/redacted-text";
 import {
-  findMinorVersionInfo,
+  findSupportedMinorVersion,
   SUPPORTED_MINOR_VERSIONS,
   type TalosOrKubernetes,
 } from "../../../config/schema/releases";
@@ -45,7 +45,7 @@ export function parseUpgradeOptions(options: UpgradeOptions, uses: readonly Conf
     if (value === undefined) continue;
     versions[product] = value.replace(/^v/, "");
     const isWellFormed = /^v?1\.\d+(?:\.(?:0|[1-9]\d{0,3}))?$/.test(value);
-    if (isWellFormed && findMinorVersionInfo(product, value) !== undefined) continue;
+    if (isWellFormed && findSupportedMinorVersion(product, value) !== undefined) continue;
     const minors = SUPPORTED_MINOR_VERSIONS[product].map(({ minor }) => `1.${minor}`).join(", ");
     problems.push(
       `--${product}: is not a version that Palisade supports, got ${formatRedactedValue(value)}; use one of ${minors}, or a release such as ${SUPPORTED_MINOR_VERSIONS[product].at(-1)?.release}`,

@@ -63,7 +63,7 @@ export function applyStackFileEdits(
  * Adds or replaces a key in a section of the stack file, and returns the new text. Returns undefined if the stack file
  * doesn't have the section as a map.
  */
-export function setStackFileEntry(
+export function setValueInStackFileSection(
   originalText: string,
   [section, name]: readonly [section: string, name: string],
   value: unknown,

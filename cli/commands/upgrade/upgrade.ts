@@ -23,16 +23,21 @@ import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { toEnvironmentSelection } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
-import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../../lib/root";
 import { handlePendingSignals } from "../../lib/run-command";
 import { formatHeading, printLines, withProgress } from "../../lib/terminal";
 import {
-  CLUSTER_OBSERVATION_WHEN_OFFLINE,
-  type ClusterObservation,
-  observeRunningCluster,
-  UNDEPLOYED_CLUSTER_OBSERVATION,
+  type ClusterStatusLookupResult,
+  lookUpRunningClusterStatus,
+  OFFLINE_CLUSTER_STATUS_RESULT,
+  UNDEPLOYED_CLUSTER_STATUS_RESULT,
 } from "./cluster";
-import { chooseAmiForRelease, findAmiFamily, listConfiguredAmis, listTalosReleasesInAllAmiFamilies } from "./images";
+import {
+  chooseAmiForRelease,
+  findAmiVariantsByTalosRelease,
+  listConfiguredAmis,
+  listTalosReleasesWithRequiredAmis,
+} from "./images";
 import { parseUpgradeOptions, type UpgradeOptions, type UpgradeRequest } from "./options";
 import { formatSettingChange, renderParagraph, renderTitledList, renderVersionTable } from "./render";
 import type { StackFileEdit } from "./stack-edits";
@@ -48,7 +53,7 @@ const STOPPED_REFRESH_STATES = ["Failed", "Cancelled", "RollbackFailed", "Rollba
 export async function runUpgradeCommand(environment: string, options: UpgradeOptions): Promise<number> {
   const loaded = loadEnvironment(toEnvironmentSelection(environment, options));
   const file = options.config
-    ? resolveFromUserFolder(options.config)
+    ? toAbsolutePathFromUserCwd(options.config)
     : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
   const source: StackFileWithText = { ...loaded, name: basename(file), text: readFileSync(file, "utf8") };
   const { config, plan } = source;
@@ -57,12 +62,14 @@ export async function runUpgradeCommand(environment: string, options: UpgradeOpt
   const request = parseUpgradeOptions(options, uses);
 
   const observation = options.offline
-    ? CLUSTER_OBSERVATION_WHEN_OFFLINE
-    : await withProgress(observeRunningCluster(plan));
+    ? OFFLINE_CLUSTER_STATUS_RESULT
+    : await withProgress(lookUpRunningClusterStatus(plan));
   const ec2 = observation.isSignedIn ? createRetryingAwsClient(EC2, plan.account) : undefined;
-  const families = await withProgress(Promise.all(uses.map((use) => findAmiFamily(ec2, use, current.talos))));
+  const families = await withProgress(
+    Promise.all(uses.map((use) => findAmiVariantsByTalosRelease(ec2, use, current.talos))),
+  );
   const available = listAvailableReleases(
-    listTalosReleasesInAllAmiFamilies(families.filter(({ key }) => !request.images.has(key))),
+    listTalosReleasesWithRequiredAmis(families.filter(({ key }) => !request.images.has(key))),
   );
   printLines(
     renderVersionTable(current, available, observation.status),
@@ -70,9 +77,9 @@ export async function runUpgradeCommand(environment: string, options: UpgradeOpt
   );
 
   const unfinished = listUnfinishedRollouts(observation, current, environment);
-  if (unfinished.length > 0) return reportNothingWritten(source, unfinished);
+  if (unfinished.length > 0) return reportRejectedStackFileEdit(source, unfinished);
 
-  const isNew = observation === UNDEPLOYED_CLUSTER_OBSERVATION;
+  const isNew = observation === UNDEPLOYED_CLUSTER_STATUS_RESULT;
   const hasSingleControlPlaneNode = config.controlPlane.count === 1 && !isNew;
   const target = chooseTarget(current, available, request, hasSingleControlPlaneNode);
   const hasNewTalos = target.talos !== current.talos;
@@ -100,20 +107,20 @@ export async function runUpgradeCommand(environment: string, options: UpgradeOpt
     return ExitCode.passed;
   }
   const rejections = listVersionChangeBlockers(source, target);
-  if (rejections.length > 0 && !isNew) return reportNothingWritten(source, rejections);
+  if (rejections.length > 0 && !isNew) return reportRejectedStackFileEdit(source, rejections);
 
   const lookups = (hasNewTalos ? families : []).map((family) =>
     chooseAmiForRelease(ec2, family, target.talos, config, request.images.get(family.key)),
   );
   const images = await withProgress(Promise.all(lookups));
   const missing = images.filter((image) => typeof image === "string");
-  if (missing.length > 0) return reportNothingWritten(source, missing);
+  if (missing.length > 0) return reportRejectedStackFileEdit(source, missing);
   const versionEdits = (["talos", "kubernetes"] as const)
     .filter((product) => target[product] !== current[product])
     .map((product): StackFileEdit => ({ path: [product, "version"], value: target[product] }));
   const imageEdits = images.flatMap((edits) => (typeof edits === "string" ? [] : edits));
   const step = prepareStackEdit({ ...source, isNew }, [...versionEdits, ...imageEdits]);
-  if ("problems" in step) return reportNothingWritten(source, step.problems);
+  if ("problems" in step) return reportRejectedStackFileEdit(source, step.problems);
 
   if (!options.dryRun) await saveStackFile(file, source, step.text);
   const points = listPointsOfNoReturn(current, target, hasSingleControlPlaneNode);
@@ -162,7 +169,7 @@ function chooseTarget(
   return { talos: resolve("talos"), kubernetes: resolve("kubernetes") };
 }
 
-function describeObservation({ reason, refreshes }: ClusterObservation): readonly string[] {
+function describeObservation({ reason, refreshes }: ClusterStatusLookupResult): readonly string[] {
   if (reason !== undefined) {
     return [
       `The running versions are unknown (${reason}). This starts from the stack file: deploy each step before the next.`,
@@ -179,7 +186,7 @@ function describeObservation({ reason, refreshes }: ClusterObservation): readonl
 
 /** Lists the rollouts that must finish before the next upgrade step can be written. */
 function listUnfinishedRollouts(
-  { status, refreshes }: ClusterObservation,
+  { status, refreshes }: ClusterStatusLookupResult,
   current: TalosAndKubernetesVersions,
   environment: string,
 ): readonly string[] {
@@ -227,7 +234,7 @@ export async function saveStackFile(
 }
 
 /** Prints the problems that prevented an edit of the stack file, and returns the exit code for a failure. */
-export function reportNothingWritten({ name }: StackFileWithText, problems: readonly string[]): number {
+export function reportRejectedStackFileEdit({ name }: StackFileWithText, problems: readonly string[]): number {
   process.stderr.write(`${renderTitledList(`Nothing was written to ${name}`, problems).join("\n")}\n`);
   return ExitCode.failed;
 }

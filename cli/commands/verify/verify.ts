@@ -9,7 +9,7 @@ import { API_LOAD_BALANCER_PORT } from "../../../operations/access/routes";
 import { readApiServerVersionIfReady } from "../../../operations/kubernetes/api";
 import type { OperationLogger } from "../../../operations/log";
 import {
-  connectForVerifyUsingBundle,
+  connectWithSecretsBundle,
   type VerifyClusterOptions,
   type VerifyResultRow,
   verifyCluster,
@@ -48,7 +48,7 @@ export async function runVerifyCommand(environment: string, options: VerifyOptio
     user
       ? verifyAsUser(loaded, user, args)
       : withDeployedEnvironment(loaded, log, async (deployed) =>
-          verifyCluster(await connectForVerifyUsingBundle(deployed), args),
+          verifyCluster(await connectWithSecretsBundle(deployed), args),
         ),
   );
   const cells = rows.map(({ id, check, result, seen }) => [id, check, result, escapeControlCharacters(seen)]);

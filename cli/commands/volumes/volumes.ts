@@ -5,7 +5,7 @@ import { groupByKey } from "../../../model/grouping";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { readPvcFromEtcd } from "../../../operations/volumes/pvcs";
 import { planVolumeRestore, type RestoreVolumeOptions } from "../../../operations/volumes/restore";
-import { listVolumeSources, type VolumeSource, type VolumeSourceLocation } from "../../../operations/volumes/sources";
+import { listVolumeSources, type VolumeSearchScope, type VolumeSource } from "../../../operations/volumes/sources";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
@@ -13,7 +13,7 @@ import { formatJson, printLines, printNotice, renderGroupedTable, withProgress }
 import { type IncidentOptions, runIncidentProcedure } from "../incidents/procedure";
 import { type EtcdSnapshotOptions, readEtcdDatabase } from "../incidents/snapshot-files";
 
-export type ListVolumesOptions = ConfigFileOption & VolumeSourceLocation & { readonly json?: true };
+export type ListVolumesOptions = ConfigFileOption & VolumeSearchScope & { readonly json?: true };
 export type RestoreVolumeCommandOptions = IncidentOptions & RestoreVolumeOptions & EtcdSnapshotOptions;
 
 const COLUMNS = [

@@ -9,7 +9,7 @@ import {
   EXISTING_VPC_TIER_SPECS,
   TIERS_THAT_MAY_SHARE_A_SUBNET,
 } from "../../../config/schema/vpc-schema";
-import { getNodeDomain } from "../../../model/names";
+import { getEc2PrivateDnsDomain } from "../../../model/names";
 import { hasInterfaceEndpoints, listEndpointServices } from "../../../model/network/endpoints";
 import { ANY_CIDR, type RoutePlan } from "../../../model/network/network";
 import { NETWORK_ACL_ENTRY_QUOTA, type NetworkAclEntry, PATH_MTU_RULE } from "../../../model/network/network-acl";
@@ -152,7 +152,7 @@ function describeDns({ account }: StackConfig, { dns }: Plan): Lines {
       dns.hostedZoneId === undefined
         ? `our private hosted zone ${dns.zone}. If account ${account.id} owns the VPC, we associate the zone ourselves. Otherwise we send you its ID, for you to associate it.`
         : `our hosted zone ${dns.hostedZoneId}: please associate it with the VPC.`,
-      `Keep AWS' defaults in the DHCP options (AmazonProvidedDNS, domain name ${getNodeDomain(account.region)}) and`,
+      `Keep AWS' defaults in the DHCP options (AmazonProvidedDNS, domain name ${getEc2PrivateDnsDomain(account.region)}) and`,
       "in the subnets (hostname type ip-name). Forward other domains with Resolver rules.",
     ].join(" "),
   );

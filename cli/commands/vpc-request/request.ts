@@ -12,7 +12,11 @@ import { hasOnlyPrivateAddresses, parseCidr } from "../../../config/schema/cidr"
 import { listGatewayKinds } from "../../../config/schema/gateways";
 import { listRegionZones } from "../../../config/schema/regions";
 import { REQUIRED_SUBNET_TIERS } from "../../../config/schema/vpc-schema";
-import { choosePodOrServiceCidr, POD_AND_SERVICE_CIDR_KEYS, proposeSubnets } from "../../../model/network/vpc-layout";
+import {
+  choosePodOrServiceCidr,
+  POD_AND_SERVICE_CIDR_SETTING_NAMES,
+  proposeSubnets,
+} from "../../../model/network/vpc-layout";
 import {
   type EnvironmentSelection,
   type LoadedEnvironment,
@@ -106,7 +110,7 @@ export function planWithProposedSubnets(stackFile: StackFile, given: string | un
   const sections = {
     access: omit(access, MANAGED_VPC_ONLY_KEYS.access),
     network: {
-      ...Object.fromEntries(POD_AND_SERVICE_CIDR_KEYS.map((key) => [key, choosePodOrServiceCidr(key, taken)])),
+      ...Object.fromEntries(POD_AND_SERVICE_CIDR_SETTING_NAMES.map((key) => [key, choosePodOrServiceCidr(key, taken)])),
       ...omit(network, MANAGED_VPC_ONLY_KEYS.network),
       ...(Array.isArray(destinations) && {
         destinations: destinations.map((entry) => (isObject(entry) ? omit(entry, ["peeringConnectionId"]) : entry)),

@@ -13,7 +13,7 @@ import {
   type StackEvaluation,
 } from "../../evaluate/evaluation";
 import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
-import { separateStandbyWarnings } from "../../evaluate/warnings";
+import { splitStandbyFromOtherWarnings } from "../../evaluate/warnings";
 import { joinWordsIntoLines, OUTPUT_COLUMNS, renderBullet, renderTerminalTable, terminalColors } from "../terminal";
 import { type FindingGroup, formatTruncatedNameList, groupIdenticalFindings, sortFindingsBySeverity } from "./findings";
 
@@ -67,7 +67,7 @@ export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "
   const remedied = evaluation.rules.flatMap((policyResult) =>
     policyResult.remedied === undefined ? [] : [renderRemediated(policyResult)],
   );
-  const warnings = separateStandbyWarnings(evaluation.warnings);
+  const warnings = splitStandbyFromOtherWarnings(evaluation.warnings);
   const details = [
     ...renderBlock(
       terminalColors.yellow("Assumed, not checked"),

@@ -2,7 +2,7 @@
 
 import { groupByKey } from "../../../model/grouping";
 import { getResourceNameFromUrn } from "../../../model/state";
-import { splitMessagePrefix } from "../../../policy/definition";
+import { splitSubjectNameFromMessage } from "../../../policy/definition";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { EvaluationFinding } from "../../evaluate/evaluation";
 
@@ -26,14 +26,14 @@ export function groupIdenticalFindings<GroupedFinding extends EvaluationFinding>
   findings: readonly GroupedFinding[],
 ): readonly FindingGroup<GroupedFinding>[] {
   const groups = groupByKey(findings, ({ policy, outcome, message, remediation }) =>
-    JSON.stringify([policy, outcome, splitMessagePrefix(message).what, remediation]),
+    JSON.stringify([policy, outcome, splitSubjectNameFromMessage(message).what, remediation]),
   );
   return [...groups.values()].map((group) => {
     const [first] = group;
     const names = [
-      ...new Set(group.map(({ urn, message }) => nameAffectedResource(urn, splitMessagePrefix(message).part))),
+      ...new Set(group.map(({ urn, message }) => nameAffectedResource(urn, splitSubjectNameFromMessage(message).part))),
     ];
-    return { first, findings: group, what: splitMessagePrefix(first.message).what, names };
+    return { first, findings: group, what: splitSubjectNameFromMessage(first.message).what, names };
   });
 }
 

@@ -4,7 +4,7 @@ import { getOwnProperty } from "../../../config/read/schema-walk";
 import { groupByKey } from "../../../model/grouping";
 import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import {
-  formatFieldLocation,
+  formatMachineConfigFieldReference,
   HARDENING_MEASURES,
   type HardeningMeasure,
   readMachineConfigField,
@@ -16,7 +16,7 @@ import { renderGroupedTable } from "../terminal";
 /**
  * A hardening measure with its value on the environment's control plane nodes. Secrets are shown by their names only.
  */
-export interface HardeningMeasureValue extends Pick<HardeningMeasure, "section" | "measure" | "items"> {
+export interface ConfiguredHardeningMeasure extends Pick<HardeningMeasure, "section" | "measure" | "items"> {
   /**
    * The machine configuration document and field that implement the measure. If Talos applies the measure by default,
    * this is a description instead, and `value` is empty.
@@ -26,7 +26,10 @@ export interface HardeningMeasureValue extends Pick<HardeningMeasure, "section" 
 }
 
 /** Returns every hardening measure with its value in the first control plane node's machine configuration. */
-export function listHardeningMeasureValues({ cluster, controlPlanes }: MachinePlan): readonly HardeningMeasureValue[] {
+export function listConfiguredHardeningMeasures({
+  cluster,
+  controlPlanes,
+}: MachinePlan): readonly ConfiguredHardeningMeasure[] {
   const [node] = controlPlanes;
   if (node === undefined) throw new Error("the plan has no control plane node");
   const documents = buildMachineConfigDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE);
@@ -34,7 +37,7 @@ export function listHardeningMeasureValues({ cluster, controlPlanes }: MachinePl
     const { section, measure, items } = row;
     const at = row.at[cluster.contract];
     const isTalosDefault = "own" in at;
-    const field = isTalosDefault ? `No setting: ${at.own}` : formatFieldLocation(at);
+    const field = isTalosDefault ? `No setting: ${at.own}` : formatMachineConfigFieldReference(at);
     return {
       section,
       measure,
@@ -54,7 +57,7 @@ export function renderHardening(machines: MachinePlan): string {
       // The column is wide enough for the longest CIDR block and a comma, so that no address is split across lines.
       { title: "VALUE", width: 20, grows: true },
     ],
-    [...groupByKey(listHardeningMeasureValues(machines), ({ section }) => section)].map(([section, measures]) => [
+    [...groupByKey(listConfiguredHardeningMeasures(machines), ({ section }) => section)].map(([section, measures]) => [
       section,
       measures.map(({ measure, field, value }) => [measure, field, value]),
     ]),

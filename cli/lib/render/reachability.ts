@@ -5,7 +5,7 @@
 
 import { groupByKey } from "../../../model/grouping";
 import { listNetworkAssumptions } from "../../../policy/assumptions";
-import { describePathStep, type NetworkPathStep } from "../../../policy/reachability/host-pairs";
+import { describeNetworkHop, type NetworkHopResult } from "../../../policy/reachability/host-pairs";
 import type { ReachabilityAnalysis } from "../../../policy/reachability/port-matrix-comparison";
 import { describeTrafficSet } from "../../../policy/reachability/traffic";
 import type { ReachableFlow } from "../../evaluate/flows";
@@ -57,7 +57,7 @@ export function renderReachableFlows(flows: readonly ReachableFlow[]): string {
   );
 }
 
-const STATE_COLOURS: Readonly<Record<NetworkPathStep["state"], (text: string) => string>> = {
+const STATE_COLOURS: Readonly<Record<NetworkHopResult["state"], (text: string) => string>> = {
   open: terminalColors.green,
   assumed: terminalColors.yellow,
   closed: terminalColors.red,
@@ -65,10 +65,10 @@ const STATE_COLOURS: Readonly<Record<NetworkPathStep["state"], (text: string) =>
 };
 
 /** Formats the steps of a packet's path, each with its state and the resource that decides it. */
-export function renderPacketPath(steps: readonly NetworkPathStep[]): string {
+export function renderPacketPath(steps: readonly NetworkHopResult[]): string {
   return steps
     .map((step) => {
-      const text = wrapText(describePathStep(step), OUTPUT_COLUMNS - 11).join(`\n${" ".repeat(11)}`);
+      const text = wrapText(describeNetworkHop(step), OUTPUT_COLUMNS - 11).join(`\n${" ".repeat(11)}`);
       return `${STATE_COLOURS[step.state](step.state.padEnd(9))}  ${text}`;
     })
     .join("\n");

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { locateClusterAccessFile } from "../../../cli/commands/access/log";
+import { getClusterAccessFilePath } from "../../../cli/commands/access/log";
 import { issueClientCertificate } from "../../../operations/certificates/issue";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { createSelfSignedCa } from "../../../pki/certificate-authority";
@@ -59,8 +59,8 @@ async function run(words: readonly string[], variables = {}) {
   return { ...ended, stderr: ended.stderr.replaceAll(/\s+/g, " ") };
 }
 
-const file = (kind: Parameters<typeof locateClusterAccessFile>[2]) =>
-  locateClusterAccessFile(cluster.environment, "admin", kind);
+const file = (kind: Parameters<typeof getClusterAccessFilePath>[2]) =>
+  getClusterAccessFilePath(cluster.environment, "admin", kind);
 const writeKubeconfig = (...more: string[]) => run(["kubeconfig", "--role", "admin", ...more]);
 const runPlugin = (variables = {}) => run(["cluster-access", "credential", "--role", "admin"], variables);
 const failure = (message: RegExp) => ({ code: 2, stdout: "", stderr: expect.stringMatching(message) });

@@ -8,7 +8,7 @@ import { saveFailedRun } from "../../../cli/commands/diagnose/last-run";
 import { loadEnvironment } from "../../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { getAlarmTopicArn } from "../../../model/arns";
-import { toAwsStepError } from "../../../operations/aws-call";
+import { addOperationContextToAwsError } from "../../../operations/aws-call";
 import type { DiagnosisCheckResult } from "../../../operations/diagnose/finding";
 import { buildStatusForFailedObservation } from "../../../operations/reconcile/cluster-status";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
@@ -298,7 +298,7 @@ describe("leads to the fix", () => {
   });
 
   test("for a function without a route", async () => {
-    const timeout = toAwsStepError("read-configuration", "a", "secretsmanager:GetSecretValue", {
+    const timeout = addOperationContextToAwsError("read-configuration", "a", "secretsmanager:GetSecretValue", {
       name: "TimeoutError",
     });
     expect((await diagnose({ look: buildStatusForFailedObservation(timeout) })).problem).toMatch(

@@ -1,8 +1,8 @@
 /** Every key of the stack file that can name something in AWS has a lookup in `doctor`. */
 import { z } from "zod";
-import { AWS_LOOKUP_CHECKS_BY_CONFIG_KEY } from "../../../cli/commands/doctor/references";
+import { AWS_RESOURCE_CHECKS_BY_SETTING } from "../../../cli/commands/doctor/references";
 import { getObjectShape, unwrapSchema } from "../../../config/read/schema-walk";
-import { defineKey, getKeyDocumentation } from "../../../config/schema/key-declaration";
+import { defineStackFileKey, getStackFileKeyDocumentation } from "../../../config/schema/key-declaration";
 import { stackConfigSchema } from "../../../config/schema/schema";
 
 /** Keys that another check of `doctor` looks up, with that check's name. An entry covers the keys below it. */
@@ -34,7 +34,7 @@ const VALUE = /"(?:arn:|alias\/|s3:\/\/|\d{12}\b|[a-z-]+-[0-9a-f]{8}(?:[0-9a-f]{
 /** The keys with text, each with whether its name or its example is that of an id, an ARN or a bucket. */
 function listKeys(schema: z.ZodType, path = "", example?: unknown): readonly (readonly [string, boolean])[] {
   const inner = unwrapSchema(schema);
-  const own = getKeyDocumentation(schema)?.example ?? example;
+  const own = getStackFileKeyDocumentation(schema)?.example ?? example;
   if (inner instanceof z.ZodObject)
     return [...getObjectShape(inner)].flatMap(([name, child]) =>
       listKeys(child, path === "" ? name : `${path}.${name}`),
@@ -48,7 +48,7 @@ function listKeys(schema: z.ZodType, path = "", example?: unknown): readonly (re
 const isBelow = (path: string, entry: string): boolean => path === entry || /^[.[]/.test(path.replace(entry, ""));
 
 function listForgotten(schema: z.ZodType): readonly string[] {
-  const entries = Object.keys({ ...AWS_LOOKUP_CHECKS_BY_CONFIG_KEY, ...CHECKED_ELSEWHERE, ...NOT_IN_AWS });
+  const entries = Object.keys({ ...AWS_RESOURCE_CHECKS_BY_SETTING, ...CHECKED_ELSEWHERE, ...NOT_IN_AWS });
   return listKeys(schema).flatMap(([path, isReference]) =>
     isReference && !entries.some((entry) => path.startsWith(entry) && isBelow(path, entry)) ? path : [],
   );
@@ -61,9 +61,11 @@ it("has an entry in cli/commands/doctor/references.ts for every id, ARN and buck
 it("would notice a new key, by its name or by its example", () => {
   const added = z.strictObject({
     prefixListIds: z.array(z.string()).optional(),
-    keys: z.array(z.strictObject({ logs: defineKey(z.string(), { meaning: "", example: "arn:aws:kms:::key/1" }) })),
-    firewall: defineKey(z.string(), { meaning: "", example: "vpce-0a1b2c3d" }),
-    comment: defineKey(z.string(), { meaning: "", example: "any text" }),
+    keys: z.array(
+      z.strictObject({ logs: defineStackFileKey(z.string(), { meaning: "", example: "arn:aws:kms:::key/1" }) }),
+    ),
+    firewall: defineStackFileKey(z.string(), { meaning: "", example: "vpce-0a1b2c3d" }),
+    comment: defineStackFileKey(z.string(), { meaning: "", example: "any text" }),
   });
   expect(listForgotten(stackConfigSchema.extend({ added }))).toEqual([
     "added.prefixListIds[]",

@@ -1,8 +1,8 @@
 import {
-  findReplacingInputs,
+  DATA_RETENTION_CONFIG_TYPE_PATTERN,
+  findInputsThatForceReplacement,
   isDataStore,
   isStatelessType,
-  RETENTION_RESOURCE_TYPE_PATTERN,
 } from "../../../cli/commands/gate/resource-types";
 import { ENVIRONMENT_COMPONENT_TYPE } from "../../../policy/stack/environment";
 import { listStoreTypes } from "../../rigs/providers/bridge-names";
@@ -46,7 +46,7 @@ test.each([
   "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration",
   "aws:s3/bucketVersioningV2:BucketVersioningV2",
 ])("%s can expire the data of another resource", (type) => {
-  expect(type).toMatch(RETENTION_RESOURCE_TYPE_PATTERN);
+  expect(type).toMatch(DATA_RETENTION_CONFIG_TYPE_PATTERN);
 });
 
 test.each([
@@ -57,16 +57,18 @@ test.each([
   ["kubernetes:batch/v1:Job", "spec.template"],
   ["kubernetes:postgresql.cnpg.io/v1:Cluster", "metadata.name"],
 ])("%s is replaced by %s", (type, input) => {
-  expect(findReplacingInputs(type).always).toContain(input);
+  expect(findInputsThatForceReplacement(type).always).toContain(input);
 });
 
 test("any input may replace a resource of another provider", () => {
-  expect(findReplacingInputs("other:iam/role:Role")).toEqual({ always: [], sometimes: ["*"] });
+  expect(findInputsThatForceReplacement("other:iam/role:Role")).toEqual({ always: [], sometimes: ["*"] });
 });
 
 test("each store is in the table, and none is listed as holding no data", () => {
   expect(
-    listStoreTypes().filter((type) => isStatelessType(type) || findReplacingInputs(type).always.length === 0),
+    listStoreTypes().filter(
+      (type) => isStatelessType(type) || findInputsThatForceReplacement(type).always.length === 0,
+    ),
   ).toEqual([]);
 });
 

@@ -8,7 +8,7 @@ import * as random from "@pulumi/random";
 import * as tls from "@pulumi/tls";
 import { type RecordedStack, type RecordingOptions, recordResources } from "../../../cli/offline/recorder";
 import { unwrapSecrets } from "../../../cli/offline/secret-marks";
-import { ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import { PreviewPrivateKeyGenerator } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
 
 const CA_USES = ["cert_signing", "digital_signature", "server_auth", "client_auth"];
@@ -239,20 +239,20 @@ describe("throw-away keys", () => {
     });
 
   it("are new in every recording, unless recordings share them", async () => {
-    const keys = new ThrowAwayKeys();
+    const keys = new PreviewPrivateKeyGenerator();
     const [one, again] = [await small({ keys }), await small({ keys })].map((made) => keyOf("first", made));
     expect(one === again).toBe(true);
     const others = [
       stack,
       await small({}),
-      await small({ keys: new ThrowAwayKeys() }),
+      await small({ keys: new PreviewPrivateKeyGenerator() }),
       await small({ keys, stack: "other" }),
     ];
     expect(new Set([one, ...others.map((made) => keyOf("first", made))]).size).toBe(5);
   });
 
   it("are of the requested kind, whatever was prepared or made before", async () => {
-    const keys = new ThrowAwayKeys();
+    const keys = new PreviewPrivateKeyGenerator();
     keys.prepare(1024);
     keys.prepare(2048);
     const bits = async (urn: string, rsaBits: number) =>
@@ -264,7 +264,7 @@ describe("throw-away keys", () => {
   });
 
   it("can be prepared, each for one resource", async () => {
-    const keys = new ThrowAwayKeys();
+    const keys = new PreviewPrivateKeyGenerator();
     keys.prepare(2048);
     const [one, other] = await Promise.all(
       ["a", "b"].map((urn) => keys.privateKey(urn, { algorithm: "RSA", rsaBits: 2048 })),

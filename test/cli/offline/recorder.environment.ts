@@ -7,7 +7,7 @@ import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { RecordedResource } from "../../../cli/offline/deployment";
 import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, REDACTED_SECRET } from "../../../cli/offline/deployment";
 import { type RecordedStack, type RecordingOptions, recordResources } from "../../../cli/offline/recorder";
-import { type PrivateKeyRequest, ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import { PreviewPrivateKeyGenerator, type PrivateKeyRequest } from "../../../cli/offline/throw-away-keys";
 
 const options: RecordingOptions = { project: "palisade", stack: "test" };
 
@@ -136,7 +136,7 @@ describe("record", () => {
 
 describe("keys", () => {
   /** Each takes its own time, in milliseconds. */
-  class SlowKeys extends ThrowAwayKeys {
+  class SlowKeys extends PreviewPrivateKeyGenerator {
     readonly asked: string[] = [];
     private readonly delays: number[];
 
@@ -203,8 +203,8 @@ it("a value that fails is one error of the program, together with everything tha
     const program = () => {
       const bad = pulumi.output(1).apply(() => { throw new Error("thrown by an apply"); });
       for (const name of ["a", "b", "c"]) {
-        const vpc = new ec2.Vpc(name, { cidrBlock: bad });
-        new ec2.Subnet(name, { vpcId: vpc.id, cidrBlock: bad.apply((text) => text + "0") });
+        const vpc = new aws.ec2.Vpc(name, { cidrBlock: bad });
+        new aws.ec2.Subnet(name, { vpcId: vpc.id, cidrBlock: bad.apply((text) => text + "0") });
       }
       return { bad };
     };

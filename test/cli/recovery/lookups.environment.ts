@@ -1,7 +1,7 @@
 /** How interrupted creations are found, for every type that both environments create. */
 
 import { RESOURCE_LOOKUPS_BY_TYPE } from "../../../cli/commands/recovery/lookups";
-import { toResourceIdentityKey } from "../../../cli/commands/recovery/pending";
+import { serializeIdentifyingInputs } from "../../../cli/commands/recovery/pending";
 import { type AccountAndRegion, readProviderAccountAndRegion } from "../../../cli/offline/aws-resource-model";
 import type { RecordedResource } from "../../../cli/offline/deployment";
 import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
@@ -65,7 +65,7 @@ describe.each(TEST_ENVIRONMENT_NAMES)("%s", (environment) => {
       .filter(({ type }) => type !== "aws:lambda/invocation:Invocation")
       .map(
         ({ type, inputs }) =>
-          `${type} ${toResourceIdentityKey(inputs, RESOURCE_LOOKUPS_BY_TYPE[type]?.identity ?? [])}`,
+          `${type} ${serializeIdentifyingInputs(inputs, RESOURCE_LOOKUPS_BY_TYPE[type]?.identity ?? [])}`,
       );
     expect(texts.filter((text, index) => texts.indexOf(text) !== index)).toEqual([]);
   });
@@ -76,7 +76,9 @@ describe.each(TEST_ENVIRONMENT_NAMES)("%s", (environment) => {
       resources
         .filter((resource) => resource.type === type)
         .every(({ inputs }) =>
-          /^\[[^,]*(?:,null)+\]$/.test(toResourceIdentityKey(inputs, RESOURCE_LOOKUPS_BY_TYPE[type]?.identity ?? [])),
+          /^\[[^,]*(?:,null)+\]$/.test(
+            serializeIdentifyingInputs(inputs, RESOURCE_LOOKUPS_BY_TYPE[type]?.identity ?? []),
+          ),
         ),
     );
     expect(empty).toEqual([]);

@@ -1,7 +1,7 @@
 /** Repairs a state in which one resource was being replaced by another. */
 
 import { listPendingOperations, type PendingOperation } from "../../../cli/commands/recovery/pending";
-import { repairState } from "../../../cli/commands/recovery/repair";
+import { repairPendingOperationsInState } from "../../../cli/commands/recovery/repair";
 import type { ExportedState, StateResource } from "../../../model/state";
 
 const URN = "urn:pulumi:test::palisade::aws:ec2/instance:Instance::control-plane-b";
@@ -44,7 +44,7 @@ function interrupted(left: StateResource | undefined): { state: ExportedState; p
 function taken(left: StateResource | undefined, found: readonly (readonly [string, string])[]) {
   const { state, pending } = interrupted(left);
   const absent = found.length === 0 ? [LABEL] : [];
-  const repair = repairState(state, pending, { found: new Map(found), absent }, (_type, id) => id);
+  const repair = repairPendingOperationsInState(state, pending, { found: new Map(found), absent }, (_type, id) => id);
   expect(repair.state.deployment.pending_operations).toBeUndefined();
   const resources = repair.state.deployment.resources ?? [];
   return { ...repair, resources, instances: resources.filter(({ urn }) => urn === URN) };

@@ -1,12 +1,12 @@
 /** The picture says what the port matrix says: nothing more, nothing less. */
-import { formatFlowPorts, groupFlowsIntoLanes } from "../../../cli/commands/report/lanes";
+import { formatFlowPorts, groupFlowsIntoDiagramLanes } from "../../../cli/commands/report/lanes";
 import { drawNetworkDiagram } from "../../../cli/commands/report/network-diagram";
 import { listNetworkDiagramRows } from "../../../cli/commands/report/network-rows";
 import { loadTestEnvironment } from "../../support/stack/test-environments";
 
 describe.each(["staging", "prod"])("%s", (environment) => {
   const { plan } = loadTestEnvironment(environment);
-  const lanes = groupFlowsIntoLanes(plan.flows);
+  const lanes = groupFlowsIntoDiagramLanes(plan.flows);
 
   it("has every flow in exactly one lane", () => {
     const joined = lanes.flatMap(({ from, to, services }) =>

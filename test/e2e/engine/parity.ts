@@ -3,7 +3,7 @@
 import type { EvaluationFinding } from "../../../cli/evaluate/evaluation";
 import {
   evaluatePoliciesOnState,
-  getPolicyStackViewFromState,
+  getStackViewForPolicies,
   type PulumiStateForPolicies,
 } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalogue";
@@ -36,7 +36,7 @@ export async function compare(
 ): Promise<Compared> {
   const { stops, violations } = await engine.analyze(state);
   // Policies that are newer than the pin warn on standard error.
-  const pin = readRequirementsPin(getPolicyStackViewFromState(state));
+  const pin = readRequirementsPin(getStackViewForPolicies(state));
   const enforced = POLICIES.filter(({ since }) => isEnforcedUnderRequirementsPin(since, pin));
   // The pack reads the same file: what it accepts is no violation.
   const findings = evaluatePoliciesOnState(state, enforced, undefined, levels).findings.filter(

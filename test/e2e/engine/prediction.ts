@@ -1,8 +1,8 @@
 /** Compares the effects that the change model predicts with the steps that the engine took. */
 import {
-  formatRegionalKmsKeyLabel,
-  GENERATED_CLUSTER_KEYS_LABEL,
-  SIGNING_KEY_LABEL,
+  formatRegionalKmsKeyDisplayName,
+  GENERATED_SECRETS_DISPLAY_NAME,
+  SIGNING_KMS_KEY_DISPLAY_NAME,
 } from "../../../model/change/config-snapshot";
 import type { DeployedResource } from "../../../model/change/deployed";
 import type { ChangeEffect } from "../../../model/change/effect";
@@ -56,11 +56,11 @@ function readName(urn: string): string {
 }
 
 function nameResource(urn: string, inputs: Readonly<Record<string, string>>): string {
-  if (urn.includes("talos:Secrets$")) return GENERATED_CLUSTER_KEYS_LABEL;
-  if (urn.includes("TalosAccess$aws:kms")) return SIGNING_KEY_LABEL;
+  if (urn.includes("talos:Secrets$")) return GENERATED_SECRETS_DISPLAY_NAME;
+  if (urn.includes("TalosAccess$aws:kms")) return SIGNING_KMS_KEY_DISPLAY_NAME;
   if (/:(?:Instance|Group)::/.test(urn)) return readName(urn);
   const copies = urn.includes("BackupReplica") ? "backups" : "volume snapshots";
-  return inputs["bucket"] ?? inputs["name"] ?? formatRegionalKmsKeyLabel(copies, String(inputs["region"]));
+  return inputs["bucket"] ?? inputs["name"] ?? formatRegionalKmsKeyDisplayName(copies, String(inputs["region"]));
 }
 
 /** In the model's words, such as "replaced control-plane-a". */

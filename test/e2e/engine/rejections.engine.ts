@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { ACCEPT_CHANGES_VARIABLE } from "../../../components/run/deployed-state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../components/run/deployed-state";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { engineVariables } from "../../rigs/engine/engine-variables";
 import { netChanges } from "../../rigs/engine/operations";
@@ -128,7 +128,7 @@ it("removes a protected resource as the manual says", async () => {
   expect(listLosses(succeeded(await stacks.run("up")))).toEqual(expect.arrayContaining(deleted));
 });
 
-describe(`with ${ACCEPT_CHANGES_VARIABLE}`, () => {
+describe(`with ${FORCE_ACCEPT_CHANGES_ENV_VAR}`, () => {
   async function force(
     operation: "preview" | "up",
     base: BaseStackFileName,
@@ -137,7 +137,7 @@ describe(`with ${ACCEPT_CHANGES_VARIABLE}`, () => {
   ): Promise<EngineRun> {
     await stacks.restore(base);
     await stacks.configure({ ...BASE_STACK_FILES[base], ...change });
-    return await stacks.runAlone(operation, { variables: { [ACCEPT_CHANGES_VARIABLE]: key } });
+    return await stacks.runAlone(operation, { variables: { [FORCE_ACCEPT_CHANGES_ENV_VAR]: key } });
   }
 
   it.each<[BaseStackFileName, string, StackFileEdits, readonly string[]]>([

@@ -1,7 +1,7 @@
 /** The real engine deploys a waiting standby without the program's own resources, and deletes none that exist. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { formatStandbyAwaitsFailover } from "../../../model/standby";
+import { formatAwaitingFailoverMessage } from "../../../model/standby";
 import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { readReleasedStack } from "../released/projects";
@@ -23,7 +23,7 @@ const hasResource = (name: RegExp): boolean => stack.cloud().resources.some(({ u
 
 function expectWaiting({ log, succeeded }: EngineRun): void {
   const errors = log.errors.filter((error) => !/update failed/.test(error));
-  expect([succeeded, errors]).toEqual([false, [expect.stringContaining(formatStandbyAwaitsFailover("dev"))]]);
+  expect([succeeded, errors]).toEqual([false, [expect.stringContaining(formatAwaitingFailoverMessage("dev"))]]);
 }
 
 beforeAll(async () => {

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { parse } from "yaml";
-import { getPolicyStackViewFromState } from "../../../cli/evaluate/evaluator";
+import { getStackViewForPolicies } from "../../../cli/evaluate/evaluator";
 import { isHelmRelease } from "../../../model/add-ons/plan";
 import { planHelmAdmissionPolicies } from "../../../model/kubernetes/helm-admission";
 import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
@@ -112,7 +112,7 @@ function toPackObjects(objects: readonly KubernetesObject[]) {
   const resources = objects.map((one, index) =>
     createResource(toPulumiType(one.apiVersion, one.kind), `object-${index}`, one),
   );
-  return collectKubernetesObjects(getPolicyStackViewFromState(createState(...resources))).objects;
+  return collectKubernetesObjects(getStackViewForPolicies(createState(...resources))).objects;
 }
 
 const packCluster = toPackObjects(CLUSTER);

@@ -5,7 +5,7 @@
 
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { locateClusterAccessFile } from "../../../cli/commands/access/log";
+import { getClusterAccessFilePath } from "../../../cli/commands/access/log";
 import { loadEnvironment } from "../../../cli/lib/environment";
 import { buildPermissionsBoundary } from "../../../model/deploy-role/boundary";
 import { buildPodPermissionsBoundary } from "../../../model/deploy-role/pod-boundary";
@@ -108,7 +108,7 @@ beforeAll(async () => {
   site.fault = intercept;
 });
 afterAll(async () => {
-  for (const role of TALOS_ROLE_NAMES) rmSync(locateClusterAccessFile("drill", role, "refusal"), { force: true });
+  for (const role of TALOS_ROLE_NAMES) rmSync(getClusterAccessFilePath("drill", role, "refusal"), { force: true });
   await site?.stop();
 });
 

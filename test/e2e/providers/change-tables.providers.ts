@@ -1,8 +1,11 @@
 /** Compares the tables of replacing inputs, the gate's and the mock's, with the plans of the real AWS provider. UPDATE_GOLDEN=1 writes the mock's. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { findReplacingInputs } from "../../../cli/commands/gate/resource-types";
-import { isReplacedByValueChange, REPLACEMENT_CONDITIONS } from "../../../cli/commands/gate/value-changes";
+import { findInputsThatForceReplacement } from "../../../cli/commands/gate/resource-types";
+import {
+  doesInputChangeForceReplacement,
+  RESOURCE_REPLACEMENT_CONDITIONS,
+} from "../../../cli/commands/gate/value-changes";
 import type { InputValuesByPath } from "../../../cli/commands/gate/values";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { PropertyMap, PropertyValue } from "../../../model/state";
@@ -49,7 +52,7 @@ async function listDifferences(
 test.each([...listStoreTypes(), expandType("rds:ParameterGroup")])(
   "the gate lists every input that replaces %s",
   async (type) => {
-    const { always, sometimes } = findReplacingInputs(type);
+    const { always, sometimes } = findInputsThatForceReplacement(type);
     const expected = (path: string): Effect | undefined =>
       covers(sometimes, path) ? undefined : covers(always, path) ? "replaces" : "updates";
     // Write-only inputs have no samples.
@@ -82,17 +85,17 @@ describe("the gate's condition for a replacement", () => {
   ];
 
   test("has a case", () => {
-    expect([...new Set(CASES.map(([name]) => name))]).toEqual(Object.keys(REPLACEMENT_CONDITIONS));
+    expect([...new Set(CASES.map(([name]) => name))]).toEqual(Object.keys(RESOURCE_REPLACEMENT_CONDITIONS));
   });
 
   test.each(CASES)("is the provider's: %s, %j, %j", async (name, values, others) => {
     const [type = "", key = ""] = name.replace(/^\S+/, expandType).split(" ");
     const [input = "", field] = key.split(".");
     const complete = (value: PropertyValue) => ({ ...others, [input]: field ? { [field]: value } : value });
-    expect(findReplacingInputs(type).sometimes).toContain(key);
+    expect(findInputsThatForceReplacement(type).sometimes).toContain(key);
     for (const before of values) {
       for (const after of values.filter((value) => value !== before)) {
-        const answer = isReplacedByValueChange(type, { key, before, after }, others);
+        const answer = doesInputChangeForceReplacement(type, { key, before, after }, others);
         if (answer === undefined) continue;
         const { replacing } = await plugin.plan(type, complete(before), complete(after));
         expect([before, after, answer]).toEqual([before, after, replacing.includes(input)]);

@@ -4,7 +4,7 @@ import { EC2 } from "@aws-sdk/client-ec2";
 import { checkExistingVpcInAws } from "../../../cli/commands/doctor/network";
 import { checkPortMatrixFlows } from "../../../cli/commands/doctor/network-flows";
 import { readStackViewWithExistingVpc } from "../../../cli/commands/doctor/network-view";
-import { getPolicyStackViewFromState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
+import { getStackViewForPolicies, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { listEndpointServices } from "../../../model/network/endpoints";
 import { describeVpc } from "../../../operations/network/describe-vpc";
@@ -227,7 +227,7 @@ test("a blackhole hides a wider route", async () => {
   const results = checkPortMatrixFlows(
     await readStackViewWithExistingVpc(
       ec2,
-      getPolicyStackViewFromState(state),
+      getStackViewForPolicies(state),
       described,
       loaded.plan.endpoints.s3.serviceName,
     ),

@@ -2,8 +2,8 @@
 import { X509Certificate } from "node:crypto";
 import { readdirSync, readlinkSync, realpathSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { mockKeyResourceOutputs } from "../../../cli/offline/key-resource-model";
-import { ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import { mockTlsOrRandomResourceOutputs } from "../../../cli/offline/key-resource-model";
+import { PreviewPrivateKeyGenerator } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
 import { parseSecretsBundle } from "../../../pki/bundle-yaml";
 import { toResourceProperties } from "../../../policy/stack/value";
@@ -39,7 +39,9 @@ test("the mocks return values of the same form", async () => {
   const real = resources.filter(({ type }) => /^(?:tls|random):/.test(type));
   expect(real.length).toBeGreaterThan(10);
   for (const { type, urn, inputs, outputs } of real) {
-    const mocked = Object.entries((await mockKeyResourceOutputs(type, urn, inputs, new ThrowAwayKeys())) ?? {});
+    const mocked = Object.entries(
+      (await mockTlsOrRandomResourceOutputs(type, urn, inputs, new PreviewPrivateKeyGenerator())) ?? {},
+    );
     expect(mocked.length).toBeGreaterThan(0);
     for (const [name, value] of mocked) {
       expect([urn, name, describeForm(value)]).toEqual([urn, name, describeForm(outputs[name])]);

@@ -109,7 +109,13 @@ describe("the applications of 27369fb", () => {
     expect(listFailures(verdict)).toEqual([]);
     const report = buildGateReport("dev", "Pulumi.dev.yaml", state, verdict);
     const { passed } = verdict;
-    const comment = renderGateReport("markdown", { report, verdict, difference: undefined, passed, disposable: true });
+    const comment = renderGateReport("markdown", {
+      report,
+      evaluation: verdict,
+      difference: undefined,
+      passed,
+      disposable: true,
+    });
     expect(comment).toMatch(/^### Palisade: dev passed.*\n\n\*\*Warnings\*\*\n/);
     const lines = comment.split("\n\n")[1]?.replaceAll("\\", "").split("\n").slice(1);
     expect(lines).toEqual(

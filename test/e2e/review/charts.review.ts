@@ -23,7 +23,7 @@ import {
   validateHelmValues,
 } from "../../../model/add-ons/release-values";
 import { listPlannedWorkloadRequests, parseResourceRequests, sumCpuAndMemory } from "../../../model/add-ons/requests";
-import { applyReleaseOverrides, findManagedValueConflicts, mergeHelmValues } from "../../../model/add-ons/values";
+import { applyReleaseOverrides, findForbiddenHelmValueOverrides, mergeHelmValues } from "../../../model/add-ons/values";
 import { planNetwork } from "../../../model/network/network";
 import { isInstalledByChart } from "../../../policy/kubernetes/chart-objects";
 import { type ChartReview, REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
@@ -283,7 +283,7 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
       if (path === "podDisruptionBudget.maxUnavailable")
         values["podDisruptionBudget"] = { enabled: true, maxUnavailable: 7 };
       const tuned = { ...config, addOns: { [name]: { values } } };
-      expect(findManagedValueConflicts(tuned, release)).toEqual([]);
+      expect(findForbiddenHelmValueOverrides(tuned, release)).toEqual([]);
       expect(validateHelmValues(tuned, release).filter(({ isWarning }) => !isWarning)).toEqual([]);
       const changed = rendered(applyReleaseOverrides(tuned, release));
       expect(changed).not.toEqual(objects);

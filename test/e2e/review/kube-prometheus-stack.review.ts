@@ -10,7 +10,7 @@ import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
-import { getServicePort } from "../../../model/network/ports";
+import { getPortMatrixServicePort } from "../../../model/network/ports";
 import { getAtPath, type ResourceValue, toValueList } from "../../../policy/stack/value";
 
 const CHART = "kube-prometheus-stack";
@@ -96,10 +96,10 @@ test("Prometheus is the scraper, and selects every monitor", () => {
 // Talos gives its static pods the label k8s-app, in 1.13 and 1.14.
 test("the monitors lead to the ports that the port matrix opens", () => {
   expect(listKind("ServiceMonitor").flatMap(listTargets).toSorted()).toEqual([
-    `http ${getServicePort("etcd-metrics")} of kube-controller-manager`,
+    `http ${getPortMatrixServicePort("etcd-metrics")} of kube-controller-manager`,
     "http 9153 of kube-dns",
-    `https ${getServicePort("controller-manager")} of kube-controller-manager with a token`,
-    `https ${getServicePort("scheduler")} of kube-scheduler with a token`,
+    `https ${getPortMatrixServicePort("controller-manager")} of kube-controller-manager with a token`,
+    `https ${getPortMatrixServicePort("scheduler")} of kube-scheduler with a token`,
   ]);
   const selector = { matchLabels: { "app.kubernetes.io/part-of": "cilium" } };
   expect(listKind("PodMonitor")).toMatchObject([{ spec: { selector, podMetricsEndpoints: [{ port: "prometheus" }] } }]);

@@ -1,6 +1,6 @@
 /** Random patches for any document of Talos. Values come from small sets, so that patches meet the same keys and entries. */
 import fc from "fast-check";
-import { getTalosTypes, MAIN_DOCUMENT_KIND, type TalosType } from "../../../config/talos/types";
+import { getTalosTypes, type TalosType, V1ALPHA1_DOCUMENT_KIND } from "../../../config/talos/types";
 
 /** All as YAML in flow style, to vary how a value is spelled. */
 type Text = fc.Arbitrary<string>;
@@ -101,7 +101,7 @@ function createDocument(minor: string, kind: string): Text {
         return [name, withDeletion(createValue(field.type, true), pick(DELETE), true)];
       });
   };
-  if (kind === MAIN_DOCUMENT_KIND) {
+  if (kind === V1ALPHA1_DOCUMENT_KIND) {
     const sections = ["machine", "cluster"].flatMap((section) =>
       createFields(type.fields.get(section)?.type, []).map(([name, value]) => ({ section, name, value })),
     );
@@ -131,7 +131,7 @@ const SEPARATOR = "\n---\n";
 export function createPatches(minor: string): fc.Arbitrary<readonly string[]> {
   const kinds = [...getTalosTypes(minor).kinds.keys()].map((kind) => ({
     arbitrary: createDocument(minor, kind),
-    weight: kind === MAIN_DOCUMENT_KIND ? 50 : 1,
+    weight: kind === V1ALPHA1_DOCUMENT_KIND ? 50 : 1,
   }));
   return fc
     .tuple(fc.array(fc.oneof(...kinds), { minLength: 1, maxLength: 2 }), fc.nat(7))

@@ -6,7 +6,7 @@ import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import { readMachineConfigField } from "../../../model/machine/hardening";
 import { HARDENED_SYSCTLS } from "../../../model/machine/host";
 import { buildKubeletConfiguration } from "../../../model/machine/kubelet";
-import type { MachineNodePlan } from "../../../model/machine/plan";
+import type { ControlPlaneOrWorkerMachinePlan } from "../../../model/machine/plan";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { createFullConfig, planMachinesForConfig } from "../../support/model/machine/clusters";
 import type { AuditedRequest } from "./operations";
@@ -98,7 +98,7 @@ describe.each(CONTRACTS)("with the modules of Talos %s", (contract) => {
 describe("documents of contract 1.14", () => {
   const { cluster, controlPlanes } = planMachinesForConfig(createFullConfig("1.14"));
   const key = Buffer.alloc(32, 1).toString("base64");
-  const documents = buildMachineConfigDocuments(cluster, controlPlanes[0] as MachineNodePlan, {
+  const documents = buildMachineConfigDocuments(cluster, controlPlanes[0] as ControlPlaneOrWorkerMachinePlan, {
     ...PLACEHOLDER_SECRETS_BUNDLE,
     secretboxEncryptionSecret: key,
   });

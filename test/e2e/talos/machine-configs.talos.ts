@@ -6,7 +6,11 @@ import fc from "fast-check";
 import { parseAllDocuments } from "yaml";
 import { checkConfig } from "../../../config/read/check";
 import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
-import { listAllMachinePlans, type MachineNodePlan, type MachinePlan } from "../../../model/machine/plan";
+import {
+  type ControlPlaneOrWorkerMachinePlan,
+  listAllMachinePlans,
+  type MachinePlan,
+} from "../../../model/machine/plan";
 import { mapSecretsBundleValues, PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { buildPlan, planProblems } from "../../../model/plan";
 import { renderCanonicalDocuments, renderYamlDocuments } from "../../../model/user-data";
@@ -54,7 +58,7 @@ function contractOf({ cluster }: MachinePlan): Contract {
   return cluster.contract;
 }
 
-const machineType = (node: MachineNodePlan) => (node.role === "worker" ? "worker" : "controlplane");
+const machineType = (node: ControlPlaneOrWorkerMachinePlan) => (node.role === "worker" ? "worker" : "controlplane");
 const VALID_ANSWER = { error: null, warnings: [], complete: true };
 
 describe("goldens", () => {

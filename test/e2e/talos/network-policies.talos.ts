@@ -2,9 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { METRICS_SCRAPE_COMPONENTS } from "../../../config/schema/applications-schema";
+import { METRICS_SCRAPE_TARGETS } from "../../../config/schema/applications-schema";
 import type { StackConfig } from "../../../config/schema/schema";
-import { buildNamespaceContext, isHelmRelease, planAddOns } from "../../../model/add-ons/plan";
+import { buildClusterContextForNamespaces, isHelmRelease, planAddOns } from "../../../model/add-ons/plan";
 import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
 import { planNetwork } from "../../../model/network/network";
 import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
@@ -15,7 +15,7 @@ const config: StackConfig = {
   ...base,
   applications: {
     ...base.applications,
-    scraper: { namespace: "monitoring", serviceAccount: "prometheus", components: [...METRICS_SCRAPE_COMPONENTS] },
+    scraper: { namespace: "monitoring", serviceAccount: "prometheus", components: [...METRICS_SCRAPE_TARGETS] },
   },
   network: {
     ...base.network,
@@ -42,7 +42,7 @@ const shop = buildNamespaceObjects(
       stock: { from: { app: "web" }, to: { namespace: "stock", app: "api" }, ports: [8080, 8081] },
     },
   },
-  buildNamespaceContext(config, network),
+  buildClusterContextForNamespaces(config, network),
 );
 const others = [
   ...buildNamespaceObjects(

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { parseTalosPatch } from "../../../config/talos/patch-reader";
 import { buildUnpatchedDocuments, renderMachineConfig } from "../../../model/machine/documents";
 import { listAllMachinePlans } from "../../../model/machine/plan";
-import { applyPatchSteps, PatchError } from "../../../model/machine/strategic-merge";
+import { applyPatchOperations, PatchError } from "../../../model/machine/strategic-merge";
 import { renderCanonicalDocuments, renderYamlDocuments } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { generateSecretsBundle } from "../../../pki/new-bundle";
@@ -40,7 +40,7 @@ function applyPatches(
   const [problem] = read.flatMap(({ problems }) => problems);
   if (problem !== undefined) return problem.message;
   try {
-    return applyPatchSteps(
+    return applyPatchOperations(
       base,
       read.flatMap(({ steps }) => steps),
       contract,

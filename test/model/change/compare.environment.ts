@@ -1,7 +1,7 @@
 import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../../../config/schema/schema";
 import { listDocumentedKeys } from "../../../dev/config-docs";
 import { buildConfigSnapshotFromPlan } from "../../../model/change/config-snapshot";
-import { CHANGE_EFFECTS_BY_KEY, summarizeKeyEffects } from "../../../model/change/key-effects";
+import { CHANGE_EFFECTS_BY_KEY, summarizeStackFileKeyEffects } from "../../../model/change/key-effects";
 import { listEffectsOfEdits, planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 
 const ZONES = ["eu-central-1a", "eu-central-1b", "eu-central-1c"];
@@ -25,8 +25,8 @@ describe("the table of effects", () => {
   const paths = [...listDocumentedKeys(stackConfigSchema).map(({ path }) => path), ...SECRET_CONFIG_KEYS];
 
   it("declares every key of the schema", () => {
-    expect(paths.filter((path) => summarizeKeyEffects(path) === undefined)).toEqual([]);
-    expect(["network.newKey", "workers[].newKey", "newSection"].map(summarizeKeyEffects)).toEqual(
+    expect(paths.filter((path) => summarizeStackFileKeyEffects(path) === undefined)).toEqual([]);
+    expect(["network.newKey", "workers[].newKey", "newSection"].map(summarizeStackFileKeyEffects)).toEqual(
       Array(3).fill(undefined),
     );
   });

@@ -1,4 +1,4 @@
-import { GENERATED_CLUSTER_KEYS_LABEL } from "../../../model/change/config-snapshot";
+import { GENERATED_SECRETS_DISPLAY_NAME } from "../../../model/change/config-snapshot";
 import { type DeployedResource, readDeployedEnvironment } from "../../../model/change/deployed";
 
 function create(path: string, name: string, rest: Partial<DeployedResource> = {}): DeployedResource {
@@ -82,7 +82,7 @@ it("reads the cluster's networks, and whether its keys are generated", () => {
   const key = create("palisade:talos:Secrets$tls:index/privateKey:PrivateKey", "etcd", { protect: true });
   expect(read(configs, key)).toMatchObject({
     settings: { secretsBundle: null },
-    stores: [{ name: GENERATED_CLUSTER_KEYS_LABEL, isProtected: true }],
+    stores: [{ name: GENERATED_SECRETS_DISPLAY_NAME, isProtected: true }],
   });
 });
 

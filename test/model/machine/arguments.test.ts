@@ -1,8 +1,8 @@
-import { ARGUMENT_MERGE_POLICIES, validateComponentArguments } from "../../../model/machine/arguments";
+import { ARGUMENT_MERGE_POLICIES, requireExtraArgsAllowedByTalos } from "../../../model/machine/arguments";
 
 test("returns arguments that Talos accepts", () => {
   const args = { "audit-log-maxage": "30", "enable-admission-plugins": "NodeRestriction" };
-  expect(validateComponentArguments("1.14", "kube-apiserver", args)).toEqual(args);
+  expect(requireExtraArgsAllowedByTalos("1.14", "kube-apiserver", args)).toEqual(args);
 });
 
 test.each([
@@ -15,13 +15,13 @@ test.each([
   ["1.14", "kube-apiserver", "oidc-issuer-url"],
   ["1.14", "kube-apiserver", "authorization-mode"],
 ] as const)("throws in %s for the %s argument %s, which would keep it from starting", (contract, component, name) => {
-  expect(() => validateComponentArguments(contract, component, { [name]: "x" })).toThrow(
+  expect(() => requireExtraArgsAllowedByTalos(contract, component, { [name]: "x" })).toThrow(
     `${component} argument ${name} is denied by Talos ${contract}: the component would never start`,
   );
 });
 
 test("throws for an empty value, which would remove Talos' own argument", () => {
-  expect(() => validateComponentArguments("1.13", "kube-apiserver", { profiling: "" })).toThrow(
+  expect(() => requireExtraArgsAllowedByTalos("1.13", "kube-apiserver", { profiling: "" })).toThrow(
     "kube-apiserver argument profiling has no value: Talos would drop its own",
   );
 });

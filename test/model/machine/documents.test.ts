@@ -1,6 +1,6 @@
 import { parseAllDocuments } from "yaml";
 import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
-import { listAllMachinePlans, type MachineNodePlan } from "../../../model/machine/plan";
+import { type ControlPlaneOrWorkerMachinePlan, listAllMachinePlans } from "../../../model/machine/plan";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { renderYamlDocuments } from "../../../model/user-data";
 import {
@@ -26,7 +26,7 @@ type Document = Readonly<Record<string, never>>;
 
 function documentsOf(
   contract: (typeof TALOS_MINOR_VERSIONS)[number],
-  role: MachineNodePlan["role"],
+  role: ControlPlaneOrWorkerMachinePlan["role"],
   make = createFullConfig,
 ) {
   const { cluster, controlPlanes, workers } = planMachinesForConfig(make(contract));
@@ -57,7 +57,11 @@ describe.each(CLUSTERS)("contract %s, %s", (_, __, { cluster, controlPlanes, wor
   });
 
   it("gives a control plane every part of the bundle", () => {
-    const text = renderMachineConfig(cluster, controlPlanes[0] as MachineNodePlan, SELF_DESCRIBING_BUNDLE);
+    const text = renderMachineConfig(
+      cluster,
+      controlPlanes[0] as ControlPlaneOrWorkerMachinePlan,
+      SELF_DESCRIBING_BUNDLE,
+    );
     const inClear = text.replace(/LS0tLS1C[A-Za-z0-9+/=]*/g, (base64) => Buffer.from(base64, "base64").toString());
     for (const part of ["etcd", "k8s", "k8saggregator", "os"]) {
       expect(inClear).toContain(`certs.${part}.crt`);
@@ -96,7 +100,7 @@ describe.each(CLUSTERS)("contract %s, %s", (_, __, { cluster, controlPlanes, wor
 
 describe.each(TALOS_MINOR_VERSIONS)("control planes of contract %s", (contract) => {
   it("find each other by the API's name, without the discovery service; workers use DNS", () => {
-    const hosts = (role: MachineNodePlan["role"]) =>
+    const hosts = (role: ControlPlaneOrWorkerMachinePlan["role"]) =>
       documentsOf(contract, role, createMinimalConfig).filter((document) => kindOf(document) === "StaticHostConfig");
     expect(hosts("control-plane")).toEqual(
       ["10.40.16.10", "10.40.18.11", "10.40.20.12"].map((name) => ({
@@ -247,7 +251,11 @@ describe.each(TALOS_MINOR_VERSIONS)("settings in contract %s", (contract) => {
     const config = createMinimalConfig(contract);
     const of = (discovery: "service" | "off") => {
       const { cluster, workers } = planMachinesForConfig({ ...config, talos: { ...config.talos, discovery } });
-      return buildMachineConfigDocuments(cluster, workers[0] as MachineNodePlan, PLACEHOLDER_SECRETS_BUNDLE);
+      return buildMachineConfigDocuments(
+        cluster,
+        workers[0] as ControlPlaneOrWorkerMachinePlan,
+        PLACEHOLDER_SECRETS_BUNDLE,
+      );
     };
     if (contract === "1.14") {
       expect(getOnlyDocument(of("service"), "DiscoveryServiceConfig")["endpoint"]).toBe("https://discovery.talos.dev/");

@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../../config/schema/schema";
 import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import {
-  formatFieldLocation,
+  formatMachineConfigFieldReference,
   HARDENING_MEASURES,
   type HardeningMeasure,
   readMachineConfigField,
@@ -151,7 +151,11 @@ test("every measure is listed once, with the items that ask for it", () => {
 
 test("a place is shown in the form that people write", () => {
   expect(
-    formatFieldLocation({ document: "VolumeConfig", name: "STATE", path: ["encryption", "keys", 0, "slot"] }),
+    formatMachineConfigFieldReference({
+      document: "VolumeConfig",
+      name: "STATE",
+      path: ["encryption", "keys", 0, "slot"],
+    }),
   ).toBe("VolumeConfig STATE encryption.keys[0].slot");
 });
 

@@ -3,8 +3,8 @@
 import { ConfigError, formatProblem } from "../../../config/error";
 import { checkConfig } from "../../../config/read/check";
 import { getTalosTypes, type TalosType, unwrapPointerType } from "../../../config/talos/types";
-import { ENDPOINT_FIELD_GROUPS } from "../../../model/machine/endpoint-fields";
-import { findManagedSettingChanges } from "../../../model/machine/managed-settings";
+import { OUTBOUND_ADDRESS_FIELD_GROUPS } from "../../../model/machine/endpoint-fields";
+import { findPatchChangesToManagedSettings } from "../../../model/machine/managed-settings";
 import { buildPlan, planProblems } from "../../../model/plan";
 import { toFlatConfigMap } from "../../support/config/arbitrary";
 import { type ConfigEdit, createEditedSample } from "../../support/config/sample";
@@ -116,9 +116,11 @@ describe("endpoints", () => {
       const fields = path.reduceRight<unknown>((value, key) => ({ [key]: value }), "changed") as object;
       const merge = { ...(kind === "v1alpha1" ? {} : { kind }), ...fields };
       const step = { kind, where: "", merge };
-      return controlPlanes.some((node) => findManagedSettingChanges(step, undefined, merge, cluster, node).length > 0);
+      return controlPlanes.some(
+        (node) => findPatchChangesToManagedSettings(step, undefined, merge, cluster, node).length > 0,
+      );
     };
-    const covered = ENDPOINT_FIELD_GROUPS.flatMap(({ fields }) => fields);
+    const covered = OUTBOUND_ADDRESS_FIELD_GROUPS.flatMap(({ fields }) => fields);
     const others = [...getTalosTypes(contract).kinds]
       .flatMap(([kind, { type }]) => list(type, kind))
       .filter((field) => !covered.includes(field) && !isManaged(field));

@@ -2,7 +2,7 @@
 import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import {
   HARDENING_MEASURES,
-  type MachineConfigFieldLocation,
+  type MachineConfigFieldReference,
   type TalosBuiltInHardening,
 } from "../../../model/machine/hardening";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
@@ -107,7 +107,7 @@ function fields(documents: readonly object[]): readonly Field[] {
 }
 
 /** Whether a row names the field, something inside it, or something around it. */
-function coversField(at: MachineConfigFieldLocation | TalosBuiltInHardening, field: Field): boolean {
+function coversField(at: MachineConfigFieldReference | TalosBuiltInHardening, field: Field): boolean {
   if ("own" in at || at.document !== field.document) return false;
   if (at.name !== undefined && at.name !== field.name) return false;
   const shorter = Math.min(at.path.length, field.path.length);

@@ -2,7 +2,7 @@ import { getOwnProperty } from "../../../config/read/schema-walk";
 import { parseTalosPatch } from "../../../config/talos/patch-reader";
 import { buildUnpatchedDocuments } from "../../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
-import { applyPatchSteps } from "../../../model/machine/strategic-merge";
+import { applyPatchOperations } from "../../../model/machine/strategic-merge";
 import { createFullConfig, planMachinesForConfig } from "../../support/model/machine/clusters";
 import { MERGE_CASES, type MergeCase } from "../../support/model/machine/merge-cases";
 
@@ -15,7 +15,7 @@ function applyCase({ contract, patches }: MergeCase): readonly object[] {
   const read = patches.map((text) => parseTalosPatch(text, contract, () => "patch"));
   const [problem] = read.flatMap(({ problems }) => problems);
   if (problem !== undefined) throw new Error(problem.message);
-  const result = applyPatchSteps(
+  const result = applyPatchOperations(
     base,
     read.flatMap(({ steps }) => steps),
     contract,

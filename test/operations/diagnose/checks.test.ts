@@ -1,6 +1,6 @@
 import { analyzeConsoleOutput } from "../../../operations/diagnose/console";
 import { runDiagnosisChecks } from "../../../operations/diagnose/diagnose";
-import { type DiagnosisFindings, findFirstProblem } from "../../../operations/diagnose/finding";
+import { type DiagnosisFindings, findFirstFailedOrPendingResult } from "../../../operations/diagnose/finding";
 import { ExpectedError } from "../../../operations/expected-error";
 
 afterEach(() => jest.useRealTimers());
@@ -35,7 +35,11 @@ test("the first problem is the first failure, also after something that is pendi
     status,
     summary: "",
   }));
-  expect([5, 3, 2].map((count) => findFirstProblem(results.slice(0, count))?.check)).toEqual(["3", "2", undefined]);
+  expect([5, 3, 2].map((count) => findFirstFailedOrPendingResult(results.slice(0, count))?.check)).toEqual([
+    "3",
+    "2",
+    undefined,
+  ]);
 });
 
 describe("a console", () => {

@@ -4,19 +4,19 @@ import {
   type UntypedStateResource,
 } from "../../../cli/evaluate/state-view";
 import {
+  bucketRuleCoversAllObjects,
   checkBucketIsPrivate,
   checkBucketVersioning,
-  coversAllObjects,
   findBucketConfiguration,
+  findBucketKmsKeyProperty,
   getObjectLockRetentionDays,
   hasObjectLock,
   listEnabledBucketRulePaths,
-  listReplicationRuleLocations,
-  locateBucketEncryptionKey,
+  listEnabledReplicationRulePaths,
   resolveBucketReference,
 } from "../../../policy/backups/buckets";
 import { PASS } from "../../../policy/definition";
-import { getValueAtLocation, type ResourceView, StackView } from "../../../policy/stack/stack";
+import { getResourcePropertyValue, type ResourceView, StackView } from "../../../policy/stack/stack";
 import { UNKNOWN as HIDDEN, type ResourceValue } from "../../../policy/stack/value";
 import { createResource, type FixtureProperties, toResourceId, UNKNOWN_STRING } from "../../support/policy/fixture";
 
@@ -59,10 +59,10 @@ test("a setting in two resources is unknown", () => {
 test("the key of the default encryption", () => {
   const name = "BucketServerSideEncryptionConfiguration";
   const key = (rules: unknown) => {
-    const place = beside(locateBucketEncryptionKey, name, { rules });
-    return place === undefined || place === HIDDEN ? place : getValueAtLocation(place);
+    const place = beside(findBucketKmsKeyProperty, name, { rules });
+    return place === undefined || place === HIDDEN ? place : getResourcePropertyValue(place);
   };
-  expect(locateBucketEncryptionKey(...bare)).toBeUndefined();
+  expect(findBucketKmsKeyProperty(...bare)).toBeUndefined();
   expect(key([{ applyServerSideEncryptionByDefault: { sseAlgorithm: "aws:kms", kmsMasterKeyId: KEY } }])).toBe(KEY);
   expect(key([{ applyServerSideEncryptionByDefault: { sseAlgorithm: "AES256" } }])).toBeUndefined();
   expect(key(UNKNOWN_STRING)).toBe(HIDDEN);
@@ -100,8 +100,11 @@ test("rules that are on, and those for every object", () => {
     );
   expect(read([{ status: "Disabled" }, { status: "Enabled" }])).toEqual([["rules", 1]]);
   expect(read(UNKNOWN_STRING)).toBeUndefined();
-  expect([{}, { filter: {} }, { filter: { prefix: "" } }].map(coversAllObjects)).toEqual([true, true, true]);
-  expect([{ prefix: "a/" }, { filter: { and: { tags: { a: "b" } } } }].map(coversAllObjects)).toEqual([false, false]);
+  expect([{}, { filter: {} }, { filter: { prefix: "" } }].map(bucketRuleCoversAllObjects)).toEqual([true, true, true]);
+  expect([{ prefix: "a/" }, { filter: { and: { tags: { a: "b" } } } }].map(bucketRuleCoversAllObjects)).toEqual([
+    false,
+    false,
+  ]);
 });
 
 test("destinations of a replication that is on", () => {
@@ -111,8 +114,8 @@ test("destinations of a replication that is on", () => {
     { status: "Enabled", destination },
   ];
   const read = (inputs: FixtureProperties) =>
-    beside(listReplicationRuleLocations, "BucketReplicationConfig", inputs)?.map(getValueAtLocation);
-  expect(listReplicationRuleLocations(...bare)).toEqual([]);
+    beside(listEnabledReplicationRulePaths, "BucketReplicationConfig", inputs)?.map(getResourcePropertyValue);
+  expect(listEnabledReplicationRulePaths(...bare)).toEqual([]);
   expect(read({ rules })).toEqual([rules[1]]);
   expect(read({ rules: UNKNOWN_STRING })).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { StackConfig } from "../../../config/schema/schema";
-import { describeDeployRole } from "../../../model/deploy-role/team-permissions";
+import { describeDeployRoleForPolicyPack } from "../../../model/deploy-role/team-permissions";
 import { deployRoleCannotEscalatePolicy, deployRoleHasBoundaryPolicy } from "../../../policy/identity/deploy-role";
 import { prodConfig } from "../../support/model/environments";
 import {
@@ -16,7 +16,7 @@ const IAM = "arn:aws:iam::111122223333";
 const BOUNDARY = `${IAM}:policy/boundary`;
 
 function createEnvironment(stack: string, account: Partial<StackConfig["account"]>, requirements = "0.4.0") {
-  const deployRole = describeDeployRole({
+  const deployRole = describeDeployRoleForPolicyPack({
     ...prodConfig,
     account: { ...prodConfig.account, permissionsBoundaryArn: undefined, ...account },
   });

@@ -1,6 +1,6 @@
 /** Roles of pods name their resources, and a team adds nothing to Palisade's roles. */
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { palisadeRolesNotWidenedPolicy, ROLE_PROPERTY_BY_TYPE } from "../../../policy/identity/cluster-roles";
+import { noExtraGrantsOnPalisadeRolesPolicy, ROLE_PROPERTY_BY_TYPE } from "../../../policy/identity/cluster-roles";
 import { podRolesScopedToResourcesPolicy } from "../../../policy/identity/pod-roles";
 import { noBroadIamPermissionsPolicy } from "../../../policy/identity/role-permissions";
 import { IAM_ROLE, LAMBDA_FUNCTION } from "../../../policy/stack/aws-types";
@@ -156,7 +156,7 @@ describe("a role of Palisade", () => {
   const inline = createOwn(INLINE, "worker", { name: "permissions", role: "palisade-prod-worker" });
   const team = createResource(IAM_ROLE, "shop", { name: "shop" });
   const evaluate = (added: UntypedStateResource): PolicyReport =>
-    getPolicyReport(palisadeRolesNotWidenedPolicy, PROD, worker, inline, team, added);
+    getPolicyReport(noExtraGrantsOnPalisadeRolesPolicy, PROD, worker, inline, team, added);
   const WIDENED = toFailedReport("added: changes the permissions of Palisade's role worker");
 
   test.each(Object.entries(ROLE_PROPERTY_BY_TYPE))("is not changed by a team's %s", (type, property) => {

@@ -1,6 +1,6 @@
 /** The policies on configurations that were patched as a stack file patches them. */
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
-import { getTalosTypes, MAIN_DOCUMENT_KIND } from "../../../config/talos/types";
+import { getTalosTypes, V1ALPHA1_DOCUMENT_KIND } from "../../../config/talos/types";
 import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { POLICIES } from "../../../policy/catalogue";
@@ -123,7 +123,7 @@ test.each<[TalosMinorVersion, string]>([
 
 test("every kind that a patch can add was reviewed, and any other is a finding", () => {
   const kinds = new Set(TALOS_MINOR_VERSIONS.flatMap((contract) => [...getTalosTypes(contract).kinds.keys()]));
-  expect([MAIN_DOCUMENT_KIND, ...REVIEWED_DOCUMENT_KINDS].sort()).toEqual([...kinds].sort());
+  expect([V1ALPHA1_DOCUMENT_KIND, ...REVIEWED_DOCUMENT_KINDS].sort()).toEqual([...kinds].sort());
   expect(
     getPolicyReport(
       unusedFeaturesOffPolicy,

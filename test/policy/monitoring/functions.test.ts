@@ -1,4 +1,7 @@
-import { lambdaEncryptionAndInvokersPolicy, lambdaRuntimeAndAuthPolicy } from "../../../policy/monitoring/functions";
+import {
+  lambdaEncryptedCallersLimitedPolicy,
+  lambdaMaintainedAndNotPublicPolicy,
+} from "../../../policy/monitoring/functions";
 import {
   createResource,
   type FixtureProperties,
@@ -22,7 +25,7 @@ const key = createResource("aws:kms/key:Key", "key", {}, { id: null });
 
 describe("what a function runs on and who may call it", () => {
   const judged = (type: string, inputs: FixtureProperties) =>
-    getPolicyReport(lambdaRuntimeAndAuthPolicy, createResource(type, "made", inputs));
+    getPolicyReport(lambdaMaintainedAndNotPublicPolicy, createResource(type, "made", inputs));
 
   test("passes for a supported runtime, and for an image", () => {
     for (const runtime of ["nodejs24.x", "python3.14", "provided.al2023"])
@@ -58,7 +61,7 @@ describe("a function's environment", () => {
   const environment = { variables: { LEVEL: "info", STRIPE_KEY: "made-up" } };
   const NEEDS_KEY = "made: kmsKeyArn must name a key: an environment variable may hold a credential";
   const judged = (inputs: FixtureProperties) =>
-    getPolicyReport(lambdaEncryptionAndInvokersPolicy, createResource(FUNCTION, "made", inputs));
+    getPolicyReport(lambdaEncryptedCallersLimitedPolicy, createResource(FUNCTION, "made", inputs));
 
   test("needs a key if a variable is sensitive", () => {
     expect(judged({})).toEqual(PASSED_REPORT);
@@ -92,14 +95,14 @@ describe("a function's environment", () => {
     expect(judged({ environment: { variables: { A: "[secret]" } } }).outcome).toBe("inconclusive");
     const own = createResource(FUNCTION, "made", { environment: { variables: { LEVEL: "info" } } });
     const urn = `urn:pulumi:test::palisade::palisade:index:Environment$${FUNCTION}::made`;
-    expect(getPolicyReport(lambdaEncryptionAndInvokersPolicy, { ...own, urn })).toEqual(toFailedReport(NEEDS_KEY));
+    expect(getPolicyReport(lambdaEncryptedCallersLimitedPolicy, { ...own, urn })).toEqual(toFailedReport(NEEDS_KEY));
   });
 
   test("may have a key without an ARN yet", () => {
     const inputs = { environment, kmsKeyArn: UNKNOWN_STRING };
     expect(
       getPolicyReport(
-        lambdaEncryptionAndInvokersPolicy,
+        lambdaEncryptedCallersLimitedPolicy,
         createResource(FUNCTION, "made", inputs, { refersTo: { kmsKeyArn: [key] } }),
         key,
       ),
@@ -111,7 +114,7 @@ describe("a function's environment", () => {
 describe("a permission to call", () => {
   const judged = (inputs: FixtureProperties) =>
     getPolicyReport(
-      lambdaEncryptionAndInvokersPolicy,
+      lambdaEncryptedCallersLimitedPolicy,
       createAwsProviderResource(),
       createResource(PERMISSION, "made", inputs),
     );
@@ -151,7 +154,7 @@ describe("a permission to call", () => {
     );
     expect(
       getPolicyReport(
-        lambdaEncryptionAndInvokersPolicy,
+        lambdaEncryptedCallersLimitedPolicy,
         createResource(PERMISSION, "made", { principal: TEST_ACCOUNT_ID }),
       ),
     ).toEqual(
@@ -163,7 +166,7 @@ describe("a permission to call", () => {
     const rule = createResource("aws:cloudwatch/eventRule:EventRule", "rule", {}, { id: null });
     const inputs = { principal: "events.amazonaws.com", sourceArn: UNKNOWN_STRING };
     const made = createResource(PERMISSION, "made", inputs, { refersTo: { sourceArn: [rule] } });
-    expect(getPolicyReport(lambdaEncryptionAndInvokersPolicy, made, rule)).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(lambdaEncryptedCallersLimitedPolicy, made, rule)).toEqual(PASSED_REPORT);
     expect(judged(inputs)).toEqual(toUndecidedReport("made: sourceArn is not known"));
     expect(judged({ principal: UNKNOWN_STRING })).toEqual(toUndecidedReport("made: principal is not known"));
   });

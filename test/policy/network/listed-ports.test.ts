@@ -1,4 +1,4 @@
-import { ingressListsPortsPolicy } from "../../../policy/network/security-groups";
+import { noAllPortsIngressPolicy } from "../../../policy/network/security-groups";
 import {
   createResource,
   getPolicyReport,
@@ -30,7 +30,7 @@ describe("listed-ports", () => {
     ["every port of the own group by its id", { protocol: "-1", peer: { group: toResourceId("worker") } }],
   ])("passes for %s", (_, opening) => {
     test.each(listVariantsInCluster("worker", opening))("$spelling", ({ stack }) => {
-      expect(getPolicyReport(ingressListsPortsPolicy, ...stack)).toEqual(PASSED_REPORT);
+      expect(getPolicyReport(noAllPortsIngressPolicy, ...stack)).toEqual(PASSED_REPORT);
     });
   });
 
@@ -50,14 +50,14 @@ describe("listed-ports", () => {
     ["a group of another stack", { protocol: "-1", peer: { group: "sg-elsewhere" } }],
   ])("fails for %s", (_, opening) => {
     test.each(listVariantsInCluster("worker", opening))("$spelling", ({ stack, at }) => {
-      expect(getPolicyReport(ingressListsPortsPolicy, ...stack)).toEqual(toFailedReport(`${at}: ${MESSAGE}`));
+      expect(getPolicyReport(noAllPortsIngressPolicy, ...stack)).toEqual(toFailedReport(`${at}: ${MESSAGE}`));
     });
   });
 
   test("fails for a rule without a protocol", () => {
     expect(
       getPolicyReport(
-        ingressListsPortsPolicy,
+        noAllPortsIngressPolicy,
         createSecurityGroupResource("worker", { ingress: [{ cidrBlocks: ["10.0.0.0/8"] }] }),
       ),
     ).toEqual(toFailedReport(`worker: ${MESSAGE}`));
@@ -83,13 +83,13 @@ describe("listed-ports", () => {
     ],
   ])("cannot judge an unknown %s", (_, opening, message) => {
     test.each(listVariantsInCluster("worker", opening))("$spelling", ({ stack, at }) => {
-      expect(getPolicyReport(ingressListsPortsPolicy, ...stack)).toEqual(toUndecidedReport(`${at}: ${message}`));
+      expect(getPolicyReport(noAllPortsIngressPolicy, ...stack)).toEqual(toUndecidedReport(`${at}: ${message}`));
     });
   });
 
   test("cannot judge inline rules that are not known", () => {
     expect(
-      getPolicyReport(ingressListsPortsPolicy, createSecurityGroupResource("worker", { ingress: UNKNOWN_STRING })),
+      getPolicyReport(noAllPortsIngressPolicy, createSecurityGroupResource("worker", { ingress: UNKNOWN_STRING })),
     ).toEqual(toUndecidedReport("worker: protocol or ports are not known"));
   });
 
@@ -101,14 +101,14 @@ describe("listed-ports", () => {
       { securityGroupId: UNKNOWN_STRING, referencedSecurityGroupId: UNKNOWN_STRING, ipProtocol: "-1" },
       { refersTo: { securityGroupId: [own], referencedSecurityGroupId: [own] } },
     );
-    expect(getPolicyReport(ingressListsPortsPolicy, own, rule)).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(noAllPortsIngressPolicy, own, rule)).toEqual(PASSED_REPORT);
   });
 
   test("ignores egress and other types", () => {
     const egress = { protocol: "-1", fromPort: 0, toPort: 0, cidrBlocks: ["0.0.0.0/0"] };
     expect(
       getPolicyReport(
-        ingressListsPortsPolicy,
+        noAllPortsIngressPolicy,
         createSecurityGroupResource("worker", { egress: [egress] }),
         createResource(EGRESS_RULE_TOKEN, "rule", {
           securityGroupId: toResourceId("worker"),

@@ -1,4 +1,4 @@
-import { egressListsPortsPolicy } from "../../../policy/network/security-groups";
+import { noAllPortsEgressPolicy } from "../../../policy/network/security-groups";
 import {
   createResource,
   getPolicyReport,
@@ -33,7 +33,7 @@ describe("outgoing-traffic", () => {
     ["every port of the own group", { protocol: "-1", peer: "self" }],
   ])("passes for %s", (_, opening) => {
     test.each(out(opening))("$spelling", ({ stack }) => {
-      expect(getPolicyReport(egressListsPortsPolicy, ...stack)).toEqual(PASSED_REPORT);
+      expect(getPolicyReport(noAllPortsEgressPolicy, ...stack)).toEqual(PASSED_REPORT);
     });
   });
 
@@ -57,7 +57,7 @@ describe("outgoing-traffic", () => {
     ["GRE to any address", { protocol: 47, peer: world }, ANYWHERE],
   ])("fails for %s", (_, opening, message) => {
     test.each(out(opening))("$spelling", ({ stack, at }) => {
-      expect(getPolicyReport(egressListsPortsPolicy, ...stack)).toEqual(toFailedReport(`${at}: ${message}`));
+      expect(getPolicyReport(noAllPortsEgressPolicy, ...stack)).toEqual(toFailedReport(`${at}: ${message}`));
     });
   });
 
@@ -76,7 +76,7 @@ describe("outgoing-traffic", () => {
     ],
   ])("cannot judge %s that is not known", (_, opening, message) => {
     test.each(out(opening))("$spelling", ({ stack, at }) => {
-      expect(getPolicyReport(egressListsPortsPolicy, ...stack)).toEqual(toUndecidedReport(`${at}: ${message}`));
+      expect(getPolicyReport(noAllPortsEgressPolicy, ...stack)).toEqual(toUndecidedReport(`${at}: ${message}`));
     });
   });
 
@@ -88,7 +88,7 @@ describe("outgoing-traffic", () => {
       toPort: 443,
       cidrIpv4: UNKNOWN_STRING,
     };
-    expect(getPolicyReport(egressListsPortsPolicy, createResource(EGRESS_RULE_TOKEN, "rule", rule))).toEqual(
+    expect(getPolicyReport(noAllPortsEgressPolicy, createResource(EGRESS_RULE_TOKEN, "rule", rule))).toEqual(
       PASSED_REPORT,
     );
   });
@@ -98,7 +98,7 @@ describe("outgoing-traffic", () => {
     const inputs = { securityGroupId: UNKNOWN_STRING, referencedSecurityGroupId: UNKNOWN_STRING, ipProtocol: "-1" };
     const refersTo = { securityGroupId: [own], referencedSecurityGroupId: [own] };
     expect(
-      getPolicyReport(egressListsPortsPolicy, own, createResource(EGRESS_RULE_TOKEN, "rule", inputs, { refersTo })),
+      getPolicyReport(noAllPortsEgressPolicy, own, createResource(EGRESS_RULE_TOKEN, "rule", inputs, { refersTo })),
     ).toEqual(PASSED_REPORT);
   });
 
@@ -106,7 +106,7 @@ describe("outgoing-traffic", () => {
     const everything = { protocol: "-1", cidrBlocks: ["0.0.0.0/0"] };
     expect(
       getPolicyReport(
-        egressListsPortsPolicy,
+        noAllPortsEgressPolicy,
         createSecurityGroupResource("worker", { ingress: [everything] }),
         createResource(SECURITY_GROUP_TOKEN, "plain", {}, { outputs: { egress: UNKNOWN_STRING } }),
         createResource("aws:ec2/networkAcl:NetworkAcl", "acl", { egress: [everything] }),

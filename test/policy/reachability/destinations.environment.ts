@@ -7,14 +7,18 @@ import { findPortsOfNamedDestination, traceConnection } from "../../../cli/comma
 import { listNetworkDiagramRows } from "../../../cli/commands/report/network-rows";
 import {
   evaluatePoliciesOnState,
-  getPolicyStackViewFromState,
+  getStackViewForPolicies,
   type PulumiStateForPolicies,
 } from "../../../cli/evaluate/evaluator";
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { RecordingOptions } from "../../../cli/offline/recorder";
 import type { StackFile } from "../../../config/read/stack-file";
 import { POLICIES } from "../../../policy/catalogue";
-import { describePathStep, findBlockingStep, getHostDisplayName } from "../../../policy/reachability/host-pairs";
+import {
+  describeNetworkHop,
+  findBlockingOrUndecidedHop,
+  getHostDisplayName,
+} from "../../../policy/reachability/host-pairs";
 import { analyzeReachability, type ReachabilityAnalysis } from "../../../policy/reachability/port-matrix-comparison";
 import { portRangeToTraffic } from "../../../policy/reachability/traffic";
 import type { Cluster } from "../../../program/deploy";
@@ -154,7 +158,7 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
   let proof: ReachabilityAnalysis;
   beforeAll(async () => {
     state = await recordWith(EVERYTHING, ids, createServices);
-    proof = analyzeReachability(getPolicyStackViewFromState(state));
+    proof = analyzeReachability(getStackViewForPolicies(state));
   }, 120_000);
 
   const reach = (from: string, to: string, port: number) =>
@@ -287,8 +291,8 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
   });
 
   test("reach names the hop that blocks an undeclared port", () => {
-    const hop = findBlockingStep(reach("worker", "orders-db", 3306).steps);
-    expect(hop && describePathStep(hop)).toBe("egress rules of security group security-groups-worker");
+    const hop = findBlockingOrUndecidedHop(reach("worker", "orders-db", 3306).steps);
+    expect(hop && describeNetworkHop(hop)).toBe("egress rules of security group security-groups-worker");
   });
 });
 
@@ -308,7 +312,7 @@ test("a database passes in an environment with one zone", async () => {
   expect(listFindings(state)).toEqual([]);
   expect(
     traceConnection(
-      analyzeReachability(getPolicyStackViewFromState(state)),
+      analyzeReachability(getStackViewForPolicies(state)),
       "worker",
       "orders",
       portRangeToTraffic("tcp", 5432, 5432),
@@ -333,7 +337,7 @@ test.each([
   const state = await recordWith(changeSections(readTestStackFile("staging"), sections), "recorded", () => {});
   expect(listFindings(state)).toEqual([]);
   expect(evaluatePoliciesOnState(state).findings.filter(({ urn }) => urn?.includes("coredns"))).toEqual([]);
-  const proof = analyzeReachability(getPolicyStackViewFromState(state));
+  const proof = analyzeReachability(getStackViewForPolicies(state));
   for (const protocol of protocols) {
     const reach = (from: string, port: number) =>
       traceConnection(proof, from, protocol, portRangeToTraffic(protocol, port, port)).state;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
 import { allowedTrafficNotBlockedPolicy } from "../../../policy/kubernetes/blocked-traffic";
-import { metricsOnlyForScraperPolicy } from "../../../policy/kubernetes/component-metrics";
+import { onlyScraperReachesMetricsPolicy } from "../../../policy/kubernetes/component-metrics";
 import { componentArgumentsSafePolicy } from "../../../policy/machine-config/component-arguments";
 import { controlPlaneHardenedPolicy } from "../../../policy/machine-config/control-plane";
 import { EditableState } from "../../support/policy/recorded-states";
@@ -38,7 +38,7 @@ beforeAll(() => {
 });
 
 describe("the metrics of the components", () => {
-  const rules = [metricsOnlyForScraperPolicy, componentArgumentsSafePolicy, controlPlaneHardenedPolicy];
+  const rules = [onlyScraperReachesMetricsPolicy, componentArgumentsSafePolicy, controlPlaneHardenedPolicy];
   const listMessages = (draft: EditableState): string =>
     JSON.stringify(evaluatePoliciesOnState(draft.state, rules).findings);
   const find = (name: RegExp): PulumiStateForPolicies["deployment"]["resources"][number] => {

@@ -7,7 +7,7 @@ import { ExitCode, ExpectedError } from "../../../cli/lib/exit";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
 import { clearProgressLine, showProgressLine } from "../../../cli/lib/terminal";
 import { POLICIES } from "../../../policy/catalogue";
-import { getEnforcementLevel, isLevelLowered } from "../../../policy/levels";
+import { getEnforcementLevel, isEnforcementLevelLowered } from "../../../policy/levels";
 import { EngineStack, engineFailure } from "./engine-stack";
 import { netChanges } from "./operations";
 import { type EnginePreview, renderEnginePreview } from "./preview-table";
@@ -50,7 +50,7 @@ export async function enginePreview(
       passed: run.succeeded && !refused,
       resources: netChanges(run.log.changes).length,
       rules: POLICIES.length,
-      lowered: POLICIES.filter((rule) => isLevelLowered(rule, getEnforcementLevel(levels, rule))).map(
+      lowered: POLICIES.filter((rule) => isEnforcementLevelLowered(rule, getEnforcementLevel(levels, rule))).map(
         ({ name }) => name,
       ),
       violations,

@@ -7,7 +7,7 @@ import { parse, stringify } from "yaml";
 import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { getLocalChartPath } from "../../../model/add-ons/release";
-import { ETCD_RELEASE } from "../../../model/backups/backups";
+import { PINNED_ETCD_DOWNLOAD } from "../../../model/backups/backups";
 
 /** The files that `pulumi up` reads. */
 const PROGRAM = [
@@ -72,7 +72,7 @@ export function linkPolicyPack(project: string): void {
 
 /** The engine reads every archive, to notice changes. An empty one stands in for etcd's release. */
 export function writeMockEtcdArchive(project: string): void {
-  const file = join(project, getLocalChartPath(ETCD_RELEASE));
+  const file = join(project, getLocalChartPath(PINNED_ETCD_DOWNLOAD));
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, gzipSync(Buffer.alloc(1024)));
 }

@@ -5,7 +5,7 @@ import type * as grpc from "@grpc/grpc-js";
 import { LanguageRuntimeService } from "@pulumi/pulumi/proto/language_grpc_pb";
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { runWithPatchedSdk } from "../../../cli/offline/sdk-bookkeeping";
+import { runWithPatchedPulumiSdk } from "../../../cli/offline/sdk-bookkeeping";
 import { createModel } from "../mock-cloud/models";
 import { listen, unary } from "../mock-cloud/plugin-server";
 import { providerService } from "../mock-cloud/provider-service";
@@ -47,4 +47,4 @@ async function serve(): Promise<void> {
   process.exit(0);
 }
 
-void runWithPatchedSdk(serve);
+void runWithPatchedPulumiSdk(serve);

@@ -2,7 +2,7 @@
 
 import type { ClusterTarget } from "../../../model/control-plane/cluster-target";
 import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
-import { getNodeDomain } from "../../../model/names";
+import { getEc2PrivateDnsDomain } from "../../../model/names";
 import { getAddressAtOffset } from "../../../model/network/cidr";
 import { getTierPlan } from "../../../model/network/network";
 import type { SubnetTier } from "../../../model/network/subnet-tiers";
@@ -80,7 +80,7 @@ export function plannedNetwork(plan: Plan): LabNetwork {
   return {
     // The reconcile function's, which alone reaches nodes in maintenance mode.
     management: getAddressAtOffset(plan.network.provisioning.subnets[0]?.cidr ?? "", 4),
-    domain: getNodeDomain(plan.account.region),
+    domain: getEc2PrivateDnsDomain(plan.account.region),
     podCidr: plan.machines.cluster.podCidr,
     api: {
       name: plan.dns.apiName,

@@ -3,7 +3,7 @@ import { relative } from "node:path";
 import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
 import { type EnvironmentSelection, loadEnvironment } from "../../../cli/lib/environment";
 import { ExitCode } from "../../../cli/lib/exit";
-import { resolveFromUserFolder } from "../../../cli/lib/root";
+import { toAbsolutePathFromUserCwd } from "../../../cli/lib/root";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
 import { clearProgressLine, showProgressLine } from "../../../cli/lib/terminal";
 import { omitUndefined } from "../../../model/optional-properties";
@@ -62,7 +62,7 @@ export async function runLifecycleTest(
     await lifecycleTest.stop();
     takeBack();
     clearProgressLine();
-    if (selection.keep) say(keptNote(relative(resolveFromUserFolder("."), folder), loaded.plan.environment));
+    if (selection.keep) say(keptNote(relative(toAbsolutePathFromUserCwd("."), folder), loaded.plan.environment));
     else stack.remove();
   }
 }

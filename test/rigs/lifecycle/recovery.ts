@@ -4,9 +4,9 @@ import { RESOURCE_LOOKUPS_BY_TYPE } from "../../../cli/commands/recovery/lookups
 import {
   listPendingOperations,
   type PendingOperation,
-  toResourceIdentityKey,
+  serializeIdentifyingInputs,
 } from "../../../cli/commands/recovery/pending";
-import { repairState } from "../../../cli/commands/recovery/repair";
+import { repairPendingOperationsInState } from "../../../cli/commands/recovery/repair";
 import type { ExportedState } from "../../../model/state";
 import type { EngineStack } from "../engine/engine-stack";
 import type { Cloud, CloudResource } from "../mock-cloud/cloud";
@@ -32,7 +32,7 @@ export async function recover(stack: EngineStack): Promise<Recovered> {
   const found = leftovers(state, unknown, stack.cloud());
   if (pending.length > 0) {
     const absent = unknown.map(({ label }) => label).filter((label) => !found.has(label));
-    await stack.import(repairState(state, pending, { found, absent }, (_, id) => id).state);
+    await stack.import(repairPendingOperationsInState(state, pending, { found, absent }, (_, id) => id).state);
     const refreshed = await stack.refresh();
     if (!refreshed.succeeded) throw new Error(`the refresh failed: ${refreshed.log.errors.join("; ")}`);
   }
@@ -56,11 +56,11 @@ function leftovers(
   for (const { urn, type, label, known } of pending) {
     const identity = RESOURCE_LOOKUPS_BY_TYPE[type]?.identity;
     if (identity === undefined) throw new Error(`no lookup for ${type}`);
-    const wanted = toResourceIdentityKey(inputsOf.get(urn) ?? {}, identity);
+    const wanted = serializeIdentifyingInputs(inputsOf.get(urn) ?? {}, identity);
     const same = (resource: CloudResource) =>
       resource.type === type &&
       !known.includes(resource.id) &&
-      toResourceIdentityKey(resource.inputs, identity) === wanted;
+      serializeIdentifyingInputs(resource.inputs, identity) === wanted;
     const [made, ...others] = cloud.resources.filter(same);
     if (others.length > 0) throw new Error(`${label}: ${others.length + 1} resources of the cloud match`);
     if (made !== undefined) found.set(label, made.id);

@@ -1,7 +1,7 @@
 /** Stands in for the tls and random providers. Keys, certificates and random values are real, and only the engine's state keeps them. */
 import { createHash, X509Certificate } from "node:crypto";
-import { mockKeyResourceOutputs } from "../../../cli/offline/key-resource-model";
-import { ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import { mockTlsOrRandomResourceOutputs } from "../../../cli/offline/key-resource-model";
+import { PreviewPrivateKeyGenerator } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
 import { changedPaths } from "./changes";
 import type { CreatedResource, ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
@@ -27,7 +27,7 @@ export class KeyModel implements ProviderModel {
 
   async create({ urn, type, inputs }: ResourceAsked): Promise<CreatedResource> {
     // New keys for each call, because a replacement has the same URN and needs another key.
-    const computed = await mockKeyResourceOutputs(type, urn, inputs, new ThrowAwayKeys());
+    const computed = await mockTlsOrRandomResourceOutputs(type, urn, inputs, new PreviewPrivateKeyGenerator());
     if (computed === undefined) throw new Error(`no model of ${type}; add one to cli/offline/key-resource-model.ts`);
     return { id: idOf(computed), outputs: { ...inputs, ...computed } };
   }

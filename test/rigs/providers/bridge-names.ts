@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DATA_STORE_TYPES } from "../../../cli/commands/gate/resource-types";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { MOCKED_KEY_RESOURCE_TYPES } from "../../../cli/offline/key-resource-model";
+import { MOCKED_TLS_AND_RANDOM_TYPES } from "../../../cli/offline/key-resource-model";
 import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
 
 /** See dev/tools/bridge/schema.go. */
@@ -66,7 +66,7 @@ export function mapNames(provider: string, schema: TerraformSchema): object {
   const dataSources: Record<string, object> = {};
   for (const token of [
     ...Object.keys(AWS_RESOURCE_TYPES),
-    ...MOCKED_KEY_RESOURCE_TYPES,
+    ...MOCKED_TLS_AND_RANDOM_TYPES,
     ...EXAMPLE_TYPES,
     ...listStoreTypes(),
   ]) {

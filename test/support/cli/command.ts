@@ -18,7 +18,7 @@ export interface CommandOutput {
 export async function runCliCommand(...args: readonly string[]): Promise<CommandOutput> {
   // The Pulumi program creates its resources when it is loaded, so it runs only once for each module registry.
   if (join(PALISADE_ROOT, "index.ts") in require.cache) jest.resetModules();
-  jest.doMock("../../../cli/offline/throw-away-keys", () => ({ ThrowAwayKeys: CachedThrowAwayKeys }));
+  jest.doMock("../../../cli/offline/throw-away-keys", () => ({ PreviewPrivateKeyGenerator: CachedThrowAwayKeys }));
   const { createCheckoutCommandLine } = require("../../../dev/commands") as typeof import("../../../dev/commands");
   const { ExpectedError } = require("../../../cli/lib/exit") as typeof import("../../../cli/lib/exit");
   const { ConfigError } = require("../../../config/error") as typeof import("../../../config/error");

@@ -1,11 +1,11 @@
-import { type PrivateKeyRequest, ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import { PreviewPrivateKeyGenerator, type PrivateKeyRequest } from "../../../cli/offline/throw-away-keys";
 import { cachePerJestWorker } from "../setup/worker-cache";
 
 /**
  * A source of throwaway keys that caches RSA keys, because generating one takes a second. Each environment has its own
  * key, which all recordings of a Jest worker share.
  */
-export class CachedThrowAwayKeys extends ThrowAwayKeys {
+export class CachedThrowAwayKeys extends PreviewPrivateKeyGenerator {
   override prepare(): void {}
 
   override privateKey(urn: string, request: PrivateKeyRequest): Promise<string> {

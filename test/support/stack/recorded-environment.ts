@@ -2,7 +2,7 @@
 
 import type { RecordedResource } from "../../../cli/offline/deployment";
 import type { RecordedStack, RecordingOptions } from "../../../cli/offline/recorder";
-import type { ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import type { PreviewPrivateKeyGenerator } from "../../../cli/offline/throw-away-keys";
 import type { StackFile } from "../../../config/read/stack-file";
 import { cachePerJestWorker } from "../setup/worker-cache";
 import { CachedThrowAwayKeys } from "./cached-keys";
@@ -20,7 +20,7 @@ const cachedKeys = new CachedThrowAwayKeys();
 export async function recordStackFile(
   stackFile: StackFile,
   ids?: RecordingOptions["ids"],
-  keys: ThrowAwayKeys = cachedKeys,
+  keys: PreviewPrivateKeyGenerator = cachedKeys,
 ): Promise<RecordedStack> {
   jest.resetModules();
   const { recordProgramResourcesOffline } =

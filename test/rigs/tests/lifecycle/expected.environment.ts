@@ -1,6 +1,6 @@
 /** Checks that a rehearsal only expects changes of resources that exist. A misspelt name would never match, and the engine would get the blame. */
 
-import { ThrowAwayKeys } from "../../../../cli/offline/throw-away-keys";
+import { PreviewPrivateKeyGenerator } from "../../../../cli/offline/throw-away-keys";
 import {
   recordStackFile,
   TEST_ENVIRONMENT_NAMES,
@@ -9,7 +9,7 @@ import {
 import { nameOf } from "../../lifecycle/step-result";
 import { editsOf } from "./situations";
 
-const keys = new ThrowAwayKeys();
+const keys = new PreviewPrivateKeyGenerator();
 
 type Variant = readonly [string, TestEnvironmentName, NonNullable<Parameters<typeof editsOf>[1]>];
 

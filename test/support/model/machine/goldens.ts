@@ -5,7 +5,11 @@
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../../cli/lib/root";
 import { renderMachineConfig } from "../../../../model/machine/documents";
-import { listAllMachinePlans, type MachineNodePlan, type MachinePlan } from "../../../../model/machine/plan";
+import {
+  type ControlPlaneOrWorkerMachinePlan,
+  listAllMachinePlans,
+  type MachinePlan,
+} from "../../../../model/machine/plan";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../../model/machine/redaction";
 import { loadTestEnvironment } from "../../stack/test-environments";
 import { createFullConfig, planMachinesForConfig } from "./clusters";
@@ -16,7 +20,7 @@ export interface GoldenMachineConfig {
   /** The path below the golden folder, such as "prod/worker-general.yaml". */
   readonly file: string;
   readonly machines: MachinePlan;
-  readonly node: MachineNodePlan;
+  readonly node: ControlPlaneOrWorkerMachinePlan;
 }
 
 /**
