@@ -74,7 +74,7 @@ for (const name of OUTPUTS.split(" ")) {
 /** The errors that end the current run once it has registered everything. */
 export const lateErrors: Error[] = [];
 
-export function failAtEnd(error: Error): void {
+export function failPulumiRunAtExit(error: Error): void {
   lateErrors.push(error);
 }
 
