@@ -123,10 +123,11 @@ export interface WeakenedPolicy {
 
 /**
  * Returns a phrase that says how a policy is enforced less strictly than in the baseline report, for example "is
- * disabled", "is gone" or "has nothing to check".
+ * disabled", "is gone" or "has nothing to check". The verb agrees with `count`, the number of policies.
  */
-export function describeWeakenedPolicy({ to }: WeakenedPolicy): string {
-  return to === "without a subject" ? "has nothing to check" : `is ${to}`;
+export function describeWeakenedPolicy(to: WeakenedPolicy["to"], count: number): string {
+  if (to === "without a subject") return `${count === 1 ? "has" : "have"} nothing to check`;
+  return `${count === 1 ? "is" : "are"} ${to}`;
 }
 
 /** Parses an earlier gate report. If the text isn't a report of this stack, returns the reason in `wrong`. */

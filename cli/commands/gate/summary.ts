@@ -199,8 +199,9 @@ function describeSuppressedAndLowered(
     ...impact.accepted.flatMap(({ effect: { fix: _, ...effect }, reason }) =>
       describeChangeEffects([effect], style).map((line) => `${line}. Accepted: ${text(reason)}`),
     ),
-    ...[...groupByKey(lowered, describeWeakenedPolicy)].map(
-      ([what, same]) => `${formatTruncatedList(same.map(({ policy }) => code(policy)))} ${what}`,
+    ...[...groupByKey(lowered, ({ to }) => to)].map(
+      ([to, same]) =>
+        `${formatTruncatedList(same.map(({ policy }) => code(policy)))} ${describeWeakenedPolicy(to, same.length)}`,
     ),
     ...describeFindings(hidden, style).map((line) => `No longer reported: ${line}`),
   ];
