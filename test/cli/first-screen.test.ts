@@ -27,7 +27,7 @@ function rendered(passed: boolean, id: EvaluationFinding["id"] = "K8S-18"): read
   const none = { pass: 0, fail: 0, inconclusive: 0, assumed: 0, suppressed: 0, "not-applicable": 0, disabled: 0 };
   const types = Array.from({ length: 30 }, (_, index) => `aws:service/type${index}:Type${index}`);
   const notEvaluated = { types: [], generalChecksOnly: types, costs: [] };
-  const verdict: StackEvaluation = {
+  const evaluation: StackEvaluation = {
     passed,
     counts: { ...none, advice: 0, lowered: 0, deferred: 0, rules: 30 },
     requirements: "0.4.0",
@@ -40,7 +40,7 @@ function rendered(passed: boolean, id: EvaluationFinding["id"] = "K8S-18"): read
   return renderPreviewSummary({
     plan: { ...plan, workers: pools },
     source: "Pulumi.staging.yaml",
-    evaluation: verdict,
+    evaluation,
     flows: [],
     proof: { matrix: undefined, differences: [] },
     cost: estimateMonthlyCost([], plan.account.region),

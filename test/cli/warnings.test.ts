@@ -15,13 +15,13 @@ function evaluate(warning: string) {
     { ...createResource(TYPE, "shop"), outputs: { warnings: [warning] } },
     { ...createResource("shop:index:Service", "own"), outputs: { warnings: ["an output of the team"] } },
   );
-  const verdict = evaluatePoliciesOnState(state);
-  const report = buildGateReport("test", "Pulumi.test.yaml", state, verdict);
-  return { report, verdict, difference: undefined, passed: true, disposable: false };
+  const evaluation = evaluatePoliciesOnState(state);
+  const report = buildGateReport("test", "Pulumi.test.yaml", state, evaluation);
+  return { report, evaluation, difference: undefined, passed: true, disposable: false };
 }
 
 test("only Palisade's components have warnings, and they are no findings", () => {
-  const { warnings, findings } = evaluate(WARNING).verdict;
+  const { warnings, findings } = evaluate(WARNING).evaluation;
   expect(warnings).toEqual([WARNING]);
   expect(findings).toEqual([]);
 });

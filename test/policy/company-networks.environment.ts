@@ -55,10 +55,10 @@ describe.each(ID_RECORDING_MODES)("an existing VPC with ids %s", (ids) => {
   });
 
   test("passes without suppressions, and what depends on the VPC is assumed", () => {
-    const verdict = evaluatePoliciesOnState(ids === "unknown" ? toFirstPreviewState(state) : state);
-    expect(listFindings(verdict)).toEqual([]);
-    expect(verdict.passed).toBe(true);
-    expect(listAssumed(verdict)).toEqual([
+    const evaluation = evaluatePoliciesOnState(ids === "unknown" ? toFirstPreviewState(state) : state);
+    expect(listFindings(evaluation)).toEqual([]);
+    expect(evaluation.passed).toBe(true);
+    expect(listAssumed(evaluation)).toEqual([
       "default-security-group-must-be-empty",
       "endpoint-must-have-a-narrow-policy",
       "environments-must-have-a-stack-and-network-each",
@@ -75,28 +75,30 @@ describe.each(ID_RECORDING_MODES)("an existing VPC with ids %s", (ids) => {
   test.each([...VIOLATING_ACCESS_CHANGES, ...(ids === "unknown" ? VIOLATING_VPC_CHANGES : [])])(
     "fails with $change",
     ({ apply, finding }) => {
-      const verdict = evaluateChange(state, apply);
-      expect(listFindings(verdict)).toContainEqual(expect.stringMatching(finding));
-      expect(verdict.passed).toBe(false);
+      const evaluation = evaluateChange(state, apply);
+      expect(listFindings(evaluation)).toContainEqual(expect.stringMatching(finding));
+      expect(evaluation.passed).toBe(false);
     },
   );
 
   test.each(["10.60.0.224/27", "10.60.0.64/26"])("fails if a node in maintenance mode admits %s", (cidr) => {
-    const verdict = evaluateChange(state, (draft) => {
+    const evaluation = evaluateChange(state, (draft) => {
       const node = draft.first("aws:ec2/instance:Instance", { "palisade:role": "control-plane" });
       const boot = gunzipSync(Buffer.from(String(node.inputs["userDataBase64"]), "base64")).toString();
       draft.change(node, { userDataBase64: gzipSync(boot.replace("10.60.0.64/28", cidr)).toString("base64") });
     });
-    expect(listFindings(verdict)).toEqual([expect.stringMatching(/^maintenance-mode-must-admit-only-provisioning /)]);
+    expect(listFindings(evaluation)).toEqual([
+      expect.stringMatching(/^maintenance-mode-must-admit-only-provisioning /),
+    ]);
   });
 
   test("may have a second VPC of its own, and tags on other things", () => {
-    const verdict = evaluateChange(state, (draft) => {
+    const evaluation = evaluateChange(state, (draft) => {
       draft.add("aws:ec2/vpc:Vpc", "second", { cidrBlock: "172.20.0.0/16" }, {});
       draft.add("aws:ec2/routeTable:RouteTable", "second", {}, { vpcId: draft.first("aws:ec2/vpc:Vpc") });
       draft.add("aws:ec2/tag:Tag", "volume", { resourceId: "vol-0fffffff" }, {});
     });
-    expect(verdict.rules.find(({ policy }) => policy === "existing-vpc-must-not-be-changed")?.outcome).toBe("pass");
+    expect(evaluation.rules.find(({ policy }) => policy === "existing-vpc-must-not-be-changed")?.outcome).toBe("pass");
   });
 
   test("reach calls open paths assumed, and blocks by security group", () => {
@@ -113,17 +115,17 @@ describe.each(ID_RECORDING_MODES)("an existing VPC with ids %s", (ids) => {
   });
 
   test("no result calls an assumption passed", () => {
-    const verdict = evaluatePoliciesOnState(state);
-    const report = buildGateReport("prod", "Pulumi.prod.yaml", state, verdict);
-    const judged = { report, verdict, difference: undefined, passed: true, disposable: false };
+    const evaluation = evaluatePoliciesOnState(state);
+    const report = buildGateReport("prod", "Pulumi.prod.yaml", state, evaluation);
+    const result = { report, evaluation, difference: undefined, passed: true, disposable: false };
     const subject = { report, plan: validateAndPlanEnvironment(EXISTING_VPC_STACK_FILE).plan, made: new Date() };
     const texts = [
-      ...(["text", "markdown", "json", "sarif", "junit"] as const).map((format) => renderGateReport(format, judged)),
+      ...(["text", "markdown", "json", "sarif", "junit"] as const).map((format) => renderGateReport(format, result)),
       renderReportPage(subject),
       JSON.stringify(buildOscalAssessmentResults(subject, "0.0.0")),
     ];
     for (const text of texts) expect(text.replace(/\s+/g, " ")).toMatch(/The routes and network ACLs of vpc-\w+ allow/);
-    expect(renderGateReport("junit", judged)).toMatch(new RegExp(`${MATRIX}">\\s*<skipped`));
+    expect(renderGateReport("junit", result)).toMatch(new RegExp(`${MATRIX}">\\s*<skipped`));
     const assumed = buildChecklistResults(report).flatMap(({ items }) =>
       items.filter(({ result }) => result === "assumed"),
     );
@@ -186,9 +188,9 @@ describe.each([
   });
 
   test("passes, and what lies behind the transit gateway is assumed", () => {
-    const verdict = evaluatePoliciesOnState(state);
-    expect(listFindings(verdict)).toEqual([]);
-    expect(listAssumed(verdict)).toEqual(assumed);
+    const evaluation = evaluatePoliciesOnState(state);
+    expect(listFindings(evaluation)).toEqual([]);
+    expect(listAssumed(evaluation)).toEqual(assumed);
     const { state: result, steps } = traceConnection(
       analyzeReachability(getStackViewForPolicies(state)),
       "worker",
@@ -202,19 +204,19 @@ describe.each([
   });
 
   test("fails without the workers' default route", () => {
-    const verdict = evaluateChange(state, (draft) => {
+    const evaluation = evaluateChange(state, (draft) => {
       const route = draft.state.deployment.resources.find(
         (one) => one.inputs["destinationCidrBlock"] === "0.0.0.0/0" && getLogicalResourceName(one).includes("worker"),
       );
       if (route !== undefined) draft.remove(route);
     });
-    expect(listFindings(verdict)).toContainEqual(expect.stringMatching(/worker does not reach internet on 443/));
+    expect(listFindings(evaluation)).toContainEqual(expect.stringMatching(/worker does not reach internet on 443/));
   });
 
   test("fails without the workers' egress rule", () => {
-    const verdict = evaluateChange(state, (draft) =>
+    const evaluation = evaluateChange(state, (draft) =>
       draft.remove(draft.named(EGRESS_RULE_TOKEN, "security-groups-worker-egress-worker-to-internet-https")),
     );
-    expect(listFindings(verdict)).toContainEqual(expect.stringMatching(/worker does not reach internet on 443/));
+    expect(listFindings(evaluation)).toContainEqual(expect.stringMatching(/worker does not reach internet on 443/));
   });
 });

@@ -141,8 +141,8 @@ describe("offline and in the pack", () => {
 
   it("a suppression still applies", async () => {
     const state = createPinnedState("0.2.0", "a");
-    const verdict = evaluatePoliciesOnState(state, [OLD, NEW], createSuppressionFor("a"));
-    expect(verdict).toMatchObject({ warnings: [], findings: [{ suppression: { owner: "platform team" } }] });
+    const evaluation = evaluatePoliciesOnState(state, [OLD, NEW], createSuppressionFor("a"));
+    expect(evaluation).toMatchObject({ warnings: [], findings: [{ suppression: { owner: "platform team" } }] });
     expect(await runPack(state, NEW, DEFAULT_ENFORCEMENT_LEVELS, createSuppressionFor("a"))).toEqual({
       violations: 0,
       warnings: [],
@@ -186,14 +186,14 @@ describe("a pull request", () => {
   });
 
   it("shows that failure in every format", () => {
-    const verdict = evaluatePoliciesOnState(createPinnedState("0.2.0", "a", "b"), [OLD, NEW]);
-    const judged = { report: added, verdict, difference: compare(known, added), passed: false, disposable: false };
-    expect(renderGateReport("markdown", judged)).toMatch(/\*\*Findings\*\*\n- .*`b`: .*only a new finding fails/);
-    expect(renderGateReport("junit", judged)).toContain("<failure");
-    const { results } = JSON.parse(renderGateReport("sarif", judged)).runs[0];
+    const evaluation = evaluatePoliciesOnState(createPinnedState("0.2.0", "a", "b"), [OLD, NEW]);
+    const result = { report: added, evaluation, difference: compare(known, added), passed: false, disposable: false };
+    expect(renderGateReport("markdown", result)).toMatch(/\*\*Findings\*\*\n- .*`b`: .*only a new finding fails/);
+    expect(renderGateReport("junit", result)).toContain("<failure");
+    const { results } = JSON.parse(renderGateReport("sarif", result)).runs[0];
     expect(results).toMatchObject([{ level: "note" }, { level: "error" }]);
-    expect(renderGateReport("junit", { ...judged, difference: undefined })).toMatch(/<skipped\/>/);
-    expect(renderGateReport("markdown", { ...judged, difference: undefined })).toMatch(
+    expect(renderGateReport("junit", { ...result, difference: undefined })).toMatch(/<skipped\/>/);
+    expect(renderGateReport("markdown", { ...result, difference: undefined })).toMatch(
       /\*\*Warnings\*\*\n- .*new-must-hold/,
     );
   });

@@ -142,7 +142,7 @@ export function evaluateStackForGate(
       includesComparisonData ? collectAllComparisonData(target) : undefined,
     );
     if (baseline === undefined)
-      return { report, verdict: evaluation, difference: undefined, passed: evaluation.passed, disposable };
+      return { report, evaluation, difference: undefined, passed: evaluation.passed, disposable };
     const { compareWithBaseline } = require("./baseline") as typeof import("./baseline");
     const difference = compareWithBaseline(report, baseline, {
       evaluate: (policies) => {
@@ -152,7 +152,7 @@ export function evaluateStackForGate(
       reviewed: suppressions.entries.map(({ digest }) => digest),
     });
     const passed = difference.fresh.length + difference.worsened.length + difference.impact.rejected.length === 0;
-    return { report, verdict: evaluation, difference, passed, disposable };
+    return { report, evaluation, difference, passed, disposable };
   });
 }
 

@@ -46,9 +46,9 @@ test.each([
   const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, environment));
   const { resources } = state.deployment;
   expect(resources.filter(({ urn }) => urn.endsWith("aws:lambda/function:Function::reconcile"))).toHaveLength(1);
-  const verdict = evaluate(project, state);
-  expect(listFailures(verdict)).toEqual(failures);
-  expect(new Set(verdict.warnings.map((one) => (STALE.test(one) ? STALE : one)))).toEqual(new Set(warnings));
+  const evaluation = evaluate(project, state);
+  expect(listFailures(evaluation)).toEqual(failures);
+  expect(new Set(evaluation.warnings.map((one) => (STALE.test(one) ? STALE : one)))).toEqual(new Set(warnings));
   const outputs = resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
   expect(Object.keys(outputs)).toEqual(expect.arrayContaining(OUTPUTS));
 });
@@ -72,9 +72,9 @@ describe("projects of 7b8e0db with their own resources", () => {
     ["7b8e0db-own-kubernetes", [OPERATOR], []],
     ["7b8e0db-worker-role", [], [WORKER_ROLE]],
   ] as const)("%s fails only %j, and gets a warning for %j", async (project, failures, warnings) => {
-    const verdict = await run(project);
-    expect(name(listBlockingFindings(verdict))).toEqual(failures);
-    expect(name(verdict.findings.filter(({ deferred }) => deferred === "0.3.0"))).toEqual(warnings);
+    const evaluation = await run(project);
+    expect(name(listBlockingFindings(evaluation))).toEqual(failures);
+    expect(name(evaluation.findings.filter(({ deferred }) => deferred === "0.3.0"))).toEqual(warnings);
   });
 
   it("the policy on the worker role fails once the pin is raised", async () => {
@@ -98,20 +98,20 @@ describe("the applications of 27369fb", () => {
   const project = "27369fb-applications";
   const WEB = { podSelector: { matchLabels: { app: "web" } } };
   let state: StackExport;
-  let verdict: StackEvaluation;
+  let evaluation: StackEvaluation;
   const findPolicy = (name: string): unknown => findInputs(state, `:NetworkPolicy::shop-allow-${name}`)?.["spec"];
   beforeAll(async () => {
     state = await runProgram(readReleasedProgram(project), readReleasedStack(project, "dev"));
-    verdict = evaluate(project, state);
+    evaluation = evaluate(project, state);
   });
 
   it("pass, and the pull request comment has a warning for each doubtful input", () => {
-    expect(listFailures(verdict)).toEqual([]);
-    const report = buildGateReport("dev", "Pulumi.dev.yaml", state, verdict);
-    const { passed } = verdict;
+    expect(listFailures(evaluation)).toEqual([]);
+    const report = buildGateReport("dev", "Pulumi.dev.yaml", state, evaluation);
+    const { passed } = evaluation;
     const comment = renderGateReport("markdown", {
       report,
-      evaluation: verdict,
+      evaluation,
       difference: undefined,
       passed,
       disposable: true,
@@ -160,7 +160,7 @@ describe("the applications of 27369fb", () => {
   });
 
   it("suppress only the Helm release", () => {
-    const suppressed = verdict.findings.filter(({ suppression }) => suppression !== undefined);
+    const suppressed = evaluation.findings.filter(({ suppression }) => suppression !== undefined);
     expect(suppressed.map(({ urn }) => urn.split("::").at(-1))).toEqual(["podinfo"]);
   });
 });
@@ -183,9 +183,9 @@ test("a subnet of 27369fb in the provisioning block passes with the key that its
 test("the shop of 7b8e0db keeps its traffic between namespaces and to its database", async () => {
   const project = "7b8e0db-shop";
   const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, "staging"));
-  const verdict = evaluate(project, state);
-  expect(listFailures(verdict)).toEqual([]);
-  expect(verdict.warnings).toEqual([
+  const evaluation = evaluate(project, state);
+  expect(listFailures(evaluation)).toEqual([]);
+  expect(evaluation.warnings).toEqual([
     expect.stringContaining('write {"namespace":"stock","podLabels":{"app":"api"}} for the namespace'),
     expect.stringContaining('write {"namespace":"shop","podLabels":{"app":"web"}} for the namespace'),
   ]);
