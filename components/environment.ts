@@ -111,7 +111,10 @@ export class Environment extends Component {
     readonly destinations: ReturnType<SecurityGroups["listDestinations"]>;
     readonly securityGroupIds: Readonly<Record<"controlPlane" | "worker", pulumi.Output<string>>>;
   };
-  /** The resource options for every Kubernetes resource that is created in the cluster. */
+  /**
+   * The resource options for the Kubernetes resources that a program adds to the cluster. `deploy()` returns them as
+   * `kubernetes`.
+   */
   readonly kubernetesOptions: ApplicationClusterContext["kubernetes"];
   /** The component with the CloudWatch log groups. */
   readonly logGroups: LogGroups;

@@ -8,7 +8,7 @@ import type { EvaluationFinding } from "./evaluation";
 /** The prefix of each warning about what a failover to the standby would lack. */
 const STANDBY_WARNING_PREFIX = "Standby: ";
 
-/** Marks a warning as one about what a failover to the standby would lack. */
+/** Adds a prefix to a warning about a standby, so that such warnings can later be told from the others. */
 export function formatStandbyWarning(text: string): string {
   return STANDBY_WARNING_PREFIX + text;
 }

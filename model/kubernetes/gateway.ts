@@ -15,8 +15,8 @@ export const CLUSTER_ISSUER_NAME = "lets-encrypt";
 const GATEWAY_API_VERSION = "gateway.networking.k8s.io/v1";
 
 /**
- * Returns the port of a gateway's HTTP listener. Nothing connects to this port: it exists only because Gateway API
- * needs a separate port for each protocol.
+ * Returns the port of the HTTP listener that a gateway with `redirectHttp` has for its redirect to HTTPS. Nothing
+ * connects to this port: it exists only because Gateway API needs a separate port for each protocol.
  *
  * The load balancer sends plain HTTP (port 80) to the gateway's HTTPS port instead. That works because Cilium creates
  * one Envoy listener for a Gateway, which accepts both HTTP and TLS on each of its ports (desiredEnvoyListenerCombined

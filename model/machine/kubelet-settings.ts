@@ -203,7 +203,10 @@ export class KubeletSettings {
     );
   }
 
-  /** Returns a kubelet flag from `extraArgs` with its unparsed text or texts, or undefined if the flag isn't set. */
+  /**
+   * Returns a kubelet flag from `extraArgs` with its raw value, which is a list if the flag is repeated. Returns
+   * undefined if the flag isn't set.
+   */
   readFlag(flag: string): EffectiveKubeletSetting | undefined {
     const flags = getOwnProperty(this.#section, "extraArgs") ?? {};
     const key = Object.keys(flags).find((name) => name.replaceAll("_", "-") === flag);

@@ -57,8 +57,8 @@ async function hasDirectRoute(config: StackConfig, plan: Plan): Promise<boolean>
 const PAUSE_MILLISECONDS = 5_000;
 
 /**
- * Waits until the Kubernetes API reports that it is ready, and prints the reason for the wait each time it changes.
- * Rejects with `ExpectedError` after `minutes`.
+ * Waits until the Kubernetes API is reachable from this machine and reports that it is ready. Prints the reason for the
+ * wait each time it changes. Rejects with `ExpectedError` after `minutes`.
  */
 export async function waitUntilApiReady(
   open: () => Promise<OperatorCredentials>,

@@ -101,7 +101,7 @@ const SMALL_FILE_BYTES = 2 ** 20;
 
 /**
  * The part size of multipart uploads. With four parts in flight, an upload uses about 50 MiB of memory. At this size,
- * S3's maximum of 10,000 parts allows a file ten times as large as etcd's size limit.
+ * S3's maximum of 10,000 parts allows a file about ten times as large as etcd's suggested maximum of 8 GiB.
  */
 const PART_BYTES = 8 * 1024 * 1024;
 /** The number of bytes to read for a file's age header, which takes less than 2 KiB for each recipient. */

@@ -188,7 +188,7 @@ function acceptRestored(
 /**
  * Returns the PVC that the restore creates. Its settings come from the command's options, from the original PVC, or
  * from the PersistentVolume that is reused. If the PVC is restored under a new name, it gets none of the original's
- * labels, because an operator would otherwise take the new PVC for one of its own.
+ * labels, because a Kubernetes operator would otherwise take the new PVC for one of its own.
  */
 function buildPvcToCreate(
   name: PvcManifest["metadata"],
@@ -210,8 +210,8 @@ function buildPvcToCreate(
 
 /**
  * Looks up the volume or snapshot whose ID is `wanted`, if it isn't among the `listed` ones, which have the
- * environment's tags. The lookup is skipped unless the user passed `--profile`, because the command then uses the
- * deploy role, which could not copy a source without those tags anyway.
+ * environment's tags. Without `--profile` the lookup is skipped, because the deploy role could not copy a source
+ * without those tags anyway.
  */
 async function findUntaggedSource(
   config: StackConfig,

@@ -48,7 +48,7 @@ export const providerAllowsOneAccountPolicy = defineResourcePolicy({
   },
 });
 
-/** Matches a stack name that contains a common name for an environment. */
+/** Matches a stack name that contains a typical name of an environment, such as `prod` or `staging`. */
 const ENVIRONMENT_NAME =
   /(?:^|[^a-z])(?:dev|development|live|prd|preprod|prod|production|qa|sandbox|staging|stage|stg|test|uat)(?:[^a-z]|$)/i;
 

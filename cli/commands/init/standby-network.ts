@@ -27,7 +27,7 @@ function deriveZones(draft: StandbySettingsDraft, hasVpc: boolean): void {
   if (draft.isInOtherRegion)
     draft.set("account.zones", listRegionZones(draft.target.region).slice(0, account.zones.length));
   // `controlPlane.placement` and `network.databaseZones` name Availability Zones. They are removed from the standby's
-  // settings, because `bootstrap` may choose other zones for the standby. Without them, both default to
+  // settings, because `bootstrap` may choose other zones for the standby. Without them, both are derived from
   // `account.zones`.
   draft.remove("controlPlane.placement", "network.databaseZones");
   const candidates: readonly string[] = Object.values(INSTANCE_TYPE_CANDIDATES).flat();
