@@ -394,7 +394,7 @@ export function listUnusedSuppressions(
 
 /**
  * Returns warnings about suppressions that:
- * - match no finding
+ * - match no finding, or only critical ones
  * - accept a Helm chart without naming its digest
  * - have `public: true` for a resource that is not allowed to be public
  *
@@ -418,14 +418,15 @@ export function listSuppressionWarnings(
     if (chartEntriesWithoutDigest.has(entry)) {
       return `${location}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (${formatDocsPath("docs/guides/add-ons.md#accept-by-digest")})`;
     }
-    const [obstacle] = findings
-      .filter((finding) => listMatchingEntries(suppressions, finding).includes(entry))
-      .flatMap((finding) => findPublicEntryObstacle(entry, finding, stack) ?? []);
+    const matched = findings.filter((finding) => listMatchingEntries(suppressions, finding).includes(entry));
+    const [obstacle] = matched.flatMap((finding) => findPublicEntryObstacle(entry, finding, stack) ?? []);
     if (obstacle !== undefined)
       return `${location}: the resource cannot be declared public, because ${obstacle}; change that, or replace public with expires`;
-    return stale.includes(entry)
+    if (!stale.includes(entry)) return [];
+    const critical = matched.find(({ severity }) => severity === "critical");
+    return critical === undefined
       ? `${location}: ${entry.policy ?? entry.id} finds nothing that this entry accepts; remove it`
-      : [];
+      : `${location}: ${critical.policy} is critical and cannot be suppressed; remove the entry, and fix the finding`;
   });
 }
 

@@ -232,6 +232,16 @@ describe("a verdict", () => {
     expect(warnings).toEqual(["policy/suppressions.yaml:1: BCK-01 finds nothing that this entry accepts; remove it"]);
   });
 
+  it("says why an entry doesn't apply to the critical policy of an item that has others too", () => {
+    const critical = { ...createTestPolicy("copies-must-exist", "critical"), since: "0.4.0" as const };
+    const suppressions = parseSuppressions(file({}), [...TEST_POLICIES, critical], TODAY);
+    const { passed, warnings } = evaluatePoliciesOnState(createState(FIRST_RESOURCE), [critical], suppressions);
+    expect(passed).toBe(false);
+    expect(warnings).toEqual([
+      "policy/suppressions.yaml:1: copies-must-exist is critical and cannot be suppressed; remove the entry, and fix the finding",
+    ]);
+  });
+
   it("has no rule about the file if there is none", () => {
     expect(
       evaluatePoliciesOnState(createState(FIRST_RESOURCE), TEST_POLICIES.slice(0, 1), NO_SUPPRESSIONS).rules,
