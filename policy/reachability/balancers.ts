@@ -166,14 +166,12 @@ function listRegisteredTargets(
     ...attachments.flatMap((resource) => stack.refer(resource, ["autoscalingGroupName"], AUTO_SCALING_GROUP).resources),
   ];
   const targets: readonly RegisteredTarget[] = [
-    ...stack
-      .referrers(group, TARGET_GROUP_ATTACHMENT, "targetGroupArn")
-      .resources.map(
-        (target): RegisteredTarget => ({
-          is: buildTargetTest(stack, target, fixedAddresses),
-          port: target.props["port"],
-        }),
-      ),
+    ...stack.referrers(group, TARGET_GROUP_ATTACHMENT, "targetGroupArn").resources.map(
+      (target): RegisteredTarget => ({
+        is: buildTargetTest(stack, target, fixedAddresses),
+        port: target.props["port"],
+      }),
+    ),
     ...scaled.map((resource) => ({
       is: (candidate: TargetCandidate) => candidate.resources.includes(resource),
       port: undefined,

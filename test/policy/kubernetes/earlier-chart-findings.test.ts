@@ -25,7 +25,9 @@ jest.mock("../../../policy/kubernetes/helm-render", () => {
   return {
     ...real,
     renderLocalChart: (view: { props: { chart: string } }, stack: unknown) =>
-      view.props.chart === "local" ? { documents: mockDocuments, namespace: "shop" } : real.renderLocalChart(view, stack),
+      view.props.chart === "local"
+        ? { documents: mockDocuments, namespace: "shop" }
+        : real.renderLocalChart(view, stack),
   };
 });
 
