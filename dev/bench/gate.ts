@@ -42,6 +42,7 @@ function installProject(folder: string): string {
     execFileSync("npm", [...args, "--silent"], { cwd, encoding: "utf8" }).trim();
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), "{}");
+  writeFileSync(join(project, ".npmrc"), "yes=false\n");
   for (const file of ["index.ts", "Pulumi.yaml"])
     cpSync(join(PALISADE_ROOT, "examples", "minimal", file), join(project, file));
   for (const path of ["Pulumi.staging.yaml", "policy/config"])

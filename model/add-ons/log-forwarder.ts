@@ -7,7 +7,6 @@
  */
 
 import { createHash } from "node:crypto";
-import { stringify } from "yaml";
 import { IF_TURNED_OFF } from "../../config/schema/change-conditions";
 import { defineProtectionLossEffect } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";
@@ -19,6 +18,7 @@ import { getPhysicalName } from "../names";
 import { omitUndefined } from "../optional-properties";
 import { chooseImageReferenceToPull } from "../registries";
 import { type AddOn, type ContainerRequests, NODE_DAEMON_SET_DEFAULTS } from "./add-on";
+import { renderConfigFile } from "./config-file";
 import {
   ADD_ONS_NEEDED_FOR_READY_NODES,
   CONTROL_PLANE_LABEL,
@@ -101,7 +101,7 @@ function listObjects(config: StackConfig, forwarder: Forwarder): readonly Kubern
   const metadata = { ...forwarder.account, labels: MANAGED_BY_PALISADE_LABEL };
   const labels = { "app.kubernetes.io/name": metadata.name };
   const data = {
-    "fluent-bit.yaml": stringify(buildFluentBitConfig(config, forwarder), { lineWidth: 0 }),
+    "fluent-bit.yaml": renderConfigFile(buildFluentBitConfig(config, forwarder)),
     ...omitUndefined({ "siem.pem": config.logs.siem?.certificates }),
   };
   // The pods are annotated with a digest of their settings, so that a change of the settings restarts them.

@@ -1,0 +1,20 @@
+/** Renders the configuration files that add-ons get as YAML text. */
+import { stringify } from "yaml";
+
+/** The number of texts after which the cache is emptied. One stack file needs three. */
+const MAX_CACHED_FILES = 32;
+
+/**
+ * The YAML text of each file, by its content as JSON. A preview plans the add-ons five times, and rendering YAML takes
+ * most of that time.
+ */
+const renderedFiles = new Map<string, string>();
+
+/** Returns the content as YAML, without wrapped lines. */
+export function renderConfigFile(content: object): string {
+  const key = JSON.stringify(content);
+  const text = renderedFiles.get(key) ?? stringify(content, { lineWidth: 0 });
+  if (renderedFiles.size >= MAX_CACHED_FILES) renderedFiles.clear();
+  renderedFiles.set(key, text);
+  return text;
+}
