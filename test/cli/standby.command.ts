@@ -77,7 +77,7 @@ export = async () => {
   new aws.s3.Bucket("uploads", { bucket: "example-uploads" }, opts);
   new aws.s3.Bucket("exports", { bucket: \`example-exports-\${pulumi.getStack()}\` }, opts);
   new aws.efs.FileSystem("images", {}, opts);
-  new pulumi.CustomResource("random:index/randomPassword:RandomPassword", "db", { length: 20 });
+  new (class extends pulumi.CustomResource {})("random:index/randomPassword:RandomPassword", "db", { length: 20 });
   const inCluster = { ...cluster.kubernetes, dependsOn: new ApplicationNamespace("shop", { cluster }) };
   const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
   new k8s.core.v1.PersistentVolumeClaim("data", { metadata: { namespace: "shop" }, spec: claim }, inCluster);
