@@ -47,7 +47,13 @@ function run(line: string, status = 0) {
     join(PALISADE_ROOT, "cli/main.ts"),
     ...line.split(" "),
   ];
-  const env = { ...process.env, INIT_CWD: cwd, NODE_OPTIONS: "--enable-source-maps" };
+  const env = {
+    ...process.env,
+    INIT_CWD: cwd,
+    NODE_OPTIONS: "--enable-source-maps",
+    // The program imports Palisade's source, which doesn't compile with Pulumi's default compiler options.
+    PULUMI_NODEJS_TRANSPILE_ONLY: "true",
+  };
   const ended = spawnSync(process.execPath, args, { cwd, env, encoding: "utf8", maxBuffer: 2 ** 26, timeout: 120_000 });
   if (ended.status !== status) throw new Error(ended.stderr + ended.stdout.slice(-3000));
   return ended;

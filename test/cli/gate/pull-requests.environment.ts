@@ -302,7 +302,7 @@ describe("an upgrade of Palisade", () => {
 
   it.each([undefined, "0.3.0"])("from %s names the add-ons that restart, and keeps the nodes", async (release) => {
     const { shown } = await upgradeFrom(release, "Release::add-ons-cilium", "values");
-    expect(shown).toContain("ay restart the pods of add-ons-cilium");
+    expect(shown).toContain("ay restart the pods of cilium (on each node)");
     expect(shown).toContain("No node is replaced.");
     expect(shown.split("\n")[0]).not.toContain("nodes");
   });
@@ -322,7 +322,7 @@ describe("an upgrade of Palisade", () => {
   it("gives no all-clear if the baseline doesn't show whether the nodes' secrets were set again", async () => {
     const { shown } = await upgradeFrom(undefined, "DeploymentPatch::add-ons-cluster-dns-coredns", "spec", BUNDLED);
     expect(shown).not.toMatch(NO_NODE);
-    expect(shown).toContain("restart the pods of add-ons-cluster-dns-coredns");
+    expect(shown).toContain("restart the pods of cluster-dns-coredns");
   });
 });
 
