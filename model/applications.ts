@@ -25,6 +25,8 @@ export interface GatewayPlan extends ConfiguredGateway {
   readonly pool: string;
   /** The port on which the gateway listens on the pool's nodes. */
   readonly gatewayPort: number;
+  /** The node port to which the load balancer sends its health check. It leads to `gatewayPort` while Envoy is ready. */
+  readonly healthCheckPort: number;
   /** The set identifier that distinguishes this gateway's weighted DNS records from another cluster's. */
   readonly recordSetId: string;
   /**
@@ -40,9 +42,22 @@ export interface GatewayPlan extends ConfiguredGateway {
  */
 export const GATEWAY_HEALTH_CHECK_PATH = "/palisade-health";
 
+/**
+ * How long Envoy keeps serving after its pod is deleted (model/add-ons/envoy-restart.ts). The health check fails after
+ * 30 seconds at most. The rest is for the load balancer to act on that, and for open requests to complete.
+ */
+export const GATEWAY_DRAIN_SECONDS = 60;
+/** The longest time that Envoy's drain may take, including the wait for a Cilium agent that is restarting. */
+export const MAX_GATEWAY_DRAIN_SECONDS = 180;
+
 /** The settings of the gateways' target groups. Times are in seconds. */
 export const GATEWAY_TARGET_GROUP_SETTINGS = {
   deregistrationDelay: 120,
+  // By default, a load balancer resets the connections of a target that becomes unhealthy, as a draining Envoy does.
+  targetHealthState: {
+    enableUnhealthyConnectionTermination: false,
+    unhealthyDrainingInterval: MAX_GATEWAY_DRAIN_SECONDS,
+  },
   healthCheck: {
     protocol: "HTTPS",
     path: GATEWAY_HEALTH_CHECK_PATH,
@@ -85,6 +100,7 @@ export function planGateways(config: StackConfig): readonly GatewayPlan[] {
       },
       pool,
       gatewayPort: getPortMatrixServicePort(gateway.isFirst ? "gateway" : "second-gateway"),
+      healthCheckPort: getPortMatrixServicePort(gateway.isFirst ? "gateway-health" : "second-gateway-health"),
       recordSetId: `${getPhysicalName(config)}-${account.region}-${account.id}`,
     };
   });

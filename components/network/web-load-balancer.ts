@@ -50,7 +50,8 @@ export class WebLoadBalancer extends Component {
         preserveClientIp: "false",
         proxyProtocolV2: true,
         deregistrationDelay: GATEWAY_TARGET_GROUP_SETTINGS.deregistrationDelay,
-        healthCheck: { ...GATEWAY_TARGET_GROUP_SETTINGS.healthCheck, port: String(applications.gatewayPort) },
+        targetHealthStates: [GATEWAY_TARGET_GROUP_SETTINGS.targetHealthState],
+        healthCheck: { ...GATEWAY_TARGET_GROUP_SETTINGS.healthCheck, port: String(applications.healthCheckPort) },
         tags,
       },
       // The target group depends on the load balancer, so that the load balancer is replaced first. Both are replaced

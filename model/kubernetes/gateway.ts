@@ -53,7 +53,11 @@ export function planGatewayObjects(config: StackConfig): readonly KubernetesObje
   const gatewayClass = planGatewayClass();
   const groups: readonly KubernetesObjectGroup[] = [
     gatewayClass,
-    { name: GATEWAY_NAMESPACE, after: [gatewayClass.name], objects: [...namespace, ...gateways.flatMap(planGateway)] },
+    {
+      name: GATEWAY_NAMESPACE,
+      after: [gatewayClass.name],
+      objects: [...namespace, ...gateways.flatMap(planGateway), planHealthCheckService(gateways)],
+    },
   ];
   if (certificates.length === 0) return groups;
   const objects = [planIssuer(config), ...certificates];
@@ -107,6 +111,29 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
       ? [redirect("redirect", http.name, { type: "PathPrefix", value: "/" }, { scheme: "https", statusCode: 301 })]
       : []),
   ];
+}
+
+/**
+ * Plans the Service through which the load balancers' health checks reach Envoy. Its node ports lead only to the node's
+ * own Envoy, and only while that is ready. A draining Envoy therefore fails the health check, although it still serves
+ * requests on the gateway's port (model/add-ons/envoy-restart.ts).
+ */
+function planHealthCheckService(gateways: readonly GatewayPlan[]): KubernetesObject {
+  return {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "gateway-health", namespace: "kube-system", labels: MANAGED_BY_PALISADE_LABEL },
+    spec: {
+      type: "NodePort",
+      externalTrafficPolicy: "Local",
+      selector: { "k8s-app": "cilium-envoy" },
+      ports: gateways.map(({ name, gatewayPort, healthCheckPort }) => ({
+        name,
+        port: gatewayPort,
+        nodePort: healthCheckPort,
+      })),
+    },
+  };
 }
 
 function planIssuer({ account, applications }: StackConfig): KubernetesObject {

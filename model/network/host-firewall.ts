@@ -7,7 +7,7 @@ import { groupByKey } from "../grouping";
 import { mergeCidrs } from "./cidr";
 import type { NetworkPlan } from "./network";
 import { listPeerCidrs, listPreservedClientIpFlows } from "./peers";
-import { type NetworkFlow, POD_TO_OWN_NODE_FIREWALL_RULES } from "./ports";
+import { type NetworkFlow, NODE_PORT_SERVICES, POD_TO_OWN_NODE_FIREWALL_RULES } from "./ports";
 
 /** The Talos document that blocks all ingress that no host firewall rule allows. */
 export interface NetworkDefaultActionConfig {
@@ -80,7 +80,7 @@ function buildRoleDocuments(
   role: keyof HostFirewallPlan,
 ): readonly HostFirewallDocument[] {
   const services = groupByKey(
-    flows.filter(({ to }) => to === role),
+    flows.filter(({ to, service }) => to === role && !NODE_PORT_SERVICES.includes(service)),
     ({ service }) => service,
   );
   const rules = [...services].map(([service, incoming]) => buildServiceRule(config, network, role, service, incoming));

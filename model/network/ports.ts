@@ -224,6 +224,14 @@ const https: Service = { service: "https", protocol: "tcp", ports: [443, 443] };
  */
 const gateway: Service = { service: "gateway", protocol: "tcp", ports: [8443, 8443] };
 const secondGateway: Service = { service: "second-gateway", protocol: "tcp", ports: [8444, 8444] };
+/**
+ * The node port on which workers receive the first gateway's health checks. It is at the start of the node port range,
+ * from which Kubernetes assigns a port only if the rest of the range is used up.
+ */
+const gatewayHealth: Service = { service: "gateway-health", protocol: "tcp", ports: [30043, 30043] };
+const secondGatewayHealth: Service = { service: "second-gateway-health", protocol: "tcp", ports: [30044, 30044] };
+/** The services that are node ports of a Kubernetes Service. Cilium handles their packets before the host firewall. */
+export const NODE_PORT_SERVICES: readonly string[] = [gatewayHealth.service, secondGatewayHealth.service];
 const siem: Service = { service: "siem", protocol: "tcp", ports: "siem" };
 const registryMirror: Service = { service: "registry-mirror", protocol: "tcp", ports: "registry-mirrors" };
 
@@ -287,8 +295,10 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "internet", to: "web-public-load-balancer", ...http, reason: "Everybody is redirected to HTTPS", when: ["gateway-open", "redirect-public"] },
   { from: "web-public-client", to: "web-public-load-balancer", ...https, reason: "Listed networks on the internet reach applications", when: "gateway-listed" },
   { from: "web-public-client", to: "web-public-load-balancer", ...http, reason: "Listed networks on the internet are redirected to HTTPS", when: ["gateway-listed", "redirect-public"] },
-  { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "applications-internet" },
-  { from: "web-public-load-balancer", to: "worker", ...secondGateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "second-public" },
+  { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications", when: "applications-internet" },
+  { from: "web-public-load-balancer", to: "worker", ...gatewayHealth, reason: "Internet-facing load balancer health-checks Envoy through a node port that closes while Envoy drains", when: "applications-internet" },
+  { from: "web-public-load-balancer", to: "worker", ...secondGateway, reason: "Internet-facing load balancer forwards requests to applications", when: "second-public" },
+  { from: "web-public-load-balancer", to: "worker", ...secondGatewayHealth, reason: "Internet-facing load balancer health-checks Envoy through a node port that closes while Envoy drains", when: "second-public" },
   // The next four rows let nodes, the bastion and Lambda functions call the load balancer of a public gateway that has
   // no `allowList.cidrs`. They make explicit what is true anyway: anything that can reach the internet can reach a
   // gateway that is open to the internet.
@@ -302,8 +312,10 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "control-plane", to: "web-load-balancer", ...https, reason: "API server calls the identity provider behind the internal gateway", when: "gateway-issuer" },
   { from: "admin", to: "web-load-balancer", ...http, reason: "Users inside the VPC are redirected to HTTPS", when: "redirect-internal" },
   { from: "web-client", to: "web-load-balancer", ...http, reason: "Own networks behind the transit gateway are redirected to HTTPS", when: "redirect-internal" },
-  { from: "web-load-balancer", to: "worker", ...gateway, reason: "Internal load balancer forwards requests to applications and health-checks", when: "applications-networks" },
-  { from: "web-load-balancer", to: "worker", ...secondGateway, reason: "Internal load balancer forwards requests to applications and health-checks", when: "second-internal" },
+  { from: "web-load-balancer", to: "worker", ...gateway, reason: "Internal load balancer forwards requests to applications", when: "applications-networks" },
+  { from: "web-load-balancer", to: "worker", ...gatewayHealth, reason: "Internal load balancer health-checks Envoy through a node port that closes while Envoy drains", when: "applications-networks" },
+  { from: "web-load-balancer", to: "worker", ...secondGateway, reason: "Internal load balancer forwards requests to applications", when: "second-internal" },
+  { from: "web-load-balancer", to: "worker", ...secondGatewayHealth, reason: "Internal load balancer health-checks Envoy through a node port that closes while Envoy drains", when: "second-internal" },
 
   { from: "control-plane", to: "endpoint", ...https, reason: "Control plane nodes call AWS services through interface endpoints", when: "interface-endpoints" },
   { from: "worker", to: "endpoint", ...https, reason: "Workers call AWS services through interface endpoints", when: "interface-endpoints" },

@@ -2,11 +2,17 @@
  * Requests through both gateways: real Cilium, upstream Envoy, and HAProxy as the NLBs. The tests build on each other.
  * Every address is one of the lab, whose network has no link to the machine's.
  */
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { GatewayKind } from "../../../config/schema/gateways";
 import { GATEWAY_HEALTH_CHECK_PATH } from "../../../model/applications";
 import { buildNamespaceObjects, type NamespaceOptions } from "../../../model/kubernetes/namespace";
 import type { LoadResult } from "../../rigs/lab/load-client";
+import { moduleSources } from "../../rigs/lab/programs";
 import { buildProbe, type CiliumCluster, retry } from "./cilium-cluster";
 import {
   CLIENT,
@@ -80,8 +86,8 @@ function expectHealth(...expected: readonly (readonly string[])[]): Promise<void
 }
 const HEALTHY = ["healthy", "healthy"];
 
-async function loadShop(during: string, work: () => Promise<unknown>): Promise<LoadResult> {
-  const settings = { url: SHOP, address: findBalancer(gateways, "public"), perSecond: 50 };
+async function loadShop(during: string, work: () => Promise<unknown>, keepAlive = false): Promise<LoadResult> {
+  const settings = { url: SHOP, address: findBalancer(gateways, "public"), perSecond: 50, keepAlive };
   // The pauses let the client start, and show late effects.
   const result = await sendLoad(gateways, settings, () =>
     sleep(3000)
@@ -91,6 +97,20 @@ async function loadShop(during: string, work: () => Promise<unknown>): Promise<L
   report(`Requests during ${during}`, { ...result, lost: result.lost.length });
   expect(result.sent).toBeGreaterThan(0);
   return result;
+}
+
+/** Restarts the DaemonSets at the same time, while one client opens a connection for each request and one reuses them. */
+async function listLostInRestart(...names: readonly string[]): Promise<readonly string[]> {
+  const during = `a rolling restart of ${names.join(" and ")}`;
+  const restart = async (): Promise<void> => {
+    await lab.kubectl("rollout restart daemonset --namespace=kube-system", ...names);
+    for (const name of names)
+      await lab.kubectl(`rollout status daemonset/${name} --namespace=kube-system --timeout=8m`);
+    await expectHealth(HEALTHY, HEALTHY);
+  };
+  const reusing = loadShop(`${during}, with keep-alive`, restart, true);
+  const results = await Promise.all([loadShop(during, () => reusing), reusing]);
+  return results.flatMap(({ lost }) => lost);
 }
 
 /** As the scraper reads it. */
@@ -307,6 +327,30 @@ test("only the scraper reads Envoy's metrics", async () => {
   expect(Object.values(await lab.dial("kube-system/other", targets))).toEqual(["dropped", "dropped"]);
 });
 
+test("a pod can't reach Envoy through the Service for health checks, where it could forge a client's address", async () => {
+  const [clusterIp] = await lab.get("service gateway-health --namespace=kube-system", ".spec.clusterIP");
+  const targets = lab.plan.gateways.flatMap(({ gatewayPort, healthCheckPort }) => [
+    `${clusterIp}:${gatewayPort}`,
+    ...WORKERS.map((worker) => `${findAddress(worker)}:${healthCheckPort}`),
+  ]);
+  expect(Object.values(await lab.dial("kube-system/other", targets))).toEqual(targets.map(() => "dropped"));
+});
+
+// The sidecar that drains Envoy relies on this, and the lab's own starter imitates it.
+test("Cilium's starter, as the first process of a container, keeps Envoy running after SIGTERM", async () => {
+  const { folder } = lab.cluster.lab;
+  const sources = ["main", "privileged_service_protocol", "privileged_service_server"].map(
+    (name) => `starter/${name}.cc`,
+  );
+  const cwd = moduleSources("cilium", "github.com/cilium/proxy");
+  execFileSync("g++", ["-std=c++17", "-I.", ...sources, "-o", join(folder, "envoy-starter")], { cwd });
+  writeFileSync(join(folder, "envoy"), "#!/bin/sh\necho started\nsleep 3\necho survived\n", { mode: 0o755 });
+  const container = spawn("unshare", ["--pid", "--fork", "--kill-child", join(folder, "envoy-starter")]);
+  await once(container.stdout, "readable");
+  process.kill(Number(readFileSync(`/proc/${container.pid}/task/${container.pid}/children`, "utf8")), "SIGTERM");
+  expect(await text(container.stdout)).toBe("started\nsurvived\n");
+});
+
 describe("another team's routes", () => {
   test.each([
     ["HTTPRoute", 9],
@@ -382,15 +426,10 @@ describe("another team's routes", () => {
     expect(lost).toEqual([]);
   });
 
-  test("leave the shop answering after every Envoy has restarted", async () => {
-    // The load balancer isn't told of a restart, so a node's requests fail until its new Envoy listens.
-    await loadShop("a rolling restart of Envoy", async () => {
-      await lab.kubectl("rollout restart daemonset/cilium-envoy --namespace=kube-system");
-      await lab.kubectl("rollout status daemonset/cilium-envoy --namespace=kube-system --timeout=8m");
-    });
-    await expectHealth(HEALTHY, HEALTHY);
+  test("cost the shop no request while every Envoy restarts", async () => {
+    expect(await listLostInRestart("cilium-envoy")).toEqual([]);
     for (const [kind, url] of SHOP_URLS) await expectStatus(kind, url, 200);
-  });
+  }, 900_000);
 
   test("without the admission policy leave a restarted node without routes, and the health check removes it", async () => {
     await lab.kubectl("delete validatingadmissionpolicybinding routes-are-valid-for-envoy");
@@ -434,6 +473,10 @@ describe("a client with 50 requests a second loses none", () => {
     });
     expect(lost).toEqual([]);
   });
+
+  test("while every Envoy and every agent restarts, as in an update of Cilium", async () => {
+    expect(await listLostInRestart("cilium", "cilium-envoy")).toEqual([]);
+  }, 1_200_000);
 
   test("while a gateway worker with a pod of the shop is drained and replaced", async () => {
     const hosts = await lab.get("pods --namespace=shop", ".items[*].status.hostIP");

@@ -56,7 +56,7 @@ export function listAddOnImages(): readonly Image[] {
     {
       name: CILIUM_ADD_ON.images.envoy,
       files: { ...programs("cilium-envoy-starter"), "usr/bin/envoy": { from: installEnvoy() } },
-      complete: (tree) => addLinkedPrograms(tree, [], findLibraries([installEnvoy()], "")),
+      complete: addEnvoyFiles,
     },
   ];
   return images.map(nameByPin);
@@ -88,6 +88,14 @@ export function addLinkedPrograms(tree: string, programs: readonly string[], lib
   copyFileSync(LOADER, join(tree, LOADER));
   for (const program of programs) copyFileSync(program, join(tree, "usr/bin", basename(program)));
   for (const library of libraries) copyFileSync(library, join(tree, LIBRARIES, basename(library)));
+}
+
+/** The published image is Ubuntu, and Palisade's sidecar uses its package perl-base. */
+function addEnvoyFiles(tree: string): void {
+  const packages = unpackPackages(["perl-base"]);
+  const perl = join(packages, "usr/bin/perl");
+  addLinkedPrograms(tree, [perl], findLibraries([installEnvoy(), perl], packages));
+  cpSync(join(packages, LIBRARIES, "perl-base"), join(tree, LIBRARIES, "perl-base"), { recursive: true });
 }
 
 function addAgentFiles(tree: string): void {

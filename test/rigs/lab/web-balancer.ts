@@ -70,7 +70,7 @@ export class WebBalancer {
   }
 
   #renderConfig(): string {
-    const { loadBalancer, gatewayPort, redirectHttp } = this.gateway;
+    const { loadBalancer, gatewayPort, healthCheckPort, redirectHttp } = this.gateway;
     const { path, matcher, interval, timeout, healthyThreshold, unhealthyThreshold } =
       GATEWAY_TARGET_GROUP_SETTINGS.healthCheck;
     return `global
@@ -89,7 +89,7 @@ listen web
   option httpchk
   http-check send meth GET uri ${path} ver HTTP/1.1 hdr Host ${this.address}:${loadBalancer.port}
   http-check expect status ${matcher}
-  default-server check check-ssl verify none inter ${interval}s rise ${healthyThreshold} fall ${unhealthyThreshold}
+  default-server check port ${healthCheckPort} check-ssl verify none inter ${interval}s rise ${healthyThreshold} fall ${unhealthyThreshold}
   server-template node 0-${MAX_TARGETS - 1} 127.0.0.1:${gatewayPort} disabled send-proxy-v2 check-send-proxy
 `;
   }

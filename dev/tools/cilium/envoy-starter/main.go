@@ -5,7 +5,6 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"log"
 	"net"
@@ -47,13 +46,12 @@ func main() {
 	go server.Serve(must(net.Listen("unix", relaySocket)))
 	go acknowledgePolicies(agent)
 
-	terminated, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer stop()
+	// Cilium's starter has no signal handler, so as the first process of its container it ignores SIGTERM.
+	signal.Ignore(syscall.SIGTERM)
 
-	envoy := exec.CommandContext(terminated, "envoy", args...)
+	envoy := exec.Command("envoy", args...)
 	envoy.Stdout, envoy.Stderr = os.Stdout, os.Stderr
-	envoy.Cancel = func() error { return envoy.Process.Signal(syscall.SIGTERM) }
-	if err := envoy.Run(); err != nil && terminated.Err() == nil {
+	if err := envoy.Run(); err != nil {
 		log.Fatal(err)
 	}
 }

@@ -22,8 +22,9 @@ import (
 
 const (
 	ingressIdentity = 8
-	// MARK_MAGIC_PROXY_EGRESS in bpf/lib/common.h, with the identity.
-	ingressMark = ingressIdentity<<16 | 0xb00
+	// MARK_MAGIC_PROXY_EGRESS in bpf/lib/common.h.
+	proxyMark   = 0xb00
+	ingressMark = ingressIdentity<<16 | proxyMark
 )
 
 var bidirectional = &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
@@ -81,7 +82,17 @@ func removeCilium[F interface{ GetName() string }](filters []F) []F {
 	return slices.DeleteFunc(filters, func(filter F) bool { return strings.HasPrefix(filter.GetName(), "cilium.") })
 }
 
+// markSocket returns the socket options that cilium.bpf_metadata sets.
+func markSocket(mark int64) []*core.SocketOption {
+	return []*core.SocketOption{
+		{Level: syscall.SOL_IP, Name: syscall.IP_TRANSPARENT, Value: &core.SocketOption_IntValue{IntValue: 1}},
+		{Level: syscall.SOL_SOCKET, Name: syscall.SO_MARK, Value: &core.SocketOption_IntValue{IntValue: mark}},
+	}
+}
+
+// adaptListener removes Cilium's filters, and marks replies as they would. A node port must translate marked replies.
 func adaptListener(l *listener.Listener) {
+	l.SocketOptions = append(l.SocketOptions, markSocket(proxyMark)...)
 	l.ListenerFilters = removeCilium(l.ListenerFilters)
 	for _, chain := range l.FilterChains {
 		chain.Filters = removeCilium(chain.Filters)
@@ -103,10 +114,7 @@ func adaptCluster(c *cluster.Cluster, source string) {
 
 	c.UpstreamBindConfig = &core.BindConfig{
 		SourceAddress: &core.SocketAddress{Address: source, PortSpecifier: &core.SocketAddress_PortValue{}},
-		SocketOptions: []*core.SocketOption{
-			{Level: syscall.SOL_IP, Name: syscall.IP_TRANSPARENT, Value: &core.SocketOption_IntValue{IntValue: 1}},
-			{Level: syscall.SOL_SOCKET, Name: syscall.SO_MARK, Value: &core.SocketOption_IntValue{IntValue: ingressMark}},
-		},
+		SocketOptions: markSocket(ingressMark),
 	}
 }
 
