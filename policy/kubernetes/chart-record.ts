@@ -182,8 +182,11 @@ export const CHART_RECORD = {
       "envoy.idleTimeoutDurationSeconds",
       "envoy.maxGlobalDownstreamConnections",
       "envoy.minReadySeconds",
+      "envoy.readinessProbe.failureThreshold",
+      "envoy.readinessProbe.periodSeconds",
       "envoy.resources",
       "envoy.streamIdleTimeoutDurationSeconds",
+      "envoy.terminationGracePeriodSeconds",
       "operator.replicas",
       "operator.resources",
       "resources"

@@ -34,6 +34,13 @@ test("clients' addresses arrive in a header, so nodes need to let in the load ba
   expect(made.inputs("aws:lb/listener:Listener", "web-load-balancer")).toMatchObject({ port: 443, protocol: "TCP" });
 });
 
+test("a draining Envoy fails the health check, and keeps its connections", async () => {
+  expect((await build("internet")).inputs("aws:lb/targetGroup:TargetGroup", "web-load-balancer")).toMatchObject({
+    healthCheck: { port: "30043" },
+    targetHealthStates: [{ enableUnhealthyConnectionTermination: false, unhealthyDrainingInterval: 180 }],
+  });
+});
+
 test.each([
   ["networks", true, "palisade-test-web"],
   ["internet", false, "palisade-test-web-public"],

@@ -2519,6 +2519,23 @@ spec:
             port: 443
             statusCode: 302
 ---
+apiVersion: v1
+kind: Service
+metadata:
+  name: gateway-health
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/managed-by: palisade
+spec:
+  type: NodePort
+  externalTrafficPolicy: Local
+  selector:
+    k8s-app: cilium-envoy
+  ports:
+    - name: applications
+      port: 8443
+      nodePort: 30043
+---
 apiVersion: cert-manager.io/v1
 kind: ClusterIssuer
 metadata:

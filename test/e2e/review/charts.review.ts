@@ -345,8 +345,8 @@ test("the EBS driver's image is the one that its chart was released with", () =>
 test.each([
   // Helm waits for the replicas minus this number.
   ["aws-ebs-csi-driver", "ebs-csi-controller", 0],
-  ["cilium", "cilium-envoy", 1],
-])("with one control plane node, %s lets %s lose %d pods in a rollout", (name, workload, maxUnavailable) => {
+  ["cilium", "cilium-envoy", '"5%"'],
+])("with one control plane node, %s lets %s lose %s pods in a rollout", (name, workload, maxUnavailable) => {
   const single = { ...config, controlPlane: { ...config.controlPlane, count: 1 as const } };
   const found = listHelmReleases(planAddOns(single, planNetwork(single)))
     .filter((release) => release.name === name)
