@@ -40,7 +40,7 @@ const talosVersionSchema = withCustomValidation(z.string(), (value) => {
   if (!TALOS_RELEASE.test(value))
     return {
       wrong: "must be an exact Talos release",
-      fix: 'write "v" and three numbers, for example "v1.14.1"; pre-releases are not supported',
+      fix: `write "v" and three numbers, for example "${NEW_CLUSTER_VERSIONS.talos}"; pre-releases are not supported`,
     };
   if (isNewerThanKnownVersions("talos", value))
     return { wrong: "needs a newer Palisade", fix: `update Palisade, or use ${supportedTalosVersions}` };
@@ -136,7 +136,7 @@ export const kubernetesSchema = z.strictObject({
     createPatternSchema(
       KUBERNETES_RELEASE,
       "must be an exact Kubernetes release",
-      'write three numbers without "v", in quotes, for example "1.36.2"',
+      `write three numbers without "v", in quotes, for example "${NEW_CLUSTER_VERSIONS.kubernetes}"`,
     ),
     {
       meaning: "Kubernetes release of the control plane and of every kubelet.",

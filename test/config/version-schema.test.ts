@@ -8,28 +8,28 @@ const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], tol
     "a Talos version without v",
     [["talos.version", "1.14.1"]],
     [
-      'palisade:talos.version: must be an exact Talos release, got "1.14.1"; write "v" and three numbers, for example "v1.14.1"; pre-releases are not supported',
+      `palisade:talos.version: must be an exact Talos release, got "1.14.1"; write "v" and three numbers, for example "${NEW_CLUSTER_VERSIONS.talos}"; pre-releases are not supported`,
     ],
   ],
   [
     "a Talos pre-release",
     [["talos.version", "v1.14.0-beta.1"]],
     [
-      'palisade:talos.version: must be an exact Talos release, got "v1.14.0-beta.1"; write "v" and three numbers, for example "v1.14.1"; pre-releases are not supported',
+      `palisade:talos.version: must be an exact Talos release, got "v1.14.0-beta.1"; write "v" and three numbers, for example "${NEW_CLUSTER_VERSIONS.talos}"; pre-releases are not supported`,
     ],
   ],
   [
     "a Talos version with a leading zero",
     [["talos.version", "v1.14.01"]],
     [
-      'palisade:talos.version: must be an exact Talos release, got "v1.14.01"; write "v" and three numbers, for example "v1.14.1"; pre-releases are not supported',
+      `palisade:talos.version: must be an exact Talos release, got "v1.14.01"; write "v" and three numbers, for example "${NEW_CLUSTER_VERSIONS.talos}"; pre-releases are not supported`,
     ],
   ],
   [
     "a Talos version beyond any number",
     [["talos.version", "v1.14.99999999999999999999"]],
     [
-      'palisade:talos.version: must be an exact Talos release, got "v1.14.99999999999999999999"; write "v" and three numbers, for example "v1.14.1"; pre-releases are not supported',
+      `palisade:talos.version: must be an exact Talos release, got "v1.14.99999999999999999999"; write "v" and three numbers, for example "${NEW_CLUSTER_VERSIONS.talos}"; pre-releases are not supported`,
     ],
   ],
   [
@@ -46,21 +46,21 @@ const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], tol
     "a Kubernetes version with v",
     [["kubernetes.version", "v1.36.2"]],
     [
-      'palisade:kubernetes.version: must be an exact Kubernetes release, got "v1.36.2"; write three numbers without "v", in quotes, for example "1.36.2"',
+      `palisade:kubernetes.version: must be an exact Kubernetes release, got "v1.36.2"; write three numbers without "v", in quotes, for example "${NEW_CLUSTER_VERSIONS.kubernetes}"`,
     ],
   ],
   [
     "a Kubernetes version with leading zeros",
     [["kubernetes.version", "01.37.00"]],
     [
-      'palisade:kubernetes.version: must be an exact Kubernetes release, got "01.37.00"; write three numbers without "v", in quotes, for example "1.36.2"',
+      `palisade:kubernetes.version: must be an exact Kubernetes release, got "01.37.00"; write three numbers without "v", in quotes, for example "${NEW_CLUSTER_VERSIONS.kubernetes}"`,
     ],
   ],
   [
     "a Kubernetes minor with a leading zero",
     [["kubernetes.version", "1.037.0"]],
     [
-      'palisade:kubernetes.version: must be an exact Kubernetes release, got "1.037.0"; write three numbers without "v", in quotes, for example "1.36.2"',
+      `palisade:kubernetes.version: must be an exact Kubernetes release, got "1.037.0"; write three numbers without "v", in quotes, for example "${NEW_CLUSTER_VERSIONS.kubernetes}"`,
     ],
   ],
   [

@@ -1,5 +1,6 @@
 /** Declares the arguments, options and help text of the `ami` command. */
 import type { Command } from "commander";
+import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
 import { formatCliCommand } from "../../../policy/spelling";
 import { collectRepeatedOption, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import type { AmiOptions } from "./request";
@@ -37,7 +38,7 @@ Examples:
   ${formatCliCommand("ami prod --extension siderolabs/gvisor --pin")}
   ${formatCliCommand("ami prod --pool gpu --schematic gpu.yaml --pin")}
   ${formatCliCommand("ami prod --file aws-amd64.raw.zst")}
-  ${formatCliCommand("ami prod --talos v1.14.2")}
+  ${formatCliCommand(`ami prod --talos ${NEW_CLUSTER_VERSIONS.talos}`)}
 
 Exit codes:
   0  the AMI exists, and is printed or pinned
