@@ -394,6 +394,11 @@ function toDayNumber(text: string): number | undefined {
   return time / MILLISECONDS_PER_DAY;
 }
 
+/** Returns the last day on which a suppression that is created at `now` may expire, as "YYYY-MM-DD". */
+export function getLatestExpiryDay(now: Date): string {
+  return formatUtcDay(new Date(now.getTime() + MAX_SUPPRESSION_DAYS * MILLISECONDS_PER_DAY));
+}
+
 /** Returns the UTC day of a date, as "YYYY-MM-DD". */
 export function formatUtcDay(moment: Date): string {
   return moment.toISOString().slice(0, 10);

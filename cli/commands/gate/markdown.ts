@@ -5,7 +5,7 @@ import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import { formatCliCommand } from "../../../policy/spelling";
 import { countPolicyOutcomes, formatPolicyOutcomeCounts } from "../../evaluate/evaluation";
 import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
-import { describeProposedSuppression, formatProposedSuppression } from "../../lib/render/chart-suppressions";
+import { listSuppressionProposals } from "../../lib/render/proposed-suppressions";
 import { type BaselineDifference, formatResourceChangeCounts } from "./baseline";
 import { formatTruncatedList, type MarkupEscaper } from "./effect-text";
 import { splitExternalAddressesFromFlowText } from "./flow-text";
@@ -82,23 +82,23 @@ function renderSection({ title, lines, isInline }: SummarySection, most: number)
   return [`**${title}**`, ...[...lines.slice(0, most), ...rest].map((line) => `- ${line}`), ""];
 }
 
-/** Renders the entry that would accept each failing Helm chart, as a collapsed block. */
-function renderProposedSuppressions({ stack, proposedSuppressions = [] }: GateReport): readonly string[] {
-  const lines = proposedSuppressions.flatMap((proposal) => [
-    text(describeProposedSuppression(proposal)),
-    ...(proposal.replaces?.newFindings ?? []).map((finding) => `- ${text(finding)}`),
+/** Renders the entries that would accept failing Helm charts and overrides of add-ons, as collapsed blocks. */
+function renderProposedSuppressions(report: GateReport): readonly string[] {
+  const lines = listSuppressionProposals(report).flatMap((proposal) => [
+    text(proposal.description),
+    ...proposal.newFindings.map((finding) => `- ${text(finding)}`),
     "",
     "<details><summary>Entry</summary>",
     "",
     "```yaml",
-    ...formatProposedSuppression(proposal),
+    ...proposal.lines,
     "```",
     "",
     "</details>",
     "",
   ]);
   if (lines.join("\n").length <= MAX_PROPOSAL_CHARACTERS) return lines;
-  return [`${code(formatCliCommand("preview", stack))} prints the entries that accept the charts' findings.`, ""];
+  return [`${code(formatCliCommand("preview", report.stack))} prints the entries that accept the findings.`, ""];
 }
 
 function listDetails(report: GateReport, difference: BaselineDifference): readonly SummarySection[] {

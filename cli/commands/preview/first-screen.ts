@@ -20,7 +20,6 @@ import { describeLookupsSkippedOffline } from "../../evaluate/not-evaluated";
 import { splitStandbyFromOtherWarnings } from "../../evaluate/warnings";
 import { type CostEstimate, listCostAdvice } from "../../lib/cost/cost";
 import { countPlannedVcpus } from "../../lib/instances";
-import { renderProposedSuppressions } from "../../lib/render/chart-suppressions";
 import { formatCostSummary } from "../../lib/render/cost";
 import {
   describeSuppressionDuration,
@@ -30,6 +29,7 @@ import {
   sortFindingsBySeverity,
 } from "../../lib/render/findings";
 import { describePoliciesNewerThanPinnedVersion } from "../../lib/render/pin";
+import { renderProposedSuppressions } from "../../lib/render/proposed-suppressions";
 import { OUTPUT_COLUMNS, terminalColors, wrapText } from "../../lib/terminal";
 
 export interface PreviewSummaryInput {

@@ -15,7 +15,6 @@ import {
 import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
 import { splitStandbyFromOtherWarnings } from "../../evaluate/warnings";
 import { joinWordsIntoLines, OUTPUT_COLUMNS, renderBullet, renderTerminalTable, terminalColors } from "../terminal";
-import { renderProposedSuppressions } from "./chart-suppressions";
 import {
   describeSuppressionDuration,
   type FindingGroup,
@@ -23,6 +22,7 @@ import {
   groupIdenticalFindings,
   sortFindingsBySeverity,
 } from "./findings";
+import { renderProposedSuppressions } from "./proposed-suppressions";
 
 const OUTCOME_LABELS: Readonly<Record<PolicySummary["outcome"], string>> = {
   pass: "passed",

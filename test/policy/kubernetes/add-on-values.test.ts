@@ -1,4 +1,6 @@
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { listSuppressionProposals, renderProposedSuppressions } from "../../../cli/lib/render/proposed-suppressions";
 import { policyFacts } from "../../../components/policy-facts";
 import type { AddOnSettings } from "../../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -6,9 +8,11 @@ import { listHelmReleases, planAddOns } from "../../../model/add-ons/plan";
 import { getLocalChartPath } from "../../../model/add-ons/release";
 import { planNetwork } from "../../../model/network/network";
 import { buildPlan } from "../../../model/plan";
+import { addOnValuesReviewedPolicy } from "../../../policy/kubernetes/add-on-values";
 import { HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
+import { parseSuppressions } from "../../../policy/suppressions";
 import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
-import { createResource } from "../../support/policy/fixture";
+import { createResource, createState } from "../../support/policy/fixture";
 import { listUnsuppressedFindings } from "../../support/policy/kubernetes/helm-fixture";
 
 function createReleases(addOns: AddOnSettings, pins?: StackConfig["pins"]): readonly UntypedStateResource[] {
@@ -59,7 +63,7 @@ test("a suppression accepts one value, and no other", () => {
 test.each([
   ["charts", (digest: string) => ({ charts: [{ name: "falco", digest }] })],
   ["images", (digest: string) => ({ images: [`quay.io/cilium/cilium:v1.20.6@sha256:${digest}`] })],
-  ["images", (digest: string) => ({ images: [`ghcr.io/fluent/fluent-bit:5.1.2@sha256:${digest}`] })],
+  ["images", (digest: string) => ({ images: [`ghcr.io/fluent/fluent-bit:5.1.6@sha256:${digest}`] })],
   ["charts", (digest: string) => ({ charts: [{ name: "etcd", digest }] })],
 ])("an entry of pins.%s is one finding, with a digest of its own", (key, pin) => {
   const [first, second] = ["a", "b"].map((digit) => {
@@ -72,4 +76,38 @@ test.each([
   });
   expect(first).toMatchObject([{ message: expect.stringContaining(`pins.${key}[`) }]);
   expect(first?.[0]?.message).not.toBe(second?.[0]?.message);
+});
+
+describe("the suppressions that the preview prints for overrides", () => {
+  const policies = [addOnValuesReviewedPolicy];
+  const evaluate = (digit: string, entries = "") => {
+    const overrides = {
+      charts: [{ name: "falco", digest: "a".repeat(64) }],
+      images: [`quay.io/cilium/cilium:v1.20.6@sha256:${digit.repeat(64)}`],
+    };
+    const { pins } = policyFacts(buildPlan({ ...createStackConfig(), pins: overrides }));
+    const environment = { ...createResource("palisade:index:Environment", "environment", {}), outputs: { pins } };
+    const releases = createReleases({ cilium: { values: { "line\nbreak": true } } }, overrides);
+    const suppressions = parseSuppressions(`suppressions:\n${entries}`, policies, "2026-12-02");
+    return evaluatePoliciesOnState(createState(environment, ...releases), policies, suppressions);
+  };
+  const print = (digit: string, entries?: string): string =>
+    listSuppressionProposals(evaluate(digit, entries), new Date("2026-12-01T23:59:00Z"))
+      .flatMap(({ lines }) => lines)
+      .join("\n");
+  const fillIn = (entries: string): string =>
+    entries.replaceAll('reason: ""', "reason: the platform team has read it").replaceAll('owner: ""', "owner: us");
+
+  test("accept them for 180 days, but only with a reason and an owner", () => {
+    const printed = print("a");
+    expect(printed.match(/^ {4}expires: 2027-05-30$/gm)).toHaveLength(3);
+    expect(evaluate("a", printed).passed).toBe(false);
+    expect(evaluate("a", fillIn(printed))).toMatchObject({ passed: true, warnings: [] });
+    expect(renderProposedSuppressions(evaluate("a"))).toEqual([expect.stringContaining("To accept 3 overrides")]);
+    expect(renderProposedSuppressions(evaluate("a", fillIn(printed)))).toEqual([]);
+  });
+
+  test("are only those that are missing, each with its finding as a comment", () => {
+    expect(print("b", fillIn(print("a"))).match(/^ {2}# \S+/gm)).toEqual(["  # pins.images[0]"]);
+  });
 });

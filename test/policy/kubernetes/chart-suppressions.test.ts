@@ -14,8 +14,8 @@ import {
 } from "../../../cli/evaluate/evaluation";
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { formatProposedSuppression } from "../../../cli/lib/render/chart-suppressions";
 import { renderPolicyEvaluation } from "../../../cli/lib/render/evaluation";
+import { formatProposedSuppression } from "../../../cli/lib/render/proposed-suppressions";
 import { POLICIES } from "../../../policy/catalog";
 import { POLICIES_ACCEPTED_WITH_CHART } from "../../../policy/kubernetes/chart-findings";
 import { HELM_CHART_TYPE, HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
