@@ -21,7 +21,7 @@ export const APPROVER_RESOURCE_REQUESTS: ContainerRequests = { cpu: "20m", memor
 export const CERTIFICATE_APPROVER_ADD_ON = {
   name: NAME,
   image:
-    "ghcr.io/postfinance/kubelet-csr-approver:v1.2.15@sha256:6469ef517d2b6d3cb108fce8a913483533a48b1cd78b5d4af307fa09e04a7818",
+    "ghcr.io/postfinance/kubelet-csr-approver:v1.2.16@sha256:3a09df2f9e1e628863fccbe5479e63b11bbc1f411c82134ee975778e1a25b5e6",
   workloads: [
     { ...CONTROLLER_DEPLOYMENT_DEFAULTS, name: NAME, containers: [{ defaults: APPROVER_RESOURCE_REQUESTS }] },
   ],

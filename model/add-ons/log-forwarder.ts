@@ -32,7 +32,7 @@ export const LOG_FORWARDER_REQUESTS: ContainerRequests = { cpu: "20m", memory: "
 
 export const LOG_FORWARDER_ADD_ON = {
   name: "logs",
-  image: "ghcr.io/fluent/fluent-bit:5.1.1@sha256:a941bdd5ca552b2c6597fc7b3bccf2e61d30873939bab5700963de0e94ac6169",
+  image: "ghcr.io/fluent/fluent-bit:5.1.5@sha256:2740f387f6e68fab66d28e4fa6a853387b9cab6ffb4cb78958f69bba4eb0e7b4",
   workloads: [
     {
       ...NODE_DAEMON_SET_DEFAULTS,
