@@ -85,9 +85,9 @@ export const clusterAdminsRequireMfaPolicy = defineStackPolicy({
   stackFileKeys: ["access.singleSignOn.groups.administrators"],
   evaluate: (stack) =>
     evaluateObjects(stack, (object) =>
-      checkBinding(object, (subject, role) => {
-        const result = checkAdministrator(stack, object, subject, role);
-        return result.outcome === "pass" ? checkNamespaceEditor(stack, object, subject) : result;
+      checkBinding(object, (grant) => {
+        const result = checkAdministrator(stack, grant);
+        return result.outcome === "pass" ? checkNamespaceEditor(stack, grant) : result;
       }),
     ),
 });
@@ -103,21 +103,31 @@ export const noRolesForEverybodyPolicy = defineStackPolicy({
   evaluate: (stack) => evaluateObjects(stack, (object) => checkBinding(object, checkSubjectIsNotEverybody)),
 });
 
-type CheckSubject = (subject: ValueWithFieldPath, role: ValueWithFieldPath) => CheckResult;
+/** One subject of a RoleBinding or ClusterRoleBinding, with the name of the role that it gets. */
+interface RoleGrant {
+  readonly binding: KubernetesObject;
+  readonly subject: ValueWithFieldPath;
+  readonly role: ValueWithFieldPath;
+}
+
+function listGrants(binding: KubernetesObject): readonly RoleGrant[] {
+  const role = getObjectField(binding, "roleRef", "name");
+  const subjects = listElementsOrUnknownPlaceholder(getObjectField(binding, "subjects"));
+  return subjects.map((subject) => ({ binding, subject, role }));
+}
 
 /** Runs a check on each subject of a RoleBinding or ClusterRoleBinding. Returns no results for other kinds. */
-function checkBinding(object: KubernetesObject, check: CheckSubject): readonly CheckResult[] {
+function checkBinding(object: KubernetesObject, check: (grant: RoleGrant) => CheckResult): readonly CheckResult[] {
   if (!isKind(object, ...ROLE_BINDING_KINDS)) return [];
-  const role = getObjectField(object, "roleRef", "name");
   return [
     PASS,
-    ...listElementsOrUnknownPlaceholder(getObjectField(object, "subjects")).map((subject) => {
+    ...listGrants(object).map((grant) => {
       // The result is undecided if the subject's name or the role's name is unknown or missing. A missing role is no
       // failure, because a patch of an existing binding can leave out `roleRef`.
-      const hidden = [getNestedField(subject, "name"), role].find(
+      const hidden = [getNestedField(grant.subject, "name"), grant.role].find(
         ({ value }) => isUnknownOrSecret(value) || value === undefined,
       );
-      return hidden === undefined ? check(subject, role) : undecided(`${hidden.field} is not known`);
+      return hidden === undefined ? check(grant) : undecided(`${hidden.field} is not known`);
     }),
   ];
 }
@@ -127,12 +137,7 @@ function isAdministrator(stack: StackView, { value }: ValueWithFieldPath): boole
   return getAtPath(value, "kind") === "Group" && groups.includes(getAtPath(value, "name"));
 }
 
-function checkAdministrator(
-  stack: StackView,
-  binding: KubernetesObject,
-  subject: ValueWithFieldPath,
-  role: ValueWithFieldPath,
-): CheckResult {
+function checkAdministrator(stack: StackView, { binding, subject, role }: RoleGrant): CheckResult {
   const name = String(getAtPath(subject.value, "name"));
   const roleName = String(role.value);
   // Bindings to everybody and to system:masters are reported by `cluster-rights-must-not-be-for-everybody`.
@@ -162,15 +167,15 @@ function reachesBeyondTeam(stack: StackView, binding: KubernetesObject): boolean
 }
 
 /** The name of the RoleBinding that gives a namespace's `groups.edit` the built-in role `edit`. */
-const EDITORS_BINDING = "palisade-edit";
+export const EDITORS_BINDING = "palisade-edit";
 /** The name of the ClusterRoleBinding of the service account in `applications.scraper`. */
-const SCRAPER_BINDING = "palisade:scraper";
+export const SCRAPER_BINDING = "palisade:scraper";
 
 /**
  * Checks that a group in a namespace's `groups.edit` gains nothing beyond that namespace. The role `edit` can act as
- * each of its service accounts. Other bindings of `edit` pass, because they passed in earlier releases.
+ * each of its service accounts. Other bindings of `edit` pass for compatibility.
  */
-function checkNamespaceEditor(stack: StackView, binding: KubernetesObject, subject: ValueWithFieldPath): CheckResult {
+function checkNamespaceEditor(stack: StackView, { binding, subject }: RoleGrant): CheckResult {
   if (binding.name !== EDITORS_BINDING || isAdministrator(stack, subject)) return PASS;
   const account = describePowerfulAccounts(stack).get(binding.namespace);
   return account === undefined
@@ -185,28 +190,20 @@ function checkNamespaceEditor(stack: StackView, binding: KubernetesObject, subje
  */
 const describePowerfulAccounts = memoizePerStack((stack): ReadonlyMap<unknown, string> => {
   const accounts = new Map<unknown, string>();
-  const add = (binding: KubernetesObject, subject: ValueWithFieldPath, description: string): void => {
-    const namespace = findAccountNamespace(binding, subject);
+  const add = (grant: RoleGrant, description: string): void => {
+    const namespace = findAccountNamespace(grant);
     if (namespace !== undefined) accounts.set(namespace, description);
   };
-  const listSubjects = (binding: KubernetesObject): readonly ValueWithFieldPath[] =>
-    listElementsOrUnknownPlaceholder(getObjectField(binding, "subjects"));
   const isFailure = ({ outcome }: CheckResult): boolean => outcome === "fail";
 
   for (const [role, bindings] of indexBindingsByRole(stack)) {
-    const failsAnywhere = checkRules(role).some(isFailure);
-    for (const binding of bindings) {
-      if (!failsAnywhere && !checkWhereBound(stack, role, [binding]).some(isFailure)) continue;
-      for (const subject of listSubjects(binding)) add(binding, subject, "a service account whose role fails ACC-09");
-    }
+    const failing = bindings.filter((binding) => checkRole(stack, role, [binding]).some(isFailure));
+    for (const grant of failing.flatMap(listGrants)) add(grant, "a service account whose role fails ACC-09");
   }
-  for (const binding of listObjectsOfKind(stack, ...ROLE_BINDING_KINDS)) {
-    const role = getObjectField(binding, "roleRef", "name");
-    for (const subject of listSubjects(binding)) {
-      const checks = [checkAdministrator(stack, binding, subject, role), checkSubjectIsNotEverybody(subject, role)];
-      if (checks.some(isFailure)) add(binding, subject, "a service account whose binding fails ACC-08");
-      if (binding.name === SCRAPER_BINDING) add(binding, subject, "the service account of applications.scraper");
-    }
+  for (const grant of listObjectsOfKind(stack, ...ROLE_BINDING_KINDS).flatMap(listGrants)) {
+    if (isFailure(checkAdministrator(stack, grant)) || isFailure(checkSubjectIsNotEverybody(grant)))
+      add(grant, "a service account whose binding fails ACC-08");
+    if (grant.binding.name === SCRAPER_BINDING) add(grant, "the service account of applications.scraper");
   }
   for (const { namespace } of readSettingsForPolicies(stack).nodeAgents ?? [])
     accounts.set(namespace, "a service account in applications.nodeAgents");
@@ -217,14 +214,14 @@ const describePowerfulAccounts = memoizePerStack((stack): ReadonlyMap<unknown, s
  * Returns the namespace of the service accounts that a binding's subject stands for. Returns undefined for another kind
  * of subject, and for a namespace that is not known yet.
  */
-function findAccountNamespace(binding: KubernetesObject, { value }: ValueWithFieldPath): string | undefined {
+function findAccountNamespace({ binding, subject: { value } }: RoleGrant): string | undefined {
   if (getAtPath(value, "kind") !== "ServiceAccount")
     return /^system:serviceaccounts?:([^:]+)/.exec(String(getAtPath(value, "name")))?.[1];
   const namespace = getAtPath(value, "namespace") || binding.namespace;
   return typeof namespace === "string" ? namespace : undefined;
 }
 
-function checkSubjectIsNotEverybody(subject: ValueWithFieldPath, role: ValueWithFieldPath): CheckResult {
+function checkSubjectIsNotEverybody({ subject, role }: RoleGrant): CheckResult {
   const { field, value } = getNestedField(subject, "name");
   const name = String(value);
   if (name === MASTERS) return fail(`${field} must not be ${MASTERS}: nothing limits its members`);
@@ -317,10 +314,18 @@ export const noRbacEscalationPolicy = defineStackPolicy({
   evaluate: (stack) =>
     evaluateObjectsOrFailIfStackHasNone(stack, (object) => {
       if (!isKind(object, ...ROLE_KINDS)) return [];
-      const bindings = indexBindingsByRole(stack).get(object) ?? [];
-      return [PASS, ...checkRules(object), ...checkWhereBound(stack, object, bindings)];
+      return checkRole(stack, object, indexBindingsByRole(stack).get(object) ?? []);
     }),
 });
+
+/** Checks that an RBAC role allows no privilege escalation, either by its rules alone or where `bindings` grant it. */
+function checkRole(
+  stack: StackView,
+  role: KubernetesObject,
+  bindings: readonly KubernetesObject[],
+): readonly CheckResult[] {
+  return [PASS, ...checkRules(role), ...checkWhereBound(stack, role, bindings)];
+}
 
 /** Checks that an RBAC role has no rule that is dangerous wherever the role is granted. */
 function checkRules(role: KubernetesObject): readonly CheckResult[] {
@@ -343,11 +348,7 @@ function checkWhereBound(
 ): readonly CheckResult[] {
   if (isFromAddOnsComponent(role.resource)) return [];
   const [widest] = bindings
-    .filter((binding) =>
-      listElementsOrUnknownPlaceholder(getObjectField(binding, "subjects")).some(
-        (subject) => !isAdministrator(stack, subject),
-      ),
-    )
+    .filter((binding) => listGrants(binding).some(({ subject }) => !isAdministrator(stack, subject)))
     .toSorted((a, b) => findBindingScope(stack, b) - findBindingScope(stack, a));
   return widest === undefined ? [] : checkRolePermissionsInBindingScope(role, widest, findBindingScope(stack, widest));
 }

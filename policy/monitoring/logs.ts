@@ -94,6 +94,8 @@ function checkBucket(stack: StackView, bucket: ResourceView): readonly CheckResu
 const PRODUCTION_RETENTION_DAYS = 365;
 /** The types in the URN of a log group that Palisade creates. */
 const PLANNED_LOG_GROUP_TYPES = [ENVIRONMENT_COMPONENT_TYPE, "palisade:aws:LogGroups", LOG_GROUP].join("$");
+/** The start of the Pulumi name of the log group for an entry of `logs.namespaces`. */
+export const NAMESPACE_LOG_GROUP_PREFIX = "log-groups-namespace-";
 
 /**
  * Returns whether Palisade created a log group for an entry of `logs.namespaces`. The URN decides, because a program
@@ -101,7 +103,7 @@ const PLANNED_LOG_GROUP_TYPES = [ENVIRONMENT_COMPONENT_TYPE, "palisade:aws:LogGr
  */
 function isNamespaceLogGroup(urn: string): boolean {
   const [, , types = "", name = ""] = urn.split("::");
-  return types.endsWith(PLANNED_LOG_GROUP_TYPES) && name.startsWith("log-groups-namespace-");
+  return types.endsWith(PLANNED_LOG_GROUP_TYPES) && name.startsWith(NAMESPACE_LOG_GROUP_PREFIX);
 }
 
 /**

@@ -1,5 +1,6 @@
 import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { findOptionalPartByUrn } from "../../config/schema/optional-parts";
+import { NAMESPACE_LOG_GROUP_PREFIX } from "../../policy/monitoring/logs";
 import { changeStackFileSection } from "../support/stack/changed-settings";
 import { getLogicalResourceName, getRecordedEnvironment, recordStackFile } from "../support/stack/recorded-environment";
 import { readTestStackFile } from "../support/stack/test-environments";
@@ -19,6 +20,8 @@ test("a logged namespace with a short retention adds only optional resources, an
     "roles-pod-log-forwarder-apps",
     "roles-pod-log-forwarder-apps-write",
   ]);
+  // The policy pack recognizes the log group by its own copy of the name.
+  expect(added.map(getLogicalResourceName)).toContain(`${NAMESPACE_LOG_GROUP_PREFIX}audit`);
   expect(added.filter(({ urn }) => findOptionalPartByUrn(urn) === undefined)).toEqual([]);
   expect(added.find(({ type }) => type.endsWith(":LogGroup"))).toMatchObject({
     protect: true,
