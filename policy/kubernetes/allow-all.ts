@@ -4,7 +4,15 @@
  */
 
 import { parseCidrBlock } from "../network/cidr-block";
-import { getAtPath, isObjectValue, isUnknownOrSecret, type ResourceValue, toArrayOrEmpty } from "../stack/value";
+import {
+  getAtPath,
+  isEmpty,
+  isEmptySelector,
+  isObjectValue,
+  isUnknownOrSecret,
+  type ResourceValue,
+  toArrayOrEmpty,
+} from "../stack/value";
 import type { KubernetesObject } from "./kubernetes-objects";
 import type { TrafficDirection } from "./network-policies";
 
@@ -56,17 +64,4 @@ function isEveryAddress(cidr: ResourceValue | undefined, except: readonly Resour
   const block = parseCidrBlock(cidr);
   const isNetwork = (value: ResourceValue) => (parseCidrBlock(String(value))?.prefix ?? 0) <= 16;
   return block !== undefined && block.prefix <= 1 && !except.some(isNetwork);
-}
-
-/** Returns whether a list is known to be missing or empty. */
-export function isEmpty(value: ResourceValue | undefined): boolean {
-  return !isUnknownOrSecret(value) && toArrayOrEmpty(value).length === 0;
-}
-
-/** Returns whether a label selector is known to be missing or to have no conditions. */
-export function isEmptySelector(selector: ResourceValue | undefined): boolean {
-  return (
-    ["matchLabels", "matchExpressions"].every((name) => Object.keys(getAtPath(selector, name) ?? {}).length === 0) &&
-    !isUnknownOrSecret(selector)
-  );
 }

@@ -12,8 +12,16 @@ import {
   type ValueWithFieldPath,
 } from "../machine-config/machine-config";
 import { parseCidrBlock } from "../network/cidr-block";
-import { containsUnknownOrSecret, getAtPath, isObjectValue, type ResourceValue, UNKNOWN } from "../stack/value";
-import { isAllowAllRule, isEmpty, isEmptySelector } from "./allow-all";
+import {
+  containsUnknownOrSecret,
+  getAtPath,
+  isEmpty,
+  isEmptySelector,
+  isObjectValue,
+  type ResourceValue,
+  UNKNOWN,
+} from "../stack/value";
+import { isAllowAllRule } from "./allow-all";
 import {
   getObjectField,
   indexByNamespace,

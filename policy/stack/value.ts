@@ -196,6 +196,19 @@ export function parseBooleanValue(
   return value === false || value === "false" ? false : undefined;
 }
 
+/** Returns whether a list is known to be missing or empty. */
+export function isEmpty(value: ResourceValue | undefined): boolean {
+  return !isUnknownOrSecret(value) && toArrayOrEmpty(value).length === 0;
+}
+
+/** Returns whether a label selector is known to be missing or to have no conditions. */
+export function isEmptySelector(selector: ResourceValue | undefined): boolean {
+  return (
+    ["matchLabels", "matchExpressions"].every((name) => Object.keys(getAtPath(selector, name) ?? {}).length === 0) &&
+    !isUnknownOrSecret(selector)
+  );
+}
+
 /** Returns all strings in a value, at any depth. */
 export function listNestedStrings(value: ResourceValue | undefined): readonly string[] {
   if (typeof value === "string") return [value];
