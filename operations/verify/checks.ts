@@ -1,6 +1,6 @@
 /**
  * Implements the checks of the `verify` command, which test security controls on a live cluster, mostly by trying
- * something that must not work. A check throws if it can't be carried out.
+ * something that must not work. A check that throws has the outcome "unknown".
  */
 
 import { randomBytes } from "node:crypto";
@@ -56,8 +56,11 @@ export interface VerifyContext {
   readonly seconds: number;
 }
 
-/** The result of a `verify` check: whether it passed, and a description of what it observed. */
-export type VerifyCheckOutcome = readonly [holds: boolean, seen: string];
+/**
+ * The result of a `verify` check or of one of its parts: whether it passed, and a description of what it observed. It
+ * is "unknown" if it could not be carried out.
+ */
+export type VerifyCheckOutcome = readonly [holds: boolean | "unknown", seen: string];
 
 /** The metadata of an object that may have the label `palisade/verify`. */
 export interface LabeledMetadata {
@@ -105,9 +108,16 @@ export function failOrWarn(config: StackConfig, problem: string): VerifyCheckOut
   return [true, `warning (fails from the pin ${STRICT_VERIFICATION_SINCE}): ${problem}`];
 }
 
-/** Joins the outcomes of a check's parts into one, which passes if all of them do. */
+/** Returns the outcome of a check, or of a part of one, that has thrown an error. */
+export function toUnknownOutcome(error: unknown): VerifyCheckOutcome {
+  return ["unknown", formatErrorMessage(error)];
+}
+
+/** Joins the outcomes of a check's parts into one. It fails if a part fails, and otherwise is unknown if a part is. */
 export function joinOutcomes(outcomes: readonly VerifyCheckOutcome[]): VerifyCheckOutcome {
-  return [outcomes.every(([hasPassed]) => hasPassed), outcomes.map(([, seen]) => seen).join("; ")];
+  const states = outcomes.map(([holds]) => holds);
+  const joined = states.includes(false) ? false : states.includes("unknown") ? "unknown" : true;
+  return [joined, outcomes.map(([, seen]) => seen).join("; ")];
 }
 
 /**
@@ -226,14 +236,7 @@ export async function verifyDefaultDenyPolicy(context: VerifyContext): Promise<V
     outcomes.push(failOrWarn(config, `everything is allowed by ${others.join(", ")}; ${advice}`));
   }
   if (accepted.length > 0) outcomes.push([true, `accepted: everything is allowed by ${accepted.join(", ")}`]);
-  try {
-    return joinOutcomes([...outcomes, await probeDefaultDeny(context)]);
-  } catch (error) {
-    // A probe that can't run must not hide what was found, or turn a failure into "unknown".
-    const [hasPassed, seen] = joinOutcomes([...outcomes, [true, formatErrorMessage(error)]]);
-    if (hasPassed) throw new Error(seen, { cause: error });
-    return [false, seen];
-  }
+  return joinOutcomes([...outcomes, await probeDefaultDeny(context).catch(toUnknownOutcome)]);
 }
 
 /** Tests that a pod in the temporary namespace connects without a default-deny policy, and doesn't with one. */

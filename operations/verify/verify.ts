@@ -13,10 +13,10 @@ import { type InspectionFinding, inspectClusterCertificates } from "../certifica
 import { ExpectedError } from "../expected-error";
 import { deleteKubernetesObject, type KubernetesApiConnection } from "../kubernetes/api";
 import type { RunningEnvironment } from "../running-environment";
-import { formatErrorMessage } from "../step-error";
 import { verifyAdmissionMatchesPlan } from "./admission";
 import {
   postKubernetesObject,
+  toUnknownOutcome,
   type VerifyCheckOutcome,
   type VerifyContext,
   verifyAnonymousRequestsRejected,
@@ -138,11 +138,9 @@ function runVerifyChecks(
   ]);
 }
 
-function toResultRow(id: string, check: string, outcome: Promise<VerifyCheckOutcome>): Promise<VerifyResultRow> {
-  return outcome.then(
-    ([hasPassed, seen]): VerifyResultRow => ({ id, check, result: hasPassed ? "pass" : "FAIL", seen }),
-    (error: unknown): VerifyResultRow => ({ id, check, result: "unknown", seen: formatErrorMessage(error) }),
-  );
+async function toResultRow(id: string, check: string, outcome: Promise<VerifyCheckOutcome>): Promise<VerifyResultRow> {
+  const [holds, seen] = await outcome.catch(toUnknownOutcome);
+  return { id, check, result: holds === "unknown" ? holds : holds ? "pass" : "FAIL", seen };
 }
 
 /**

@@ -279,7 +279,7 @@ describe("the check of default deny", () => {
     jest.spyOn(Date, "now").mockImplementation(() => mockNow);
     const seen = `${FOUND}; ${ADVICE}; the pod did not run within 1 s`;
     expect(await verify("0.5.0")).toEqual([false, expect.stringContaining(seen)]);
-    await expect(verify("0.4.0")).rejects.toThrow(`${WARNING}${seen}`);
+    expect(await verify("0.4.0")).toEqual(["unknown", expect.stringContaining(`${WARNING}${seen}`)]);
   });
 
   test("accepts the planned policies, limited rules, and everything in kube-system", async () => {
