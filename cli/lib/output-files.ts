@@ -36,6 +36,7 @@ const PREVIEW_FOLDER = ".palisade";
 
 /** The contents of the files that a preview writes. */
 export interface PreviewOutputFiles {
+  /** The recorded resources. Only its owner can read this file, because it has secret user data in plain text. */
   readonly "state.json": unknown;
   readonly "plan.json": unknown;
   readonly "preview.json": unknown;
@@ -52,6 +53,9 @@ export interface PreviewOutputFiles {
  *
  * The files are written to a temporary folder beside the target, which then replaces the target. The function is
  * synchronous, so that no signal handler can end the process in between.
+ *
+ * A target that also has other files is kept, and the preview's files are moved into it one by one. That is because an
+ * environment may have the name of another command's folder, such as `evidence`.
  */
 export function writePreviewFiles(root: string, environment: string, files: PreviewOutputFiles): string {
   const parent = join(root, PREVIEW_FOLDER);
@@ -63,13 +67,21 @@ export function writePreviewFiles(root: string, environment: string, files: Prev
     mkdirSync(fresh);
     const { machine, ...json } = files;
     for (const [name, content] of Object.entries(json)) {
-      writeFileSync(join(fresh, name), `${JSON.stringify(content, null, 2)}\n`);
+      const options = name === "state.json" ? { mode: PRIVATE_FILE_MODE } : {};
+      writeFileSync(join(fresh, name), `${JSON.stringify(content, null, 2)}\n`, options);
     }
     mkdirSync(join(fresh, "machine"), { mode: PRIVATE_FOLDER_MODE });
     for (const [name, text] of Object.entries(machine)) {
       writeFileSync(join(fresh, "machine", `${name}.yaml`), text, { mode: PRIVATE_FILE_MODE });
     }
-    replaceFolder(target, fresh, join(parent, `.${environment}.${process.pid}.old`));
+    const former = join(parent, `.${environment}.${process.pid}.old`);
+    if (tryOrUndefined(() => readdirSync(target))?.some((name) => !Object.hasOwn(files, name))) {
+      for (const name of Object.keys(json)) renameSync(join(fresh, name), join(target, name));
+      replaceFolder(join(target, "machine"), join(fresh, "machine"), former);
+      discard(fresh);
+    } else {
+      replaceFolder(target, fresh, former);
+    }
   } catch (error) {
     discard(fresh);
     throw toWriteError(`${PREVIEW_FOLDER}/${environment}:`, error, "check the folder");

@@ -76,7 +76,7 @@ const VALIDATION_RULES: readonly ValidationRule[] = [
 ];
 const SECTION_NAMES: readonly string[] = [...getObjectShape(stackConfigSchema).keys()];
 /**
- * The names that an environment can't have. A preview overwrites the folder `.palisade/<environment>/`, and the folders
+ * The names that an environment can't have. A preview writes to the folder `.palisade/<environment>/`, and the folders
  * with these names are already in use: `.palisade/tools/` has the programs built from `dev/tools/`, and
  * `.palisade/rehearsals/` has the files that lifecycle tests have kept.
  */

@@ -71,6 +71,33 @@ it("writes machine configurations readable only by their owner under any umask, 
   }
 });
 
+it("writes the state readable only by its owner, because it has user data in plain text", () => {
+  const before = process.umask(0);
+  try {
+    const folder = writePreviewFiles(root, "staging", files("first"));
+    expect(statSync(join(folder, "state.json")).mode & 0o777).toBe(0o600);
+  } finally {
+    process.umask(before);
+  }
+});
+
+it.each(["evidence", "rebuild", "charts", "last-up"])(
+  "keeps the files that another command has in .palisade/%s, if an environment has that name",
+  (environment) => {
+    const folder = join(parent(), environment);
+    mkdirSync(join(folder, "node"), { recursive: true });
+    writeFileSync(join(folder, "node", "log"), "only copy");
+    writeFileSync(join(folder, "file"), "only copy");
+    writePreviewFiles(root, environment, { ...files("first"), machine: { "worker-gone": "gone\n" } });
+    expect(writePreviewFiles(root, environment, files("second"))).toBe(folder);
+    expect(readdirSync(folder).sort()).toEqual(["file", "machine", "node", "plan.json", "preview.json", "state.json"]);
+    expect(readFileSync(join(folder, "node", "log"), "utf8")).toBe("only copy");
+    expect(textIn(folder)).toBe("second");
+    expect(readdirSync(join(folder, "machine")).sort()).toEqual(["control-plane-a.yaml", "worker-general.yaml"]);
+    expect(readdirSync(parent())).toEqual([environment]);
+  },
+);
+
 it("removes leftovers of killed processes, but nothing of a running one or of another environment", () => {
   leftover(`.staging.${GONE}.new`, "half");
   leftover(`.staging.${process.ppid}.new`, "of a living process");

@@ -90,7 +90,7 @@ test.each(["", "1st", "a-", "-a", "a_b"])("the stack name %j is rejected", (name
   ]);
 });
 
-test("an environment can't have the name of another folder in .palisade/, which its preview would replace", () => {
+test("an environment can't have the name of another folder in .palisade/, to which its preview would write", () => {
   for (const name of ["tools", "rehearsals"]) {
     expect(listValidationMessages(toFlatConfigMap(createSampleConfig()), [], name)).toEqual([
       `stack: is reserved for a folder in .palisade/, got "${name}"; use another name`,
