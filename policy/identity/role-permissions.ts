@@ -74,17 +74,20 @@ export const noBroadIamPermissionsPolicy = defineResourcePolicy({
 const READ_SECRET_ACTION = "secretsmanager:GetSecretValue";
 
 /**
- * Requires that an IAM statement that allows reading every secret has a condition that selects specific secrets, for
- * example by tag. This complements the policy `permissions-must-be-named`, which accepts such a statement with any
- * condition. IAM policy documents that are not known are skipped, because that policy reports them.
+ * Requires that an IAM statement that allows reading every secret, or decrypting with every KMS key, has a condition
+ * that selects specific ones, for example by tag. This complements the policy `permissions-must-be-named`, which
+ * accepts such a statement with any condition. IAM policy documents that are not known are skipped, because that policy
+ * reports them.
  */
 export const secretReadsLimitedPolicy = defineStackPolicyPerResource({
   id: "ACC-04",
   name: "secret-reads-must-be-limited-to-some-secrets",
   since: "0.5.0",
-  statement: "An IAM policy that allows reading every secret under a condition has a condition that selects secrets",
+  statement:
+    "An IAM policy that allows reading every secret or decrypting with every KMS key has a condition that selects some",
   severity: "high",
-  remediation: "Name the secrets by ARN or prefix, or add a condition on their tags.",
+  remediation:
+    "Name the secrets or keys by ARN, or add a condition on their tags. For keys, kms:ViaService, kms:ResourceAliases or an encryption context also counts.",
   types: [...POLICY_DOCUMENT_TYPES, IAM_ROLE],
   check: ({ type, props }) => {
     const checks =
@@ -98,18 +101,20 @@ export const secretReadsLimitedPolicy = defineStackPolicyPerResource({
 });
 
 /**
- * Checks each statement that allows reading every secret under a condition. The condition must select specific secrets.
+ * Checks each statement that allows reading every secret, or decrypting with every KMS key, under a condition. The
+ * condition must select specific secrets or keys, or the service that uses the keys.
  */
 function checkSecretConditions(document: ResourceValue | undefined, path: string): readonly CheckResult[] {
   return (parseAllowStatements(document) ?? [])
     .filter((statement) => !isOverlyBroadStatement(statement))
-    .filter((statement) => listSecretReadingActions({ ...statement, conditions: [] }).includes(READ_SECRET_ACTION))
-    .map((statement) =>
-      requireThat(
-        isLimitedByResourceCondition(statement),
-        `${path} allows ${READ_SECRET_ACTION} on every secret, because no condition selects secrets`,
-      ),
-    );
+    .flatMap((statement) => {
+      const actions = listSecretReadingActions({ ...statement, conditions: [] });
+      if (actions.length === 0) return [];
+      const problem = actions.includes(READ_SECRET_ACTION)
+        ? `${READ_SECRET_ACTION} on every secret, because no condition selects secrets`
+        : `${actions.join(", ")} on every KMS key, because no condition selects keys or a service`;
+      return [requireThat(isLimitedByResourceCondition(statement), `${path} allows ${problem}`)];
+    });
 }
 
 function checkDocument(document: ResourceValue | undefined, path: string): readonly CheckResult[] {

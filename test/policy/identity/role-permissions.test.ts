@@ -313,6 +313,23 @@ describe("reading every secret under a condition", () => {
     );
   });
 
+  test.each(["kms:Decrypt", "kms:ReEncryptFrom"])("fails for %s if the condition selects no keys", (Action) => {
+    const policy = read({ ...overTls, Action });
+    expect(getSecretReport("aws:iam/policy:Policy", { policy })).toEqual(
+      toFailedReport(`made: policy allows ${Action} on every KMS key, because no condition selects keys or a service`),
+    );
+    expect(getReport("aws:iam/policy:Policy", { policy })).toEqual(PASSED_REPORT);
+  });
+
+  test.each([
+    { StringEquals: { "kms:ViaService": "s3.eu-west-1.amazonaws.com" } },
+    { "ForAnyValue:StringEquals": { "kms:ResourceAliases": "alias/shop" } },
+    { StringEquals: { "kms:EncryptionContext:team": "shop" } },
+  ])("passes for kms:Decrypt with the condition %j", (Condition) => {
+    const policy = read({ Action: "kms:Decrypt", Condition });
+    expect(getSecretReport("aws:iam/policy:Policy", { policy })).toEqual(PASSED_REPORT);
+  });
+
   test("passes with a condition on the secrets' tags", () => {
     const policy = read({ Condition: { StringEquals: { "aws:ResourceTag/team": "shop" } } });
     expect(getSecretReport("aws:iam/policy:Policy", { policy })).toEqual(PASSED_REPORT);

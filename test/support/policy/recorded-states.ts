@@ -37,7 +37,6 @@ export function listInapplicablePolicies(environment: TestEnvironmentName): read
     "pod-roles-must-name-their-resources",
     "resources-must-be-in-a-form-that-rules-read",
     "routes-must-use-reserved-hostnames",
-    "secret-reads-must-be-limited-to-some-secrets",
     "services-must-not-open-databases-to-the-internet",
   ];
 }
