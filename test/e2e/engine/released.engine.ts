@@ -22,7 +22,7 @@ import {
 } from "../released/projects";
 import { expectHeldBack, expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
 
-const SOURCES = ["components", "config", "functions", "model", "operations", "pki", "program"];
+const SOURCES = ["components", "config", "functions", "model", "operations", "pki", "policy/spelling.ts", "program"];
 const NO_POLICIES = { policies: false };
 
 /** Resources whose loss loses data or identity. A control plane node has etcd on its root volume. */
