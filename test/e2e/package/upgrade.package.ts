@@ -1,0 +1,186 @@
+/**
+ * A project of the previous release follows the changelog: it installs this release, takes its patches, and raises the
+ * pin. From the tarball it is deployed with the Pulumi CLI, on moto and with mock providers. From a git URL it stays
+ * offline. The transcript goes to .palisade/upgrade.txt.
+ */
+import { execFileSync } from "node:child_process";
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
+import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
+import { Cloud, type JournalEntry } from "../../rigs/mock-cloud/cloud";
+import { ClusterModel, TALOS_VERSIONS } from "../../rigs/mock-cloud/cluster-model";
+import { Account, type Ended, expectEnd, NEWEST_BASTION, OLDER_BASTION, REGION } from "./account";
+import { prepareDeployment } from "./deployment";
+import { done, INIT, run } from "./team";
+
+/** The previous release, and the versions that its `init` writes. */
+const PREVIOUS = { version: "0.4.0", commit: "61c245cf", talos: "v1.14.1", kubernetes: "1.36.2" };
+const { version: VERSION } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
+  readonly version: string;
+};
+
+const STACK_FILE = "Pulumi.dev.yaml";
+const SAVE_BASELINE = "npx palisade gate dev --format json --out baseline.json";
+const COMMENT = "npx palisade gate dev --baseline baseline.json --format markdown";
+const NO_NODE_REPLACED = /no node is replaced/i;
+const NPMRC_WARNING = "add the line yes=false";
+const KUBERNETES_PATCH = `kubernetes.version: ${PREVIOUS.kubernetes} → ${NEW_CLUSTER_VERSIONS.kubernetes}`;
+
+const account = new Account();
+account.images.push([TALOS_AMI_OWNER_ACCOUNT_ID, `talos-${PREVIOUS.talos}-${REGION}-amd64`]);
+const { enter, install } = prepareDeployment(account, "upgrade");
+
+function raisePin(stackFile: string): string {
+  return stackFile.replace(`version: "${PREVIOUS.version}"`, `version: "${VERSION}"`);
+}
+
+function expectNodesKeptWithoutBootstrap(comment: Ended): void {
+  expectEnd(comment, 0);
+  expect(comment.text).toMatch(NO_NODE_REPLACED);
+  expect(comment.text).not.toContain("needs new IAM permissions");
+}
+
+describe("from the tarball", () => {
+  const cloudFolder = join(account.folder, "cloud");
+  const GATEWAY = "  palisade:applications: { exposure: internet, pool: general, domain: apps.example.com }\n";
+
+  /** Packs the previous release. Its sources are unpacked inside the checkout, so that they find its node_modules. */
+  function packPreviousRelease(): string {
+    const sources = mkdtempSync(join(PALISADE_ROOT, ".palisade", "release-"));
+    try {
+      const input = execFileSync("git", ["archive", PREVIOUS.commit], { cwd: PALISADE_ROOT, maxBuffer: 2 ** 28 });
+      execFileSync("tar", ["-x", "-C", sources], { input });
+      return done(run(sources, ["npm", "pack", "--silent", "--pack-destination", account.folder])).trim();
+    } finally {
+      rmSync(sources, { recursive: true, force: true });
+    }
+  }
+
+  /** Runs `up`, and returns what it has changed in the mock cloud. */
+  async function deploy(): Promise<readonly JournalEntry[]> {
+    const { length } = new Cloud(cloudFolder).journal();
+    expectEnd(await enter("npx palisade up dev --yes"), 0);
+    return new Cloud(cloudFolder).journal().slice(length);
+  }
+
+  /** Lists the changed instances and launch templates. A new version of a launch template replaces a pool's workers. */
+  function listChangedNodes(changes: readonly JournalEntry[]): readonly string[] {
+    const names = changes.flatMap(({ urn }) => /:(?:Instance|LaunchTemplate)::(.*)/.exec(urn)?.[1] ?? []);
+    return [...new Set(names)].sort();
+  }
+
+  /** Runs `upgrade`, while the mock cluster answers for the function `reconcile` and reports this release of Talos. */
+  async function upgradeWhileRunning(talos: string): Promise<Ended> {
+    const { resources } = new Cloud(cloudFolder);
+    const nodes = resources.filter(({ urn }) => urn.includes(":Instance::control-plane"));
+    const versions = Object.fromEntries(nodes.map(({ inputs }) => [String(inputs["ami"]), talos]));
+    writeFileSync(join(cloudFolder, TALOS_VERSIONS), JSON.stringify(versions));
+    const reconcile = resources.find(({ urn }) => urn.endsWith(":Function::reconcile"));
+    const { variables } = (reconcile?.inputs["environment"] ?? {}) as { readonly variables?: Record<string, string> };
+    account.intercept = ({ url, body }) =>
+      url.endsWith("/invocations")
+        ? { text: new ClusterModel(cloudFolder, () => resources).run(variables ?? {}, String(body)) }
+        : undefined;
+    const ended = await enter("npx palisade upgrade dev");
+    account.intercept = undefined;
+    return ended;
+  }
+
+  it("the previous release deploys three control plane nodes and a gateway", async () => {
+    expectEnd(await enter(`npm install --prefix . --save-exact --no-audit ../${packPreviousRelease()}`), 0);
+    expectEnd(await enter(`npx palisade init dev --region ${REGION}`), 0);
+    // A single control plane node can't change Talos in place, and the bastion's AMI has aged since `init`.
+    account.edit(
+      STACK_FILE,
+      (text) => text.replace("count: 1", "count: 3").replace(NEWEST_BASTION, OLDER_BASTION) + GATEWAY,
+    );
+    expectEnd(await enter("npx palisade bootstrap dev --yes"), 0);
+    await deploy();
+    expectEnd(await enter(SAVE_BASELINE), 0);
+  });
+
+  it("after the install, the gate says that the nodes stay, and bootstrap has nothing to do", async () => {
+    await install();
+    expectEnd(await enter("npx palisade preview dev"), 0, NPMRC_WARNING, NEW_CLUSTER_VERSIONS.kubernetes);
+    appendFileSync(join(account.project, ".npmrc"), "yes=false\n");
+    expectNodesKeptWithoutBootstrap(await enter(COMMENT));
+    expectEnd(await enter("npx palisade bootstrap dev"), 0, "Nothing to change");
+  });
+
+  it("up replaces no node, and moves the gateway's health check", async () => {
+    const changes = await deploy();
+    expect(listChangedNodes(changes)).toEqual([]);
+    const targetGroup = new Cloud(cloudFolder).resources.find(({ inputs }) => inputs["proxyProtocolV2"] === true);
+    expect(targetGroup?.inputs["healthCheck"]).toMatchObject({ port: "30043" });
+    expect(changes.filter(({ urn }) => urn === targetGroup?.urn)).toMatchObject([{ operation: "update" }]);
+  });
+
+  it("upgrade takes the patches, and the gate explains them", async () => {
+    expectEnd(await enter(SAVE_BASELINE), 0);
+    const written = await upgradeWhileRunning(PREVIOUS.talos);
+    const talosPatch = `talos.version: ${PREVIOUS.talos} → ${NEW_CLUSTER_VERSIONS.talos}`;
+    expectEnd(written, 0, talosPatch, KUBERNETES_PATCH, NEWEST_BASTION, "up accepts a revert");
+    expect(written.text).not.toContain("bootstrap");
+    const comment = await enter(COMMENT);
+    expectEnd(comment, 0, NEW_CLUSTER_VERSIONS.talos, NEW_CLUSTER_VERSIONS.kubernetes, "all 3 control plane nodes");
+    expect(comment.text).not.toMatch(/Cannot be undone|needs new IAM permissions/);
+  });
+
+  it("up deploys the patches, and then nothing is newer", async () => {
+    // The trial launch asks moto, which has neither the AMIs nor the instances of the mock provider.
+    account.variables["PALISADE_SKIP_LAUNCH_CHECK"] = "true";
+    expect(listChangedNodes(await deploy())).toEqual(
+      expect.arrayContaining(["bastion", "control-plane-a", "control-plane-b", "control-plane-c"]),
+    );
+    expectEnd(await upgradeWhileRunning(NEW_CLUSTER_VERSIONS.talos), 0, "Nothing to write");
+  });
+
+  it("the new pin needs bootstrap, and replaces no node", async () => {
+    expectEnd(await enter(SAVE_BASELINE), 0);
+    account.edit(STACK_FILE, raisePin);
+    expectEnd(await enter(COMMENT), 0, "needs new IAM permissions");
+    expectEnd(await enter("npx palisade bootstrap dev --yes"), 0, "Done.");
+    const changes = await deploy();
+    expect(listChangedNodes(changes)).toEqual([]);
+    expect(changes.map(({ urn }) => urn)).toContainEqual(expect.stringMatching(/:StorageClass::.*scratch$/));
+  });
+});
+
+// npm installs the last commit, so this needs all changes to be committed.
+describe("from a git URL", () => {
+  const project = join(account.folder, "from-git");
+  const url = `git+file://${PALISADE_ROOT}`;
+
+  function enterOffline(line: string): Ended {
+    const { code, stdout, stderr } = run(project, line.split(" "));
+    return { code, stdout, output: stdout + stderr, text: (stdout + stderr).replaceAll(/\s+/g, " ") };
+  }
+
+  function installFromGit(source: string, version: string): void {
+    done(run(project, ["npm", "install", "--prefix", ".", "--save-exact", "--no-audit", source]));
+    expectEnd(enterOffline("npx palisade --version"), 0, version);
+  }
+
+  it("the previous release creates a project", () => {
+    mkdirSync(project);
+    installFromGit(`${url}#${PREVIOUS.commit}`, PREVIOUS.version);
+    done(run(project, INIT));
+    expectEnd(enterOffline(SAVE_BASELINE), 0);
+  });
+
+  it("after the install, the gate says that the nodes stay", () => {
+    installFromGit(`${url}#${done(run(PALISADE_ROOT, ["git", "rev-parse", "HEAD"])).trim()}`, VERSION);
+    appendFileSync(join(project, ".npmrc"), "yes=false\n");
+    expectNodesKeptWithoutBootstrap(enterOffline(COMMENT));
+  });
+
+  it("upgrade takes the patch that a single node can, and the project passes under the new pin", () => {
+    const written = enterOffline("npx palisade upgrade dev --offline");
+    expectEnd(written, 0, KUBERNETES_PATCH, "set controlPlane.count to 3");
+    const file = join(project, STACK_FILE);
+    writeFileSync(file, raisePin(readFileSync(file, "utf8")));
+    expectEnd(enterOffline(COMMENT), 0, NEW_CLUSTER_VERSIONS.kubernetes, "needs new IAM permissions");
+  });
+});
