@@ -24,10 +24,12 @@ import {
   CLIENT_EPHEMERAL_PORTS,
   EVERYTHING_ALLOWED,
   EVERYTHING_POSSIBLY_ALLOWED,
+  intersectAllowedTraffic,
   isTrafficEmpty,
   LINUX_EPHEMERAL_PORTS,
   type NetworkPath,
   NOTHING_ALLOWED,
+  portRangeToTraffic,
   type TrafficFilter,
   type TrafficFilterRule,
   unionAllowedTraffic,
@@ -69,6 +71,10 @@ const GATEWAY_NAMES_BY_PROPERTY: Readonly<Record<string, string>> = {
 function describeGateway({ exit, by }: NextHop): string {
   return GATEWAY_NAMES_BY_PROPERTY[by] ?? GATEWAY_NAMES[exit];
 }
+
+const NODE_PORT_RANGE = portRangeToTraffic("tcp", 30000, 32767);
+/** The ports of Kubernetes Services of the type NodePort. */
+const NODE_PORTS: AllowedTraffic = { sure: NODE_PORT_RANGE, maybe: NODE_PORT_RANGE };
 
 /** A request that a load balancer forwards to a target. */
 interface ForwardedRequest {
@@ -204,6 +210,9 @@ function listListenerFilters(network: NetworkModel, { place }: HostInsideStack):
 /**
  * Returns the filter for a load balancer's outgoing traffic, which goes only to its targets, as forwarded requests or
  * health checks.
+ *
+ * A health check doesn't prove that requests are forwarded to its port, so it doesn't satisfy a row of the port matrix.
+ * Node ports are the exception, because the matrix lists them only for health checks.
  */
 function buildTargetFilter(network: NetworkModel, { place }: HostInsideStack, to: HostInsideStack): TrafficFilter {
   const own = network.forwards.flatMap(({ balancer, targets }) =>
@@ -213,10 +222,9 @@ function buildTargetFilter(network: NetworkModel, { place }: HostInsideStack, to
     resource: targets.resource,
     passes: unionAllowedTraffic(targets.to(to.place), targets.checks(to.place)),
   }));
-  const serves = own.reduce<AllowedTraffic>(
-    (all, targets) => unionAllowedTraffic(all, targets.to(to.place)),
-    NOTHING_ALLOWED,
-  );
+  const serves = own
+    .flatMap((targets) => [targets.to(to.place), intersectAllowedTraffic(targets.checks(to.place), NODE_PORTS)])
+    .reduce(unionAllowedTraffic, NOTHING_ALLOWED);
   return { ...buildTrafficFilterFromAllowRules("targets of load balancer", place.resources[0], openers), serves };
 }
 
