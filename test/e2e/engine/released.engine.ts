@@ -19,6 +19,7 @@ import {
   readReleasedStack,
   STACKS_OF_2C7D39EB,
   STACKS_OF_7B8E0DB,
+  STACKS_OF_61C245CF,
 } from "../released/projects";
 import { expectHeldBack, expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
 
@@ -217,7 +218,7 @@ test("a first deployment of 27369fb that stopped at the aggregator CA is complet
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([]);
 });
 
-test.each([...STACKS_OF_7B8E0DB, ...STACKS_OF_2C7D39EB])(
+test.each([...STACKS_OF_7B8E0DB, ...STACKS_OF_2C7D39EB, ...STACKS_OF_61C245CF])(
   "%s updates %s with the policy pack, and keeps its nodes",
   async (project, environment) => {
     const { stack } = await onEngine(readReleasedStack(project, environment));

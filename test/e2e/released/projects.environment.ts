@@ -42,6 +42,9 @@ test.each([
   ["2c7d39eb-existing-vpc", "prod", [], []],
   ["2c7d39eb-git-ops", "dev", [], []],
   ["2c7d39eb-shop", "staging", [], []],
+  ["61c245cf-init", "dev", [], []],
+  ["61c245cf-existing-vpc", "prod", [], []],
+  ["61c245cf-shop", "staging", [], []],
 ] as const)("%s runs %s unchanged, and fails only %j", async (project, environment, failures, warnings) => {
   const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, environment));
   const { resources } = state.deployment;

@@ -27,13 +27,24 @@ export const STACKS_OF_2C7D39EB = [
   ["2c7d39eb-shop", "staging"],
 ] as const;
 
+export const STACKS_OF_61C245CF = [
+  ["61c245cf", "staging"],
+  ["61c245cf", "prod"],
+  ["61c245cf-init", "dev"],
+  ["61c245cf-init", "prod"],
+  ["61c245cf-air-gapped", "prod"],
+  ["61c245cf-minimal", "dev"],
+  ["61c245cf-production", "prod"],
+  ["61c245cf-shop", "staging"],
+] as const;
+
 export type ReleasedProject =
   | "27aa7bf"
   | "27369fb"
   | `27369fb-${"init" | "applications" | "ecr" | "subnet"}`
   | `7b8e0db-${"own-aws" | "own-kubernetes" | "small-control-plane" | "worker-role"}`
-  | `2c7d39eb-${"existing-vpc" | "monitoring"}`
-  | (typeof STACKS_OF_7B8E0DB | typeof STACKS_OF_2C7D39EB)[number][0];
+  | `${"2c7d39eb" | "61c245cf"}-${"existing-vpc" | "monitoring"}`
+  | (typeof STACKS_OF_7B8E0DB | typeof STACKS_OF_2C7D39EB | typeof STACKS_OF_61C245CF)[number][0];
 
 export function readReleasedStack(project: ReleasedProject, environment: string): StackFile {
   return readStackFile(join(__dirname, project), environment);

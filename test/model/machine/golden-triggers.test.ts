@@ -13,7 +13,12 @@ import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { buildPlan } from "../../../model/plan";
 import { encodeUserData, renderCanonicalDocuments } from "../../../model/user-data";
-import { readReleasedStack, STACKS_OF_2C7D39EB, STACKS_OF_7B8E0DB } from "../../e2e/released/projects";
+import {
+  readReleasedStack,
+  STACKS_OF_2C7D39EB,
+  STACKS_OF_7B8E0DB,
+  STACKS_OF_61C245CF,
+} from "../../e2e/released/projects";
 
 interface Trigger {
   readonly meaning: string;
@@ -32,6 +37,9 @@ const STACKS = [
   ...STACKS_OF_2C7D39EB,
   ["2c7d39eb-existing-vpc", "prod"],
   ["2c7d39eb-monitoring", "dev"],
+  ...STACKS_OF_61C245CF,
+  ["61c245cf-existing-vpc", "prod"],
+  ["61c245cf-monitoring", "dev"],
 ] as const;
 
 function digest(text: string): string {
