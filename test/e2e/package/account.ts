@@ -17,30 +17,26 @@ export const REGION = "eu-west-1";
 export const PULUMI = join(PALISADE_ROOT, ".palisade", "tools", "pulumi");
 export const NEWEST_BASTION = "al2023-ami-2023.12.20261201.0-kernel-6.18-x86_64";
 export const NEWEST_ARM_BASTION = NEWEST_BASTION.replace("x86_64", "arm64");
-export const OLDER_BASTION = "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64";
-
-type Image = readonly [owner: string, name: string];
 
 /** Test data, oldest first. The last two must never be chosen. */
-const IMAGES: readonly Image[] = [
-  ...[REGION, "ap-northeast-1"].map(
-    (region): Image => [TALOS_AMI_OWNER_ACCOUNT_ID, `talos-${NEW_CLUSTER_VERSIONS.talos}-${region}-amd64`],
-  ),
-  [AMAZON_LINUX_OWNER_ACCOUNT_ID, OLDER_BASTION],
+const IMAGES = [
+  ...[REGION, "ap-northeast-1"].map((region) => [
+    TALOS_AMI_OWNER_ACCOUNT_ID,
+    `talos-${NEW_CLUSTER_VERSIONS.talos}-${region}-amd64`,
+  ]),
+  [AMAZON_LINUX_OWNER_ACCOUNT_ID, "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64"],
   [AMAZON_LINUX_OWNER_ACCOUNT_ID, NEWEST_BASTION],
   [AMAZON_LINUX_OWNER_ACCOUNT_ID, NEWEST_ARM_BASTION],
   [AMAZON_LINUX_OWNER_ACCOUNT_ID, "al2023-ami-minimal-2023.12.20261202.0-kernel-6.18-x86_64"],
   ["999988887777", "al2023-ami-2023.12.20261203.0-kernel-6.18-x86_64"],
-];
-
-const toMotoImage = ([owner_id, name]: Image, index: number): object => ({
+].map(([owner_id, name], index) => ({
   ami_id: `ami-0000000${index}`,
   owner_id,
   name,
   public: true,
   architecture: name === NEWEST_ARM_BASTION ? "arm64" : "x86_64",
   creation_date: `2026-12-0${index + 1}T00:00:00.000Z`,
-});
+}));
 
 export interface Ended {
   readonly code: number | null;
@@ -60,8 +56,6 @@ export class Account {
   intercept: Interceptor | undefined;
   /** moto has only the VPC quotas. */
   readonly quotas: Record<string, number> = { "L-1216C47A": 32, "L-0263D0A3": 5 };
-  /** The AMIs that the account sees. A test can add some before the account starts. */
-  readonly images = [...IMAGES];
   moto!: Moto;
   variables: NodeJS.ProcessEnv = {};
   readonly #bucketPolicies = new Map<string, string>();
@@ -73,7 +67,7 @@ export class Account {
     for (const tool of ["aws", "session-manager-plugin"])
       writeFileSync(join(this.bin, tool), "#!/bin/sh\nexit 1\n", { mode: 0o700 });
     const images = join(this.folder, "images.json");
-    writeFileSync(images, JSON.stringify(this.images.map(toMotoImage)));
+    writeFileSync(images, JSON.stringify(IMAGES));
     this.moto = await startMoto({ id: ID, region: REGION, images }, undefined, async (call) => {
       this.calls.push(call);
       return (

@@ -7,11 +7,10 @@ import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
 import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
 import { Cloud, type JournalEntry } from "../../rigs/mock-cloud/cloud";
 import { ClusterModel, TALOS_VERSIONS } from "../../rigs/mock-cloud/cluster-model";
-import { Account, type Ended, expectEnd, NEWEST_BASTION, OLDER_BASTION, REGION } from "./account";
+import { Account, type Ended, expectEnd, NEWEST_BASTION } from "./account";
 import { prepareDeployment } from "./deployment";
 import { done, INIT, run } from "./team";
 
@@ -29,7 +28,6 @@ const NPMRC_WARNING = "add the line yes=false";
 const KUBERNETES_PATCH = `kubernetes.version: ${PREVIOUS.kubernetes} → ${NEW_CLUSTER_VERSIONS.kubernetes}`;
 
 const account = new Account();
-account.images.push([TALOS_AMI_OWNER_ACCOUNT_ID, `talos-${PREVIOUS.talos}-${REGION}-amd64`]);
 const { enter, install } = prepareDeployment(account, "upgrade");
 
 function raisePin(stackFile: string): string {
@@ -90,12 +88,10 @@ describe("from the tarball", () => {
 
   it("the previous release deploys three control plane nodes and a gateway", async () => {
     expectEnd(await enter(`npm install --prefix . --save-exact --no-audit ../${packPreviousRelease()}`), 0);
-    expectEnd(await enter(`npx palisade init dev --region ${REGION}`), 0);
-    // A single control plane node can't change Talos in place, and the bastion's AMI has aged since `init`.
-    account.edit(
-      STACK_FILE,
-      (text) => text.replace("count: 1", "count: 3").replace(NEWEST_BASTION, OLDER_BASTION) + GATEWAY,
-    );
+    // Nothing is looked up, because 0.4.0 reads only the first page of a search, which the mock leaves empty. There are
+    // three control plane nodes, because a single one can't change Talos in place.
+    expectEnd(await enter(INIT.join(" ")), 0);
+    account.edit(STACK_FILE, (text) => text.replaceAll(" # unverified", "").replace("count: 1", "count: 3") + GATEWAY);
     expectEnd(await enter("npx palisade bootstrap dev --yes"), 0);
     await deploy();
     expectEnd(await enter(SAVE_BASELINE), 0);
