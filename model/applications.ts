@@ -8,7 +8,13 @@ import type { StackConfig, WorkerPool } from "../config/schema/schema";
 import { getStandbyStage } from "../config/schema/standby-schema";
 import { GATEWAY_LOAD_BALANCER_SUFFIXES } from "./control-plane/cluster-target";
 import { getPhysicalName } from "./names";
-import { getPortMatrixServicePort, type SecurityGroupRole, SUBNET_TIER_BY_SECURITY_GROUP_ROLE } from "./network/ports";
+import {
+  getPortMatrixServicePort,
+  OPTIONAL_PORT_CONDITIONS,
+  type SecurityGroupRole,
+  SUBNET_TIER_BY_SECURITY_GROUP_ROLE,
+  TARGET_PORT_BY_NODE_PORT_SERVICE,
+} from "./network/ports";
 import type { SubnetTier } from "./network/subnet-tiers";
 
 export interface GatewayPlan extends ConfiguredGateway {
@@ -25,7 +31,21 @@ export interface GatewayPlan extends ConfiguredGateway {
   readonly pool: string;
   /** The port on which the gateway listens on the pool's nodes. */
   readonly gatewayPort: number;
-  /** The node port to which the load balancer sends its health check. It leads to `gatewayPort` while Envoy is ready. */
+  /**
+   * The port of the gateway's HTTP listener, which exists with `redirectHttp` or `drainsEnvoy`. Cilium creates one Envoy
+   * listener for a Gateway, so this port and `gatewayPort` both accept HTTP and TLS (desiredEnvoyListenerCombined in
+   * Cilium's source).
+   */
+  readonly httpPort: number;
+  /**
+   * Whether a node leaves the load balancer before its Envoy stops (model/add-ons/envoy-restart.ts). That needs a rule
+   * in the host firewall, which replaces the workers, so it depends on `requirements.version`.
+   */
+  readonly drainsEnvoy: boolean;
+  /**
+   * The port to which the load balancer sends its health check. With `drainsEnvoy`, it is a node port that leads to
+   * `httpPort` while Envoy is ready. Otherwise it is `gatewayPort`.
+   */
   readonly healthCheckPort: number;
   /** The set identifier that distinguishes this gateway's weighted DNS records from another cluster's. */
   readonly recordSetId: string;
@@ -44,20 +64,18 @@ export const GATEWAY_HEALTH_CHECK_PATH = "/palisade-health";
 
 /**
  * How long Envoy keeps serving after its pod is deleted (model/add-ons/envoy-restart.ts). The health check fails after
- * 30 seconds at most. The rest is for the load balancer to act on that, and for open requests to complete.
+ * 30 seconds at most. A Network Load Balancer is reported to send new connections for up to 40 seconds after that
+ * (aws/containers-roadmap#470). The rest is for open requests to complete.
  */
-export const GATEWAY_DRAIN_SECONDS = 60;
-/** The longest time that Envoy's drain may take, including the wait for a Cilium agent that is restarting. */
-export const MAX_GATEWAY_DRAIN_SECONDS = 180;
+export const GATEWAY_DRAIN_SECONDS = 90;
 
 /** The settings of the gateways' target groups. Times are in seconds. */
 export const GATEWAY_TARGET_GROUP_SETTINGS = {
   deregistrationDelay: 120,
   // By default, a load balancer resets the connections of a target that becomes unhealthy, as a draining Envoy does.
-  targetHealthState: {
-    enableUnhealthyConnectionTermination: false,
-    unhealthyDrainingInterval: MAX_GATEWAY_DRAIN_SECONDS,
-  },
+  // There is no `unhealthyDrainingInterval`: a target in that state gets no new connections, and AWS doesn't document
+  // that the load balancer still fails open if all targets are in it.
+  targetHealthState: { enableUnhealthyConnectionTermination: false },
   healthCheck: {
     protocol: "HTTPS",
     path: GATEWAY_HEALTH_CHECK_PATH,
@@ -84,7 +102,9 @@ export function planGateways(config: StackConfig): readonly GatewayPlan[] {
   const { account, applications, protection } = config;
   const { pool } = applications;
   if (pool === undefined) return [];
+  const drainsEnvoy = OPTIONAL_PORT_CONDITIONS["envoy-drain"].applies(config);
   return listGateways(applications).map((gateway) => {
+    const service = gateway.isFirst ? "gateway" : "second-gateway";
     const role = gateway.kind === "internal" ? "web-load-balancer" : "web-public-load-balancer";
     return {
       ...gateway,
@@ -99,8 +119,10 @@ export function planGateways(config: StackConfig): readonly GatewayPlan[] {
         deletionProtection: protection.deletionProtection,
       },
       pool,
-      gatewayPort: getPortMatrixServicePort(gateway.isFirst ? "gateway" : "second-gateway"),
-      healthCheckPort: getPortMatrixServicePort(gateway.isFirst ? "gateway-health" : "second-gateway-health"),
+      gatewayPort: getPortMatrixServicePort(service),
+      httpPort: TARGET_PORT_BY_NODE_PORT_SERVICE[`${service}-health`],
+      drainsEnvoy,
+      healthCheckPort: getPortMatrixServicePort(drainsEnvoy ? `${service}-health` : service),
       recordSetId: `${getPhysicalName(config)}-${account.region}-${account.id}`,
     };
   });

@@ -14,6 +14,7 @@ import { NEWEST_REQUIREMENTS_VERSION } from "../config/schema/requirements";
 import type { StackConfig } from "../config/schema/schema";
 import { formatDocsPath } from "../policy/spelling";
 import type { HelmReleaseOrObjectGroup } from "./add-ons/add-on";
+import { listEnvoyRestartWarnings } from "./add-ons/envoy-restart";
 import { type AddOnsPlan, listAddOnValueWarnings } from "./add-ons/plan";
 import { listVolumeTagWarnings } from "./add-ons/volumes";
 import { warnOfUnusedAwsSettings } from "./aws-provider";
@@ -57,6 +58,7 @@ export function findStackFileWarnings(
     warnOfChartAndImagePins,
     warnOfCustomAmis,
     listDnsReplicaWarnings,
+    listEnvoyRestartWarnings,
     warnOfDnsServers,
     warnOfGatewayPool,
     warnOfHiddenNames,

@@ -22,7 +22,7 @@ export async function checkGatewayTargetHealth(
       const notHealthy = targets.filter(([, state]) => state !== "healthy");
       const healthy = targets.length - notHealthy.length;
       return {
-        isOk: healthy > 0 && notHealthy.every(([, state]) => state === "initial" || state.endsWith("draining")),
+        isOk: healthy > 0 && notHealthy.every(([, state]) => state === "initial" || state === "draining"),
         detail: abbreviateList([
           `${kind}: ${healthy} of ${targets.length} healthy`,
           ...notHealthy.map((idAndState) => idAndState.join(" ")),

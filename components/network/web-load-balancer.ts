@@ -50,7 +50,7 @@ export class WebLoadBalancer extends Component {
         preserveClientIp: "false",
         proxyProtocolV2: true,
         deregistrationDelay: GATEWAY_TARGET_GROUP_SETTINGS.deregistrationDelay,
-        targetHealthStates: [GATEWAY_TARGET_GROUP_SETTINGS.targetHealthState],
+        ...(applications.drainsEnvoy && { targetHealthStates: [GATEWAY_TARGET_GROUP_SETTINGS.targetHealthState] }),
         healthCheck: { ...GATEWAY_TARGET_GROUP_SETTINGS.healthCheck, port: String(applications.healthCheckPort) },
         tags,
       },

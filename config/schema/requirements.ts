@@ -3,8 +3,13 @@
  * requirement that was added in a later version isn't enforced, and at most causes a warning.
  */
 import { z } from "zod";
-import type { ChangeCondition, SettingValue } from "./change-conditions";
-import { defineAccessChangeEffect, defineCapacityLossEffect, defineProtectionLossEffect } from "./effects";
+import { type ChangeCondition, isSettingEmpty, type SettingValue } from "./change-conditions";
+import {
+  defineAccessChangeEffect,
+  defineCapacityLossEffect,
+  defineProtectionLossEffect,
+  MAY_REPLACE_WORKERS,
+} from "./effects";
 import { defineStackFileKey, withCustomValidation } from "./key-declaration";
 
 /**
@@ -39,6 +44,11 @@ const ifPinReaches = (since: RequirementsVersion): ChangeCondition => ({
   label: "if higher",
   isMet: ({ before, after }) => comparePins(before, since) < 0 && comparePins(after, since) >= 0,
 });
+const IF_PIN_REACHES_ENVOY_DRAIN: ChangeCondition = {
+  label: "if higher, with a gateway",
+  isMet: (change, after) =>
+    ifPinReaches("0.5.0").isMet(change, after) && !isSettingEmpty(after["applications.pool"] ?? null),
+};
 const IF_PIN_LOWERED: ChangeCondition = {
   label: "if lower",
   isMet: ({ before, after }) => comparePins(after, before) < 0,
@@ -69,6 +79,11 @@ export const requirementsSchema = z.strictObject({
         ifPinReaches("0.5.0"),
       ),
       defineAccessChangeEffect("issues certificates only to the names in access.talos", ifPinReaches("0.5.0")),
+      defineCapacityLossEffect(
+        "restarts Envoy without a drain, and sends a gateway's requests only to the workers that are already replaced",
+        IF_PIN_REACHES_ENVOY_DRAIN,
+      ),
+      MAY_REPLACE_WORKERS,
       defineProtectionLossEffect("only warns of the newer requirements", IF_PIN_LOWERED),
     ],
   }),

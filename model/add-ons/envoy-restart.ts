@@ -8,8 +8,10 @@
  *    the load balancer stops using the node.
  * 3. The sidecar stops Envoy. The node port opens again when the new Envoy is ready.
  */
-import type { StackConfig } from "../../config/schema/schema";
-import { GATEWAY_DRAIN_SECONDS, MAX_GATEWAY_DRAIN_SECONDS } from "../applications";
+import type { Problem } from "../../config/error";
+import { getNestedValue } from "../../config/read/schema-walk";
+import type { StackConfig, WorkerPool } from "../../config/schema/schema";
+import { GATEWAY_DRAIN_SECONDS, planGateways } from "../applications";
 import { countMaxNodes, RESTRICTED_CONTAINER_SECURITY_CONTEXT } from "./placement";
 import type { ChartValues } from "./release";
 
@@ -20,6 +22,12 @@ import type { ChartValues } from "./release";
 const MAX_ROLLOUT_SECONDS = 2700;
 /** The time that a rollout is given for one node, without the drain. */
 const ROLLOUT_SECONDS_PER_NODE = 60;
+/** The time that a new Envoy pod typically needs to become ready. */
+const START_SECONDS = 15;
+/** The longest time that a drain may take, including the wait for a Cilium agent that is restarting. */
+const MAX_DRAIN_SECONDS = GATEWAY_DRAIN_SECONDS + 120;
+/** Envoy's readiness probe, which notices a drain within seconds. With the chart's defaults it would take 90. */
+const READINESS_PROBE = { periodSeconds: 2, failureThreshold: 2 } as const;
 /** The share of all nodes whose Envoy may restart at once. It limits a rollout to 20 rounds. */
 const PARALLEL_RESTART_PERCENT = 5;
 
@@ -75,31 +83,94 @@ export interface EnvoyRestartPlan {
 }
 
 /** Plans how Envoy restarts. The result is undefined in a cluster without a gateway, where Envoy serves no client. */
-export function planEnvoyRestart(
-  config: StackConfig,
-  pool: string | undefined,
-  image: string,
-): EnvoyRestartPlan | undefined {
-  const gatewayPool = config.workers.find(({ name }) => name === pool);
-  if (gatewayPool === undefined) return undefined;
-  const nodes = countMaxNodes(config);
-  // A large cluster restarts several Envoys at once, unless they could be more than half of the gateway's nodes.
-  const parallelRestarts = Math.ceil(((nodes - gatewayPool.max + gatewayPool.min) * PARALLEL_RESTART_PERCENT) / 100);
-  const maxUnavailable = 2 * parallelRestarts <= gatewayPool.min ? `${PARALLEL_RESTART_PERCENT}%` : 1;
+export function planEnvoyRestart(config: StackConfig, image: string): EnvoyRestartPlan | undefined {
+  const rollout = planRollout(config);
+  if (rollout === undefined) return undefined;
+  const { nodes, pool, drainsEnvoy, isParallel, minReadySeconds } = rollout;
+  const rolloutSeconds = Math.min(
+    ROLLOUT_SECONDS_PER_NODE * nodes + (drainsEnvoy ? GATEWAY_DRAIN_SECONDS * pool.max : 0),
+    MAX_ROLLOUT_SECONDS,
+  );
+  if (!drainsEnvoy) return { rolloutSeconds, values: { minReadySeconds } };
   return {
-    rolloutSeconds: Math.min(
-      ROLLOUT_SECONDS_PER_NODE * nodes + GATEWAY_DRAIN_SECONDS * gatewayPool.max,
-      MAX_ROLLOUT_SECONDS,
-    ),
+    rolloutSeconds,
     values: {
       extraContainers: [buildDrainSidecar(image)],
-      terminationGracePeriodSeconds: MAX_GATEWAY_DRAIN_SECONDS,
-      // The readiness probe notices a drain within seconds. With the chart's defaults it would take 90.
-      readinessProbe: { periodSeconds: 2, failureThreshold: 2 },
-      updateStrategy: { rollingUpdate: { maxUnavailable } },
-      // The rollout pauses after each Envoy pod, because the load balancer needs two health checks to use the node
-      // again.
-      minReadySeconds: Math.min(30, Math.floor(MAX_ROLLOUT_SECONDS / 2 / nodes)),
+      terminationGracePeriodSeconds: MAX_DRAIN_SECONDS,
+      readinessProbe: READINESS_PROBE,
+      updateStrategy: { rollingUpdate: { maxUnavailable: isParallel ? `${PARALLEL_RESTART_PERCENT}%` : 1 } },
+      minReadySeconds,
     },
   };
+}
+
+interface Rollout {
+  /** The largest possible number of nodes in the cluster. */
+  readonly nodes: number;
+  /** The gateway's pool. */
+  readonly pool: WorkerPool;
+  readonly drainsEnvoy: boolean;
+  /** Whether several Envoys restart at once in a large cluster. They never are more than half of the pool's nodes. */
+  readonly isParallel: boolean;
+  /** The pause after each Envoy pod, in which the load balancer finds the node healthy again. */
+  readonly minReadySeconds: number;
+}
+
+function planRollout(config: StackConfig): Rollout | undefined {
+  const [gateway] = planGateways(config);
+  const pool = config.workers.find(({ name }) => name === gateway?.pool);
+  if (gateway === undefined || pool === undefined) return undefined;
+  const nodes = countMaxNodes(config);
+  const isParallel = 2 * countParallelRestarts(nodes - pool.max + pool.min) <= pool.min;
+  const minReadySeconds = Math.min(30, Math.floor(MAX_ROLLOUT_SECONDS / 2 / nodes));
+  return { nodes, pool, drainsEnvoy: gateway.drainsEnvoy, isParallel, minReadySeconds };
+}
+
+function countParallelRestarts(nodes: number): number {
+  return Math.ceil((nodes * PARALLEL_RESTART_PERCENT) / 100);
+}
+
+/** Warns of a rollout that `up` can't wait for, and of the stack file's Helm values for Cilium that defeat the drain. */
+export function listEnvoyRestartWarnings(config: StackConfig): readonly Problem[] {
+  const rollout = planRollout(config);
+  return rollout?.drainsEnvoy ? [...warnOfSlowRollout(config, rollout), ...warnOfDrainOverrides(config)] : [];
+}
+
+function warnOfSlowRollout(config: StackConfig, rollout: Rollout): readonly Problem[] {
+  const { nodes, pool, isParallel, minReadySeconds } = rollout;
+  const seconds = (START_SECONDS + minReadySeconds) * nodes + GATEWAY_DRAIN_SECONDS * pool.max;
+  if (isParallel || seconds <= MAX_ROLLOUT_SECONDS || readOverride(config, "updateStrategy") !== undefined) return [];
+  let min = pool.min;
+  while (2 * countParallelRestarts(nodes - pool.max + min) > min) min++;
+  return [
+    {
+      path: `palisade:workers[${config.workers.indexOf(pool)}].min`,
+      message: `lets only one Envoy restart at a time, so with ${nodes} nodes an update of Cilium takes about ${Math.ceil(seconds / 60)} minutes, and up fails after ${MAX_ROLLOUT_SECONDS / 60}`,
+      got: String(pool.min),
+      fix: `raise it to ${min}, or lower the pools' max`,
+    },
+  ];
+}
+
+function warnOfDrainOverrides(config: StackConfig): readonly Problem[] {
+  const isAbove = (limit: number) => (value: unknown) => Number(value) > limit;
+  const harmfulValues: Readonly<Record<string, (value: unknown) => boolean>> = {
+    enabled: (value) => value === false,
+    terminationGracePeriodSeconds: (value) => Number(value) < MAX_DRAIN_SECONDS,
+    "readinessProbe.periodSeconds": isAbove(READINESS_PROBE.periodSeconds),
+    "readinessProbe.failureThreshold": isAbove(READINESS_PROBE.failureThreshold),
+  };
+  return Object.entries(harmfulValues)
+    .filter(([path, isHarmful]) => isHarmful(readOverride(config, path)))
+    .map(([path]) => ({
+      path: `palisade:addOns.cilium.values.envoy.${path}`,
+      message: "keeps the load balancer from following Envoy's drain, so the gateway can lose requests",
+      got: String(readOverride(config, path)),
+      fix: "remove it",
+    }));
+}
+
+/** Returns the value that the stack file sets at a dotted path below `envoy` in Cilium's Helm values. */
+function readOverride({ addOns }: StackConfig, path: string): unknown {
+  return getNestedValue(addOns, ["cilium", "values", "envoy", ...path.split(".")]);
 }

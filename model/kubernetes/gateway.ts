@@ -21,21 +21,17 @@ export const CLUSTER_ISSUER_NAME = "lets-encrypt";
 const GATEWAY_API_VERSION = "gateway.networking.k8s.io/v1";
 
 /**
- * Returns the port of the HTTP listener that a gateway with `redirectHttp` has for its redirect to HTTPS. Nothing
- * connects to this port: it exists only because Gateway API needs a separate port for each protocol.
- *
- * The load balancer sends plain HTTP (port 80) to the gateway's HTTPS port instead. That works because Cilium creates
- * one Envoy listener for a Gateway, which accepts both HTTP and TLS on each of its ports (desiredEnvoyListenerCombined
- * in Cilium's source). Using the HTTP port would need another target group, and a change of the host firewall, which
- * would replace nodes.
+ * Returns whether a gateway has an HTTP listener. The redirect to HTTPS needs one, because Gateway API needs a separate
+ * port for each protocol. The load balancer still sends plain HTTP (port 80) to `gatewayPort`, which saves a target
+ * group. Envoy's drain needs the listener only for its port.
  */
-function findHttpPort({ isFirst }: GatewayPlan): number {
-  return isFirst ? 8480 : 8481;
+function hasHttpListener({ redirectHttp, drainsEnvoy }: GatewayPlan): boolean {
+  return redirectHttp || drainsEnvoy;
 }
 
 /** Returns all ports on which Envoy listens for the gateways. */
 export function listGatewayPorts(config: StackConfig): readonly number[] {
-  return planGateways(config).flatMap((plan) => [plan.gatewayPort, ...(plan.redirectHttp ? [findHttpPort(plan)] : [])]);
+  return planGateways(config).flatMap((plan) => [plan.gatewayPort, ...(hasHttpListener(plan) ? [plan.httpPort] : [])]);
 }
 
 /**
@@ -53,11 +49,8 @@ export function planGatewayObjects(config: StackConfig): readonly KubernetesObje
   const gatewayClass = planGatewayClass();
   const groups: readonly KubernetesObjectGroup[] = [
     gatewayClass,
-    {
-      name: GATEWAY_NAMESPACE,
-      after: [gatewayClass.name],
-      objects: [...namespace, ...gateways.flatMap(planGateway), planHealthCheckService(gateways)],
-    },
+    ...(gateways.some(({ drainsEnvoy }) => drainsEnvoy) ? [planHealthCheckService(gateways)] : []),
+    { name: GATEWAY_NAMESPACE, after: [gatewayClass.name], objects: [...namespace, ...gateways.flatMap(planGateway)] },
   ];
   if (certificates.length === 0) return groups;
   const objects = [planIssuer(config), ...certificates];
@@ -83,7 +76,7 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
   const health = { name: "health", ...tls, allowedRoutes };
   // Teams can't attach routes to the HTTP listener. Otherwise, every route that names no listener (`sectionName`) would
   // also be served over plain HTTP.
-  const http = { name: "http", protocol: "HTTP", port: findHttpPort(plan), allowedRoutes };
+  const http = { name: "http", protocol: "HTTP", port: plan.httpPort, allowedRoutes };
   const redirect = (route: string, sectionName: string, path: object, response: object): KubernetesObject => {
     const filters = [{ type: "RequestRedirect", requestRedirect: { port: 443, ...response } }];
     return {
@@ -100,7 +93,7 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
       metadata: { name, namespace: GATEWAY_NAMESPACE, labels: MANAGED_BY_PALISADE_LABEL },
       spec: {
         gatewayClassName: GATEWAY_CLASS_NAME,
-        listeners: [...teamListeners, health, ...(redirectHttp ? [http] : [])],
+        listeners: [...teamListeners, health, ...(hasHttpListener(plan) ? [http] : [])],
       },
     },
     // This route answers the load balancer's health check with a redirect, because a redirect is the only response that
@@ -117,22 +110,25 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
  * Plans the Service through which the load balancers' health checks reach Envoy. Its node ports lead only to the node's
  * own Envoy, and only while that is ready. A draining Envoy therefore fails the health check, although it still serves
  * requests on the gateway's port (model/add-ons/envoy-restart.ts).
+ *
+ * The Service doesn't wait for Cilium's rollout, because every target is unhealthy while the Service is missing.
  */
-function planHealthCheckService(gateways: readonly GatewayPlan[]): KubernetesObject {
+function planHealthCheckService(gateways: readonly GatewayPlan[]): KubernetesObjectGroup {
+  const name = "gateway-health";
+  // Pulumi would wait for the Service's endpoints, which a new cluster doesn't have yet.
+  const annotations = { "pulumi.com/skipAwait": "true" };
+  const ports = gateways.map((plan) => ({ name: plan.name, port: plan.httpPort, nodePort: plan.healthCheckPort }));
   return {
-    apiVersion: "v1",
-    kind: "Service",
-    metadata: { name: "gateway-health", namespace: "kube-system", labels: MANAGED_BY_PALISADE_LABEL },
-    spec: {
-      type: "NodePort",
-      externalTrafficPolicy: "Local",
-      selector: { "k8s-app": "cilium-envoy" },
-      ports: gateways.map(({ name, gatewayPort, healthCheckPort }) => ({
-        name,
-        port: gatewayPort,
-        nodePort: healthCheckPort,
-      })),
-    },
+    name,
+    after: [],
+    objects: [
+      {
+        apiVersion: "v1",
+        kind: "Service",
+        metadata: { name, namespace: "kube-system", labels: MANAGED_BY_PALISADE_LABEL, annotations },
+        spec: { type: "NodePort", externalTrafficPolicy: "Local", selector: { "k8s-app": "cilium-envoy" }, ports },
+      },
+    ],
   };
 }
 

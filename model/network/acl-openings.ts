@@ -7,6 +7,7 @@ import { isPrivateCidr } from "./cidr";
 import { getTierPlan, isBehindTransitGateway, type NetworkPlan } from "./network";
 import { isSecurityGroupRole, listPeerCidrs, listPreservedClientIpFlows } from "./peers";
 import {
+  findNodePortTarget,
   getPortMatrixServicePort,
   type NetworkFlow,
   type SecurityGroupRole,
@@ -207,7 +208,8 @@ function addOpenings(
   const { protocol, fromPort, toPort } = flow;
   const list = openings.get(tier) ?? [];
   openings.set(tier, list);
-  list.push({ direction, protocol, cidr, fromPort, toPort, exact: false });
+  // A node port isn't merged with the gateway's port, because the merged range would include the kubelet's port.
+  list.push({ direction, protocol, cidr, fromPort, toPort, exact: findNodePortTarget(flow.service) !== undefined });
   // UDP traffic between nodes needs no ACL entries for replies. Both sides send to the same fixed ports (a test checks
   // that), so the port matrix already has a separate flow for each direction.
   if (flow.protocol === "udp" && flow.destination === undefined) return;

@@ -7,7 +7,7 @@ import { groupByKey } from "../grouping";
 import { mergeCidrs } from "./cidr";
 import type { NetworkPlan } from "./network";
 import { listPeerCidrs, listPreservedClientIpFlows } from "./peers";
-import { type NetworkFlow, NODE_PORT_SERVICES, POD_TO_OWN_NODE_FIREWALL_RULES } from "./ports";
+import { findNodePortTarget, type NetworkFlow, POD_TO_OWN_NODE_FIREWALL_RULES } from "./ports";
 
 /** The Talos document that blocks all ingress that no host firewall rule allows. */
 export interface NetworkDefaultActionConfig {
@@ -80,7 +80,7 @@ function buildRoleDocuments(
   role: keyof HostFirewallPlan,
 ): readonly HostFirewallDocument[] {
   const services = groupByKey(
-    flows.filter(({ to, service }) => to === role && !NODE_PORT_SERVICES.includes(service)),
+    flows.filter(({ to }) => to === role),
     ({ service }) => service,
   );
   const rules = [...services].map(([service, incoming]) => buildServiceRule(config, network, role, service, incoming));
@@ -98,7 +98,10 @@ function buildServiceRule(
     ? [config.network.podCidr]
     : [];
   const ports = new Set(
-    incoming.map(({ fromPort, toPort }) => (fromPort === toPort ? fromPort : `${fromPort}-${toPort}`)),
+    incoming.map(
+      ({ fromPort, toPort }) =>
+        findNodePortTarget(service) ?? (fromPort === toPort ? fromPort : `${fromPort}-${toPort}`),
+    ),
   );
   const protocols = new Set(incoming.map(({ protocol }) => protocol));
   const [protocol] = protocols;

@@ -19,6 +19,7 @@ import {
   listGateways,
 } from "../../config/schema/gateways";
 import { getHttpsEndpointPort, getLowercaseUrlHost } from "../../config/schema/host-schema";
+import { isRequirementEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { omitUndefined } from "../optional-properties";
 import {
@@ -131,6 +132,10 @@ export const OPTIONAL_PORT_CONDITIONS = {
     meaning: "network.endpoints is s3",
     applies: (config) => config.network.endpoints === "s3",
   },
+  "envoy-drain": {
+    meaning: "requirements.version is 0.5.0 or newer",
+    applies: ({ requirements }) => isRequirementEnforced("0.5.0", requirements.version),
+  },
   "gateway-internal": {
     meaning: "there is an internal gateway",
     applies: ({ applications }) => listGatewayKinds(applications).includes("internal"),
@@ -230,8 +235,14 @@ const secondGateway: Service = { service: "second-gateway", protocol: "tcp", por
  */
 const gatewayHealth: Service = { service: "gateway-health", protocol: "tcp", ports: [30043, 30043] };
 const secondGatewayHealth: Service = { service: "second-gateway-health", protocol: "tcp", ports: [30044, 30044] };
-/** The services that are node ports of a Kubernetes Service. Cilium handles their packets before the host firewall. */
-export const NODE_PORT_SERVICES: readonly string[] = [gatewayHealth.service, secondGatewayHealth.service];
+/**
+ * The node's own port to which each node port leads. Cilium translates a packet before the host firewall sees it, so
+ * the firewall must open this port instead.
+ *
+ * A node port can't lead to the gateway's port. Cilium remembers a translated connection by the client's address and
+ * port, so it would also translate the replies to a later request from the same source port, and break that request.
+ */
+export const TARGET_PORT_BY_NODE_PORT_SERVICE = { "gateway-health": 8480, "second-gateway-health": 8481 } as const;
 const siem: Service = { service: "siem", protocol: "tcp", ports: "siem" };
 const registryMirror: Service = { service: "registry-mirror", protocol: "tcp", ports: "registry-mirrors" };
 
@@ -296,9 +307,9 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "web-public-client", to: "web-public-load-balancer", ...https, reason: "Listed networks on the internet reach applications", when: "gateway-listed" },
   { from: "web-public-client", to: "web-public-load-balancer", ...http, reason: "Listed networks on the internet are redirected to HTTPS", when: ["gateway-listed", "redirect-public"] },
   { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications", when: "applications-internet" },
-  { from: "web-public-load-balancer", to: "worker", ...gatewayHealth, reason: "Internet-facing load balancer health-checks Envoy through a node port that closes while Envoy drains", when: "applications-internet" },
+  { from: "web-public-load-balancer", to: "worker", ...gatewayHealth, reason: "Internet-facing load balancer health-checks Envoy through a node port that closes while Envoy drains", when: ["applications-internet", "envoy-drain"] },
   { from: "web-public-load-balancer", to: "worker", ...secondGateway, reason: "Internet-facing load balancer forwards requests to applications", when: "second-public" },
-  { from: "web-public-load-balancer", to: "worker", ...secondGatewayHealth, reason: "Internet-facing load balancer health-checks Envoy through a node port that closes while Envoy drains", when: "second-public" },
+  { from: "web-public-load-balancer", to: "worker", ...secondGatewayHealth, reason: "Internet-facing load balancer health-checks Envoy through a node port that closes while Envoy drains", when: ["second-public", "envoy-drain"] },
   // The next four rows let nodes, the bastion and Lambda functions call the load balancer of a public gateway that has
   // no `allowList.cidrs`. They make explicit what is true anyway: anything that can reach the internet can reach a
   // gateway that is open to the internet.
@@ -313,9 +324,9 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "admin", to: "web-load-balancer", ...http, reason: "Users inside the VPC are redirected to HTTPS", when: "redirect-internal" },
   { from: "web-client", to: "web-load-balancer", ...http, reason: "Own networks behind the transit gateway are redirected to HTTPS", when: "redirect-internal" },
   { from: "web-load-balancer", to: "worker", ...gateway, reason: "Internal load balancer forwards requests to applications", when: "applications-networks" },
-  { from: "web-load-balancer", to: "worker", ...gatewayHealth, reason: "Internal load balancer health-checks Envoy through a node port that closes while Envoy drains", when: "applications-networks" },
+  { from: "web-load-balancer", to: "worker", ...gatewayHealth, reason: "Internal load balancer health-checks Envoy through a node port that closes while Envoy drains", when: ["applications-networks", "envoy-drain"] },
   { from: "web-load-balancer", to: "worker", ...secondGateway, reason: "Internal load balancer forwards requests to applications", when: "second-internal" },
-  { from: "web-load-balancer", to: "worker", ...secondGatewayHealth, reason: "Internal load balancer health-checks Envoy through a node port that closes while Envoy drains", when: "second-internal" },
+  { from: "web-load-balancer", to: "worker", ...secondGatewayHealth, reason: "Internal load balancer health-checks Envoy through a node port that closes while Envoy drains", when: ["second-internal", "envoy-drain"] },
 
   { from: "control-plane", to: "endpoint", ...https, reason: "Control plane nodes call AWS services through interface endpoints", when: "interface-endpoints" },
   { from: "worker", to: "endpoint", ...https, reason: "Workers call AWS services through interface endpoints", when: "interface-endpoints" },
@@ -368,6 +379,11 @@ export function getPortMatrixServicePort(service: string): number {
   const ports = PORT_MATRIX.find((row) => row.service === service)?.ports;
   if (ports === undefined || typeof ports === "string") throw new Error(`the port matrix has no port for ${service}`);
   return ports[0];
+}
+
+/** Returns the port to which a service's node port leads, or undefined if the service is not a node port. */
+export function findNodePortTarget(service: string): number | undefined {
+  return Object.entries(TARGET_PORT_BY_NODE_PORT_SERVICE).find(([name]) => name === service)?.[1];
 }
 
 /** Returns the ports on nodes that `applications.scraper.components` opens, in the order of the port matrix. */

@@ -10,7 +10,7 @@ type Explanations = Readonly<Record<string, { readonly summary: string; readonly
 
 /** Returns a finding that explains a known AWS error, such as an exceeded quota, or undefined for an unknown error. */
 export function explainKnownAwsError(environment: string, message: string): DiagnosisFinding | undefined {
-  const requestIncreaseAdvice = `Run ${formatCliCommand("doctor", environment)} with your own credentials: it prints the command that requests an increase.`;
+  const requestIncreaseAdvice = `Run ${formatCliCommand("doctor", environment)} with your own credentials. It prints the command that requests an increase.`;
   const limit = matchError(message, {
     "'[Mm]emorySize' value failed to satisfy constraint:\\s+Member must have value less than or equal to (\\d+)": {
       summary: "the account limits Lambda functions to $1 MB of memory",

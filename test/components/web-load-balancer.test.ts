@@ -7,6 +7,7 @@ function build(exposure: "networks" | "internet", hostedZoneId?: string) {
   const config = createStackConfig({ applications: { exposure, cidrs: [] } });
   const [applications] = planGateways({
     ...config,
+    requirements: { version: "0.5.0" },
     applications: { ...config.applications, ...(hostedZoneId === undefined ? {} : { hostedZoneId }) },
   });
   if (applications === undefined) throw new Error("nobody reaches applications");
@@ -37,7 +38,7 @@ test("clients' addresses arrive in a header, so nodes need to let in the load ba
 test("a draining Envoy fails the health check, and keeps its connections", async () => {
   expect((await build("internet")).inputs("aws:lb/targetGroup:TargetGroup", "web-load-balancer")).toMatchObject({
     healthCheck: { port: "30043" },
-    targetHealthStates: [{ enableUnhealthyConnectionTermination: false, unhealthyDrainingInterval: 180 }],
+    targetHealthStates: [{ enableUnhealthyConnectionTermination: false }],
   });
 });
 

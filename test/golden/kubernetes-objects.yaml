@@ -1104,6 +1104,8 @@ spec:
               protocol: TCP
             - port: "8443"
               protocol: TCP
+            - port: "8480"
+              protocol: TCP
     - toCIDR:
         - 169.254.169.254/32
 ---
@@ -1649,7 +1651,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: fluent-bit
-          image: ghcr.io/fluent/fluent-bit:5.1.1@sha256:a941bdd5ca552b2c6597fc7b3bccf2e61d30873939bab5700963de0e94ac6169
+          image: ghcr.io/fluent/fluent-bit:5.1.5@sha256:2740f387f6e68fab66d28e4fa6a853387b9cab6ffb4cb78958f69bba4eb0e7b4
           command:
             - /fluent-bit/bin/fluent-bit
             - --config=/etc/log-forwarder/fluent-bit.yaml
@@ -1909,7 +1911,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: fluent-bit
-          image: ghcr.io/fluent/fluent-bit:5.1.1@sha256:a941bdd5ca552b2c6597fc7b3bccf2e61d30873939bab5700963de0e94ac6169
+          image: ghcr.io/fluent/fluent-bit:5.1.5@sha256:2740f387f6e68fab66d28e4fa6a853387b9cab6ffb4cb78958f69bba4eb0e7b4
           command:
             - /fluent-bit/bin/fluent-bit
             - --config=/etc/log-forwarder/fluent-bit.yaml
@@ -2374,6 +2376,25 @@ spec:
     namespace: kube-system
 ---
 apiVersion: v1
+kind: Service
+metadata:
+  name: gateway-health
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/managed-by: palisade
+  annotations:
+    pulumi.com/skipAwait: "true"
+spec:
+  type: NodePort
+  externalTrafficPolicy: Local
+  selector:
+    k8s-app: cilium-envoy
+  ports:
+    - name: applications
+      port: 8480
+      nodePort: 30043
+---
+apiVersion: v1
 kind: Namespace
 metadata:
   name: gateway
@@ -2400,7 +2421,7 @@ spec:
     limits.memory: 16Gi
     requests.storage: 200Gi
     pods: "0"
-    services.nodeports: "1"
+    services.nodeports: "2"
     services.loadbalancers: "0"
 ---
 apiVersion: v1
@@ -2496,6 +2517,12 @@ spec:
       allowedRoutes:
         namespaces:
           from: Same
+    - name: http
+      protocol: HTTP
+      port: 8480
+      allowedRoutes:
+        namespaces:
+          from: Same
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
@@ -2518,23 +2545,6 @@ spec:
           requestRedirect:
             port: 443
             statusCode: 302
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: gateway-health
-  namespace: kube-system
-  labels:
-    app.kubernetes.io/managed-by: palisade
-spec:
-  type: NodePort
-  externalTrafficPolicy: Local
-  selector:
-    k8s-app: cilium-envoy
-  ports:
-    - name: applications
-      port: 8443
-      nodePort: 30043
 ---
 apiVersion: cert-manager.io/v1
 kind: ClusterIssuer

@@ -233,3 +233,99 @@
 2c7d39eb-monitoring/dev/control-plane-a:
   meaning: 6836c58f09a1f33d
   bytes: e0b2ef61021629bd
+61c245cf/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+61c245cf/staging/worker-general:
+  meaning: 5fb85acbfdd0631f
+  bytes: 9a55a6bfad8fefa9
+61c245cf/staging/control-plane-a:
+  meaning: a403285b1c2a0dfc
+  bytes: 59dd040b5508adec
+61c245cf/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+61c245cf/prod/worker-general:
+  meaning: de9588035b1ee4aa
+  bytes: 1aff8b362956de2f
+61c245cf/prod/worker-ingress:
+  meaning: 91934da5777ee5b9
+  bytes: c162d0c91d13a346
+61c245cf/prod/control-plane-a:
+  meaning: f5c17efd4f42bf33
+  bytes: 4eac192b6166576a
+61c245cf-init/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+61c245cf-init/dev/worker-general:
+  meaning: f3bf36d3110f092d
+  bytes: 62bb53b5db6d3561
+61c245cf-init/dev/control-plane-a:
+  meaning: 673b6797767f6251
+  bytes: 13196d07d4488065
+61c245cf-init/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+61c245cf-init/prod/worker-general:
+  meaning: 27c860bcf6a7fb47
+  bytes: 49f4f4938aee40ce
+61c245cf-init/prod/control-plane-a:
+  meaning: 351b070c33db9735
+  bytes: fa48b4d40f92df05
+61c245cf-air-gapped/prod/boot-firewall:
+  meaning: 08a0515e39cd2e8e
+  bytes: a286fe3b5367f58a
+61c245cf-air-gapped/prod/worker-general:
+  meaning: eae21e8add46e38a
+  bytes: 63d76bdead737bd1
+61c245cf-air-gapped/prod/control-plane-a:
+  meaning: dfc6a291dfff177f
+  bytes: 0a4866f39ea1f05d
+61c245cf-minimal/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+61c245cf-minimal/dev/worker-general:
+  meaning: 206ee56e43a658af
+  bytes: e4adef7735010139
+61c245cf-minimal/dev/control-plane-a:
+  meaning: 536edf27b25eb09a
+  bytes: 4de5bd70e3b404c2
+61c245cf-production/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+61c245cf-production/prod/worker-general:
+  meaning: eb65d2d2dc0ceef0
+  bytes: f35df2e9b812e9e6
+61c245cf-production/prod/worker-batch:
+  meaning: 9ee9e00f7f02a3e8
+  bytes: 47f209b9a23f2ea0
+61c245cf-production/prod/control-plane-a:
+  meaning: fb5979bbef59233c
+  bytes: a1ad56583669fc85
+61c245cf-shop/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+61c245cf-shop/staging/worker-general:
+  meaning: 692f2b2360cf0b38
+  bytes: c7c0c6bda7208571
+61c245cf-shop/staging/control-plane-a:
+  meaning: 346ca17fa2aff595
+  bytes: e490ab909e6eec0c
+61c245cf-existing-vpc/prod/boot-firewall:
+  meaning: e11f05899021f131
+  bytes: d66420e9a6b5238d
+61c245cf-existing-vpc/prod/worker-general:
+  meaning: 5656c52bd4a5d186
+  bytes: 324330243254ed48
+61c245cf-existing-vpc/prod/control-plane-a:
+  meaning: 113141a2c336c24b
+  bytes: d4a52a7422fcf93a
+61c245cf-monitoring/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+61c245cf-monitoring/dev/worker-general:
+  meaning: 3568d42569c931e0
+  bytes: 837f3ef72fdad5dd
+61c245cf-monitoring/dev/control-plane-a:
+  meaning: 6836c58f09a1f33d
+  bytes: e0b2ef61021629bd

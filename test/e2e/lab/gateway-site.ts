@@ -33,7 +33,6 @@ const SETTINGS = {
     secondGateway: {
       domain: "corp.example.net",
       additionalNames: [{ name: "wiki.apps.example.com" }],
-      redirectHttp: true,
     },
     images: ["lab.invalid/"],
     scraper: { namespace: "monitoring", serviceAccount: "scraper", components: ["envoy"] },
@@ -67,7 +66,15 @@ export async function formCluster({ site, lab, pool }: GatewaySite): Promise<voi
   for (const worker of WORKERS) await pool.launch(worker);
   for (const part of ["gateway-api", "aws-cloud-controller-manager", "cilium"]) await lab.install(part);
   for (const worker of WORKERS) await pool.admit(worker);
-  for (const part of ["admission", "people", "pod-isolation", "team-isolation", "gateway-class", "gateway"]) {
+  for (const part of [
+    "admission",
+    "people",
+    "pod-isolation",
+    "team-isolation",
+    "gateway-health",
+    "gateway-class",
+    "gateway",
+  ]) {
     await retry(() => lab.install(part));
   }
   for (const { name, names } of site.plan.gateways) {

@@ -217,7 +217,9 @@ describe("a request", () => {
     }));
     await lab.apply(buildRoute("blog/plain", ["r0.apps.example.com"], { parentRefs }));
     await expectStatus("public", "https://r0.apps.example.com", 200);
-    for (const [kind, url] of [...SHOP_URLS, ["public", "https://r0.apps.example.com"] as const]) {
+    // The internal gateway has no redirect, and its HTTP listener serves nothing.
+    expect(await request("internal", "http://shop.corp.example.net:443")).toMatchObject({ status: 404 });
+    for (const [kind, url] of [...SHOP_URLS.slice(0, -1), ["public", "https://r0.apps.example.com"] as const]) {
       const { status, head } = await request(
         kind,
         `${url.replace("https", "http")}/a?b`,
@@ -329,8 +331,8 @@ test("only the scraper reads Envoy's metrics", async () => {
 
 test("a pod can't reach Envoy through the Service for health checks, where it could forge a client's address", async () => {
   const [clusterIp] = await lab.get("service gateway-health --namespace=kube-system", ".spec.clusterIP");
-  const targets = lab.plan.gateways.flatMap(({ gatewayPort, healthCheckPort }) => [
-    `${clusterIp}:${gatewayPort}`,
+  const targets = lab.plan.gateways.flatMap(({ httpPort, healthCheckPort }) => [
+    `${clusterIp}:${httpPort}`,
     ...WORKERS.map((worker) => `${findAddress(worker)}:${healthCheckPort}`),
   ]);
   expect(Object.values(await lab.dial("kube-system/other", targets))).toEqual(targets.map(() => "dropped"));

@@ -105,12 +105,10 @@ describe("from the tarball", () => {
     expectEnd(await enter("npx palisade bootstrap dev"), 0, "Nothing to change");
   });
 
-  it("up replaces no node, and moves the gateway's health check", async () => {
+  it("up replaces no node, and leaves the gateway alone", async () => {
     const changes = await deploy();
     expect(listChangedNodes(changes)).toEqual([]);
-    const targetGroup = new Cloud(cloudFolder).resources.find(({ inputs }) => inputs["proxyProtocolV2"] === true);
-    expect(targetGroup?.inputs["healthCheck"]).toMatchObject({ port: "30043" });
-    expect(changes.filter(({ urn }) => urn === targetGroup?.urn)).toMatchObject([{ operation: "update" }]);
+    expect(changes.filter(({ urn }) => /web-load-balancer|Release::cilium/.test(urn))).toEqual([]);
   });
 
   it("upgrade takes the patches, and the gate explains them", async () => {
@@ -133,13 +131,16 @@ describe("from the tarball", () => {
     expectEnd(await upgradeWhileRunning(NEW_CLUSTER_VERSIONS.talos), 0, "Nothing to write");
   });
 
-  it("the new pin needs bootstrap, and replaces no node", async () => {
+  it("the new pin needs bootstrap, and replaces only the workers, for the gateway's health check", async () => {
     expectEnd(await enter(SAVE_BASELINE), 0);
     account.edit(STACK_FILE, raisePin);
     expectEnd(await enter(COMMENT), 0, "needs new IAM permissions");
     expectEnd(await enter("npx palisade bootstrap dev --yes"), 0, "Done.");
     const changes = await deploy();
-    expect(listChangedNodes(changes)).toEqual([]);
+    expect(listChangedNodes(changes)).toEqual([expect.stringContaining("general")]);
+    const targetGroup = new Cloud(cloudFolder).resources.find(({ inputs }) => inputs["proxyProtocolV2"] === true);
+    expect(targetGroup?.inputs["healthCheck"]).toMatchObject({ port: "30043" });
+    expect(changes.filter(({ urn }) => urn === targetGroup?.urn)).toMatchObject([{ operation: "update" }]);
     expect(changes.map(({ urn }) => urn)).toContainEqual(expect.stringMatching(/:StorageClass::.*scratch$/));
   });
 });

@@ -6,34 +6,39 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { StackConfig } from "../../../config/schema/schema";
-import { planEnvoyRestart } from "../../../model/add-ons/envoy-restart";
+import { listEnvoyRestartWarnings, planEnvoyRestart } from "../../../model/add-ons/envoy-restart";
 import { GATEWAY_DRAIN_SECONDS, GATEWAY_TARGET_GROUP_SETTINGS, planGateways } from "../../../model/applications";
 import { planGatewayObjects } from "../../../model/kubernetes/gateway";
 import { planHostFirewall } from "../../../model/network/host-firewall";
 import { planNetwork } from "../../../model/network/network";
-import { planNetworkFlows } from "../../../model/network/ports";
+import { planNetworkAcls } from "../../../model/network/network-acl";
+import { findNodePortTarget, planNetworkFlows } from "../../../model/network/ports";
 import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
 
-const config = enableAllAddOns(createStackConfig());
+const config: StackConfig = { ...enableAllAddOns(createStackConfig()), requirements: { version: "0.5.0" } };
 
-function planValues(min = 2, max = 4, otherWorkers = 0) {
+function resizePools(min = 2, max = 4, otherWorkers = 0): StackConfig {
   const [pool] = config.workers;
   const workers = [
     { ...pool, min, max },
     { ...pool, name: "other", max: otherWorkers },
   ];
-  return planEnvoyRestart({ ...config, workers } as StackConfig, "web", "envoy")?.values as {
+  return { ...config, workers } as StackConfig;
+}
+
+function planValues(...sizes: readonly number[]) {
+  return planEnvoyRestart(resizePools(...sizes), "envoy")?.values as {
     extraContainers: [{ command: [string, string, string]; volumeMounts: [{ mountPath: string }] }];
     readinessProbe: { periodSeconds: number; failureThreshold: number };
     updateStrategy: { rollingUpdate: { maxUnavailable: number | string } };
   };
 }
 
-test("the health check fails within the first half of the drain", () => {
+test("the health check fails within the first third of the drain", () => {
   const { periodSeconds, failureThreshold } = planValues().readinessProbe;
   const { interval, unhealthyThreshold, timeout } = GATEWAY_TARGET_GROUP_SETTINGS.healthCheck;
   expect(periodSeconds * failureThreshold + interval * unhealthyThreshold + timeout).toBeLessThan(
-    GATEWAY_DRAIN_SECONDS / 2,
+    GATEWAY_DRAIN_SECONDS / 3,
   );
 });
 
@@ -47,22 +52,57 @@ test.each([
   expect(planValues(min, max, others).updateStrategy.rollingUpdate.maxUnavailable).toBe(expected);
 });
 
-test("the health check's node port is open in the security groups, and leaves the host firewall unchanged", () => {
-  const [gateway] = planGateways(config);
-  const service = planGatewayObjects(config)
-    .flatMap(({ objects }) => objects)
-    .find(({ kind }) => kind === "Service");
-  expect(service?.["spec"]).toMatchObject({
-    externalTrafficPolicy: "Local",
-    ports: [{ port: gateway?.gatewayPort, nodePort: gateway?.healthCheckPort }],
-  });
-  const flows = planNetworkFlows(config);
-  const others = flows.filter(({ fromPort }) => fromPort !== gateway?.healthCheckPort);
-  expect(flows.filter((flow) => !others.includes(flow))).toMatchObject([
-    { from: gateway?.loadBalancer.role, to: "worker" },
+test("a rollout that up can't wait for causes a warning, which the suggested min removes", () => {
+  expect(listEnvoyRestartWarnings(resizePools(3, 30, 20))).toMatchObject([
+    { path: "palisade:workers[0].min", got: "3", fix: expect.stringContaining("raise it to 4") },
   ]);
-  const network = planNetwork(config);
-  expect(planHostFirewall(config, network, flows)).toEqual(planHostFirewall(config, network, others));
+  expect(listEnvoyRestartWarnings(resizePools(4, 30, 20))).toEqual([]);
+  expect(listEnvoyRestartWarnings(resizePools(2, 3, 40))).toEqual([]);
+});
+
+test.each([
+  [{ terminationGracePeriodSeconds: 30 }, ["terminationGracePeriodSeconds"]],
+  [{ terminationGracePeriodSeconds: 600, readinessProbe: { periodSeconds: 1 } }, []],
+  [{ enabled: false, readinessProbe: { periodSeconds: 30 } }, ["enabled", "readinessProbe.periodSeconds"]],
+])("the Helm values %j cause warnings for %j", (envoy, paths) => {
+  const overridden = { ...config, addOns: { cilium: { values: { envoy } } } } as StackConfig;
+  expect(listEnvoyRestartWarnings(overridden).map(({ path }) => path)).toEqual(
+    paths.map((path) => `palisade:addOns.cilium.values.envoy.${path}`),
+  );
+});
+
+test.each([{}, { allowList: { cidrs: ["203.0.113.0/24"] } }, { exposure: "networks" }])(
+  "the health check of a gateway with %j needs no network ACL entry of its own",
+  (settings) => {
+    const changed = { ...config, applications: { ...config.applications, ...settings } } as StackConfig;
+    const [network, flows] = [planNetwork(changed), planNetworkFlows(changed)];
+    const others = flows.filter(({ service }) => findNodePortTarget(service) === undefined);
+    expect(planNetworkAcls(changed, network, flows)).toEqual(planNetworkAcls(changed, network, others));
+  },
+);
+
+function listFirewallPorts(given: StackConfig): readonly unknown[] {
+  const { worker } = planHostFirewall(given, planNetwork(given), planNetworkFlows(given));
+  return worker.flatMap((document) => ("portSelector" in document ? document.portSelector.ports : []));
+}
+
+test("the health check's node port leads to another port than requests, which the host firewall opens", () => {
+  const objects = planGatewayObjects(config).flatMap((group) => group.objects);
+  expect(objects.find(({ kind }) => kind === "Service")?.["spec"]).toMatchObject({
+    externalTrafficPolicy: "Local",
+    ports: [{ port: 8480, nodePort: planGateways(config)[0]?.healthCheckPort }],
+  });
+  expect(objects.find(({ kind }) => kind === "Gateway")?.["spec"]).toMatchObject({
+    listeners: [{ port: 8443 }, { port: 8443 }, { port: 8480 }],
+  });
+  expect(listFirewallPorts(config)).toEqual(expect.arrayContaining([8443, 8480]));
+});
+
+test("below the pin 0.5.0, the health check, the host firewall and Envoy's pods have no part of the drain", () => {
+  const older: StackConfig = { ...config, requirements: { version: "0.4.0" } };
+  expect(planGateways(older)).toMatchObject([{ healthCheckPort: 8443 }]);
+  expect(listFirewallPorts(older)).toEqual(listFirewallPorts(config).filter((port) => port !== 8480));
+  expect(planEnvoyRestart(older, "envoy")?.values).toEqual({ minReadySeconds: 30 });
 });
 
 describe("the sidecar, with a drain of one second", () => {
