@@ -6,6 +6,7 @@ import type { VerifyResultRow } from "../../../operations/verify/verify";
 import { Audit } from "../../iam/audit";
 import { netChanges } from "../../rigs/engine/operations";
 import { getOrCreateLabCa } from "../../rigs/lab/lab-ca";
+import { KUBERNETES } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
 import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
@@ -37,7 +38,7 @@ const POOLS = [
   { name: "general", ...POOL },
   { name: "ingress", ...POOL, taints: [GATEWAY_TAINT] },
 ];
-const staging = readTestStackFile("staging");
+const staging = changeStackFileSection(readTestStackFile("staging"), "kubernetes", { version: KUBERNETES.slice(1) });
 const stackFile = Object.entries(SETTINGS).reduce<typeof staging>(
   (file, [section, settings]) => changeStackFileSection(file, section, settings),
   {
