@@ -108,7 +108,7 @@ describe("from the tarball", () => {
   it("up replaces no node, and leaves the gateway alone", async () => {
     const changes = await deploy();
     expect(listChangedNodes(changes)).toEqual([]);
-    expect(changes.filter(({ urn }) => /web-load-balancer|Release::cilium/.test(urn))).toEqual([]);
+    expect(changes.filter(({ urn }) => /web-.*load-balancer|Release::add-ons-cilium$/.test(urn))).toEqual([]);
   });
 
   it("upgrade takes the patches, and the gate explains them", async () => {
