@@ -66,7 +66,7 @@ const LAB = {
   "lab-runc": ofLab("runc"),
   "lab-pause": ofLab("pause"),
   "kube-apiserver": kubernetes("kube-apiserver"),
-  kubelet: kubernetes("kubelet"),
+  kubelet: { ...kubernetes("kubelet"), sources: ["kubernetes", "kubernetes/kubelet"], package: "./kubelet" },
   "kube-controller-manager": kubernetes("kube-controller-manager"),
   "kube-scheduler": kubernetes("kube-scheduler"),
   kubectl: kubernetes("kubectl"),
