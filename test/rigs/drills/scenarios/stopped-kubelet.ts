@@ -138,7 +138,10 @@ async function sendUntil(drill: Drill, event: object, isDone: (lines: readonly s
   const lines: string[] = [];
   const onLog = (line: string): void => {
     const { step, what, reason } = JSON.parse(line) as LogEntry;
-    if (step !== "heal-worker") return drill.log(line);
+    if (step !== "heal-worker") {
+      drill.log(line);
+      return;
+    }
     const text = `${what}: ${reason}`;
     if (text !== lines.at(-1)) drill.say("healing", text);
     lines.push(text);
