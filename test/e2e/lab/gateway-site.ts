@@ -12,6 +12,7 @@ import { PROBE } from "../../rigs/lab/add-on-images";
 import { getOrCreateLabCa, issueServerCertificate } from "../../rigs/lab/lab-ca";
 import type { LoadResult, LoadSettings } from "../../rigs/lab/load-client";
 import { freeAddress } from "../../rigs/lab/planned-cluster";
+import { prioritizeProcesses } from "../../rigs/lab/priority";
 import { startAwsMock } from "../../rigs/lab/real-add-ons";
 import { WebBalancer } from "../../rigs/lab/web-balancer";
 import { CiliumCluster, readOutput, retry } from "./cilium-cluster";
@@ -131,6 +132,12 @@ export async function sendLoad(
   // Linux shares CPU time between sessions, and in this one the client would wait while a new node's disk is copied.
   const client = spawn(...command, { detached: true });
   client.stderr.pipe(process.stderr);
-  const [result] = await Promise.all([json(client.stdout), work?.().finally(() => client.stdin.end())]);
-  return result as LoadResult;
+  // On AWS, the client and each node have cores of their own. Here they would wait while three agents compile.
+  const timer = setInterval(() => prioritizeProcesses(cluster.lab, /^(?:\S*envoy -c|\S*probe serve) /), 5000);
+  try {
+    const [result] = await Promise.all([json(client.stdout), work?.().finally(() => client.stdin.end())]);
+    return result as LoadResult;
+  } finally {
+    clearInterval(timer);
+  }
 }

@@ -12,8 +12,8 @@ const NICE = { containers: -15, operator: -8 } as const;
 /** A shell command for the session of the operator's commands. It does nothing on a kernel without autogroups. */
 export const PRIORITIZE_SHELL = `{ echo ${NICE.operator} >/proc/self/autogroup; } 2>/dev/null || true`;
 
-/** The programs that simulate the VPC, AWS and its load balancers. On AWS they share no CPU with the nodes. */
-const SIMULATIONS = /\/(?:lab-vpc|haproxy|https-front\.ts|moto\/serve\.py) /;
+/** The programs that simulate the VPC, AWS, its load balancers and clients. On AWS they share no CPU with the nodes. */
+const SIMULATIONS = /\/(?:lab-vpc|haproxy|https-front\.ts|load-client\.ts|moto\/serve\.py) /;
 
 /** Raises the priority of the simulations, and of the lab's containers that have a process with such a command line. */
 export function prioritizeProcesses(lab: Lab, commandLine: RegExp): void {
