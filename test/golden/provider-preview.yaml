@@ -64,6 +64,12 @@ aws:cloudwatch/metricAlarm:MetricAlarm:
   dimensions: (hidden)
   evaluateLowSampleCountPercentiles: (unknown)
   metricQueries: []
+  metricQueries.accountId: ""
+  metricQueries.expression: ""
+  metricQueries.label: ""
+  metricQueries.metric.dimensions: (hidden)
+  metricQueries.metric.unit: ""
+  metricQueries.returnData: false
   okActions: (hidden)
 aws:dlm/lifecyclePolicy:LifecyclePolicy:
   arn: (unknown)
@@ -443,6 +449,7 @@ aws:lb/targetGroup:TargetGroup:
   targetFailovers: (unknown)
   targetGroupHealth: (unknown)
   targetHealthStates: (unknown)
+  targetHealthStates.unhealthyDrainingInterval: 0
 aws:lb/targetGroupAttachment:TargetGroupAttachment: {}
 aws:route53/record:Record:
   allowOverwrite: (unknown)
