@@ -306,9 +306,9 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "internet", to: "web-public-load-balancer", ...http, reason: "Everybody is redirected to HTTPS", when: ["gateway-open", "redirect-public"] },
   { from: "web-public-client", to: "web-public-load-balancer", ...https, reason: "Listed networks on the internet reach applications", when: "gateway-listed" },
   { from: "web-public-client", to: "web-public-load-balancer", ...http, reason: "Listed networks on the internet are redirected to HTTPS", when: ["gateway-listed", "redirect-public"] },
-  { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications", when: "applications-internet" },
+  { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "applications-internet" },
   { from: "web-public-load-balancer", to: "worker", ...gatewayHealth, reason: "Internet-facing load balancer health-checks Envoy through a node port that closes while Envoy drains", when: ["applications-internet", "envoy-drain"] },
-  { from: "web-public-load-balancer", to: "worker", ...secondGateway, reason: "Internet-facing load balancer forwards requests to applications", when: "second-public" },
+  { from: "web-public-load-balancer", to: "worker", ...secondGateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "second-public" },
   { from: "web-public-load-balancer", to: "worker", ...secondGatewayHealth, reason: "Internet-facing load balancer health-checks Envoy through a node port that closes while Envoy drains", when: ["second-public", "envoy-drain"] },
   // The next four rows let nodes, the bastion and Lambda functions call the load balancer of a public gateway that has
   // no `allowList.cidrs`. They make explicit what is true anyway: anything that can reach the internet can reach a
@@ -323,9 +323,9 @@ export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "control-plane", to: "web-load-balancer", ...https, reason: "API server calls the identity provider behind the internal gateway", when: "gateway-issuer" },
   { from: "admin", to: "web-load-balancer", ...http, reason: "Users inside the VPC are redirected to HTTPS", when: "redirect-internal" },
   { from: "web-client", to: "web-load-balancer", ...http, reason: "Own networks behind the transit gateway are redirected to HTTPS", when: "redirect-internal" },
-  { from: "web-load-balancer", to: "worker", ...gateway, reason: "Internal load balancer forwards requests to applications", when: "applications-networks" },
+  { from: "web-load-balancer", to: "worker", ...gateway, reason: "Internal load balancer forwards requests to applications and health-checks", when: "applications-networks" },
   { from: "web-load-balancer", to: "worker", ...gatewayHealth, reason: "Internal load balancer health-checks Envoy through a node port that closes while Envoy drains", when: ["applications-networks", "envoy-drain"] },
-  { from: "web-load-balancer", to: "worker", ...secondGateway, reason: "Internal load balancer forwards requests to applications", when: "second-internal" },
+  { from: "web-load-balancer", to: "worker", ...secondGateway, reason: "Internal load balancer forwards requests to applications and health-checks", when: "second-internal" },
   { from: "web-load-balancer", to: "worker", ...secondGatewayHealth, reason: "Internal load balancer health-checks Envoy through a node port that closes while Envoy drains", when: ["second-internal", "envoy-drain"] },
 
   { from: "control-plane", to: "endpoint", ...https, reason: "Control plane nodes call AWS services through interface endpoints", when: "interface-endpoints" },

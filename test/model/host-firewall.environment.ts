@@ -3,7 +3,7 @@ import { cidrContains } from "../../model/network/cidr";
 import { planBootFirewall, planHostFirewall } from "../../model/network/host-firewall";
 import { getTierPlan, planNetwork } from "../../model/network/network";
 import { listPeerCidrs } from "../../model/network/peers";
-import { planNetworkFlows, SUBNET_TIER_BY_SECURITY_GROUP_ROLE } from "../../model/network/ports";
+import { findNodePortTarget, planNetworkFlows, SUBNET_TIER_BY_SECURITY_GROUP_ROLE } from "../../model/network/ports";
 import { createStackConfig, networkOptionsArbitrary } from "../support/model/stack-config";
 import { hostAllows, interestingPorts, matrixAllows, packets, parties } from "./packets";
 
@@ -101,7 +101,9 @@ test("allows what the matrix allows, and otherwise only what a flow from the sou
         const wrong = packets(config, network, flows).filter((packet) => {
           if (packet.to.peer !== role) return false;
           const { from, protocol, port } = packet;
-          const host = hostAllows(firewall[role], from.address, protocol, port);
+          // Cilium translates a node port before the host firewall sees the packet.
+          const service = flows.find(({ to, fromPort }) => to === role && fromPort === port)?.service ?? "";
+          const host = hostAllows(firewall[role], from.address, protocol, findNodePortTarget(service) ?? port);
           if (matrixAllows(config, flows, packet)) return !host;
           return host && !explained(from.address, protocol, port, role);
         });
