@@ -48,6 +48,11 @@ function setClock(day: string): void {
   });
 }
 
+// The state is recorded before the clock moves, because other test files share the recording and its certificates.
+const exportedState = join(folder, "state.json");
+beforeAll(async () => {
+  writeFileSync(exportedState, JSON.stringify((await getRecordedEnvironment("prod")).withSecrets));
+});
 afterEach(() => {
   jest.useRealTimers();
   Object.assign(process.env, FIXED_SUPPORT_DATE);
@@ -62,13 +67,6 @@ async function preview(pin: string): Promise<{ code: number | null; text: string
   return { code, text: stdout.replaceAll(/\s+/g, " ") };
 }
 
-/** Writes the state of the production environment, as the nightly run exports it. */
-async function exportState(): Promise<string> {
-  const file = join(folder, "state.json");
-  writeFileSync(file, JSON.stringify((await getRecordedEnvironment("prod")).withSecrets));
-  return file;
-}
-
 describe.each(LATER_DAYS)("on %s", (day) => {
   beforeEach(() => setClock(day));
 
@@ -80,12 +78,12 @@ describe.each(LATER_DAYS)("on %s", (day) => {
   });
 
   it("the report attests nothing, and the nightly run fails", async () => {
-    const [state, out] = [await exportState(), join(folder, "report.json")];
-    expect((await runCliCommand("report", "--state", state, "--format", "oscal", "--out", out)).code).toBe(1);
+    const out = join(folder, "report.json");
+    expect((await runCliCommand("report", "--state", exportedState, "--format", "oscal", "--out", out)).code).toBe(1);
     const report = readFileSync(out, "utf8");
     expect(/still get security fixes: (\w+)/.exec(report)?.[1]).toBe("failed");
     expect(/answer signed requests only: (\w+)/.exec(report)?.[1]).toBe(day === IN_60_MONTHS ? "failed" : "passed");
-    const { code, stdout } = await runCliCommand("gate", "--state", state, "--format", "json");
+    const { code, stdout } = await runCliCommand("gate", "--state", exportedState, "--format", "json");
     const { findings } = JSON.parse(stdout) as GateReport;
     const failing = new Set(findings.flatMap(({ level, policy }) => (level === "mandatory" ? policy : [])));
     expect([code, ...failing]).toEqual(day === IN_60_MONTHS ? [1, NODES, FUNCTIONS] : [1, NODES]);
@@ -198,7 +196,7 @@ describe("a function", () => {
 describe("PALISADE_SUPPORT_DATE", () => {
   it("is named in the report", async () => {
     const out = join(folder, "report.html");
-    expect((await runCliCommand("report", "--state", await exportState(), "--out", out)).code).toBe(0);
+    expect((await runCliCommand("report", "--state", exportedState, "--out", out)).code).toBe(0);
     expect(readFileSync(out, "utf8")).toContain(`evaluated for ${FIXED_SUPPORT_DATE.PALISADE_SUPPORT_DATE}`);
   });
 

@@ -28,11 +28,15 @@ export async function recordStackFile(
   return await recordProgramResourcesOffline(stackFile, ids, keys);
 }
 
-/** Returns the recording of a test environment. It is recorded once for all test files that a Jest worker runs. */
+/**
+ * Returns the recording of a test environment. It is recorded once for all test files that a Jest worker runs. Throws
+ * under a fake clock, whose certificates would not be valid for the other files.
+ */
 export async function getRecordedEnvironment(
   name: TestEnvironmentName,
   ids: RecordingOptions["ids"] = "recorded",
 ): Promise<RecordedStack> {
+  if ("isFake" in Date) throw new Error("getRecordedEnvironment: the clock is fake; call it before useFakeTimers");
   return await cachePerJestWorker(`${name} with ids ${ids}`, () => recordStackFile(readTestStackFile(name), ids));
 }
 
