@@ -30,7 +30,11 @@ import { omitUndefined } from "../model/optional-properties";
 import { buildPlan, planProblems } from "../model/plan";
 import { limitS3ObjectTags } from "./object-tags";
 
-export { ApplicationNamespace, type ApplicationNamespaceArgs } from "../components/kubernetes/application-namespace";
+export {
+  ApplicationNamespace,
+  type ApplicationNamespaceArgs,
+  type BaselineNamespaceArgs,
+} from "../components/kubernetes/application-namespace";
 export { PodRole, type PodRoleArgs } from "../components/kubernetes/pod-role";
 export type { Allowed } from "../config/schema/allow";
 export type { Quota } from "../config/schema/quota-schema";

@@ -33,11 +33,11 @@ export interface ApplicationNamespaceArgs {
    */
   readonly quota?: Partial<Quota>;
   /**
-   * The enforced Pod Security level. With `baseline`, pods may run as root, but get no access to their node. With
-   * `privileged`, whoever may create pods here controls the nodes.
+   * The enforced Pod Security level. With `privileged`, whoever may create pods here controls the nodes. For pods that
+   * only need to run as root, set `"baseline"` ([BaselineNamespaceArgs](#baselinenamespaceargs)).
    * @default `"restricted"`
    */
-  readonly podSecurity?: "restricted" | "baseline" | "privileged";
+  readonly podSecurity?: "restricted" | "privileged";
   /**
    * The groups of the identity provider in `access.singleSignOn` that work in this namespace and in no other. Groups in
    * `view` read its workloads, events and logs, but no Secrets. Groups in `edit` also change its workloads, Secrets and
@@ -63,6 +63,16 @@ export interface ApplicationNamespaceArgs {
 }
 
 /**
+ * The arguments of an `ApplicationNamespace` whose pods may run as root. All others are those of
+ * `ApplicationNamespaceArgs`. This is a type of its own, so that a program that handles each value of
+ * `ApplicationNamespaceArgs.podSecurity` keeps compiling.
+ */
+export interface BaselineNamespaceArgs extends Omit<ApplicationNamespaceArgs, "podSecurity"> {
+  /** The enforced Pod Security level. Pods may run as root, but get no access to their node. */
+  readonly podSecurity: "baseline";
+}
+
+/**
  * A namespace for an application team, with restricted pods, a quota, default limits for containers and a default deny
  * for traffic. `name` is the name of the namespace. Add the component to `dependsOn` of the resources in it.
  *
@@ -79,7 +89,11 @@ export interface ApplicationNamespaceArgs {
  * ```
  */
 export class ApplicationNamespace extends Component {
-  constructor(name: string, args: ApplicationNamespaceArgs, opts?: pulumi.ComponentResourceOptions) {
+  constructor(
+    name: string,
+    args: ApplicationNamespaceArgs | BaselineNamespaceArgs,
+    opts?: pulumi.ComponentResourceOptions,
+  ) {
     super("palisade:kubernetes:ApplicationNamespace", name, opts);
     const { cluster, ...settings } = args;
     const { surroundings } = cluster.applications;
