@@ -170,7 +170,7 @@ export async function planNamespaceRestore(
   // The step that creates the workloads is skipped if a missing PVC can't be restored, because a StatefulSet or an
   // operator would then create an empty PVC with that name.
   const workloadStep: ProcedureStep = {
-    text: `Create ${active.length} workloads and custom resources`,
+    text: `Create the workloads and custom resources (${active.length})`,
     run: async (reportFailure) => {
       await createAll(active, reportFailure);
       for (const object of missing) await cluster.linkOwners(object);
@@ -185,7 +185,7 @@ export async function planNamespaceRestore(
     ],
     steps: [
       {
-        text: `Create ${passive.length} objects that start no pods`,
+        text: `Create the objects that start no pods (${passive.length})`,
         run: (reportFailure) => createAll(passive, reportFailure),
       },
       ...(restores.length + problems.length > 0 ? [volumeStep] : []),
