@@ -121,13 +121,15 @@ function planRollout(config: StackConfig): Rollout | undefined {
   const pool = config.workers.find(({ name }) => name === gateway?.pool);
   if (gateway === undefined || pool === undefined) return undefined;
   const nodes = countMaxNodes(config);
-  const isParallel = 2 * countParallelRestarts(nodes - pool.max + pool.min) <= pool.min;
+  const isParallel = canRestartInParallel(nodes - pool.max, pool.min);
   const minReadySeconds = Math.min(30, Math.floor(MAX_ROLLOUT_SECONDS / 2 / nodes));
   return { nodes, pool, drainsEnvoy: gateway.drainsEnvoy, isParallel, minReadySeconds };
 }
 
-function countParallelRestarts(nodes: number): number {
-  return Math.ceil((nodes * PARALLEL_RESTART_PERCENT) / 100);
+/** Returns whether a parallel restart leaves at least half of the gateway's nodes in service. */
+function canRestartInParallel(otherNodes: number, gatewayNodes: number): boolean {
+  const restarting = Math.ceil(((otherNodes + gatewayNodes) * PARALLEL_RESTART_PERCENT) / 100);
+  return 2 * restarting <= gatewayNodes;
 }
 
 /** Warns of a rollout that `up` can't wait for, and of the stack file's Helm values for Cilium that defeat the drain. */
@@ -141,7 +143,7 @@ function warnOfSlowRollout(config: StackConfig, rollout: Rollout): readonly Prob
   const seconds = (START_SECONDS + minReadySeconds) * nodes + GATEWAY_DRAIN_SECONDS * pool.max;
   if (isParallel || seconds <= MAX_ROLLOUT_SECONDS || readOverride(config, "updateStrategy") !== undefined) return [];
   let min = pool.min;
-  while (2 * countParallelRestarts(nodes - pool.max + min) > min) min++;
+  while (!canRestartInParallel(nodes - pool.max, min)) min++;
   return [
     {
       path: `palisade:workers[${config.workers.indexOf(pool)}].min`,

@@ -97,10 +97,10 @@ function buildServiceRule(
   const pods = POD_TO_OWN_NODE_FIREWALL_RULES.some((row) => row.to === role && row.service === service)
     ? [config.network.podCidr]
     : [];
+  const nodePortTarget = findNodePortTarget(service);
   const ports = new Set(
     incoming.map(
-      ({ fromPort, toPort }) =>
-        findNodePortTarget(service) ?? (fromPort === toPort ? fromPort : `${fromPort}-${toPort}`),
+      ({ fromPort, toPort }) => nodePortTarget ?? (fromPort === toPort ? fromPort : `${fromPort}-${toPort}`),
     ),
   );
   const protocols = new Set(incoming.map(({ protocol }) => protocol));
