@@ -20,13 +20,8 @@ import { memoizePerStack, type ResourceView, type StackView, toCanonicalType } f
 import { mergeInputsAndOutputs } from "./stack/stated-values";
 import { omitComputedOutputs, toResourceProperties } from "./stack/value";
 import { findStackFileAdvice } from "./stack-file-advice";
-import {
-  createSuppressionsFilePolicy,
-  findChartSuppression,
-  findSuppression,
-  NO_SUPPRESSIONS,
-  type Suppressions,
-} from "./suppressions";
+import { findChartSuppression, findSuppression } from "./suppression-matching";
+import { createSuppressionsFilePolicy, NO_SUPPRESSIONS, type Suppressions } from "./suppressions";
 
 /**
  * The inputs of each resource, by URN. The engine gives stack policies only the outputs of resources, so the inputs are

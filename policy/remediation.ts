@@ -6,7 +6,8 @@
 import { evaluateSafely, type PolicyDefinition, type RemediationPropertyChange } from "./definition";
 import { type ResourceView, StackView } from "./stack/stack";
 import { getAtPath, isObjectValue, isUnknownOrSecret, type ResourceValue } from "./stack/value";
-import { findSuppression, type Suppressions } from "./suppressions";
+import { findSuppression } from "./suppression-matching";
+import type { Suppressions } from "./suppressions";
 
 /**
  * These three constants identify a Pulumi archive. In a state, the key `SIGNATURE_KEY` has the value

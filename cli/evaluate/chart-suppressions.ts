@@ -6,14 +6,12 @@ import { collectKubernetesObjects } from "../../policy/kubernetes/kubernetes-obj
 import type { StackView } from "../../policy/stack/stack";
 import { matchesStarPattern } from "../../policy/stack/wildcard";
 import {
-  computeChartSuppressionDigest,
   findChartSuppression,
   isFindingListed,
   isWrittenForStack,
   listChartSuppressions,
-  SUPPRESSIONS_FILE,
-  type Suppressions,
-} from "../../policy/suppressions";
+} from "../../policy/suppression-matching";
+import { computeChartSuppressionDigest, SUPPRESSIONS_FILE, type Suppressions } from "../../policy/suppressions";
 import { type EvaluationFinding, listBlockingFindings, type ProposedChartSuppression } from "./evaluation";
 
 /**

@@ -28,13 +28,8 @@ import { buildStackView } from "../../policy/stack/existing-vpc";
 import type { ResourceView, StackView } from "../../policy/stack/stack";
 import { isObjectValue, type ResourceProperties, type ResourceValue } from "../../policy/stack/value";
 import { findStackFileAdvice } from "../../policy/stack-file-advice";
-import {
-  createSuppressionsFilePolicy,
-  findChartSuppression,
-  findSuppression,
-  NO_SUPPRESSIONS,
-  type Suppressions,
-} from "../../policy/suppressions";
+import { findChartSuppression, findSuppression } from "../../policy/suppression-matching";
+import { createSuppressionsFilePolicy, NO_SUPPRESSIONS, type Suppressions } from "../../policy/suppressions";
 import type { PricedResource } from "../lib/cost/cost";
 import { readSupportDate } from "../lib/support-date";
 import { listUnusedChartSuppressionWarnings, proposeChartSuppressions } from "./chart-suppressions";

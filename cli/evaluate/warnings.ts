@@ -2,7 +2,8 @@
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { StackView } from "../../policy/stack/stack";
 import { toListKeepingUnknownAsElement } from "../../policy/stack/value";
-import { listSuppressionWarnings, type Suppressions } from "../../policy/suppressions";
+import { listSuppressionWarnings } from "../../policy/suppression-matching";
+import type { Suppressions } from "../../policy/suppressions";
 import type { EvaluationFinding } from "./evaluation";
 
 /** The prefix of each warning about what a standby environment would lack after a failover. */

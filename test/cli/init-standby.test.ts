@@ -12,12 +12,8 @@ import { readStackFile } from "../../config/read/stack-file";
 import { TALOS_AMI_OWNER_ACCOUNT_ID } from "../../config/schema/contracts";
 import { NEW_CLUSTER_VERSIONS } from "../../config/schema/releases";
 import { POLICIES } from "../../policy/catalog";
-import {
-  findSuppression,
-  formatUtcDay,
-  listUnusedSuppressions,
-  readProjectSuppressions,
-} from "../../policy/suppressions";
+import { findSuppression, listUnusedSuppressions } from "../../policy/suppression-matching";
+import { formatUtcDay, readProjectSuppressions } from "../../policy/suppressions";
 
 let folder: string;
 let printed: string;

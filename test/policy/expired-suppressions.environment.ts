@@ -4,7 +4,8 @@ import { listFindingsOfDeployedState } from "../../cli/commands/up/expired-suppr
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalog";
 import { toCrossGuardPolicies } from "../../policy/pack";
-import { type FindingInDeployedStack, findSuppression, parseSuppressions } from "../../policy/suppressions";
+import { findSuppression } from "../../policy/suppression-matching";
+import { type FindingInDeployedStack, parseSuppressions } from "../../policy/suppressions";
 import { createResource, createState, type FixtureProperties, UNKNOWN_STRING } from "../support/policy/fixture";
 import { getRecordedState } from "../support/policy/recorded-states";
 import {

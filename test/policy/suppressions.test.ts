@@ -1,13 +1,8 @@
 /** What somebody answers for: only what is written well, for the time that is written, and only what is found. */
 import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { fail, type ResourceScopedPolicy, toPolicyResults } from "../../policy/definition";
-import {
-  findSuppression,
-  formatUtcDay,
-  listUnusedSuppressions,
-  NO_SUPPRESSIONS,
-  parseSuppressions,
-} from "../../policy/suppressions";
+import { findSuppression, listUnusedSuppressions } from "../../policy/suppression-matching";
+import { formatUtcDay, NO_SUPPRESSIONS, parseSuppressions } from "../../policy/suppressions";
 import { createResource, createState } from "../support/policy/fixture";
 
 const TODAY = "2026-11-25";

@@ -11,7 +11,7 @@ import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../pol
 import { isEnforcedUnderRequirementsPin } from "../../../policy/requirements";
 import { readRequirementsPin } from "../../../policy/stack/environment";
 import { findStackFileAdvice } from "../../../policy/stack-file-advice";
-import { findSuppression } from "../../../policy/suppressions";
+import { findSuppression } from "../../../policy/suppression-matching";
 import { PROJECT_SUPPRESSIONS } from "../../support/policy/suppressed-evaluation";
 import type { EngineEvaluator, Violation } from "./engine-evaluator";
 

@@ -8,7 +8,8 @@ import type { EvaluationFinding, PolicySummary, StackEvaluation } from "../../..
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalog";
 import type { PolicyDefinition } from "../../../policy/definition";
-import { findSuppression, parseSuppressions, type Suppressions } from "../../../policy/suppressions";
+import { findSuppression } from "../../../policy/suppression-matching";
+import { parseSuppressions, type Suppressions } from "../../../policy/suppressions";
 
 const FILE = readFileSync(join(__dirname, "../../../policy/suppressions.yaml"), "utf8");
 

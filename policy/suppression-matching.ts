@@ -1,0 +1,191 @@
+/**
+ * Matches suppressions with findings, and warns of suppressions that accept nothing. Those only cause a warning, because
+ * an upgrade that relaxes a policy must not fail the gate.
+ */
+import type { PolicyMetadata, PolicyResult } from "./definition";
+import { explainWhyCannotBeDeclaredPublic } from "./exposure/declared-public";
+import { identifyChartFindings } from "./kubernetes/chart-findings";
+import { type FindingIdentity, findEquivalentFindingOfOldRelease } from "./kubernetes/earlier-chart-findings";
+import { formatDocsPath } from "./spelling";
+import { noRulesAddedOutsidePulumiPolicy } from "./stack/additions";
+import type { StackView } from "./stack/stack";
+import { matchesStarPattern } from "./stack/wildcard";
+import {
+  type ChartSuppression,
+  parseFindingId,
+  SUPPRESSIONS_FILE,
+  type Suppression,
+  type Suppressions,
+} from "./suppressions";
+
+/** The fields of a finding that are compared with suppressions. */
+interface SuppressibleFinding extends FindingIdentity {
+  readonly digest?: string | undefined;
+  readonly severity?: PolicyMetadata["severity"];
+  /**
+   * The finding's message, if the finding is a failure. An expired suppression applies only to findings that the
+   * deployed stack already has, and the message is compared in order to recognize them. It is omitted for an undecided
+   * finding, whose message may differ because a preview knows fewer values than the deployed state.
+   */
+  readonly message?: string | undefined;
+}
+
+/**
+ * Returns the suppression that applies to a finding, if any. A critical finding is never suppressed. A suppression of a
+ * Helm chart's finding normally has to name the chart's digest. If `stack` is given, a suppression without a digest
+ * matches too, because it was written before such findings had digests.
+ */
+export function findSuppression(
+  suppressions: Suppressions,
+  finding: SuppressibleFinding,
+  stack?: StackView,
+): Suppression | undefined {
+  if (finding.severity === "critical") return undefined;
+  const entry = listMatchingEntries(suppressions, finding).find(
+    (candidate) => isInForce(candidate, finding) && findPublicEntryObstacle(candidate, finding, stack) === undefined,
+  );
+  if (entry !== undefined || stack === undefined) return entry;
+  const earlier = findEquivalentFindingOfOldRelease(stack, finding);
+  return earlier === undefined
+    ? undefined
+    : listMatchingEntries(suppressions, earlier).find((candidate) => isInForce(candidate, finding));
+}
+
+/** Returns the suppressions of the chart with this URN. */
+export function listChartSuppressions({ charts = [] }: Suppressions, urn: string): readonly ChartSuppression[] {
+  return charts.filter((entry) => matchesStarPattern(entry.urn, urn));
+}
+
+/** Returns whether a chart's suppression lists the finding with this ID. */
+export function isFindingListed({ findings }: ChartSuppression, id: string): boolean {
+  return findings.some((line) => parseFindingId(line) === id);
+}
+
+/**
+ * Returns the chart's suppression that accepts a policy's result, if any. An undecided result is never accepted,
+ * because nobody has reviewed the value that it will have.
+ *
+ * Each result is matched by itself. The answer therefore doesn't depend on the order in which the Pulumi engine runs
+ * the policies, on their levels, or on a finding that an upgrade has removed.
+ */
+export function findChartSuppression(
+  suppressions: Suppressions,
+  result: PolicyResult & { readonly policy: string },
+  stack: StackView | undefined,
+): ChartSuppression | undefined {
+  if (suppressions.charts === undefined || stack === undefined || result.outcome !== "fail") return undefined;
+  const identified = identifyChartFindings(stack, result);
+  if (identified === undefined) return undefined;
+  return listChartSuppressions(suppressions, identified.chart.urn).find((entry) =>
+    identified.findings.every(({ id }) => isFindingListed(entry, id)),
+  );
+}
+
+/**
+ * Returns whether a suppression still applies to a finding. An expired suppression applies only to findings that the
+ * deployed stack already has.
+ */
+function isInForce({ deployed }: Suppression, finding: SuppressibleFinding): boolean {
+  if (deployed === undefined) return true;
+  return deployed.some(({ urn, policy, message }) => {
+    if (urn !== finding.urn) return false;
+    if (policy === undefined) return true;
+    return policy === finding.policy && (finding.message ?? message) === message;
+  });
+}
+
+/**
+ * Returns the reason why a suppression with `public: true`, which declares a resource as public on purpose, is not
+ * allowed for the finding's resource. Returns undefined if it is allowed, for any other suppression, and without
+ * `stack`.
+ */
+function findPublicEntryObstacle(
+  entry: Suppression,
+  { policy, urn }: SuppressibleFinding,
+  stack: StackView | undefined,
+): string | undefined {
+  return entry.public === true && stack !== undefined
+    ? explainWhyCannotBeDeclaredPublic(stack, policy, urn)
+    : undefined;
+}
+
+function listMatchingEntries({ entries }: Suppressions, finding: SuppressibleFinding): readonly Suppression[] {
+  return entries.filter(
+    ({ id, policy, urn, digest }) =>
+      id === finding.id &&
+      digest === finding.digest &&
+      (policy === undefined || policy === finding.policy) &&
+      matchesStarPattern(urn, finding.urn),
+  );
+}
+
+/**
+ * Returns the suppressions for this stack that match none of its findings. An entry with `*` in its stack name is
+ * returned only if its URN pattern matches a resource of this stack. Entries that a standby inherits, and those for
+ * `noRulesAddedOutsidePulumiPolicy`, are never returned.
+ *
+ * @param urns The URNs of all resources of the stack.
+ */
+export function listUnusedSuppressions(
+  { entries }: Suppressions,
+  urns: readonly string[],
+  findings: readonly SuppressibleFinding[],
+): readonly Suppression[] {
+  return entries.filter((item) => {
+    // A suppression of `noRulesAddedOutsidePulumiPolicy` is never reported as unused, because only a refreshed state
+    // has that policy's findings.
+    if (item.id === noRulesAddedOutsidePulumiPolicy.id || !isWrittenForStack(item, urns)) return false;
+    return !findings.some((finding) => findSuppression({ entries: [item], problems: [] }, finding) !== undefined);
+  });
+}
+
+/** Returns whether an entry is expected to match a finding of the stack that has these URNs. */
+export function isWrittenForStack(entry: Pick<Suppression, "urn" | "inherited">, urns: readonly string[]): boolean {
+  const name = getStackName(entry.urn);
+  // A standby may not need a suppression that it inherits, while its primary environment still does.
+  if (entry.inherited === true || !matchesStarPattern(name, getStackName(urns[0] ?? ""))) return false;
+  return !name.includes("*") || urns.some((urn) => matchesStarPattern(entry.urn, urn));
+}
+
+/**
+ * Returns warnings about suppressions that:
+ * - match no finding, or only critical ones
+ * - accept a Helm chart without naming its digest
+ * - have `public: true` for a resource that is not allowed to be public
+ *
+ * `findings` must have the findings of all policies. The offline preview and commands such as `gate` give these
+ * warnings. The policy pack doesn't, because the Pulumi engine evaluates each policy separately.
+ */
+export function listSuppressionWarnings(
+  suppressions: Suppressions,
+  stack: StackView,
+  findings: readonly SuppressibleFinding[],
+): readonly string[] {
+  const urns = stack.resources.map(({ urn }) => urn);
+  const chartEntriesWithoutDigest = new Set(
+    findings
+      .filter((finding) => listMatchingEntries(suppressions, finding).length === 0)
+      .map((finding) => findSuppression(suppressions, finding, stack)),
+  );
+  const stale = listUnusedSuppressions(suppressions, urns, findings);
+  return suppressions.entries.flatMap((entry) => {
+    const location = `${SUPPRESSIONS_FILE}:${entry.line}`;
+    if (chartEntriesWithoutDigest.has(entry)) {
+      return `${location}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (${formatDocsPath("docs/guides/add-ons.md#accept-by-digest")})`;
+    }
+    const matched = findings.filter((finding) => listMatchingEntries(suppressions, finding).includes(entry));
+    const [obstacle] = matched.flatMap((finding) => findPublicEntryObstacle(entry, finding, stack) ?? []);
+    if (obstacle !== undefined)
+      return `${location}: the resource cannot be declared public, because ${obstacle}; change that, or replace public with expires`;
+    if (!stale.includes(entry)) return [];
+    const critical = matched.find(({ severity }) => severity === "critical");
+    return critical === undefined
+      ? `${location}: ${entry.policy ?? entry.id} finds nothing that this entry accepts; remove it`
+      : `${location}: ${critical.policy} is critical and cannot be suppressed; remove the entry, and fix the finding`;
+  });
+}
+
+/** Returns the stack name in a URN, such as "staging" in "urn:pulumi:staging::palisade::...". */
+function getStackName(urn: string): string {
+  return urn.split(":")[2] ?? "";
+}
