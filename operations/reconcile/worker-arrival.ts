@@ -16,7 +16,12 @@ import { formatErrorMessage, StepError } from "../step-error";
 import type { TargetGroupsClient, WorkerInstance } from "./cloud";
 import { reconcileTokensAndCsrs } from "./identities";
 import { ClusterSession, type ReconcileDependencies } from "./session";
-import { createWorkerGroupsClient, listTargetGroupsWithOtherHealthyNode, type WorkerGroup } from "./worker-groups";
+import {
+  createWorkerGroupsClient,
+  hasOtherHealthyNode,
+  listTargetGroupsWithOtherNode,
+  type WorkerGroup,
+} from "./worker-groups";
 
 const PAUSE_MILLISECONDS = 5_000;
 /**
@@ -123,8 +128,9 @@ function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode
  * lifecycle hook has completed. Returns a description of what the worker still waits for, or undefined if it waits for
  * nothing.
  *
- * A target group is skipped if none of its other targets is healthy. In that case its gateway is new, lacks its
- * certificate or is already down, so the worker doesn't wait to become healthy there.
+ * The worker doesn't wait to become healthy in a target group whose other targets are all unhealthy, because that
+ * gateway may be new, lack its certificate or be down. It still warms up: after a change of the health check, those
+ * targets serve requests only until the first target is healthy, which then gets all of them.
  */
 async function joinGateways(
   gateways: TargetGroupsClient,
@@ -135,12 +141,14 @@ async function joinGateways(
   // Only instances that wait in the launch lifecycle hook are registered in the target groups. A recently launched
   // instance may already be terminating, and must then stay deregistered.
   if (!group?.arriving.includes(id)) return undefined;
-  const pendingGroups = (await listTargetGroupsWithOtherHealthyNode(gateways, group, id)).filter(
+  const unjoined = (await listTargetGroupsWithOtherNode(gateways, group, id)).filter(
     ({ states }) => states[id] !== "healthy",
   );
-  if (pendingGroups.length === 0) return undefined;
+  if (unjoined.length === 0) return undefined;
   if (!isReadyFor(node, GATEWAY_WARM_UP_SECONDS))
     return `the node and Cilium have not been ready for ${GATEWAY_WARM_UP_SECONDS} s`;
+  const pendingGroups = unjoined.filter((targetGroup) => hasOtherHealthyNode(targetGroup, id));
+  if (pendingGroups.length === 0) return undefined;
   for (const { arn, states } of pendingGroups) if (states[id] === undefined) await gateways.register(arn, id);
   return pendingGroups.map(({ arn, states }) => `${states[id] ?? "initial"} in ${arn}`).join(", ");
 }

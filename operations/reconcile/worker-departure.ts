@@ -18,7 +18,8 @@ import { toMetricsLogEntry } from "./health";
 import { ClusterSession, type ReconcileDependencies } from "./session";
 import {
   createWorkerGroupsClient,
-  listTargetGroupsWithOtherHealthyNode,
+  hasOtherHealthyNode,
+  listTargetGroupsWithOtherNode,
   type WorkerGroupsClient,
 } from "./worker-groups";
 
@@ -74,8 +75,8 @@ export async function drainSpotInstance(
  */
 async function leaveGateways({ gateways, list }: WorkerGroupsClient, { id, group }: WorkerInstance): Promise<void> {
   const workerGroup = (await list()).find(({ name }) => name === group);
-  for (const { arn } of await listTargetGroupsWithOtherHealthyNode(gateways, workerGroup, id))
-    await gateways.deregister(arn, id);
+  for (const targetGroup of await listTargetGroupsWithOtherNode(gateways, workerGroup, id))
+    if (hasOtherHealthyNode(targetGroup, id)) await gateways.deregister(targetGroup.arn, id);
 }
 
 /**

@@ -132,16 +132,19 @@ function toWorkerGroup(group: AutoScalingGroup): WorkerGroup {
   };
 }
 
-/** Returns the gateway target groups of an Auto Scaling group that have a healthy target other than `instance`. */
-export async function listTargetGroupsWithOtherHealthyNode(
+/** Returns the gateway target groups of an Auto Scaling group that have a target other than `instance`. */
+export async function listTargetGroupsWithOtherNode(
   gateways: TargetGroupsClient,
   group: WorkerGroup | undefined,
   instance: string,
 ): Promise<readonly TargetGroupHealth[]> {
   if (group === undefined || group.targetGroupArns.length === 0) return [];
   return (await gateways.list()).filter(
-    ({ arn, states }) =>
-      group.targetGroupArns.includes(arn) &&
-      Object.keys(states).some((id) => id !== instance && states[id] === "healthy"),
+    ({ arn, states }) => group.targetGroupArns.includes(arn) && Object.keys(states).some((id) => id !== instance),
   );
+}
+
+/** Returns whether a target group has a healthy target other than `instance`. */
+export function hasOtherHealthyNode({ states }: TargetGroupHealth, instance: string): boolean {
+  return Object.entries(states).some(([id, state]) => id !== instance && state === "healthy");
 }

@@ -94,6 +94,7 @@ test.each<[string, Gateways, Fault, string[]]>([
   ["ignores a target group that is not attached", { c: SERVING }, "none", ["admit new"]],
   ["is not registered before it is Ready", { a: SERVING }, "not Ready", []],
   ["warms up after it is Ready", { a: SERVING }, "just Ready", []],
+  ["warms up if the old nodes serve but fail a new health check", { a: { old: "unhealthy" } }, "just Ready", []],
   ["warms up after Cilium is ready", { a: SERVING }, "new agent", []],
   ["waits for Cilium", { a: SERVING }, "tainted", []],
   ["is not registered outside the hook, where admitting does nothing", { a: SERVING }, "terminating", ["admit new"]],
