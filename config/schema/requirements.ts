@@ -44,10 +44,12 @@ const ifPinReaches = (since: RequirementsVersion): ChangeCondition => ({
   label: "if higher",
   isMet: ({ before, after }) => comparePins(before, since) < 0 && comparePins(after, since) >= 0,
 });
-const IF_PIN_REACHES_ENVOY_DRAIN: ChangeCondition = {
-  label: "if higher, with a gateway",
-  isMet: (change, after) =>
-    ifPinReaches("0.5.0").isMet(change, after) && !isSettingEmpty(after["applications.pool"] ?? null),
+/** Matches a change that turns Envoy's drain on or off. Either moves the health check of the gateway's load balancer. */
+const IF_PIN_SWITCHES_ENVOY_DRAIN: ChangeCondition = {
+  label: "if across 0.5.0, with a gateway",
+  isMet: ({ before, after }, settings) =>
+    [before, after].filter((pin) => comparePins(pin, "0.5.0") < 0).length === 1 &&
+    !isSettingEmpty(settings["applications.pool"] ?? null),
 };
 const IF_PIN_LOWERED: ChangeCondition = {
   label: "if lower",
@@ -80,8 +82,8 @@ export const requirementsSchema = z.strictObject({
       ),
       defineAccessChangeEffect("issues certificates only to the names in access.talos", ifPinReaches("0.5.0")),
       defineCapacityLossEffect(
-        "restarts Envoy without a drain, and sends a gateway's requests only to the workers that are already replaced",
-        IF_PIN_REACHES_ENVOY_DRAIN,
+        "restarts Envoy without a drain, and moves the gateway's health check, so that requests can fail",
+        IF_PIN_SWITCHES_ENVOY_DRAIN,
       ),
       MAY_REPLACE_WORKERS,
       defineProtectionLossEffect("only warns of the newer requirements", IF_PIN_LOWERED),
