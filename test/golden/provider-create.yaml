@@ -60,7 +60,16 @@ aws:cloudwatch/metricAlarm:MetricAlarm:
   evaluateLowSampleCountPercentiles: ""
   evaluationInterval: 0
   extendedStatistic: ""
+  metricName: ""
   metricQueries: []
+  metricQueries.accountId: ""
+  metricQueries.expression: ""
+  metricQueries.label: ""
+  metricQueries.metric.unit: ""
+  metricQueries.returnData: false
+  namespace: ""
+  period: 0
+  statistic: ""
   thresholdMetricId: ""
   unit: ""
 aws:dlm/lifecyclePolicy:LifecyclePolicy:
@@ -288,6 +297,7 @@ aws:lb/targetGroup:TargetGroup:
   proxyProtocolV2: false
   slowStart: 0
   targetControlPort: 0
+  targetHealthStates.unhealthyDrainingInterval: 0
 aws:lb/targetGroupAttachment:TargetGroupAttachment: {}
 aws:route53/record:Record:
   failoverRoutingPolicies: []
