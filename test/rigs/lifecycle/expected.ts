@@ -44,6 +44,8 @@ export function controlPlanesConfigured(plan: Plan): readonly ExpectedChange[] {
   return identities(plan).map((identity) => `replace SecretVersion node-secrets-machine-config-${identity}` as const);
 }
 
+const listHealedPools = (plan: Plan) => String(plan.reconcile.target.autoHealPools);
+
 export function newGroups(before: Plan, after: Plan): readonly ExpectedChange[] {
   const added = groups(after).filter((key) => !groups(before).includes(key));
   return [
@@ -53,6 +55,8 @@ export function newGroups(before: Plan, after: Plan): readonly ExpectedChange[] 
       `create LifecycleHook workers-${key}`,
       `create LifecycleHook workers-${key}-ready`,
     ]),
+    // The function's settings name the pools whose unhealthy workers it replaces.
+    ...(listHealedPools(before) === listHealedPools(after) ? [] : (["update Function reconcile"] as const)),
     ...addOnsChanged(before, after),
   ];
 }
