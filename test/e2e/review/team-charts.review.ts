@@ -20,6 +20,7 @@ process.env["PALISADE_HELM"] ??= join(PALISADE_ROOT, ".palisade", "tools", "helm
 
 const project = mkdtempSync(join(tmpdir(), "palisade-project-"));
 const chart = join(project, "chart");
+const ADMISSION_ADVICE = "objects-must-get-no-admission-warning";
 
 function formatPod(name: string, spec: FixtureProperties, annotations: FixtureProperties = {}): string {
   return JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name, annotations }, spec: createPodSpec(spec) });
@@ -46,8 +47,12 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(project, { recursive: true }));
 
+/** Leaves out admission's advice, which repeats a finding about a pod if the stack lacks the pod's namespace. */
+const listFindings: typeof listUnsuppressedFindings = (...args) =>
+  listUnsuppressedFindings(...args).filter(({ policy }) => policy !== ADMISSION_ADVICE);
+
 function listMessages(inputs: FixtureProperties, type?: string): readonly string[] {
-  return listUnsuppressedFindings([createHelmResource({ chart, ...inputs }, type)]).map(({ message }) => message);
+  return listFindings([createHelmResource({ chart, ...inputs }, type)]).map(({ message }) => message);
 }
 
 describe.each([HELM_RELEASE_TYPE, HELM_CHART_TYPE])("%s", (type) => {
@@ -60,10 +65,14 @@ describe.each([HELM_RELEASE_TYPE, HELM_CHART_TYPE])("%s", (type) => {
     const urns = ["one", "two"].map((name) =>
       release.urn.replace(/::shop$/, `$kubernetes:core/v1:Pod::shop:shop/${name}`),
     );
-    expect(listUnsuppressedFindings([release]).map(({ urn }) => urn)).toEqual(urns);
-    expect(listUnsuppressedFindings([release], { urn: urns[0] }, { urn: release.urn })).toMatchObject([
-      { urn: urns[1] },
-    ]);
+    expect(listFindings([release]).map(({ urn }) => urn)).toEqual(urns);
+    expect(listFindings([release], { urn: urns[0] }, { urn: release.urn })).toMatchObject([{ urn: urns[1] }]);
+  });
+
+  it("advises that admission may deny a pod in a namespace outside the stack", () => {
+    const findings = listUnsuppressedFindings([createHelmResource({ chart, values: { agents: true } }, type)]);
+    const advice = { level: "advisory", message: expect.stringContaining("unless the namespace is privileged") };
+    expect(findings.filter(({ policy }) => policy === ADMISSION_ADVICE)).toMatchObject([advice, advice]);
   });
 
   it("reads valueYamlFiles, below values", () => {
@@ -90,9 +99,9 @@ test("a privileged namespace passes for a chart that needs the host, once its po
     createResource(toPulumiType(one.apiVersion, one.kind), one.metadata.name, { ...one }),
   );
   const agents = createHelmResource({ chart, values: { agents: true } });
-  const accepted = listUnsuppressedFindings([agents]).map(({ urn }) => ({ urn }));
-  expect(listUnsuppressedFindings([...namespace, agents], ...accepted)).toEqual([]);
-  expect(listUnsuppressedFindings([...namespace, createHelmResource({ chart })])).toMatchObject([{ id: "K8S-09" }]);
+  const accepted = listFindings([agents]).map(({ urn }) => ({ urn }));
+  expect(listFindings([...namespace, agents], ...accepted)).toEqual([]);
+  expect(listFindings([...namespace, createHelmResource({ chart })])).toMatchObject([{ id: "K8S-09" }]);
 });
 
 test("a namespace that Helm creates is checked", () => {
@@ -112,9 +121,7 @@ test("the chart is rendered for the cluster's Kubernetes version", () => {
     createEnvironmentResource({ kubernetesVersion: "1.35.4" }),
     createHelmResource({ chart, values: { version: true } }),
   ];
-  expect(listUnsuppressedFindings(resources).map(({ message }) => message)).toContainEqual(
-    expect.stringContaining("v1.35.4"),
-  );
+  expect(listFindings(resources).map(({ message }) => message)).toContainEqual(expect.stringContaining("v1.35.4"));
 });
 
 test("a pod among the CRDs is checked, because Helm installs whatever is there", () => {
@@ -133,7 +140,7 @@ test("a chart must not declare an object of an add-on again", () => {
       chart: getLocalChartPath(CILIUM_ADD_ON.chart),
     }),
   );
-  expect(
-    listUnsuppressedFindings([cilium, createHelmResource({ chart, namespace })]).map(({ message }) => message),
-  ).toContainEqual(expect.stringContaining("must not change ConfigMap kube-system/cilium-config"));
+  expect(listFindings([cilium, createHelmResource({ chart, namespace })]).map(({ message }) => message)).toContainEqual(
+    expect.stringContaining("must not change ConfigMap kube-system/cilium-config"),
+  );
 });
