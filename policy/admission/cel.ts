@@ -63,6 +63,7 @@ function createEnvironment(): Environment {
     .registerFunction("string.replace(string, string): string", (text: string, from: string, to: string) =>
       text.replaceAll(from, () => to),
     )
+    .registerFunction("matches(string, string): bool", (text: string, regex: string) => new RegExp(regex).test(text))
     .registerFunction("list<int>.sum(): int", (numbers: readonly bigint[]) => numbers.reduce((sum, n) => sum + n, 0n))
     .registerFunction("string.find(string): string", (text: string, pattern: string) => text.match(pattern)?.[0] ?? "")
     .registerFunction("string.findAll(string): list<string>", (text: string, pattern: string) => [
