@@ -49,8 +49,8 @@ afterAll(() => account.stop());
 
 it("bootstrap warns of the team's types, applies their permissions, and removes only its own inline policy", async () => {
   const iam = new IAM(account.moto.settings);
-  const warning = "no IAM permissions for your aws:s3/bucket:Bucket, aws:sqs/queue:Queue";
-  expectEnd(await palisade("bootstrap dev --yes"), 0, warning, "account.deployPermissions in Pulumi.dev.yaml");
+  const warnings = ["aws:s3/bucket:Bucket", "aws:sqs/queue:Queue"].map((type) => `no IAM permissions for your ${type}`);
+  expectEnd(await palisade("bootstrap dev --yes"), 0, ...warnings, "account.deployPermissions in Pulumi.dev.yaml");
 
   account.edit("Pulumi.dev.yaml", (text) => text.replace("    region:", `${ENTRY}$&`));
   const applied = await palisade("bootstrap dev --yes");

@@ -51,7 +51,8 @@ test("examples/shop passes", async () => {
     .replace('from "palisade"', 'from "./program/deploy"')
     .replace("Config()", 'Config("shop")');
   write(join(stack.folder, "project", "index.ts"), program);
-  write(join(stack.folder, "project", "prometheus.yml"), readFileSync(join(example, "prometheus.yml"), "utf8"));
+  for (const name of ["data.ts", "prometheus.yml"])
+    write(join(stack.folder, "project", name), readFileSync(join(example, name), "utf8"));
   const run = await stack.preview();
   expectPassed(run);
   // A default that no mock returns.
