@@ -22,6 +22,7 @@ export const RENAMED_TYPES: Readonly<Record<string, string>> = {
   "lb/loadBalancer": "lb",
   "cloudtrail/trail": "cloudtrail",
   "rds/instance": "db_instance",
+  "rds/instanceAutomatedBackupsReplication": "db_instance_automated_backups_replication",
   "rds/parameterGroup": "db_parameter_group",
   "rds/subnetGroup": "db_subnet_group",
   "s3/bucketObjectv2": "s3_object",
@@ -30,9 +31,12 @@ export const RENAMED_TYPES: Readonly<Record<string, string>> = {
 
 /** What the examples create beside the cluster. */
 const EXAMPLE_TYPES = [
+  "aws:ecr/replicationConfiguration:ReplicationConfiguration",
   "aws:rds/instance:Instance",
+  "aws:rds/instanceAutomatedBackupsReplication:InstanceAutomatedBackupsReplication",
   "aws:rds/parameterGroup:ParameterGroup",
   "aws:rds/subnetGroup:SubnetGroup",
+  "aws:ssm/parameter:Parameter",
 ];
 
 export const RENAMED_ATTRIBUTES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
