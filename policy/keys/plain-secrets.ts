@@ -205,7 +205,7 @@ function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | un
       //
       // - the public keys of the cluster's OIDC issuer
       // - a container's environment variables, such as a new database's address
-      // - data in a ConfigMap or Secret that `isComputedData` accepts
+      // - data in a ConfigMap, Secret or SSM parameter that `isComputedData` accepts
       const isComputed =
         resource.props["key"] === "openid/v1/jwks" || /\.env\.\d+\.value$/.test(path) || isComputedData(resource, path);
       const isLater = isComputed && hidden === "unknown";
@@ -224,17 +224,33 @@ function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | un
   return checks;
 }
 
+const SSM_PARAMETER = "aws:ssm/parameter:Parameter";
+
+/** The types in which programs pass on other resources' outputs, each with the property that has the data. */
+const DATA_PROPERTY_BY_TYPE: Readonly<Record<string, string>> = {
+  "kubernetes:core/v1:ConfigMap": "data",
+  "kubernetes:core/v1:Secret": "data",
+  [SSM_PARAMETER]: "value",
+};
+
 /**
- * Returns whether an unknown value is in a ConfigMap or Secret, and is assumed to be a harmless output of another
- * resource instead of a private key. That isn't assumed in these cases:
+ * Returns whether an unknown value is in a ConfigMap, Secret or SSM parameter, and is assumed to be a harmless output
+ * of another resource instead of a private key. That isn't assumed in these cases:
  *
- * - The entry's name ends in "key" or ".pem".
- * - The object's data depends on a resource of the tls or Talos provider.
+ * - The name of the entry or parameter ends in "key" or ".pem".
+ * - The data depends on a resource of the tls or Talos provider.
  */
-function isComputedData({ type, propertyDependencies }: ResourceView, path: string): boolean {
-  if (/(?:key|\.pem)$/i.test(path)) return false;
-  const isFromKey = (urn: string): boolean => /(?:::|\$)(?:tls|talos):/.test(urn);
-  return /^kubernetes:core\/v1:(?:ConfigMap|Secret)$/.test(type) && !propertyDependencies["data"]?.some(isFromKey);
+function isComputedData(resource: ResourceView, path: string): boolean {
+  const property = DATA_PROPERTY_BY_TYPE[resource.type];
+  const name = resource.type === SSM_PARAMETER ? getParameterName(resource) : path;
+  if (property === undefined || /(?:key|\.pem)$/i.test(name)) return false;
+  return !resource.propertyDependencies[property]?.some((urn) => /(?:::|\$)(?:tls|talos):/.test(urn));
+}
+
+/** Returns the name of an SSM parameter. If `name` is not set, the provider derives it from the Pulumi resource name. */
+function getParameterName({ name, props }: ResourceView): string {
+  const given = getAtPath(props, "name");
+  return typeof given === "string" ? given : name;
 }
 
 /**
@@ -291,14 +307,11 @@ const NO_CREDENTIAL = /^(?:arn:|\/[\w.-]+\/|(?:true|false|none|enabled|disabled|
 
 /**
  * Fails an SSM parameter whose name suggests a credential, unless its value is clearly something else, such as an ARN.
- * If `name` is not set, the Pulumi resource name is checked, because the provider then names the parameter after it.
  */
-function checkParameter({ type, name, props }: ResourceView): readonly CheckResult[] {
-  const given = getAtPath(props, "name");
-  if (type !== "aws:ssm/parameter:Parameter" || !CREDENTIAL_NAME.test(typeof given === "string" ? given : name))
-    return [];
+function checkParameter(resource: ResourceView): readonly CheckResult[] {
+  if (resource.type !== SSM_PARAMETER || !CREDENTIAL_NAME.test(getParameterName(resource))) return [];
   return ["value", "valueWo", "insecureValue"].flatMap((property) => {
-    const value = getAtPath(props, property) ?? "";
+    const value = getAtPath(resource.props, property) ?? "";
     return typeof value === "string" && NO_CREDENTIAL.test(value) ? [] : [fail(`${property} holds a password`)];
   });
 }

@@ -153,7 +153,7 @@ describe("plain-private-key in inputs", () => {
 
     test.each<[string, FixtureProperties, string]>([
       ["aws:ecs/taskDefinition:TaskDefinition", { containerDefinitions: value }, "containerDefinitions"],
-      ["aws:ssm/parameter:Parameter", { value }, "value"],
+      ["aws:ssm/parameter:Parameter", { name: "/shop/ca-key", value }, "value"],
       ["aws:s3/bucketObject:BucketObject", { content: value }, "content"],
       ["kubernetes:core/v1:ConfigMap", { data: { "ca.key": value }, binaryData: {} }, "data.ca.key"],
     ])("cannot evaluate %s with %j", (type, inputs, path) => {
@@ -176,6 +176,13 @@ describe("plain-private-key in inputs", () => {
       toFailedReport("made: environment.variables.CA holds a private key"),
     );
     expect(withVariable(SECRET)).toMatchObject({ outcome: "inconclusive" });
+  });
+
+  test("evaluates a parameter's unknown value again during the update", () => {
+    const withValue = (value: unknown) => getInputsReport("aws:ssm/parameter:Parameter", { name: "/shop/arn", value });
+    expect(withValue(UNKNOWN_STRING)).toEqual(PASSED_REPORT);
+    expect(withValue(ED25519_PRIVATE_KEY_PEM)).toEqual(toFailedReport("made: value holds a private key"));
+    expect(withValue(SECRET)).toMatchObject({ outcome: "inconclusive" });
   });
 
   test("evaluates a container's unknown variable again during the update", () => {
@@ -306,8 +313,18 @@ describe("plain-private-key in outputs", () => {
     expect(from("tls:index/privateKey:PrivateKey")).toBe("inconclusive");
   });
 
+  test.each([
+    ["aws:rds/instance:Instance", "pass"],
+    ["tls:index/privateKey:PrivateKey", "inconclusive"],
+  ])("evaluates a parameter's unknown value from %s", (type, outcome) => {
+    const source = createResource(type, "source");
+    const refersTo = { value: [source] };
+    const made = createResource("aws:ssm/parameter:Parameter", "made", { value: UNKNOWN_STRING }, { refersTo });
+    expect(getPolicyReport(noPrivateKeyInOutputsPolicy, source, made).outcome).toBe(outcome);
+  });
+
   test("cannot evaluate unknown inputs", () => {
-    expect(getOutputsReport("aws:ssm/parameter:Parameter", {}, { value: UNKNOWN_STRING })).toEqual(
+    expect(getOutputsReport("aws:ssm/parameter:Parameter", {}, { name: "/ca.pem", value: UNKNOWN_STRING })).toEqual(
       toUndecidedReport("made: value is not known, but everybody who may describe the resource can read it"),
     );
     expect(getOutputsReport(INSTANCE, {}, { userData: SECRET })).toEqual(
