@@ -99,9 +99,9 @@ test("a privileged namespace passes for a chart that needs the host, once its po
     createResource(toPulumiType(one.apiVersion, one.kind), one.metadata.name, { ...one }),
   );
   const agents = createHelmResource({ chart, values: { agents: true } });
-  const accepted = listFindings([agents]).map(({ urn }) => ({ urn }));
-  expect(listFindings([...namespace, agents], ...accepted)).toEqual([]);
-  expect(listFindings([...namespace, createHelmResource({ chart })])).toMatchObject([{ id: "K8S-09" }]);
+  const accepted = listUnsuppressedFindings([agents]).map(({ urn }) => ({ urn }));
+  expect(listUnsuppressedFindings([...namespace, agents], ...accepted)).toEqual([]);
+  expect(listUnsuppressedFindings([...namespace, createHelmResource({ chart })])).toMatchObject([{ id: "K8S-09" }]);
 });
 
 test("a namespace that Helm creates is checked", () => {
@@ -121,7 +121,9 @@ test("the chart is rendered for the cluster's Kubernetes version", () => {
     createEnvironmentResource({ kubernetesVersion: "1.35.4" }),
     createHelmResource({ chart, values: { version: true } }),
   ];
-  expect(listFindings(resources).map(({ message }) => message)).toContainEqual(expect.stringContaining("v1.35.4"));
+  expect(listUnsuppressedFindings(resources).map(({ message }) => message)).toContainEqual(
+    expect.stringContaining("v1.35.4"),
+  );
 });
 
 test("a pod among the CRDs is checked, because Helm installs whatever is there", () => {
@@ -140,7 +142,7 @@ test("a chart must not declare an object of an add-on again", () => {
       chart: getLocalChartPath(CILIUM_ADD_ON.chart),
     }),
   );
-  expect(listFindings([cilium, createHelmResource({ chart, namespace })]).map(({ message }) => message)).toContainEqual(
-    expect.stringContaining("must not change ConfigMap kube-system/cilium-config"),
-  );
+  expect(
+    listUnsuppressedFindings([cilium, createHelmResource({ chart, namespace })]).map(({ message }) => message),
+  ).toContainEqual(expect.stringContaining("must not change ConfigMap kube-system/cilium-config"));
 });
