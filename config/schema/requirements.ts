@@ -42,13 +42,13 @@ const pinSchema = withCustomValidation(z.string(), (value) =>
 /** Returns a condition that matches if `requirements.version` is raised from below `since` to `since` or higher. */
 const ifPinReaches = (since: RequirementsVersion): ChangeCondition => ({
   label: "if higher",
-  isMet: ({ before, after }) => comparePins(before, since) < 0 && comparePins(after, since) >= 0,
+  isMet: ({ before, after }) => !hasPinReached(before, since) && hasPinReached(after, since),
 });
 /** Matches a change that turns Envoy's drain on or off. Either moves the health check of the gateway's load balancer. */
 const IF_PIN_SWITCHES_ENVOY_DRAIN: ChangeCondition = {
   label: "if across 0.5.0, with a gateway",
   isMet: ({ before, after }, settings) =>
-    [before, after].filter((pin) => comparePins(pin, "0.5.0") < 0).length === 1 &&
+    hasPinReached(before, "0.5.0") !== hasPinReached(after, "0.5.0") &&
     !isSettingEmpty(settings["applications.pool"] ?? null),
 };
 const IF_PIN_LOWERED: ChangeCondition = {
@@ -96,7 +96,12 @@ export const requirementsSchema = z.strictObject({
  * environment's `requirements.version`, is at least `since`.
  */
 export function isRequirementEnforced(since: RequirementsVersion, pin: RequirementsVersion): boolean {
-  return comparePins(since, pin) <= 0;
+  return hasPinReached(pin, since);
+}
+
+/** Returns whether `pin`, which may come from another release's stack file, is at least `version`. */
+function hasPinReached(pin: SettingValue, version: RequirementsVersion): boolean {
+  return comparePins(pin, version) >= 0;
 }
 
 /**

@@ -13,7 +13,7 @@ import {
   type PolicyMetadataArgs,
   undecided,
 } from "../definition";
-import { SECRET_VERSION } from "../stack/aws-types";
+import { SECRET_VERSION, SSM_PARAMETER } from "../stack/aws-types";
 import type { ResourceView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue, UNKNOWN } from "../stack/value";
 
@@ -223,8 +223,6 @@ function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | un
     );
   return checks;
 }
-
-const SSM_PARAMETER = "aws:ssm/parameter:Parameter";
 
 /** The types in which programs pass on other resources' outputs, each with the property that has the data. */
 const DATA_PROPERTY_BY_TYPE: Readonly<Record<string, string>> = {

@@ -15,7 +15,7 @@ import {
   undecided,
 } from "../definition";
 import { formatCliCommand } from "../spelling";
-import { SECRET_VERSION, SECRETS_MANAGER_SECRET } from "../stack/aws-types";
+import { SECRET_VERSION, SECRETS_MANAGER_SECRET, SSM_PARAMETER } from "../stack/aws-types";
 import { findResourceRepresentingCluster } from "../stack/cluster";
 import {
   getResourcePropertyValue,
@@ -109,7 +109,7 @@ export const secretsUseCustomerKeyPolicy = defineStackPolicy({
         checkCustomerManagedKey(stack, { on: secret, path }, path.join(".")),
       );
     }),
-    ...stack.ofType("aws:ssm/parameter:Parameter").flatMap((parameter) => evaluateSsmParameter(stack, parameter)),
+    ...stack.ofType(SSM_PARAMETER).flatMap((parameter) => evaluateSsmParameter(stack, parameter)),
   ],
 });
 

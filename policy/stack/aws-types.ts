@@ -32,6 +32,7 @@ export const KMS_KEY_ALIAS = "aws:kms/alias:Alias";
 export const S3_BUCKET = "aws:s3/bucket:Bucket";
 export const SECRETS_MANAGER_SECRET = "aws:secretsmanager/secret:Secret";
 export const SECRET_VERSION = "aws:secretsmanager/secretVersion:SecretVersion";
+export const SSM_PARAMETER = "aws:ssm/parameter:Parameter";
 export const SNS_TOPIC = "aws:sns/topic:Topic";
 export const SQS_QUEUE = "aws:sqs/queue:Queue";
 export const LOG_GROUP = "aws:cloudwatch/logGroup:LogGroup";

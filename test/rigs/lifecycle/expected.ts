@@ -2,6 +2,7 @@
  * The resources that a change may touch, each as "replace Instance control-plane-a". Written by hand from what AWS and Talos need for the change. It uses
  * only zones, pools and addresses of the plan, so that it can judge what the program does instead of copying it.
  */
+import { isDeepStrictEqual } from "node:util";
 import { isHelmRelease } from "../../../model/add-ons/plan";
 import { getPulumiResourceKind } from "../../../model/kubernetes/object";
 import type { Plan } from "../../../model/plan";
@@ -44,7 +45,8 @@ export function controlPlanesConfigured(plan: Plan): readonly ExpectedChange[] {
   return identities(plan).map((identity) => `replace SecretVersion node-secrets-machine-config-${identity}` as const);
 }
 
-const listHealedPools = (plan: Plan) => String(plan.reconcile.target.autoHealPools);
+const healSamePools = (before: Plan, after: Plan) =>
+  isDeepStrictEqual(before.reconcile.target.autoHealPools, after.reconcile.target.autoHealPools);
 
 export function newGroups(before: Plan, after: Plan): readonly ExpectedChange[] {
   const added = groups(after).filter((key) => !groups(before).includes(key));
@@ -56,7 +58,7 @@ export function newGroups(before: Plan, after: Plan): readonly ExpectedChange[] 
       `create LifecycleHook workers-${key}-ready`,
     ]),
     // The function's settings name the pools whose unhealthy workers it replaces.
-    ...(listHealedPools(before) === listHealedPools(after) ? [] : (["update Function reconcile"] as const)),
+    ...(healSamePools(before, after) ? [] : (["update Function reconcile"] as const)),
     ...addOnsChanged(before, after),
   ];
 }
