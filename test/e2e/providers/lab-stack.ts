@@ -99,7 +99,7 @@ export async function startLabStack(stackFile: StackFile) {
       const variables = Object.entries({
         ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
         AWS_ENDPOINT_URL_EC2: `https://ec2.${plan.account.region}.amazonaws.com`,
-        NODE_EXTRA_CA_CERTS: getOrCreateLabCa().certificate,
+        AWS_CA_BUNDLE: getOrCreateLabCa().certificate,
       }).map((pair) => pair.join("="));
       const file = join(stack.folder, "project", `Pulumi.${plan.environment}.yaml`);
       const line = [
