@@ -196,7 +196,7 @@ test("rolls the PVC of a running StatefulSet back, and its manager can still cha
     spec: { ...POD, nodeName: await read("nodes", ".items[0].metadata.name") },
   };
   await kubectl("delete validatingadmissionpolicybindings --all");
-  await kubectl("create -n shop -f -", {
+  const statefulSet = {
     apiVersion: "apps/v1",
     kind: "StatefulSet",
     metadata: { name: "db" },
@@ -205,7 +205,10 @@ test("rolls the PVC of a running StatefulSet back, and its manager can still cha
       template,
       volumeClaimTemplates: [{ metadata: { name: "data" }, spec }],
     },
-  });
+  };
+  // Admission applies a deleted binding until the API server has reloaded its policies.
+  await until(() => kubectl("create -n shop --dry-run=server -f -", statefulSet).then(Boolean, () => false), 30, 1);
+  await kubectl("create -n shop -f -", statefulSet);
   await kubectl("wait -n shop --for=create pod/db-0 --timeout=60s");
   const pod = await read("pod/db-0", ".metadata.uid");
 
