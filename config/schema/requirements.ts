@@ -42,13 +42,13 @@ const pinSchema = withCustomValidation(z.string(), (value) =>
 /** Returns a condition that matches if `requirements.version` is raised from below `since` to `since` or higher. */
 const ifPinReaches = (since: RequirementsVersion): ChangeCondition => ({
   label: "if higher",
-  isMet: ({ before, after }) => !hasPinReached(before, since) && hasPinReached(after, since),
+  isMet: ({ before, after }) => !isRequirementEnforced(since, before) && isRequirementEnforced(since, after),
 });
 /** Matches a change that turns Envoy's drain on or off. Either moves the health check of the gateway's load balancer. */
 const IF_PIN_SWITCHES_ENVOY_DRAIN: ChangeCondition = {
   label: "if across 0.5.0, with a gateway",
   isMet: ({ before, after }, settings) =>
-    hasPinReached(before, "0.5.0") !== hasPinReached(after, "0.5.0") &&
+    isRequirementEnforced("0.5.0", before) !== isRequirementEnforced("0.5.0", after) &&
     !isSettingEmpty(settings["applications.pool"] ?? null),
 };
 const IF_PIN_LOWERED: ChangeCondition = {
@@ -93,15 +93,10 @@ export const requirementsSchema = z.strictObject({
 
 /**
  * Returns whether a requirement that was added in the version `since` is enforced. That is the case if `pin`, the
- * environment's `requirements.version`, is at least `since`.
+ * environment's `requirements.version`, is at least `since`. The pin may come from another release's stack file.
  */
-export function isRequirementEnforced(since: RequirementsVersion, pin: RequirementsVersion): boolean {
-  return hasPinReached(pin, since);
-}
-
-/** Returns whether `pin`, which may come from another release's stack file, is at least `version`. */
-function hasPinReached(pin: SettingValue, version: RequirementsVersion): boolean {
-  return comparePins(pin, version) >= 0;
+export function isRequirementEnforced(since: RequirementsVersion, pin: SettingValue): boolean {
+  return comparePins(pin, since) >= 0;
 }
 
 /**

@@ -236,8 +236,8 @@ const DATA_PROPERTY_BY_TYPE: Readonly<Record<string, string>> = {
  * of another resource instead of a private key. That isn't assumed in these cases:
  *
  * - The name of the entry or parameter ends in "key" or ".pem".
- * - The data depends directly on a resource of the tls or Talos provider. Only the policy for outputs sees that,
- *   because the engine gives no dependencies to a policy for inputs.
+ * - The data depends directly on a resource of the tls or Talos provider. Only the stack validation policy sees
+ *   that, because the engine gives no dependencies to a resource validation policy.
  */
 function isComputedData(resource: ResourceView, path: string): boolean {
   const property = DATA_PROPERTY_BY_TYPE[resource.type];
