@@ -186,7 +186,7 @@ test("a corrupt newest snapshot fails the restore test, and rebuild takes the on
   }
   expect(await site.command(rebuild("--replace-running"))).toMatchObject({
     code: 0,
-    said: expect.stringMatching(`An earlier run restored ${first.id}.*saved as.*accepts a write`),
+    said: expect.stringMatching(`An earlier run restored ${first.id}.*] Check that.*a write.*saved as`),
   });
   expect(wipes).toBe(1);
   expect((await kubectl("get", "secret", "kept", "--output=jsonpath={.data.word}")).stdout).toBe(btoa("hello"));
