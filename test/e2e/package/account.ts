@@ -138,6 +138,26 @@ export class Account {
     return { code, stdout, output, text: output.replaceAll(/\s+/g, " ") };
   }
 
+  /** Runs the installed package's entry point from the checkout's sources. */
+  runFromSources(line: string, variables?: NodeJS.ProcessEnv): Promise<Ended> {
+    const start = ["--require", join(PALISADE_ROOT, "cli", "loader.cjs"), join(PALISADE_ROOT, "cli", "main.ts")];
+    return this.run([process.execPath, ...start, ...line.split(" ")], {
+      NODE_COMPILE_CACHE: join(this.folder, "cache"),
+      ...variables,
+    });
+  }
+
+  /**
+   * Changes the program that `init` wrote to import the checkout's sources instead of the installed package. The type
+   * check is turned off, because it would apply the project's compiler options to those sources. The package has only
+   * declaration files, and `toolchains.package.ts` tests the type check with it.
+   */
+  importSources(): void {
+    const sources = JSON.stringify(join(PALISADE_ROOT, "program", "deploy"));
+    this.edit("index.ts", (text) => text.replace('"palisade"', sources));
+    writeFileSync(join(this.project, "tsconfig.json"), JSON.stringify({ compilerOptions: { noCheck: true } }));
+  }
+
   /** To the running command's process group, as a terminal sends it. */
   signal(signal: NodeJS.Signals): void {
     if (this.#child?.pid !== undefined) process.kill(-this.#child.pid, signal);

@@ -13,7 +13,6 @@ import {
   toIamPolicyJson,
 } from "../../../cli/commands/bootstrap/iam-documents";
 import { chooseInstanceType, INSTANCE_TYPE_CANDIDATES } from "../../../cli/commands/init/defaults";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { getArnPartition, KNOWN_AWS_REGIONS } from "../../../config/schema/regions";
 import { Account, type Ended, expectEnd, ID, NEWEST_ARM_BASTION, NEWEST_BASTION, REGION, reject } from "./account";
 
@@ -23,18 +22,8 @@ let iam: IAM;
 let kms: KMS;
 let s3: S3;
 
-function palisade(line: string, variables?: NodeJS.ProcessEnv): Promise<Ended> {
-  const start = [
-    process.execPath,
-    "--require",
-    join(PALISADE_ROOT, "cli", "loader.cjs"),
-    join(PALISADE_ROOT, "cli", "main.ts"),
-  ];
-  return account.run([...start, ...line.split(" ")], {
-    NODE_COMPILE_CACHE: join(account.folder, "cache"),
-    ...variables,
-  });
-}
+const palisade = (line: string, variables?: NodeJS.ProcessEnv): Promise<Ended> =>
+  account.runFromSources(line, variables);
 
 async function init(environment: string, region = REGION, id = ID): Promise<void> {
   expectEnd(await palisade(`init ${environment} --account ${id} --region ${region}`, NO_CREDENTIALS), 0, "unverified");
@@ -46,9 +35,7 @@ beforeAll(async () => {
   [iam, kms, s3] = [new IAM(settings), new KMS(settings), new S3(settings)];
   writeFileSync(join(account.project, "package.json"), "{}");
   await init("dev");
-  account.edit("index.ts", (text) =>
-    text.replace('"palisade"', JSON.stringify(join(PALISADE_ROOT, "program", "deploy"))),
-  );
+  account.importSources();
 });
 afterEach(() => {
   account.intercept = undefined;

@@ -12,7 +12,6 @@ import { S3 } from "@aws-sdk/client-s3";
 import { toIamPolicyJson } from "../../../cli/commands/bootstrap/iam-documents";
 import { checkDnsConflicts } from "../../../cli/commands/doctor/dns";
 import { checkReferencedAwsResources } from "../../../cli/commands/doctor/references";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { type StackConfig, stackConfigSchema } from "../../../config/schema/schema";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
 import { type ConfigEdit, createEditedSample } from "../../support/config/sample";
@@ -307,24 +306,14 @@ describe("an organization's boundary", () => {
   const allow = (...Action: string[]) => JSON.stringify(toIamPolicyJson([{ Effect: "Allow", Action, Resource: "*" }]));
   const readBoundary = async () => (await iam.getRole({ RoleName })).Role?.PermissionsBoundary?.PermissionsBoundaryArn;
 
-  function palisade(line: string): Promise<Ended> {
-    const start = [
-      process.execPath,
-      "--require",
-      join(PALISADE_ROOT, "cli", "loader.cjs"),
-      join(PALISADE_ROOT, "cli", "main.ts"),
-    ];
-    return account.run([...start, ...line.split(" ")], { NODE_COMPILE_CACHE: join(account.folder, "cache") });
-  }
+  const palisade = (line: string): Promise<Ended> => account.runFromSources(line);
 
   beforeAll(async () => {
     // The tests above use up the default quota of VPCs.
     account.quotas["L-F678F1CE"] = 20;
     writeFileSync(join(account.project, "package.json"), "{}");
     expectEnd(await palisade(`init dev --region ${REGION}`), 0);
-    account.edit("index.ts", (text) =>
-      text.replace('"palisade"', JSON.stringify(join(PALISADE_ROOT, "program", "deploy"))),
-    );
+    account.importSources();
     account.edit("Pulumi.dev.yaml", (text) =>
       text.replace(
         /permissionsBoundaryArn: .*/,

@@ -34,19 +34,8 @@ let ec2: EC2;
 let full: BuiltVpc;
 let request: string;
 
-function palisade(line: string, variables?: NodeJS.ProcessEnv): Promise<Ended> {
-  const start = [
-    process.execPath,
-    "--require",
-    join(PALISADE_ROOT, "cli", "loader.cjs"),
-    join(PALISADE_ROOT, "cli", "main.ts"),
-  ];
-  return account.run([...start, ...line.split(" ")], {
-    NODE_COMPILE_CACHE: join(account.folder, "cache"),
-    AWS_REGION: REGION,
-    ...variables,
-  });
-}
+const palisade = (line: string, variables?: NodeJS.ProcessEnv): Promise<Ended> =>
+  account.runFromSources(line, { AWS_REGION: REGION, ...variables });
 
 function load(environment: string): LoadedEnvironment {
   return validateAndPlanEnvironment(readStackFile(account.project, environment));
@@ -86,9 +75,7 @@ beforeAll(async () => {
   for (const [name] of Object.entries(process.env).filter(isAws)) delete process.env[name];
   Object.assign(process.env, Object.fromEntries(Object.entries(account.variables).filter(isAws)));
   await runInit("prod", { account: ID, lookUp: false, alarmEmail: "ops@example.com" });
-  account.edit("index.ts", (text) =>
-    text.replace('"palisade"', JSON.stringify(join(PALISADE_ROOT, "program", "deploy"))),
-  );
+  account.importSources();
   const printed = await palisade("vpc-request prod --cidr 10.60.0.0/22", NO_CREDENTIALS);
   expectEnd(printed, 0);
   expect(account.calls).toEqual([]);

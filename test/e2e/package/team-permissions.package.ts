@@ -11,15 +11,7 @@ const RoleName = "palisade-dev-deploy";
 const PolicyName = "palisade-dev-team-permissions";
 const ENTRY = `    deployPermissions: [{ actions: ["sqs:*", "s3:*"], resources: ["arn:aws:sqs:${REGION}:${ID}:shop-*", "arn:aws:s3:::shop"] }]\n`;
 
-function palisade(line: string): Promise<Ended> {
-  const start = [
-    process.execPath,
-    "--require",
-    join(PALISADE_ROOT, "cli", "loader.cjs"),
-    join(PALISADE_ROOT, "cli", "main.ts"),
-  ];
-  return account.run([...start, ...line.split(" ")]);
-}
+const palisade = (line: string): Promise<Ended> => account.runFromSources(line);
 
 function writeProgram(more: string): void {
   const [aws, deploy] = [
