@@ -42,9 +42,9 @@ async function kubectl(line: string, ...objects: readonly object[]): Promise<str
   return stdout;
 }
 
-/** Runs a kubectl command each second until it succeeds. */
-async function retryKubectl(line: string, ...objects: readonly object[]): Promise<void> {
-  await until(() => kubectl(line, ...objects).then(Boolean, () => false), 60, 1);
+/** Runs a kubectl command each second until it succeeds, for at most `seconds`. */
+async function retryKubectl(seconds: number, line: string, ...objects: readonly object[]): Promise<void> {
+  await until(() => kubectl(line, ...objects).then(Boolean, () => false), seconds, 1);
 }
 
 const read = (object: string, path: string): Promise<string> => kubectl(`get -n shop ${object} -o jsonpath={${path}}`);
@@ -98,7 +98,7 @@ beforeAll(async () => {
   await site.reconcile();
   const crds = join(moduleSources("kinds", "github.com/kubernetes-csi/external-snapshotter/client/v8"), "config/crd");
   await kubectl(`apply --server-side -k ${crds}`);
-  await retryKubectl("wait --for=condition=Established crd --all");
+  await retryKubectl(60, "wait --for=condition=Established crd --all");
   const objects = site.plan.addOns.parts.flatMap((part) => (isHelmRelease(part) ? [] : part.objects));
   await kubectl(
     "apply --server-side -f -",
@@ -212,7 +212,7 @@ test("rolls the PVC of a running StatefulSet back, and its manager can still cha
     },
   };
   // Admission applies a deleted binding until the API server has reloaded its policies.
-  await retryKubectl("create -n shop --dry-run=server -f -", statefulSet);
+  await retryKubectl(30, "create -n shop --dry-run=server -f -", statefulSet);
   await kubectl("create -n shop -f -", statefulSet);
   await kubectl("wait -n shop --for=create pod/db-0 --timeout=60s");
   const pod = await read("pod/db-0", ".metadata.uid");
