@@ -4,7 +4,7 @@
  * test/e2e/talos/patches.talos.ts compares the two.
  *
  * The one difference concerns a patch that adds a document and then deletes it. That works here and in Talos 1.14,
- * while Talos 1.13 can't read its own result.
+ * while Talos 1.13 can't encode or read its own result.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";

@@ -14,8 +14,12 @@ import { createPatches } from "./generated-patches";
 import { CONTRACTS, type Contract, RUNS, runValidatorBatch } from "./validator";
 
 const GENERATED = 120 * RUNS;
-/** Talos 1.13 appends a deletion that finds no document, and then reads it as a second v1alpha1 document. */
-const LEFTOVER = /^duplicate document \/v1alpha1\//;
+/**
+ * The errors of Talos 1.13 for a deletion that finds no document, which it appends to the configuration. A deletion
+ * without a name is then read as a second v1alpha1 document. One with a name makes the YAML encoder panic, because its
+ * Go type embeds an unexported struct (`namedSelector` in decoder/selector.go).
+ */
+const LEFTOVER = /^duplicate document \/v1alpha1\/|^panic$/;
 
 let bundle: SecretsBundle;
 
@@ -98,11 +102,12 @@ function separateDeletions(patches: readonly string[]): readonly string[] {
   return patches.flatMap((patch) => patch.split(/\n---\n(?=\{apiVersion: [^{]*\$patch: delete\})/));
 }
 
-it("deletes a document that the same patch adds, which Talos 1.13 only does in a second patch", () => {
+it.each([
+  ["WatchdogTimerConfig", "timeout: 90s", "$patch: delete"],
+  ["ExternalVolumeConfig", "name: data, filesystemType: virtiofs", "name: data, $patch: delete"],
+])("deletes the %s that the same patch adds, which Talos 1.13 only does in a second patch", (kind, added, deleted) => {
   const base = createBase("1.13", "worker");
-  const documents = ["timeout: 90s", "$patch: delete"].map((fields) =>
-    createDocumentPatch("WatchdogTimerConfig", fields),
-  );
+  const documents = [added, deleted].map((fields) => createDocumentPatch(kind, fields));
   const cases = [[documents.join("\n---\n")]];
   expect(compare("1.13", base, cases)).toMatchObject([
     { result: "only Talos rejects", reason: expect.stringMatching(LEFTOVER) },
