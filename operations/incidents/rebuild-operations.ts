@@ -33,7 +33,7 @@ import { formatNodeDisplayName, type NodeInstance, NodeInstanceManager } from ".
 import { waitFor } from "./procedure";
 import type { RebuildOperations } from "./rebuild";
 import { moveCoreDnsPodsToWorkers } from "./rebuild-dns";
-import { readNodeLabelsFromTalos, restoreWorkerLabels } from "./rebuild-labels";
+import { readNodeMetadataFromTalos, restoreWorkerMetadata } from "./rebuild-node-metadata";
 import { clearRebuildProgress, readRebuildProgress, recordRebuildProgress } from "./rebuild-progress";
 import { copyNodeEtcdData, readEtcdDatabaseHeader } from "./rebuild-snapshot";
 import type { BackupReader, RestorableSnapshot } from "./rebuild-source";
@@ -310,8 +310,8 @@ async function joinOthers(deployed: RunningEnvironment): Promise<void> {
 
 /**
  * Restarts the clients of the Kubernetes API after a rebuild, and returns messages for the user. It deletes the Nodes
- * whose instances are gone, restarts kubelets, restores the workers' labels, and restarts the workloads that watch the
- * API.
+ * whose instances are gone, restarts kubelets, restores the workers' labels and annotations, and restarts the workloads
+ * that watch the API.
  *
  * Kubelets are restarted because they register their Node only at their start, and the backup lacks the Nodes that were
  * created after it. Pods keep running while their kubelet restarts.
@@ -334,9 +334,9 @@ async function restartClients(
   const reportNodeFailure = (machine: NodeInstance, error: unknown): void =>
     reportFailure(`${formatNodeDisplayName(machine)}: ${describeTalosError(error)}; reboot it`);
   const restartedWorkers = await restartKubelets(session, machines, registered, reportNodeFailure);
-  // The labels are set on every restarted worker, even if the worker already had a Node object. An earlier run may have
-  // been interrupted after it restarted the worker's kubelet, but before it set the labels.
-  await restoreLabelsOfWorkers(session, api, restartedWorkers, reportNodeFailure);
+  // The metadata is set on every restarted worker, even if the worker already had a Node object. An earlier run may have
+  // been interrupted after it restarted the worker's kubelet, but before it set the metadata.
+  await restoreMetadataOfWorkers(session, api, restartedWorkers, reportNodeFailure);
   const remainingPods = await restartWorkloadsUsingKubernetesApi(api, addOns, isRestored).catch((error: unknown) => {
     reportFailure(formatErrorMessage(error));
     return [];
@@ -377,10 +377,10 @@ async function restartKubelets(
 }
 
 /**
- * Sets each worker's labels on its Node, for all workers at the same time. A failure is reported, and doesn't affect
- * the other workers.
+ * Sets each worker's labels and annotations on its Node, for all workers at the same time. A failure is reported, and
+ * doesn't affect the other workers.
  */
-async function restoreLabelsOfWorkers(
+async function restoreMetadataOfWorkers(
   session: ClusterSession,
   api: KubernetesApiConnection,
   workers: readonly NodeInstance[],
@@ -389,8 +389,8 @@ async function restoreLabelsOfWorkers(
   await Promise.all(
     workers.map((worker) =>
       session
-        .withTalos(worker.address, readNodeLabelsFromTalos)
-        .then((labels) => restoreWorkerLabels(api, worker, labels))
+        .withTalos(worker.address, readNodeMetadataFromTalos)
+        .then((metadata) => restoreWorkerMetadata(api, worker, metadata))
         .catch((error: unknown) => reportNodeFailure(worker, error)),
     ),
   );

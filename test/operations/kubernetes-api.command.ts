@@ -3,7 +3,7 @@ import type { RequestListener } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
-import { readNodeLabelsFromTalos, restoreWorkerLabels } from "../../operations/incidents/rebuild-labels";
+import { readNodeMetadataFromTalos, restoreWorkerMetadata } from "../../operations/incidents/rebuild-node-metadata";
 import {
   type KubernetesApiConnection,
   listKubernetesObjects,
@@ -43,9 +43,13 @@ test("the preconditions of a DELETE reach the server", async () => {
   expect(text).toBe(JSON.stringify(content));
 });
 
-describe("the labels of a worker that registers again after a restore", () => {
+describe("the labels and annotations of a worker that registers again after a restore", () => {
   const worker = { id: "i-1", address: "10.0.0.1", identity: undefined, vpc: "", group: "", isIsolated: false };
   const node = { metadata: { name: "ip-10-0-0-1" }, spec: { providerID: "aws:///eu-central-1a/i-1" } };
+  const specsByType: Record<string, object[]> = {
+    "NodeLabelSpecs.k8s.talos.dev": [{ key: "pool", value: "web" }],
+    "NodeAnnotationSpecs.k8s.talos.dev": [{ key: "palisade/keys", value: "1-drop" }],
+  };
 
   async function restore(status: number) {
     const patches: object[] = [];
@@ -56,8 +60,8 @@ describe("the labels of a worker that registers again after a restore", () => {
       patches.push({ url: request.url, user, group, body: await json(request) });
       response.writeHead(status).end("{}");
     };
-    const labels = await readNodeLabelsFromTalos({ listResources: async () => [{ key: "pool", value: "web" }] });
-    await withServer(answer, (api) => restoreWorkerLabels(api, worker, labels));
+    const metadata = await readNodeMetadataFromTalos({ listResources: async (_, type) => specsByType[type] ?? [] });
+    await withServer(answer, (api) => restoreWorkerMetadata(api, worker, metadata));
     return patches;
   }
 
@@ -67,13 +71,13 @@ describe("the labels of a worker that registers again after a restore", () => {
         url: "/api/v1/nodes/ip-10-0-0-1",
         user: "system:node:ip-10-0-0-1",
         group: "system:nodes",
-        body: { metadata: { labels: { pool: "web" } } },
+        body: { metadata: { labels: { pool: "web" }, annotations: { "palisade/keys": "1-drop" } } },
       },
     ]);
   });
 
   test("cause an error if admission rejects them", async () => {
-    await expect(restore(403)).rejects.toThrow("setting its labels failed with status 403");
+    await expect(restore(403)).rejects.toThrow("setting its labels and annotations failed with status 403");
   });
 });
 

@@ -20,6 +20,12 @@ const OMITTED_LOG_FORWARDER = {
   reason: "The lab has no image of the log forwarder.",
 };
 
+/** Settings of a pool that replace its nodes. Talos, and not the kubelet, writes both to the Node. */
+const NEW_METADATA = {
+  labels: { generation: "second" },
+  patches: [{ apiVersion: "v1alpha1", kind: "KubeNodeConfig", annotations: { team: "shop" } }],
+};
+
 export async function restoreBackup(drill: Drill): Promise<void> {
   const { site, project, writer } = drill;
   const saved = writer.count;
@@ -49,10 +55,12 @@ export async function restoreBackup(drill: Drill): Promise<void> {
   drill.say("shop", "the newer volume has its PVC and its data again");
   await expectNoStaleState(drill);
 
-  project.configure({ workers: listPools(2, { generation: "second" }) });
-  drill.step("changes the workers' labels, and runs up");
+  project.configure({ workers: listPools(2, NEW_METADATA) });
+  drill.step("changes the workers' labels and annotations, and runs up");
   await measure(drill, "replacing the workers", () => drill.execute(UP));
   await measure(drill, "restoring the backup on other workers", rebuild);
+  const annotations = "get nodes -l generation=second -o jsonpath={.items[*].metadata.annotations.team}";
+  assert.equal(await runKubectl(drill, annotations), "shop shop");
   await expectNoStaleState(drill);
   project.suppress(OMITTED_LOG_FORWARDER);
   await measure(drill, "updating the state", () => drill.follow("lost-quorum", "--refresh"));

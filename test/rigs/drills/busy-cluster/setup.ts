@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import type { Drill } from "../drill";
 import { LabTargetGroup } from "../target-group";
 
-/** A pool's only node is in the first zone, so every volume can move to every worker. New labels replace the nodes. */
-export function listPools(count: number, labels: Readonly<Record<string, string>> = {}): readonly object[] {
+/** A pool's only node is in the first zone, so every volume can move to every worker. */
+export function listPools(count: number, settings: object = {}): readonly object[] {
   return ["general", "second"]
     .slice(0, count)
-    .map((name) => ({ name, instanceType: "m7i.large", size: 1, min: 1, max: 1, labels }));
+    .map((name) => ({ name, instanceType: "m7i.large", size: 1, min: 1, max: 1, ...settings }));
 }
 
 /** From now on, the API's load balancer follows registrations, and EC2 lets Talos shut down before it terminates. */
