@@ -80,7 +80,7 @@ export async function openPullRequest(change: Commit, base: Commit = UNCHANGED, 
   if ("wrong" in baseline) throw new Error(baseline.wrong);
   const head = { ...base, ...change, keys: { ...base.keys, ...change.keys } };
   const judged = evaluateStackForGate(await record(head), head.suppressions ?? NO_SUPPRESSIONS, baseline);
-  const [shown = ""] = renderGateReport("markdown", judged).split("<details>");
+  const shown = renderGateReport("markdown", judged).replaceAll(/<details>.*?<\/details>\n/gs, "");
   const section = (title: string) => shown.split("\n\n").find((part) => part.startsWith(`**${title}`)) ?? "";
   return { judged, passed: judged.passed, shown, section };
 }
