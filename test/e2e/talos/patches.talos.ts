@@ -19,7 +19,7 @@ const GENERATED = 120 * RUNS;
  * without a name is then read as a second v1alpha1 document. One with a name makes the YAML encoder panic, because its
  * Go type embeds an unexported struct (`namedSelector` in decoder/selector.go).
  */
-const LEFTOVER = /^duplicate document \/v1alpha1\/|^panic$/;
+const LEFTOVER_ERRORS = { unnamed: /^duplicate document \/v1alpha1\//, named: /^panic$/ };
 
 let bundle: SecretsBundle;
 
@@ -97,20 +97,24 @@ function compare(
   });
 }
 
+function isLeftoverDeletion({ result, reason }: Outcome): boolean {
+  return result === "only Talos rejects" && Object.values(LEFTOVER_ERRORS).some((error) => error.test(reason));
+}
+
 /** Starts a new patch at each deletion of a document. */
 function separateDeletions(patches: readonly string[]): readonly string[] {
   return patches.flatMap((patch) => patch.split(/\n---\n(?=\{apiVersion: [^{]*\$patch: delete\})/));
 }
 
 it.each([
-  ["WatchdogTimerConfig", "timeout: 90s", "$patch: delete"],
-  ["ExternalVolumeConfig", "name: data, filesystemType: virtiofs", "name: data, $patch: delete"],
-])("deletes the %s that the same patch adds, which Talos 1.13 only does in a second patch", (kind, added, deleted) => {
+  ["WatchdogTimerConfig", "timeout: 90s", "$patch: delete", LEFTOVER_ERRORS.unnamed],
+  ["ExternalVolumeConfig", "name: data, filesystemType: virtiofs", "name: data, $patch: delete", LEFTOVER_ERRORS.named],
+])("deletes the %s that the same patch adds, which Talos 1.13 needs two patches for", (kind, added, deleted, error) => {
   const base = createBase("1.13", "worker");
   const documents = [added, deleted].map((fields) => createDocumentPatch(kind, fields));
   const cases = [[documents.join("\n---\n")]];
   expect(compare("1.13", base, cases)).toMatchObject([
-    { result: "only Talos rejects", reason: expect.stringMatching(LEFTOVER) },
+    { result: "only Talos rejects", reason: expect.stringMatching(error) },
   ]);
   expect(compare("1.13", base, cases, separateDeletions)).toMatchObject([{ result: "equal" }]);
 });
@@ -147,7 +151,7 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
       const cases = fc.sample(createPatches(contract), { numRuns: GENERATED, seed });
       const base = createBase(contract, role);
       const outcomes = compare(contract, base, cases).flatMap((outcome) =>
-        contract === "1.13" && outcome.result === "only Talos rejects" && LEFTOVER.test(outcome.reason)
+        contract === "1.13" && isLeftoverDeletion(outcome)
           ? compare(contract, base, [outcome.patches], separateDeletions)
           : outcome,
       );
