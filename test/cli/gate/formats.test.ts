@@ -4,7 +4,7 @@ import { renderJunitReport } from "../../../cli/commands/gate/junit";
 import { renderEvaluationErrorComment, renderPullRequestComment } from "../../../cli/commands/gate/markdown";
 import type { GateReport } from "../../../cli/commands/gate/report";
 import { buildSarifLog } from "../../../cli/commands/gate/sarif";
-import { createScriptedPolicy, createScriptedResource, createSuppressionFor, reportOf } from "./reports";
+import { createScriptedPolicy, createScriptedResource, createSuppressionFor, reportOf, splitComment } from "./reports";
 
 const NASTY = "a<b>|`*@org\u0026'\"";
 const position = { sourcePosition: "project:///components/a%20b.ts#12,3" };
@@ -149,11 +149,11 @@ describe("Markdown", () => {
       createScriptedResource("b", { inconclusive: "z is not known", size: 1 }),
       createScriptedResource("old"),
     ]);
-    const [shown = "", folded] = compare(report, before, false).split("<details>");
+    const { shown, collapsed } = splitComment(compare(report, before, false));
     expect(shown).not.toContain("`backup-must-be` `b`");
-    expect(folded).toContain("**Known findings**\n- BCK-01 `backup-must-be` `b`");
-    expect(folded).toContain("Resources: 3 added, 1 changed, 1 removed");
-    expect(folded).toContain("- removed `old` (`test:a/b:C`)\n- changed `b` (`test:a/b:C`): `size`");
+    expect(collapsed).toContain("**Known findings**\n- BCK-01 `backup-must-be` `b`");
+    expect(collapsed).toContain("Resources: 3 added, 1 changed, 1 removed");
+    expect(collapsed).toContain("- removed `old` (`test:a/b:C`)\n- changed `b` (`test:a/b:C`): `size`");
   });
 
   it("lists what the change itself accepts or lowers", () => {
@@ -209,11 +209,8 @@ describe("Markdown", () => {
       );
       return renderPullRequestComment(reportOf(resources), undefined, false);
     };
-    expect(
-      comment(String)
-        .split("<details>")
-        .map((part) => listFindings(part).length),
-    ).toEqual([10, 15]);
+    const { shown, collapsed } = splitComment(comment(String));
+    expect([listFindings(shown).length, listFindings(collapsed).length]).toEqual([10, 15]);
     expect(comment(String)).toContain("- and 15 more");
     expect(comment(() => "x")).toContain("`r4`, and 20 more: x. Mend it.");
   });

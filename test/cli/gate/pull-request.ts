@@ -12,6 +12,7 @@ import { NO_SUPPRESSIONS, type Suppressions } from "../../../policy/suppressions
 import type * as palisadeSdk from "../../../program/deploy";
 import { CachedThrowAwayKeys } from "../../support/stack/cached-keys";
 import { readTestStackFile } from "../../support/stack/test-environments";
+import { splitComment } from "./reports";
 
 export interface Program {
   readonly cluster: palisadeSdk.Cluster;
@@ -80,7 +81,7 @@ export async function openPullRequest(change: Commit, base: Commit = UNCHANGED, 
   if ("wrong" in baseline) throw new Error(baseline.wrong);
   const head = { ...base, ...change, keys: { ...base.keys, ...change.keys } };
   const judged = evaluateStackForGate(await record(head), head.suppressions ?? NO_SUPPRESSIONS, baseline);
-  const shown = renderGateReport("markdown", judged).replaceAll(/<details>.*?<\/details>\n/gs, "");
+  const { shown } = splitComment(renderGateReport("markdown", judged));
   const section = (title: string) => shown.split("\n\n").find((part) => part.startsWith(`**${title}`)) ?? "";
   return { judged, passed: judged.passed, shown, section };
 }

@@ -7,6 +7,7 @@ import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../c
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { getRecordedEnvironment, recordStackFile } from "../../support/stack/recorded-environment";
 import { readTestStackFile } from "../../support/stack/test-environments";
+import { splitComment } from "./reports";
 
 const CONFIGS = "palisade:talos:MachineConfigs";
 
@@ -37,7 +38,7 @@ function comment(now: GateReport, before: GateReport): { readonly shown: readonl
   const baseline = parseBaselineReport(JSON.stringify(before), "prod");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
   const text = renderPullRequestComment(now, compareWithBaseline(now, baseline), true);
-  return { shown: (text.split("<details>")[0] ?? "").trim().split("\n"), text };
+  return { shown: splitComment(text).shown.trim().split("\n"), text };
 }
 
 function edited(

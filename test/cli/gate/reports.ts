@@ -80,3 +80,9 @@ export function createSuppressionFor(name: string): Suppressions {
   } as const;
   return { entries: [entry], problems: [] };
 }
+
+/** Separates the text that a pull request comment shows at first from the text of its collapsed blocks. */
+export function splitComment(comment: string): { readonly shown: string; readonly collapsed: string } {
+  const block = /<details>.*?<\/details>\n/gs;
+  return { shown: comment.replaceAll(block, ""), collapsed: comment.match(block)?.join("") ?? "" };
+}
