@@ -334,8 +334,8 @@ async function restartClients(
   const reportNodeFailure = (machine: NodeInstance, error: unknown): void =>
     reportFailure(`${formatNodeDisplayName(machine)}: ${describeTalosError(error)}; reboot it`);
   const restartedWorkers = await restartKubelets(session, machines, registered, reportNodeFailure);
-  // The metadata is set on every restarted worker, even if the worker already had a Node object. An earlier run may have
-  // been interrupted after it restarted the worker's kubelet, but before it set the metadata.
+  // The metadata is set on every restarted worker, even if the worker already had a Node object. An earlier run may
+  // have been interrupted after it restarted the worker's kubelet, but before it set the metadata.
   await restoreMetadataOfWorkers(session, api, restartedWorkers, reportNodeFailure);
   const remainingPods = await restartWorkloadsUsingKubernetesApi(api, addOns, isRestored).catch((error: unknown) => {
     reportFailure(formatErrorMessage(error));
