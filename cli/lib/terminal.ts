@@ -69,17 +69,34 @@ function growColumns(
 }
 
 function drawRows(columns: readonly TableColumn[], rows: readonly (readonly string[])[]): string {
+  return rows.map((row) => drawRow(columns, row)).join("\n");
+}
+
+/** Matches the path of a page of the manual, as `formatDocsPath` writes it. */
+const DOCS_PATH = /^(?:[\w/]+\/)?docs\/\S+\.md(?:#\S+)?$/;
+
+/**
+ * Draws one row. If the row ends with the path of a page that is wider than the last column, the path gets a line of
+ * its own that extends to the left, because users could neither copy nor click a path that is split.
+ */
+function drawRow(columns: readonly TableColumn[], row: readonly string[]): string {
+  const words = (row.at(-1) ?? "").split(" ");
+  const lastWord = words.pop() ?? "";
+  const lineWidth = columns.reduce((sum, { width }) => sum + width, 0) - 1;
+  const needsWholeLine = lastWord.length >= (columns.at(-1)?.width ?? 0) && lastWord.length <= lineWidth;
+  if (!needsWholeLine || !DOCS_PATH.test(lastWord)) return drawCells(columns, row);
+  return `${drawCells(columns, [...row.slice(0, -1), words.join(" ")])}\n${lastWord.padStart(lineWidth)}`;
+}
+
+function drawCells(columns: readonly TableColumn[], cells: readonly string[]): string {
   const grid = new Table({
     colWidths: columns.map((column) => column.width),
     wordWrap: true,
     chars: NO_BORDERS,
     style: { head: [], border: [], "padding-left": 0, "padding-right": 1, compact: true },
   });
-  for (const row of rows) {
-    // Long words are split first, because cli-table3 only wraps between words, and would cut off the end of a long
-    // word.
-    grid.push(row.map((cell, index) => splitLongWords(cell, (columns[index]?.width ?? OUTPUT_COLUMNS) - 1)));
-  }
+  // Long words are split first, because cli-table3 only wraps between words, and would cut off the end of a long word.
+  grid.push(cells.map((cell, index) => splitLongWords(cell, (columns[index]?.width ?? OUTPUT_COLUMNS) - 1)));
   return grid
     .toString()
     .split("\n")

@@ -24,3 +24,32 @@ it("widens a column in a wider terminal, but only as needed", () => {
   expect(row).toBe(`${"one".padEnd(20)}${NETWORKS} because`);
   expect(head.indexOf("WHY")).toBe(row?.indexOf("because"));
 });
+
+describe("a row that ends with the path of a page", () => {
+  const path = "node_modules/palisade/docs/guides/monitoring.md#unhealthy-workers";
+  const renderRows = (why: string, width = MIN_OUTPUT_COLUMNS) =>
+    renderTerminalTable(
+      COLUMNS,
+      [
+        ["one", "none", why],
+        ["two", "none", "because"],
+      ],
+      width,
+    )
+      .split("\n")
+      .slice(1);
+  const toLine = (name: string, why: string) => `${name.padEnd(20)}${"none".padEnd(20)}${why}`;
+
+  it("keeps a path that is wider than its column in one piece", () => {
+    expect(renderRows(`see ${path}`)).toEqual([toLine("one", "see"), path.padStart(79), toLine("two", "because")]);
+  });
+
+  it("leaves a path in its column if it fits", () => {
+    expect(renderRows(`see ${path}`, 200)).toEqual([toLine("one", `see ${path}`), toLine("two", "because")]);
+  });
+
+  it("splits a path that is wider than the table", () => {
+    const lines = renderRows(`see ${path}-that-stay-not-ready`);
+    expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(MIN_OUTPUT_COLUMNS);
+  });
+});
