@@ -9,9 +9,9 @@ import { type ClusterWatch, throwIfDeploymentRejected } from "./cluster-watch";
 const SKIP_LAUNCH_CHECK_VARIABLE = "PALISADE_SKIP_LAUNCH_CHECK";
 
 /**
- * Checks that EC2 can launch each control plane instance that the run would stop or replace, in that instance's own
- * zone, and rejects the run if it can't. If a trial launch itself can't be run, this only logs a warning. A cluster's
- * only control plane node, which is changed in place, isn't checked.
+ * Checks that EC2 can launch each control plane instance that the run would stop or replace, in the zone that is planned
+ * for it, and rejects the run if it can't. If a trial launch itself can't be run, this only logs a warning. A
+ * cluster's only control plane node, which is changed in place, isn't checked.
  */
 export async function checkControlPlaneCanLaunch(
   plan: Plan,
@@ -28,22 +28,28 @@ export async function checkControlPlaneCanLaunch(
     return;
   const ami = await fetchAmiId(plan.controlPlane.image, plan.controlPlane.architecture, opts);
   const plannedNodes = withResolvedControlPlaneAmi(buildConfigSnapshotFromPlan(plan, false), ami).controlPlane ?? [];
-  const instances = listPlannedInstanceChanges("control-plane", deployed, plannedNodes)
+  const changedIdentities = listPlannedInstanceChanges("control-plane", deployed, plannedNodes)
     .filter(({ action }) => action === "replaced" || action === "restarted")
-    .map(({ name }) => name.replace("control-plane-", ""))
-    .filter((identity) => !watch.roll.held.has(identity))
-    .flatMap((identity) => watch.before(identity)?.instance ?? []);
-  if (instances.length === 0) return;
+    .map(({ name }) => name.replace("control-plane-", ""));
+  const replacements = plan.controlPlane.nodes
+    .filter(({ identity }) => changedIdentities.includes(identity) && !watch.roll.held.has(identity))
+    .flatMap((node) => {
+      const instanceId = watch.before(node.identity)?.instance;
+      return instanceId === undefined ? [] : [{ node, instanceId }];
+    });
+  if (replacements.length === 0) return;
   // The EC2 client is loaded only when it is needed, because it is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
   const trial = require("../../operations/trial-launch") as typeof import("../../operations/trial-launch");
   const client = createClient(EC2, plan.account, SLOW_CALL_OPTIONS);
   const results = await Promise.all(
-    instances.map((id) =>
+    replacements.map((replacement) =>
       trial
-        .explainWhyEc2LaunchWouldFail(client, plan, ami, id)
+        .explainWhyEc2LaunchWouldFail(client, plan, ami, replacement)
         .catch((error: Error) =>
-          pulumi.log.warn(`The launch of control plane nodes is not checked for ${id}: ${error.message}`),
+          pulumi.log.warn(
+            `The launch of control plane nodes is not checked for ${replacement.instanceId}: ${error.message}`,
+          ),
         ),
     ),
   ).finally(() => client.destroy());

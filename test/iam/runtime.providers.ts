@@ -21,6 +21,7 @@ import {
   LAMBDA_FUNCTION_SHORT_NAMES,
 } from "../../model/arns";
 import { CLUSTER_TARGET_ENV_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
+import type { ControlPlaneNodePlan } from "../../model/nodes";
 import { SIGNING_KEY_TAGS } from "../../model/talos-access";
 import { ClusterAccessLookups } from "../../operations/access/aws-lookups";
 import { createClient } from "../../operations/aws-client";
@@ -419,7 +420,8 @@ test("cluster access, status, verify, and calls of functions", async () => {
 });
 
 test("the trial launch before a roll", async () => {
-  const instance = await account.runInstance(plan.controlPlane.nodes[2]?.address ?? "", "c");
+  const node = plan.controlPlane.nodes[2] as ControlPlaneNodePlan;
+  const instance = await account.runInstance(node.address, "c");
   const old = (await account.ec2.describeInstances({ InstanceIds: [instance] })).Reservations?.[0]?.Instances?.[0];
   const Tags = Object.entries(plan.tags).map(([Key, Value]) => ({ Key, Value }));
   const groups = old?.SecurityGroups?.map(({ GroupId = "" }) => GroupId) ?? [];
@@ -427,7 +429,8 @@ test("the trial launch before a roll", async () => {
   finishSetup();
   const { image } = plan.controlPlane;
   const ami = "id" in image ? image.id : "ami-0123456789abcdef0";
-  expect(await explainWhyEc2LaunchWouldFail(createClient(EC2, plan.account), plan, ami, instance)).toBeUndefined();
+  const replacement = { node, instanceId: instance };
+  expect(await explainWhyEc2LaunchWouldFail(createClient(EC2, plan.account), plan, ami, replacement)).toBeUndefined();
   expect(review("deploy")).toEqual([]);
 });
 

@@ -1,4 +1,6 @@
 import { EC2 } from "@aws-sdk/client-ec2";
+import { getTierPlan } from "../../model/network/network";
+import type { ControlPlaneNodePlan } from "../../model/nodes";
 import { createClient } from "../../operations/aws-client";
 import { explainWhyEc2LaunchWouldFail } from "../../operations/trial-launch";
 import { Account } from "../rigs/drills/account";
@@ -7,6 +9,7 @@ import { planOf } from "../rigs/drills/site";
 import { describeImage } from "../rigs/providers/moto-gaps";
 
 const plan = planOf({});
+const [first, second] = plan.controlPlane.nodes as [ControlPlaneNodePlan, ControlPlaneNodePlan];
 let moto: Moto;
 let account: Account;
 let instance: string;
@@ -17,7 +20,10 @@ function fail(code: string): Reply {
   return { status: 400, text: `<Response><Errors><Error><Code>${code}</Code></Error></Errors></Response>` };
 }
 
-function check(given: typeof replies): Promise<string | undefined> {
+function check(
+  given: typeof replies,
+  replacement = { node: first, instanceId: instance },
+): Promise<string | undefined> {
   replies = given;
   const settings = { ...moto.settings, endpoint: moto.address };
   const client = createClient(
@@ -27,7 +33,9 @@ function check(given: typeof replies): Promise<string | undefined> {
       }
     },
   );
-  return explainWhyEc2LaunchWouldFail(client, plan, "ami-0123456789abcdef1", instance).finally(() => client.destroy());
+  return explainWhyEc2LaunchWouldFail(client, plan, "ami-0123456789abcdef1", replacement).finally(() =>
+    client.destroy(),
+  );
 }
 
 beforeAll(async () => {
@@ -37,10 +45,9 @@ beforeAll(async () => {
       ? describeImage(call)
       : replies[call.action];
   });
-  const [first = "", second = ""] = plan.controlPlane.nodes.map(({ address }) => address);
   account = new Account(plan, moto);
-  await account.create(second);
-  instance = await account.runInstance(first, "a");
+  await account.create(second.address);
+  instance = await account.runInstance(first.address, "a");
 }, 180_000);
 afterAll(() => moto.stop());
 
@@ -62,4 +69,18 @@ it.each([
 
 it("gives no verdict if it may not look", async () => {
   await expect(check({ "ec2:DescribeImages": fail("UnauthorizedOperation") })).rejects.toThrow("AWS denied");
+});
+
+it("tries a node that moves in its new zone's subnet of the same VPC", async () => {
+  const { ec2 } = account;
+  const VpcId = (await ec2.createVpc({ CidrBlock: plan.machines.cluster.vpcCidr })).Vpc?.VpcId;
+  const subnetIds = new Map<string, string | undefined>();
+  for (const { zone, cidr } of getTierPlan(plan.network, "control-plane").subnets) {
+    const { Subnet } = await ec2.createSubnet({ VpcId, CidrBlock: cidr, AvailabilityZone: zone });
+    subnetIds.set(zone, Subnet?.SubnetId);
+  }
+  const launch = { ImageId: "ami-00000000000000000", MinCount: 1, MaxCount: 1, SubnetId: subnetIds.get(first.zone) };
+  const instanceId = (await ec2.runInstances(launch)).Instances?.[0]?.InstanceId ?? "";
+  expect(await check({}, { node: second, instanceId })).toBeUndefined();
+  expect(request).toContain(`SubnetId=${subnetIds.get(second.zone)}`);
 });
