@@ -10,6 +10,7 @@ import { EBS } from "@aws-sdk/client-ebs";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { KMS } from "@aws-sdk/client-kms";
 import { validateIdentityPolicy } from "@cloud-copilot/iam-policy";
+import { parseDocument } from "yaml";
 import { checkInstanceAmis } from "../../cli/commands/doctor/instances";
 import { loadEnvironment } from "../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../cli/lib/root";
@@ -253,6 +254,20 @@ it("upgrade finds the AMI of the next release and replaces the record, and docto
   expect(await examine()).toEqual([]);
   writeFileSync(file, readFileSync(file, "utf8").replaceAll("v1.14.2", "v1.14.3"));
   expect(await examine()).toEqual([{ status: "fail", message: expect.stringContaining('set it to "v1.14.2"') }]);
+});
+
+it("leads from the official AMI to a release that has no official AMI yet", async () => {
+  factory.image = gzipSync(replaceText("VERSION_ID=v1.14.1", "VERSION_ID=v1.14.2"), { level: 1 });
+  const advice = "set talos.version to v1.14.2, and run the same command";
+  expect(flatten(await ami("--talos", "v1.14.2", "--pin"))).toContain(advice);
+  expect(flatten(await ami("--talos", "v1.14.2"))).toContain(`${advice} with --pin`);
+  const document = parseDocument(STACK);
+  document.setIn(["config", "palisade:talos", "version"], "v1.14.2");
+  writeFileSync(file, String(document));
+  expect(load).toThrow("must contain talos.version");
+  const image = await create("--talos", "v1.14.2", "--pin");
+  expect(load().config.talos).toMatchObject({ version: "v1.14.2", image });
+  expect(findCalls("RegisterImage")).toHaveLength(1);
 });
 
 it("repairs a stack file whose record no longer fits", async () => {

@@ -232,7 +232,8 @@ function listNextSteps(
   const run = (command: string): string => formatCliCommand(command, config.environment);
   const { contents, target } = request;
   if (contents.version !== config.talos.version) {
-    if (target.current === undefined) return ["set talos.version, and run the same command with --pin"];
+    if (target.current === undefined)
+      return [`set talos.version to ${contents.version}, and run the same command with --pin`];
     const pool = options.pool === undefined ? "" : `${options.pool}=`;
     return [`${run("upgrade")} --talos ${contents.version} --image ${pool}${id}`];
   }

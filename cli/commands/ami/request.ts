@@ -72,7 +72,11 @@ export function parseAmiOptions(options: AmiOptions, stack: EditableStackFile): 
   } else if (!/^v1\.\d{1,4}\.(?:0|[1-9]\d{0,3})$/.test(version) || findSupportedTalosContract(version) === undefined) {
     reject("--talos", "is not a release that Palisade supports", `write it as ${talos.version}`, options.talos);
   } else if (options.pin && version !== talos.version) {
-    const fix = `omit --pin: ${formatCliCommand("upgrade", environment)} then writes the release and its AMIs together`;
+    // `upgrade` can only replace a custom AMI whose contents the stack file records.
+    const fix =
+      target?.current === undefined
+        ? `set talos.version to ${version}, and run the same command`
+        : `omit --pin: ${formatCliCommand("upgrade", environment)} then writes the release and its AMIs together`;
     reject("--pin", `needs an AMI of talos.version (${talos.version})`, fix, options.talos);
   }
   for (const name of extension?.filter((extensionName) => !TALOS_EXTENSION_NAME_PATTERN.test(extensionName)) ?? []) {

@@ -66,8 +66,7 @@ export const PLACEHOLDER_AMI_ID = "ami-00000000";
  * Loads a stack file without rejecting missing or unsuitable AMIs, because the `ami` command exists to fix those.
  * Throws `ConfigError` for other problems in the file.
  *
- * In the returned `config`, `image.contents` is removed, and a pool that lacks an AMI for its architecture has a
- * placeholder. The returned `stackFile` keeps the values as written.
+ * The returned `config` has the images of `relaxImage`. The returned `stackFile` keeps the values as written.
  */
 export function loadStackIgnoringAmis(environment: string, config: string | undefined): EditableStackFile {
   const file =
@@ -101,8 +100,9 @@ export function loadStackIgnoringAmis(environment: string, config: string | unde
 }
 
 /**
- * Returns the `talos` section or a worker pool without its `image.contents`. If a pool has no image and its
- * architecture differs from the default, it gets a placeholder AMI.
+ * Returns the `talos` section or a worker pool with an image that can't contradict its other settings. A custom AMI
+ * loses its `contents`. A placeholder takes the place of an official AMI, whose name has the Talos release, and of the
+ * missing image of a pool whose architecture differs from the default.
  */
 function relaxImage(part: unknown, defaultArchitecture: unknown): unknown {
   if (!isObject(part)) return part;
@@ -110,7 +110,7 @@ function relaxImage(part: unknown, defaultArchitecture: unknown): unknown {
   if (!isObject(image))
     return architecture === defaultArchitecture ? part : { image: { id: PLACEHOLDER_AMI_ID }, ...part };
   const { contents: _, ...rest } = image;
-  return { ...part, image: rest };
+  return { ...part, image: rest["owner"] === TALOS_AMI_OWNER_ACCOUNT_ID ? { id: PLACEHOLDER_AMI_ID } : rest };
 }
 
 /**

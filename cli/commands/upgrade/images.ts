@@ -119,7 +119,7 @@ export async function chooseAmiForRelease(
     }
     const thenName = pinned?.schematic === undefined ? ", and name it" : ", or name another";
     const fix = isOfficial
-      ? "choose another release with --talos"
+      ? `choose another release with --talos, or set talos.version to ${release} and run ${createCommand} --pin`
       : `create it with ${createCommand}${thenName} with ${option}`;
     return `${key}: ${account.region} has no AMI ${name} of owner ${naming.owner}; ${fix}`;
   }
