@@ -1,11 +1,18 @@
-/** The way to a new region that was released before `failover`: an imported secrets bundle, and `rebuild --from`. */
+/**
+ * The way to a new region that was released before `failover`: an imported secrets bundle, and `rebuild --from`. The
+ * commands evaluate support for a day after its end, which must stop no step of a recovery.
+ */
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import type { StatusRow } from "../../../../operations/status";
+import { LATER_DAYS } from "../../../support/setup/support-date";
 import type { Drill } from "../drill";
 import type { Site } from "../site";
 
 const REGION = "eu-west-1";
 const SMALL = { "controlPlane.count": 1, "protection.disposable": true };
+const [, , IN_60_MONTHS] = LATER_DAYS;
+const AFTER_END_OF_SUPPORT = `export PALISADE_SUPPORT_DATE=${IN_60_MONTHS}`;
 
 export const settings = { ...SMALL, "account.backupRegions": [REGION] };
 export const pulumi = {};
@@ -37,14 +44,14 @@ export async function run(drill: Drill): Promise<void> {
   appendFileSync(project.file("aws-config"), ["drill", "drill2"].map((name) => describeProfile(site, name)).join(""));
   const type = (command: string, show?: RegExp): Promise<string> => {
     drill.step(command);
-    return drill.execute(command, show && { show });
+    return drill.execute(`${AFTER_END_OF_SUPPORT}\n${command}`, show && { show });
   };
   const source = `--region ${REGION} --profile drill`;
   await type("npx palisade bootstrap drill2");
   await type(
     `npx palisade restore drill ${source} --secrets --identity secrets.txt -o - | npx palisade shell drill2 -- pulumi config set --secret palisade:secretsBundle`,
   );
-  await type("npx palisade up drill2");
+  assert.match(await type("npx palisade up drill2"), /support of Kubernetes \S+ ended/);
   const readValues = () => drill.execute("kubectl get configmaps -A -l chart-values -o jsonpath='{..values}'");
   const declared = await readValues();
   assert.match(declared, /wireguard/);
@@ -61,6 +68,19 @@ export async function run(drill: Drill): Promise<void> {
   assert.equal(await readValues(), declared);
   drill.say("cluster", "every Helm release has its declared values again");
   await type("npx palisade shell drill2 -- npx palisade backups drill2 --now --test");
+  await expectUnsupportedVersions(drill);
+}
+
+async function expectUnsupportedVersions(drill: Drill): Promise<void> {
+  const status = "npx palisade shell drill2 -- npx palisade status drill2 --json >status.json";
+  await drill.execute(`${AFTER_END_OF_SUPPORT}\n${status}`, { code: 1 });
+  const { checks } = JSON.parse(readFileSync(drill.project.file("status.json"), "utf8")) as {
+    readonly checks: readonly StatusRow[];
+  };
+  const row = checks.find(({ name }) => name === "versions");
+  drill.say("status", `versions ${row?.state}: ${row?.detail}`);
+  assert.equal(row?.state, "failed");
+  assert.match(row.detail, /Kubernetes support ended/);
 }
 
 function describeProfile({ plan }: Site, environment: string): string {
