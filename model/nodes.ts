@@ -113,7 +113,7 @@ function chooseZone(config: StackConfig, index: number): string {
   return zone;
 }
 
-function findZoneSubnet(subnets: readonly SubnetPlan[], zone: string): SubnetPlan {
+export function findZoneSubnet(subnets: readonly SubnetPlan[], zone: string): SubnetPlan {
   const subnet = subnets.find((candidate) => candidate.zone === zone);
   if (subnet === undefined) throw new Error(`zone ${zone} has no control-plane subnet`);
   return subnet;

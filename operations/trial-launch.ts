@@ -4,14 +4,14 @@
  */
 import type { _InstanceType, EC2, Instance } from "@aws-sdk/client-ec2";
 import { getTierPlan } from "../model/network/network";
-import type { ControlPlaneNodePlan } from "../model/nodes";
+import { type ControlPlaneNodePlan, findZoneSubnet } from "../model/nodes";
 import type { Plan } from "../model/plan";
 import { formatCliCommand } from "../policy/spelling";
 import { findFailedIamAction } from "./aws-client";
 import { AwsError } from "./aws-error";
 import { formatErrorMessage } from "./step-error";
 
-/** A control plane node as it is planned, and the ID of the instance that it has now. */
+/** The plan of a control plane node, and the ID of its current instance. */
 export interface NodeReplacement {
   readonly node: ControlPlaneNodePlan;
   readonly instanceId: string;
@@ -69,7 +69,7 @@ export async function explainWhyEc2LaunchWouldFail(
   return undefined;
 }
 
-/** Returns the ID of the node's subnet. It is that of the old instance, unless the node moves to another zone. */
+/** Returns the ID of the node's planned subnet, which differs from the current one if the node changes zones. */
 async function findPlannedSubnetId(
   ec2: EC2,
   plan: Plan,
@@ -77,10 +77,10 @@ async function findPlannedSubnetId(
   { PrivateIpAddress, SubnetId, VpcId }: Instance = {},
 ): Promise<string | undefined> {
   if (PrivateIpAddress === address || VpcId === undefined) return SubnetId;
-  const planned = getTierPlan(plan.network, "control-plane").subnets.filter((subnet) => subnet.zone === zone);
+  const { cidr } = findZoneSubnet(getTierPlan(plan.network, "control-plane").subnets, zone);
   const Filters = [
     { Name: "vpc-id", Values: [VpcId] },
-    { Name: "cidr-block", Values: planned.map(({ cidr }) => cidr) },
+    { Name: "cidr-block", Values: [cidr] },
   ];
   const [subnet] = (await ec2.describeSubnets({ Filters })).Subnets ?? [];
   if (subnet === undefined) throw new Error(`its subnet in ${zone} doesn't exist yet`);

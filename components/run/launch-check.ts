@@ -9,9 +9,9 @@ import { type ClusterWatch, throwIfDeploymentRejected } from "./cluster-watch";
 const SKIP_LAUNCH_CHECK_VARIABLE = "PALISADE_SKIP_LAUNCH_CHECK";
 
 /**
- * Checks that EC2 can launch each control plane instance that the run would stop or replace, in the zone that is planned
- * for it, and rejects the run if it can't. If a trial launch itself can't be run, this only logs a warning. A
- * cluster's only control plane node, which is changed in place, isn't checked.
+ * Checks that EC2 can launch each control plane instance that the run would stop or replace, in its planned zone, and
+ * rejects the run if it can't. If a trial launch itself can't be run, this only logs a warning. A cluster's only
+ * control plane node, which is changed in place, isn't checked.
  */
 export async function checkControlPlaneCanLaunch(
   plan: Plan,

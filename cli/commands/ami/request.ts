@@ -72,7 +72,7 @@ export function parseAmiOptions(options: AmiOptions, stack: EditableStackFile): 
   } else if (!/^v1\.\d{1,4}\.(?:0|[1-9]\d{0,3})$/.test(version) || findSupportedTalosContract(version) === undefined) {
     reject("--talos", "is not a release that Palisade supports", `write it as ${talos.version}`, options.talos);
   } else if (options.pin && version !== talos.version) {
-    // `upgrade` can only replace a custom AMI whose contents the stack file records.
+    // `upgrade` isn't suggested without recorded contents, because it can't replace an official AMI with a custom one.
     const fix =
       target?.current === undefined
         ? `set talos.version to ${version}, and run the same command`

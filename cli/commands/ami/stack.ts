@@ -100,9 +100,10 @@ export function loadStackIgnoringAmis(environment: string, config: string | unde
 }
 
 /**
- * Returns the `talos` section or a worker pool with an image that can't contradict its other settings. A custom AMI
- * loses its `contents`. A placeholder takes the place of an official AMI, whose name has the Talos release, and of the
- * missing image of a pool whose architecture differs from the default.
+ * Returns the `talos` section or a worker pool with an image that can't contradict its other settings:
+ * - The `contents` of a custom AMI are removed.
+ * - An official AMI is replaced with a placeholder, because its name includes the Talos release.
+ * - A pool without an image gets the placeholder if its architecture differs from the default.
  */
 function relaxImage(part: unknown, defaultArchitecture: unknown): unknown {
   if (!isObject(part)) return part;
