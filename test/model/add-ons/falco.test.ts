@@ -107,3 +107,10 @@ it("has no init container of Cilium that copies a program to the host and runs i
     sysctlfix: { enabled: false },
   });
 });
+
+// Falco converts an empty list or map to null (yaml_helper.h), which a plugin's schema rejects. Falco then exits.
+test("no plugin's configuration has an empty list or map", () => {
+  const { plugins } = planFalco(createStackConfig()).values["falco"] as { plugins: readonly { init_config: object }[] };
+  expect(plugins).toHaveLength(1);
+  expect(JSON.stringify(plugins.map((plugin) => plugin.init_config))).not.toMatch(/\[\]|\{\}|null/);
+});
