@@ -138,10 +138,10 @@ export function addDigestToChartValues({ chart, values }: Pick<HelmReleasePlan, 
   return { ...values, global: { ...(values["global"] as ChartValues | undefined), palisadeDigest } };
 }
 
-/** Installs a third-party chart as a Helm release. The resource is complete when the chart's pods are ready. */
+/** Installs a third-party chart as a Helm release. Without `skipAwait`, Pulumi waits until its pods are ready. */
 export function installHelmChart(
   resourceName: string,
-  { name, namespace, chart, values, rolloutSeconds = 0 }: HelmReleasePlan,
+  { name, namespace, chart, values, rolloutSeconds = 0, skipAwait }: HelmReleasePlan,
   opts: pulumi.CustomResourceOptions,
 ): Release {
   return new Release(
@@ -153,6 +153,7 @@ export function installHelmChart(
       version: chart.version,
       values: addDigestToChartValues({ chart, values }),
       timeout: Math.max(MIN_RELEASE_TIMEOUT_SECONDS, rolloutSeconds),
+      ...(skipAwait && { skipAwait }),
       // Helm stores each revision as a Secret in the cluster, and without a limit they would stay forever.
       maxHistory: 5,
     },

@@ -27,6 +27,7 @@ import { APPLICATION_LOG_FORWARDER_ACCOUNT } from "./service-accounts";
 
 export const APPLICATION_LOGS_ADD_ON = {
   name: "application-logs",
+  isSensor: true,
   workloads: [
     {
       ...NODE_DAEMON_SET_DEFAULTS,

@@ -32,6 +32,7 @@ export const LOG_FORWARDER_REQUESTS: ContainerRequests = { cpu: "20m", memory: "
 
 export const LOG_FORWARDER_ADD_ON = {
   name: "logs",
+  isSensor: true,
   image: "ghcr.io/fluent/fluent-bit:5.1.5@sha256:2740f387f6e68fab66d28e4fa6a853387b9cab6ffb4cb78958f69bba4eb0e7b4",
   workloads: [
     {

@@ -34,6 +34,8 @@ export interface HelmReleasePlan {
   readonly values: ChartValues;
   /** How long an upgrade of the release may take. It is set only if that time depends on the cluster's size. */
   readonly rolloutSeconds?: number;
+  /** Whether Helm returns without waiting for the release's pods. */
+  readonly skipAwait?: true;
 }
 
 /**

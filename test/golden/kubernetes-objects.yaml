@@ -1627,6 +1627,8 @@ metadata:
   name: log-forwarder
   labels:
     app.kubernetes.io/managed-by: palisade
+  annotations:
+    pulumi.com/skipAwait: "true"
 spec:
   selector:
     matchLabels:
@@ -1882,6 +1884,8 @@ metadata:
   name: log-forwarder-worker
   labels:
     app.kubernetes.io/managed-by: palisade
+  annotations:
+    pulumi.com/skipAwait: "true"
 spec:
   selector:
     matchLabels:

@@ -130,6 +130,16 @@ it("tells teams to wait for CRDs, admission policies and volumes, but not for mo
   expect(names).not.toContain("add-ons-falco");
 });
 
+it("waits for the pods of every add-on but the sensors, on which nothing depends", () => {
+  const skipped = own.filter(({ inputs }) => /skipAwait":"?true/.test(JSON.stringify(inputs))).map(({ urn }) => urn);
+  expect(skipped.map((urn) => urn.replace(/^.*:(\w+)::/, "$1 ")).sort()).toEqual([
+    "DaemonSet add-ons-logs-log-forwarder",
+    "DaemonSet add-ons-logs-log-forwarder-worker",
+    "Release add-ons-falco",
+  ]);
+  expect(own.filter(({ dependencies }) => dependencies.some((urn) => skipped.includes(urn)))).toEqual([]);
+});
+
 it("makes objects after their namespace, and as the kinds that the SDK knows", async () => {
   const objects = [
     { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } },
