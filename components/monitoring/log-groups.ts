@@ -32,26 +32,32 @@ export interface LogGroupNameAndArn {
 }
 
 /**
+ * A value for each log group that exists. The namespaces' keys are not `Partial`, because that would add `undefined` to
+ * the type of `Object.values`, and programs that iterate over the log groups would not compile.
+ */
+type ByLogGroup<Value> = Partial<Record<Exclude<LogGroupShortName, `namespace-${string}`>, Value>> &
+  Record<`namespace-${string}`, Value>;
+
+/**
  * The environment's log groups, by their short names. `gateway`, `kubernetes-audit` and `nodes` exist unless the stack
  * file turns off the optional part that they belong to. The others may be missing. The log group of an entry of
  * `logs.namespaces` has a name such as `namespace-shop`.
  */
 export type LogGroupsByKey = Readonly<
-  Record<"gateway" | "kubernetes-audit" | "nodes", LogGroupNameAndArn> &
-    Partial<Record<LogGroupShortName, LogGroupNameAndArn>>
+  Record<"gateway" | "kubernetes-audit" | "nodes", LogGroupNameAndArn> & ByLogGroup<LogGroupNameAndArn>
 >;
 
 /** The environment's CloudWatch log groups, encrypted with a KMS key and with the retention periods of the plan. */
 export class LogGroups extends Component {
   /** ARNs of the log groups, by short name, such as `kubernetes-audit`. */
-  readonly arns: Readonly<Partial<Record<LogGroupShortName, pulumi.Output<string>>>>;
+  readonly arns: Readonly<ByLogGroup<pulumi.Output<string>>>;
   /** Full names of the log groups, by short name, such as `kubernetes-audit`. */
-  readonly names: Readonly<Partial<Record<LogGroupShortName, pulumi.Output<string>>>>;
+  readonly names: Readonly<ByLogGroup<pulumi.Output<string>>>;
 
   constructor(name: string, args: LogGroupsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:LogGroups", name, opts);
-    const arns: Partial<Record<LogGroupShortName, pulumi.Output<string>>> = {};
-    const names: Partial<Record<LogGroupShortName, pulumi.Output<string>>> = {};
+    const arns: ByLogGroup<pulumi.Output<string>> = {};
+    const names: ByLogGroup<pulumi.Output<string>> = {};
     for (const plan of args.logGroups) {
       const group = new cloudwatch.LogGroup(
         `${name}-${plan.key}`,

@@ -10,7 +10,8 @@ import ts from "typescript";
 import { listExportTypeDifferences } from "./type-differences";
 
 /** The commits of the releases that were an npm package, and so exported types. */
-const RELEASES = { "0.2.0": "7b8e0db", "0.3.0": "2c7d39eb", "0.4.0": "61c245cf" };
+const RELEASES = { "0.2.0": "7b8e0db", "0.3.0": "2c7d39eb", "0.4.0": "61c245cf", "0.5.0": "2214802d" };
+const RELEASED_PROGRAMS = "test/e2e/released/*/*.ts.txt";
 const ENTRY_POINTS = { palisade: "program/deploy.ts", "palisade/components": "program/components.ts" };
 /**
  * The file of accepted type differences. Each line is a difference that a released version has introduced, or whose fix
@@ -25,7 +26,7 @@ export function findTypeCompatibilityProblems(root: string): readonly string[] {
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"), "junction");
     const missing = Object.values(RELEASES).filter((commit) => !extractCommit(root, commit, join(folder, commit)));
     if (missing.length > 0) return [`Git: lacks the released commits ${missing.join(", ")}; run git fetch --unshallow`];
-    return checkAgainstReleases(root, folder);
+    return [...compileReleasedPrograms(root), ...compareWithReleases(root, folder)];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -43,14 +44,8 @@ function extractCommit(root: string, commit: string, target: string): boolean {
   }
 }
 
-function checkAgainstReleases(root: string, folder: string): readonly string[] {
-  // The programs to compile are those of the released projects in test/e2e/released, and each release's examples.
-  const sources = [
-    ...globSync("test/e2e/released/*/index.ts.txt", { cwd: root }).map((file) => join(root, file)),
-    ...globSync("*/examples/*/index.ts", { cwd: folder }).map((file) => join(folder, file)),
-  ].filter((file) => readFileSync(file, "utf8").includes('from "palisade'));
-  const programs = new Map(sources.map((file) => [file.replace(/\.txt$/, ""), readFileSync(file, "utf8")]));
-  const options: ts.CompilerOptions = {
+function buildCompilerOptions(root: string): ts.CompilerOptions {
+  return {
     strict: true,
     module: ts.ModuleKind.NodeNext,
     target: ts.ScriptTarget.ES2022,
@@ -58,21 +53,44 @@ function checkAgainstReleases(root: string, folder: string): readonly string[] {
     typeRoots: [join(root, "node_modules", "@types")],
     paths: Object.fromEntries(Object.entries(ENTRY_POINTS).map(([name, file]) => [name, [join(root, file)]])),
   };
+}
+
+/** Compiles the programs of all released projects in one run of the compiler, and returns their errors. */
+export function compileReleasedPrograms(root: string): readonly string[] {
+  const sources = new Map(
+    globSync(RELEASED_PROGRAMS, { cwd: root }).map((file) => [
+      join(root, file.replace(/\.txt$/, "")),
+      // The program of a checkout imports Palisade's folders by their paths from the checkout's root.
+      readFileSync(join(root, file), "utf8").replace(/(?<=from ")\.(?=\/\w+\/)/g, "../../../.."),
+    ]),
+  );
+  if (sources.size === 0) return [`${RELEASED_PROGRAMS}: matches no file; restore the released projects`];
+  const options = buildCompilerOptions(root);
+  const program = ts.createProgram(
+    [...sources.keys()],
+    options,
+    Object.assign(ts.createCompilerHost(options), {
+      fileExists: (path: string) => sources.has(path) || ts.sys.fileExists(path),
+      readFile: (path: string) => sources.get(path) ?? ts.sys.readFile(path),
+    }),
+  );
+  return [...sources.keys()].flatMap((path) =>
+    program.getSemanticDiagnostics(program.getSourceFile(path)).map(({ file, start = 0, messageText }) => {
+      const line = (file?.getLineAndCharacterOfPosition(start).line ?? 0) + 1;
+      return `${relative(root, path)}:${line}: no longer compiles (${ts.flattenDiagnosticMessageText(messageText, " ")}); restore the type`;
+    }),
+  );
+}
+
+function compareWithReleases(root: string, folder: string): readonly string[] {
   const pairs = Object.entries(RELEASES).flatMap(([release, commit]) =>
     Object.values(ENTRY_POINTS)
       .map((file) => ({ release, old: join(folder, commit, file), now: join(root, file) }))
       .filter(({ old }) => existsSync(old)),
   );
-  const host = ts.createCompilerHost(options);
-  host.readFile = (path) => programs.get(path) ?? ts.sys.readFile(path);
-  const program = ts.createProgram([...programs.keys(), ...pairs.flatMap(({ old, now }) => [old, now])], options, host);
-
-  const errors = [...programs.keys()].flatMap((path) =>
-    program.getSemanticDiagnostics(program.getSourceFile(path)).map(({ file, start = 0, messageText }) => {
-      const line = (file?.getLineAndCharacterOfPosition(start).line ?? 0) + 1;
-      const name = relative(path.startsWith(folder) ? folder : root, path);
-      return `${name}:${line}: no longer compiles (${ts.flattenDiagnosticMessageText(messageText, " ")}); restore the type`;
-    }),
+  const program = ts.createProgram(
+    pairs.flatMap(({ old, now }) => [old, now]),
+    buildCompilerOptions(root),
   );
   const accepted = readFileSync(join(root, ACCEPTED_DIFFERENCES_FILE), "utf8").split(/\r?\n/);
   const differences = pairs
@@ -80,5 +98,5 @@ function checkAgainstReleases(root: string, folder: string): readonly string[] {
       listExportTypeDifferences(program, old, now).map((text) => `${release} ${text}`),
     )
     .filter((text) => !accepted.includes(text));
-  return [...errors, ...differences.map((text) => `types: ${text}; add an optional member instead of changing one`)];
+  return differences.map((text) => `types: ${text}; add an optional member instead of changing one`);
 }

@@ -329,3 +329,99 @@
 61c245cf-monitoring/dev/control-plane-a:
   meaning: 6836c58f09a1f33d
   bytes: e0b2ef61021629bd
+2214802d/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+2214802d/prod/worker-general:
+  meaning: bdd37a480fe12938
+  bytes: 1248925ee0c8c529
+2214802d/prod/worker-ingress:
+  meaning: b4afc690f3f4abe6
+  bytes: 85c455f616d6606e
+2214802d/prod/control-plane-a:
+  meaning: 308a7caafcaa325c
+  bytes: c73c8b57d8fbcb97
+2214802d/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2214802d/staging/worker-general:
+  meaning: 4d585f4da0e2fac7
+  bytes: 5478f9e163a39ac9
+2214802d/staging/control-plane-a:
+  meaning: e530f77ac5bb42cb
+  bytes: 974a37ffc72e07cd
+2214802d-init/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2214802d-init/dev/worker-general:
+  meaning: 84e039a0c889e37c
+  bytes: 18383a13eae050ff
+2214802d-init/dev/control-plane-a:
+  meaning: 017999f3fc108526
+  bytes: cbe809623f39f8c9
+2214802d-init/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+2214802d-init/prod/worker-general:
+  meaning: be8f038e905ec9fd
+  bytes: 7bd53a4d2d5fcc12
+2214802d-init/prod/control-plane-a:
+  meaning: 15dcac48b7f47177
+  bytes: 2f3e90f27a66b29a
+2214802d-air-gapped/prod/boot-firewall:
+  meaning: 08a0515e39cd2e8e
+  bytes: a286fe3b5367f58a
+2214802d-air-gapped/prod/worker-general:
+  meaning: 18d68505c8147e03
+  bytes: 64d4a0de3e145017
+2214802d-air-gapped/prod/control-plane-a:
+  meaning: d057b9e7e1a3845f
+  bytes: 390dec388d80b219
+2214802d-minimal/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2214802d-minimal/dev/worker-general:
+  meaning: 64e2bc4a430d85d6
+  bytes: 865c96a190597499
+2214802d-minimal/dev/control-plane-a:
+  meaning: 490bafd079fda1f5
+  bytes: c13ca0c1c6b26db6
+2214802d-production/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+2214802d-production/prod/worker-general:
+  meaning: a444feed947ae172
+  bytes: 7eb21ad82d7f5f45
+2214802d-production/prod/worker-batch:
+  meaning: 42beacaf4c00e219
+  bytes: 853fee9cfbd97bab
+2214802d-production/prod/control-plane-a:
+  meaning: 0dd928a080972d8b
+  bytes: 16de1919e5ba758c
+2214802d-shop/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2214802d-shop/staging/worker-general:
+  meaning: 5fb9a47a6543df74
+  bytes: 76c1b1c49e8d63f9
+2214802d-shop/staging/control-plane-a:
+  meaning: 18bbd7f139e1b032
+  bytes: 869d4fad28e25392
+2214802d-existing-vpc/prod/boot-firewall:
+  meaning: e11f05899021f131
+  bytes: d66420e9a6b5238d
+2214802d-existing-vpc/prod/worker-general:
+  meaning: 3aa37eb10b213dac
+  bytes: 4b71f27186963735
+2214802d-existing-vpc/prod/control-plane-a:
+  meaning: f6e99fa9a48127ae
+  bytes: 63131b8c61b517b8
+2214802d-monitoring/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2214802d-monitoring/dev/worker-general:
+  meaning: 6a54dc771a8c568c
+  bytes: bd24ac424cda42d2
+2214802d-monitoring/dev/control-plane-a:
+  meaning: 9ccf68916735bf00
+  bytes: 9d6ecdaf61550af0

@@ -1,6 +1,6 @@
 /** The code of each release, from Git's history, deploys a stack. The current code then updates it, under the same index.ts. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { rmSync, writeFileSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
@@ -15,11 +15,12 @@ import { changeStackFileSection } from "../../support/stack/changed-settings";
 import {
   addBackups,
   type ReleasedProject,
-  readReleasedProgram,
   readReleasedStack,
   STACKS_OF_2C7D39EB,
   STACKS_OF_7B8E0DB,
   STACKS_OF_61C245CF,
+  STACKS_OF_2214802D,
+  writeReleasedProgram,
 } from "../released/projects";
 import { expectHeldBack, expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
 
@@ -51,14 +52,14 @@ function installRelease(stack: EngineStack, project: ReleasedProject): void {
     cwd: PALISADE_ROOT,
   });
   execFileSync("tar", ["-xf", archive, "-C", folder]);
-  writeFileSync(join(folder, "index.ts"), readReleasedProgram(project));
+  writeReleasedProgram(project, folder);
 }
 
 function installCurrent(stack: EngineStack, project: ReleasedProject): void {
   const folder = join(stack.folder, "project");
   for (const name of [...SOURCES, "cli", "node_modules"]) rmSync(join(folder, name), { recursive: true, force: true });
   copyProgram(folder);
-  writeFileSync(join(folder, "index.ts"), readReleasedProgram(project));
+  writeReleasedProgram(project, folder);
 }
 
 function listLosses(run: EngineRun, check = succeeded): readonly string[] {
@@ -218,7 +219,7 @@ test("a first deployment of 27369fb that stopped at the aggregator CA is complet
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([]);
 });
 
-test.each([...STACKS_OF_7B8E0DB, ...STACKS_OF_2C7D39EB, ...STACKS_OF_61C245CF])(
+test.each([...STACKS_OF_7B8E0DB, ...STACKS_OF_2C7D39EB, ...STACKS_OF_61C245CF, ...STACKS_OF_2214802D])(
   "%s updates %s with the policy pack, and keeps its nodes",
   async (project, environment) => {
     const { stack } = await onEngine(readReleasedStack(project, environment));

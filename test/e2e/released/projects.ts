@@ -1,6 +1,6 @@
 /** Projects as users have them: the samples and examples of each release, what its `init` wrote, and inputs that a later release once broke. Never edit these files. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
 
@@ -38,24 +38,70 @@ export const STACKS_OF_61C245CF = [
   ["61c245cf-shop", "staging"],
 ] as const;
 
+export const STACKS_OF_2214802D = [
+  ["2214802d", "prod"],
+  ["2214802d", "staging"],
+  ["2214802d-init", "dev"],
+  ["2214802d-init", "prod"],
+  ["2214802d-air-gapped", "prod"],
+  ["2214802d-minimal", "dev"],
+  ["2214802d-production", "prod"],
+  ["2214802d-shop", "staging"],
+] as const;
+
+/**
+ * Projects that were written from a release's manual. `typed-helpers`, `helm-charts`, `shared-vpc` and `typed-catalog`
+ * have the repairs that CHANGELOG.md asks for.
+ */
+export const STACKS_OF_TEAMS = [
+  ["2c7d39eb-data-services", "prod"],
+  ["2c7d39eb-gitops-teams", "prod"],
+  ["2c7d39eb-vpn-and-audit", "prod"],
+  ["2c7d39eb-environment-component", "dev"],
+  ["2c7d39eb-typed-helpers", "dev"],
+  ["2c7d39eb-log-shipping", "prod"],
+  ["2c7d39eb-public-site", "prod"],
+  ["2c7d39eb-node-agents", "prod"],
+  ["2c7d39eb-talos-113-pools", "prod"],
+  ["2c7d39eb-cluster-tuning", "prod"],
+  ["2c7d39eb-add-on-values", "prod"],
+  ["2c7d39eb-helm-charts", "dev"],
+  ["2c7d39eb-pulumi-idioms", "dev"],
+  ["2c7d39eb-shared-vpc", "prod"],
+  ["2c7d39eb-scripts", "prod"],
+  ["61c245cf-typed-catalog", "dev"],
+] as const;
+
 export type ReleasedProject =
   | "27aa7bf"
   | "27369fb"
   | `27369fb-${"init" | "applications" | "ecr" | "subnet"}`
   | `7b8e0db-${"own-aws" | "own-kubernetes" | "small-control-plane" | "worker-role"}`
-  | `${"2c7d39eb" | "61c245cf"}-${"existing-vpc" | "monitoring"}`
-  | (typeof STACKS_OF_7B8E0DB | typeof STACKS_OF_2C7D39EB | typeof STACKS_OF_61C245CF)[number][0];
+  | `${"2c7d39eb" | "61c245cf" | "2214802d"}-${"existing-vpc" | "monitoring"}`
+  | (
+      | typeof STACKS_OF_7B8E0DB
+      | typeof STACKS_OF_2C7D39EB
+      | typeof STACKS_OF_61C245CF
+      | typeof STACKS_OF_2214802D
+      | typeof STACKS_OF_TEAMS
+    )[number][0];
 
 export function readReleasedStack(project: ReleasedProject, environment: string): StackFile {
   return readStackFile(join(__dirname, project), environment);
 }
 
-/** The source of index.ts, to be run from the root of a checkout. */
-export function readReleasedProgram(project: ReleasedProject): string {
-  return readFileSync(join(__dirname, project, "index.ts.txt"), "utf8")
+/** The source of index.ts or of another file of the program, to be run from the root of a checkout. */
+export function readReleasedProgram(project: ReleasedProject, file = "index.ts"): string {
+  return readFileSync(join(__dirname, project, `${file}.txt`), "utf8")
     .replace('from "palisade"', 'from "./program/deploy"')
     .replace('from "palisade/components"', 'from "./program/components"')
     .replace("__dirname", JSON.stringify(join(__dirname, project)));
+}
+
+/** Writes all files of the program into the root of a checkout. */
+export function writeReleasedProgram(project: ReleasedProject, root: string): void {
+  for (const file of globSync("*.ts.txt", { cwd: join(__dirname, project) }).map((name) => basename(name, ".txt")))
+    writeFileSync(join(root, file), readReleasedProgram(project, file));
 }
 
 /** The one edit of a stack file that CHANGELOG.md asks of users of 27aa7bf. */

@@ -18,6 +18,7 @@ import {
   STACKS_OF_2C7D39EB,
   STACKS_OF_7B8E0DB,
   STACKS_OF_61C245CF,
+  STACKS_OF_2214802D,
 } from "../../e2e/released/projects";
 
 interface Trigger {
@@ -40,6 +41,9 @@ const STACKS = [
   ...STACKS_OF_61C245CF,
   ["61c245cf-existing-vpc", "prod"],
   ["61c245cf-monitoring", "dev"],
+  ...STACKS_OF_2214802D,
+  ["2214802d-existing-vpc", "prod"],
+  ["2214802d-monitoring", "dev"],
 ] as const;
 
 function digest(text: string): string {
