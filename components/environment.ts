@@ -132,18 +132,23 @@ export class Environment extends Component {
     const child = { parent: this };
 
     const roles = createIamRoles(plan, child);
-    const keyArns = createKmsKeys(plan, roles, child).arns;
+    const keys = createKmsKeys(plan, roles, child);
+    const keyArns = keys.arns;
     const logGroups = createLogGroups(plan, keyArns.logs, child);
     const network = createNetwork(plan, roles, logGroups, child);
     const networkAcls = createNetworkAcls(plan, network, child);
     const securityGroups = createSecurityGroups(plan, network, child);
-    const base = { plan, functionCode, roles, keyArns, logGroups, network, networkAcls, securityGroups };
+    const base = { plan, functionCode, roles, keyArns, logGroups, network, securityGroups };
 
     const { alarmTopicArn, metricTopicArn, storage } = createAuditResources(
       { ...base, ...omitUndefined({ webhook: args.alarmWebhook }) },
       child,
     );
-    const awsApiPaths = createInterfaceEndpoints(base, child);
+    const endpoints = createInterfaceEndpoints(base, child);
+    // A call to AWS from the VPC needs these resources, although no input refers to them: routes and NAT gateways,
+    // firewall rules, endpoints, and the aliases by which IAM policies name the keys. The run waits for the bastion and
+    // for the `reconcile` function with time limits, so both are created only afterwards.
+    const awsApiPrerequisites = [network, networkAcls ?? [], securityGroups, endpoints, keys].flat();
     const apiLoadBalancers = createApiLoadBalancers(base, child);
     const web = createWebLoadBalancers(base, child);
     const machines = createMachineConfigsAndSecrets(base, args, child);
@@ -152,10 +157,15 @@ export class Environment extends Component {
     // nodes, because the backup schedule waits for the nodes. So `this.backups` is read in a promise callback, which
     // runs after the constructor has finished.
     const backupFunction = Promise.resolve().then(() => this.backups?.function);
-    const nodes = createNodesOnceClusterStatusKnown(base, { machines, web, watch, backupFunction }, child);
+    const reconcileAfter = [...awsApiPrerequisites, storage.backups];
+    const nodes = createNodesOnceClusterStatusKnown(
+      base,
+      { machines, web, watch, backupFunction, reconcileAfter },
+      child,
+    );
     const clusterReady = Promise.resolve(nodes).then(async ({ ready }) => void (await ready));
 
-    const bastion = createBastion(base, awsApiPaths, child);
+    const bastion = createBastion(base, awsApiPrerequisites, child);
     const clientVpn = createClientVpn(base, metricTopicArn, child);
     const kubernetes = createKubernetesProvider(base, { ...args, machines, bastion, clusterReady }, child);
     const jobContext = { ...base, alarmTopicArn: metricTopicArn, kubernetes };

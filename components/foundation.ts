@@ -18,6 +18,5 @@ export interface BaseInfrastructure {
   readonly keyArns: Keys["arns"];
   readonly logGroups: LogGroups;
   readonly network: ClusterNetwork;
-  readonly networkAcls?: pulumi.Resource | undefined;
   readonly securityGroups: SecurityGroups;
 }

@@ -98,12 +98,12 @@ export class Bastion extends Component {
 }
 
 /**
- * Creates the bastion, or returns undefined if the plan has none. `awsApiPaths` are the resources through which the
- * bastion's SSM agent reaches AWS when it starts.
+ * Creates the bastion, or returns undefined if the plan has none. `awsApiPrerequisites` are the resources that the
+ * bastion's SSM agent needs to call AWS when it starts.
  */
 export function createBastion(
   { plan, network, securityGroups, roles, keyArns }: BaseInfrastructure,
-  awsApiPaths: readonly pulumi.Resource[],
+  awsApiPrerequisites: readonly pulumi.Resource[],
   opts: pulumi.ComponentResourceOptions,
 ): Bastion | undefined {
   const { bastion } = plan.access;
@@ -116,7 +116,7 @@ export function createBastion(
       securityGroupId: securityGroups.id("admin"),
       instanceProfileName: planned(roles.instanceProfileNames.bastion, "instance profile bastion"),
       volumesKeyArn: keyArns.volumes,
-      after: [...awsApiPaths, ...(roles.policies.bastion ?? [])],
+      after: [...awsApiPrerequisites, ...(roles.policies.bastion ?? [])],
       tags: plan.tags,
     },
     opts,

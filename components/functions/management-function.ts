@@ -23,11 +23,8 @@ export interface LambdaFunctionSettings {
    * the function to its subnets.
    */
   readonly rolePolicies: readonly pulumi.Resource[];
-  /**
-   * The security groups and network ACLs that must exist before the Lambda function, if the same Pulumi run also
-   * invokes the function.
-   */
-  readonly networkRules?: readonly pulumi.Resource[];
+  /** The resources that must exist before the Lambda function, if the same Pulumi run also invokes the function. */
+  readonly prerequisites?: readonly pulumi.Resource[];
   readonly logGroupName: pulumi.Input<string>;
   /** ARN of the KMS key that encrypts the Lambda function's environment variables. */
   readonly keyArn: pulumi.Input<string>;
@@ -106,7 +103,6 @@ export function buildLambdaFunctionSettings(
     securityGroupId: base.securityGroups.id("management-function"),
     roleArn: planned(roles.arns[role], `role ${role}`),
     rolePolicies: roles.policies[role] ?? [],
-    networkRules: [base.securityGroups, base.networkAcls ?? []].flat(),
     logGroupName: planned(base.logGroups.names[key], `log group ${key}`),
     keyArn: base.keyArns["machine-configs"],
     tags: key === "reconcile" ? { ...plan.tags, "palisade:role": role } : plan.tags,

@@ -46,7 +46,7 @@ export class ReconcileFunction extends Component {
         environment: { variables: { [CLUSTER_TARGET_ENV_VARIABLE]: pulumi.jsonStringify(buildClusterTarget(args)) } },
         tags: tagged(tags, reconcile.name),
       },
-      this.child({ dependsOn: [...args.rolePolicies, ...(args.networkRules ?? [])] }),
+      this.child({ dependsOn: [...args.rolePolicies, ...(args.prerequisites ?? [])] }),
     );
     for (const rule of reconcile.triggers) {
       const trigger = { rule, target: this.function, targetId: "reconcile", tags };

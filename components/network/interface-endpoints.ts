@@ -53,15 +53,12 @@ export class InterfaceEndpoints extends Component {
   }
 }
 
-/**
- * Creates the VPC interface endpoints. Returns the resources that must exist before anything in the VPC can call AWS
- * APIs: the interface endpoints, or the network component if the plan has no interface endpoints.
- */
+/** Creates the VPC interface endpoints that the plan has, and returns them. */
 export function createInterfaceEndpoints(
   { plan, network, securityGroups }: BaseInfrastructure,
   opts: pulumi.ComponentResourceOptions,
 ): readonly pulumi.Resource[] {
-  if (plan.endpoints.interfaces.length === 0) return [network];
+  if (plan.endpoints.interfaces.length === 0) return [];
   return new InterfaceEndpoints(
     "interface-endpoints",
     {

@@ -166,15 +166,17 @@ function buildRollingUpdateControls(
 interface NodeSources extends Pick<NodeComponentsArgs, "machines" | "backupFunction"> {
   readonly web: readonly WebLoadBalancer[];
   readonly watch: ClusterWatch | Promise<ClusterWatch>;
+  /** The resources that the `reconcile` Lambda function needs in order to answer. */
+  readonly reconcileAfter: readonly pulumi.Resource[];
 }
 
 /** Calls `createNodeComponents` as soon as the status of the running cluster is known. */
 export function createNodesOnceClusterStatusKnown(
   base: BaseInfrastructure,
-  { web, watch, ...sources }: NodeSources,
+  { web, watch, reconcileAfter, ...sources }: NodeSources,
   opts: pulumi.ComponentResourceOptions,
 ): NodeComponents | Promise<NodeComponents> {
-  const reconcileSetting = buildLambdaFunctionSettings(base, "reconcile");
+  const reconcileSetting = { ...buildLambdaFunctionSettings(base, "reconcile"), prerequisites: reconcileAfter };
   const args = {
     ...base,
     ...sources,

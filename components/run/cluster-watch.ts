@@ -70,6 +70,11 @@ const PAUSE_HEALING_REQUEST: ReconcileRequest = {
  */
 const PROBLEM_TIMEOUT_MINUTES = 4;
 /**
+ * The same limit while a cluster is created. The function's IAM policies name keys by their aliases, and a new alias can
+ * take five minutes to affect authorization (AWS KMS Developer Guide, "ABAC for AWS KMS").
+ */
+const NEW_CLUSTER_PROBLEM_TIMEOUT_MINUTES = 6;
+/**
  * How long the run keeps polling after the `reconcile` Lambda function reports that a replacement node failed to boot.
  * The wait is short, because the function has already given the node time to boot. The run only needs to rule out that
  * the report came from a single probe that got no answer.
@@ -450,6 +455,7 @@ export class ClusterWatch {
   ): Promise<ClusterStatus> {
     await Promise.all(resources.map(waitForRegistration));
     const start = Date.now();
+    const problemMinutes = this.roll.clusterExists ? PROBLEM_TIMEOUT_MINUTES : NEW_CLUSTER_PROBLEM_TIMEOUT_MINUTES;
     let ongoingProblem: OngoingProblem | undefined;
     for (let request = firstRequest; ; ) {
       const answer = await invokeReconcileLambda(this.plan.reconcile.name, request, this.opts);
@@ -462,7 +468,7 @@ export class ClusterWatch {
       const timeoutMinutes =
         isClusterStatus(answer) && hasReplacementFailedToBoot(this.initialStatus, answer)
           ? FAILED_BOOT_TIMEOUT_MINUTES
-          : PROBLEM_TIMEOUT_MINUTES;
+          : problemMinutes;
       if (ongoingProblem !== undefined && now - ongoingProblem.since >= timeoutMinutes * MINUTE_MILLISECONDS) {
         throw createPulumiRunError(`waited for ${waitingFor}: ${ongoingProblem.text}`);
       }

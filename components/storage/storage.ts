@@ -28,6 +28,8 @@ export class Storage extends Component {
    * if the environment has no trail of its own.
    */
   readonly auditBucket?: pulumi.Output<string>;
+  /** The backups bucket with its settings, for `dependsOn`. */
+  readonly backups: pulumi.Resource;
   /** Name of the backups bucket. */
   readonly backupsBucket: pulumi.Output<string>;
   /** ARN of the backups bucket. */
@@ -46,6 +48,7 @@ export class Storage extends Component {
     if (backups === undefined) throw new Error("storage: the plan has no backups bucket");
     if (audit !== undefined) this.auditBucket = this.createBucket(audit, args.keyArns.logs, args).guardedName;
     const sourceBucket = this.createBucket(backups, args.keyArns.backups, args);
+    this.backups = sourceBucket;
     this.backupsBucket = sourceBucket.guardedName;
     this.backupsBucketArn = sourceBucket.arn;
     const issuer = storage.buckets.find((bucket) => bucket.key === "issuer");

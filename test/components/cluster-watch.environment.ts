@@ -444,6 +444,13 @@ describe("at the end", () => {
     );
   });
 
+  it("gives a new cluster the five minutes that a KMS alias can take", async () => {
+    answers = [ABSENT, { ...status([]), settled: false, apiReady: false, problem: UNREADABLE }];
+    const waiting = wait(await begin());
+    expect(await failure(waiting, 5.5)).toBeUndefined();
+    expect(await failure(waiting, 1)).toContain("access denied");
+  });
+
   it("gives up after 20 minutes per control plane if there's no progress and no problem", async () => {
     const watch = await begin();
     answers = [LEARNING];

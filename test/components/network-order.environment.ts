@@ -3,7 +3,10 @@ import { getRedactedResources } from "../support/stack/recorded-environment";
 
 it.each([
   [/:TargetGroupAttachment::api-/, /:Subnet::network-control-plane-/],
-  [/:Function::reconcile$/, /:SecurityGroup(?:In|E)gressRule::/],
+  ...[/:SecurityGroup(?:In|E)gressRule::/, /:NetworkAclRule::/, /:Route::/, /:VpcEndpoint::/, /:Alias::keys-/].map(
+    (earlier): [RegExp, RegExp] => [/:Function::reconcile$|:Instance::bastion$/, earlier],
+  ),
+  [/:Function::reconcile$/, /:Bucket(?:Policy|ServerSideEncryptionConfiguration)::storage-backups$/],
 ])("%s waits for %s", async (later, earlier) => {
   const resources = await getRedactedResources("staging");
   const urns = resources.map(({ urn }) => urn).filter((urn) => earlier.test(urn));
