@@ -149,6 +149,7 @@ export const STACK_FILE_KEYS_BY_PULUMI_COMPONENT: Readonly<Record<string, readon
   NetworkAcls: ["network", "access"],
   Roles: ["account"],
   SecurityGroups: ["network", "access"],
+  SignInAlarms: ["logs"],
   Storage: ["backups", "protection"],
   TalosAccess: ["access"],
   ThreatDetection: ["logs"],

@@ -15,7 +15,7 @@ export interface LogAlarmsArgs {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-const ANY_EVENT_CONDITION = {
+export const ANY_EVENT_CONDITION = {
   comparisonOperator: "GreaterThanThreshold",
   period: 300,
   treatMissingData: "notBreaching",

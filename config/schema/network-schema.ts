@@ -36,6 +36,9 @@ import {
 } from "./value-schema";
 import { existingSubnetsSchema, vpcIdSchema } from "./vpc-schema";
 
+/** The services that can get an interface endpoint although Palisade itself never calls them from the VPC. */
+export const WORKLOAD_ENDPOINT_SERVICES = ["events", "sns"] as const;
+
 const VPC_CIDR_LIMITS: CidrLimits = {
   widest: 16,
   narrowest: 24,
@@ -183,6 +186,20 @@ export const networkSchema = z.strictObject({
         label: "in an existing VPC",
         isMet: (_, after) => Boolean(after["network.vpcId"]),
       }),
+    ],
+  }),
+  workloadEndpoints: defineStackFileKey(z.array(z.enum(WORKLOAD_ENDPOINT_SERVICES)).optional(), {
+    meaning:
+      "Interface endpoints that only your pods would call, in addition to those of `endpoints: all`. Without its endpoint, a service is reached by the default route, if there is one. `init` writes an empty list.",
+    limits: "`events`, `sns`; no effect with `endpoints: s3`",
+    absent: "both",
+    example: ["sns"],
+    onChange: [
+      defineAccessChangeEffect("changes how pods reach the service"),
+      defineProtectionLossEffect(
+        "no longer limits calls to the service to this account",
+        restrictToOwnVpc(IF_LIST_ELEMENT_REMOVED),
+      ),
     ],
   }),
   podCidr: defineStackFileKey(createCidrSchema(POD_CIDR_LIMITS).default("10.244.0.0/16"), {

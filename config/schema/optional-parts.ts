@@ -27,7 +27,7 @@ export interface OptionalPart {
 /** The optional AWS parts, whose names are the allowed values of `disabledParts`. */
 export const OPTIONAL_AWS_PARTS = {
   "sign-in-forwarding": {
-    what: "the EventBridge rule in us-east-1 that forwards root use and console sign-ins",
+    what: "the EventBridge rule in us-east-1 that forwards root use and console sign-ins, unless logs.trail.signInAlarms replaces it",
     urns: /::alarms-account-sign-in-forwarding-/,
     needs: ["event-alarms"],
   },
@@ -37,7 +37,11 @@ export const OPTIONAL_AWS_PARTS = {
     keys: /^event-forwarding$/,
     needs: ["alarm-topic"],
   },
-  "metric-alarms": { what: "all CloudWatch alarms", urns: /:MetricAlarm::/, needs: ["alarm-topic"] },
+  "metric-alarms": {
+    what: "all CloudWatch alarms",
+    urns: /:(?:MetricAlarm|LogMetricFilter)::/,
+    needs: ["alarm-topic"],
+  },
   "alarm-topic": { what: "the SNS topic and its subscriptions", urns: /:Alarms\$aws:sns\// },
   dashboard: { what: "the CloudWatch dashboard", urns: /:Dashboard\$/, needs: ["metric-alarms"], hasNoPolicy: true },
   trail: { what: "the CloudTrail trail, but not its bucket or log group", urns: /:Trail\$/ },

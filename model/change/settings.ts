@@ -11,7 +11,9 @@ import { SECRET_CONFIG_KEYS, type StackConfig } from "../../config/schema/schema
 import type { TalosPatchOperation } from "../../config/talos/patch-reader";
 import { listDeployRoleArns } from "../arns";
 import { selectFluxSourceRef } from "../kubernetes/git-ops";
+import { readsSignInsFromTrail } from "../monitoring/sign-in-alarms";
 import { getStateBucketName } from "../names";
+import { listWorkloadEndpoints } from "../network/endpoints";
 import { getEtcdQuotaGiB, listAutoHealPools } from "../nodes";
 import type { Plan } from "../plan";
 import { CHANGE_EFFECTS_BY_STACK_FILE_KEY, hasNestedSettingsWithChangeEffects } from "./key-effects";
@@ -135,6 +137,7 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
       dnsZone: plan.dns.zone,
       databaseZones: network.vpcId ? undefined : findZones("database"),
       subnets: plan.network.declaredSubnets,
+      workloadEndpoints: listWorkloadEndpoints(config),
     },
     access: {
       ...access,
@@ -180,6 +183,7 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
     },
     logs: {
       ...logs,
+      trail: { ...logs.trail, signInAlarms: readsSignInsFromTrail(config) || undefined },
       namespaces: logs.namespaces?.map((entry) => ({
         ...entry,
         retentionDays: entry.retentionDays ?? logs.retentionDays,

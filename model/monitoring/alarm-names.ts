@@ -23,6 +23,7 @@ export function listAlarmNames(plan: Plan): readonly string[] {
     ...volumes,
     ...planBackupAlarms(plan),
     ...logAlarms,
+    ...plan.audit.signInAlarms,
   ];
   const names = alarms.map(({ key }) => `${prefix}-${key}`);
   return names.concat(plan.access.clientVpn?.revocationAlarmName ?? []);

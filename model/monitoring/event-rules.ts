@@ -20,6 +20,7 @@ import {
   SECRETS_BUNDLE_NAME_PREFIX,
 } from "../secrets";
 import { INSTANCE_REFRESH_RUNBOOK } from "./health";
+import { readsSignInsFromTrail } from "./sign-in-alarms";
 
 export interface EventRulePlan {
   readonly key: string;
@@ -285,10 +286,12 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
 export function planEventForwardingRules(config: StackConfig): readonly EventForwardingPlan[] {
   if (!isAddOnOrOptionalPartEnabled(config, "event-alarms")) return [];
   const targetBusArn = buildArn(config, "events", "event-bus/default");
+  const forwardsSignIns =
+    forwardsGlobalEvents(config) &&
+    !readsSignInsFromTrail(config) &&
+    isAddOnOrOptionalPartEnabled(config, "sign-in-forwarding");
   return [
-    ...(forwardsGlobalEvents(config) && isAddOnOrOptionalPartEnabled(config, "sign-in-forwarding")
-      ? [{ region: GLOBAL_EVENTS_REGION, rule: planSignInForwarding(config), targetBusArn }]
-      : []),
+    ...(forwardsSignIns ? [{ region: GLOBAL_EVENTS_REGION, rule: planSignInForwarding(config), targetBusArn }] : []),
     // Changes of KMS keys are forwarded from each backup region, because the key of the backup replica there is as good
     // a target for an attacker as the key in the home region.
     ...config.account.backupRegions.map((region) => ({ region, rule: planKeyForwarding(config), targetBusArn })),

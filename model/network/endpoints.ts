@@ -1,5 +1,6 @@
 /** Plans the VPC endpoints: which AWS services are reached privately, and what each endpoint's policy allows. */
 
+import { WORKLOAD_ENDPOINT_SERVICES } from "../../config/schema/network-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { hasOwnCloudTrail } from "../arns";
 import {
@@ -63,8 +64,6 @@ const INTERFACE_SERVICES: readonly InterfaceService[] = [
   { service: "elasticloadbalancing", reason: "Functions read target health", ownResources: true },
   { service: "autoscaling", reason: "Functions complete lifecycle actions of worker groups", ownResources: true },
   { service: "lambda", reason: "Functions call each other", ownResources: true },
-  { service: "events", reason: "Functions put events on the bus", ownResources: true },
-  { service: "sns", reason: "Functions publish alarms", ownResources: true },
 ];
 
 /**
@@ -85,13 +84,23 @@ export function hasInterfaceEndpoints(config: StackConfig): boolean {
   return config.network.endpoints === "all";
 }
 
+/** Returns the services that get an interface endpoint only because a team's pods may call them. */
+export function listWorkloadEndpoints(config: StackConfig): readonly string[] {
+  return WORKLOAD_ENDPOINT_SERVICES.filter((service) => config.network.workloadEndpoints?.includes(service) ?? true);
+}
+
 /**
  * Returns the AWS services that need an interface endpoint. In an existing VPC, the VPC's owner provides the endpoints.
  */
 export function listEndpointServices(config: StackConfig): readonly InterfaceService[] {
   if (!hasInterfaceEndpoints(config)) return [];
   const pullsFromEcr = config.network.mode === "isolated" && listEcrRepositories(config).length > 0;
-  return [...INTERFACE_SERVICES, ...(pullsFromEcr ? ECR_SERVICES : [])];
+  const ofWorkloads = listWorkloadEndpoints(config).map((service) => ({
+    service,
+    reason: "Only for pods (network.workloadEndpoints)",
+    ownResources: true,
+  }));
+  return [...INTERFACE_SERVICES, ...ofWorkloads, ...(pullsFromEcr ? ECR_SERVICES : [])];
 }
 
 /** Plans the interface endpoints and the S3 gateway endpoint, each with its endpoint policy. */

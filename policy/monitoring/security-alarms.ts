@@ -3,15 +3,7 @@
  * or to a topic with a subscriber.
  */
 
-import {
-  type CheckResult,
-  defineStackPolicy,
-  fail,
-  PASS,
-  requireThat,
-  toPolicyResults,
-  undecided,
-} from "../definition";
+import { type CheckResult, fail, PASS, requireThat, undecided } from "../definition";
 import { type ParsedIamStatement, readResourcePolicyStatements, statementCoversAction } from "../identity/iam";
 import { isAwsManagedKey, resolveKmsKeyReference } from "../keys/kms-keys";
 import {
@@ -22,7 +14,6 @@ import {
   parseProviderInput,
 } from "../stack/accounts";
 import { LAMBDA_FUNCTION, SNS_TOPIC } from "../stack/aws-types";
-import { findResourceRepresentingCluster } from "../stack/cluster";
 import { readAccessAndDeletionSettings } from "../stack/environment";
 import { appendToMapList, memoizePerStack, type PropertyPath, type ResourceView, type StackView } from "../stack/stack";
 import {
@@ -33,35 +24,17 @@ import {
   type ResourceValue,
   UNKNOWN,
 } from "../stack/value";
-import { getEventField, matchesEventPattern, type SampleEvent, SECURITY_EVENTS } from "./security-events";
+import { getEventField, matchesEventPattern, type SampleEvent } from "./security-events";
 
 export const EVENTBRIDGE_RULE_TYPE = "aws:cloudwatch/eventRule:EventRule";
 const EVENTBRIDGE_TARGET_TYPE = "aws:cloudwatch/eventTarget:EventTarget";
 const EVENTBRIDGE_PRINCIPAL = "events.amazonaws.com";
 /**
- * The region of AWS's main partition that receives the events for root user sign-ins and for calls to global services.
+ * The region of AWS's main partition that receives the events for calls to global services, and for some sign-ins.
  */
 const GLOBAL_REGION = "us-east-1";
 /** The value of an EventBridge rule's `state` with which the rule also receives events for read-only API calls. */
 const STATE_WITH_READ_EVENTS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
-
-export const securityEventsRaiseAlarmPolicy = defineStackPolicy({
-  id: "MON-07",
-  name: "security-events-must-raise-an-alarm",
-  since: "0.2.0",
-  statement: "Alarms are raised for the root user, disabled keys, changed groups, sign-ins without MFA, and threats",
-  severity: "high",
-  remediation: "Add an aws.cloudwatch.EventRule that matches the event and sends it to a topic with a subscription.",
-  evaluate: (stack) => {
-    const cluster = findResourceRepresentingCluster(stack);
-    if (cluster === undefined) return [];
-    const checks = SECURITY_EVENTS.map(({ when, events }) => ({
-      what: when,
-      check: pickWorstCheckResult(events.map((event) => checkEventRaisesAlarm(stack, event))),
-    }));
-    return toPolicyResults(cluster.urn, summarizeMissingAlarms(checks, "when"));
-  },
-});
 
 /** The result of checking that an event raises an alarm. */
 export interface AlarmCheckResult extends CheckResult {

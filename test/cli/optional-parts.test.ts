@@ -75,7 +75,7 @@ test("doctor names the switch for each region that the organization denies", asy
   });
   expect(await checkRegionAccess(plan)).toEqual([
     { status: "fail", message: expect.stringMatching(/eu-west-1.*account\.backupRegions/) },
-    { status: "fail", message: expect.stringMatching(/us-east-1.*add sign-in-forwarding to/) },
+    { status: "fail", message: expect.stringMatching(/us-east-1.*signInAlarms: true/) },
   ]);
   const account = { ...config.account, backupRegions: [] };
   const confined = buildPlan({ ...config, account, disabledParts: ["sign-in-forwarding"] });

@@ -27,6 +27,19 @@ test("both modes have the same services, because the management tier never has a
   expect(services("isolated")).toEqual(services("public-egress"));
 });
 
+test("apart from workloadEndpoints, a role in the VPC may call the service of each endpoint", () => {
+  const listUncalled = (workloadEndpoints: "sns"[]): readonly string[] => {
+    const { endpoints, roles } = buildPlan({ ...prodConfig, network: { ...prodConfig.network, workloadEndpoints } });
+    const actions = roles
+      .filter(({ trust }) => /"(?:lambda|ec2)\.amazonaws\.com"|Federated/.test(JSON.stringify(trust)))
+      .flatMap(({ trust, policies }) => [trust, ...policies.map(({ document }) => document)])
+      .flatMap(({ Statement }) => Statement.flatMap(({ Effect, Action }) => (Effect === "Allow" ? Action : [])));
+    const services = endpoints.interfaces.map(({ service }) => service);
+    return services.filter((service) => !actions.some((action) => action.startsWith(`${service}:`)));
+  };
+  expect([listUncalled([]), listUncalled(["sns"])]).toEqual([[], ["sns"]]);
+});
+
 test("none but the one of S3 where the configuration leaves them out", () => {
   const plan = planVpcEndpoints(createStackConfig({ endpoints: "s3" }));
   expect([plan.interfaces, plan.s3.serviceName]).toEqual([[], "com.amazonaws.eu-central-1.s3"]);

@@ -12,12 +12,16 @@ import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./res
  * A call to KMS or STS would not detect that control, because those services are exempt from it.
  */
 export function checkRegionAccess({ account, audit, storage }: Plan): Promise<DoctorResults> {
+  const signInFix =
+    audit.trail.mode === "own"
+      ? "set logs.trail to { mode: own, signInAlarms: true }"
+      : describeHowToDisablePart("sign-in-forwarding");
   const uses = [
     { region: account.region, fix: "change account.region" },
     ...storage.replicas.map(({ region }) => ({ region, fix: "remove it from account.backupRegions" })),
     ...audit.forwardings
       .filter(({ rule }) => rule.key === "account-sign-in-forwarding")
-      .map(({ region }) => ({ region, fix: describeHowToDisablePart("sign-in-forwarding") })),
+      .map(({ region }) => ({ region, fix: signInFix })),
   ];
   const tried = uses.map(async ({ region, fix }) => {
     try {

@@ -161,6 +161,8 @@ config:
     # Changing vpcCidr, podCidr or serviceCidr later means rebuilding the cluster. Pods can't reach
     # a network of yours that overlaps one of them. Each node takes a /24 of podCidr.
     vpcCidr: ${vpcCidr}${values.vpc === undefined ? ranges + network : ""}
+    # Private endpoints that only your pods would call: events, sns.
+    workloadEndpoints: []
   palisade:access:
     # Users reach the cluster through AWS Session Manager; no port is open to the internet.
     bastion:
@@ -200,6 +202,10 @@ function renderTalosAccess({ arn, identityCenterRequiresMfa }: FirstAdministrato
   return lines.length === 0 ? "" : ["\n    talos:", ...lines].join("\n      ");
 }
 
+const TRAIL = `
+    # Alarms for the root user and for sign-ins without MFA read this trail, which records all regions.
+    trail: { mode: own, signInAlarms: true }`;
+
 /** The parts of the stack file that differ between the trial template and the production template. */
 interface TemplateVariant {
   readonly summary: string;
@@ -219,7 +225,7 @@ function buildTrialVariant({ region, alarmEmail }: EnvironmentTemplateValues): T
     zones: 1,
     network: `
     nat: single
-    # Calls to AWS go through the NAT gateway. "all" adds private endpoints, for 105 USD a month.
+    # Calls to AWS go through the NAT gateway. "all" adds private endpoints, for 88 USD a month.
     endpoints: s3`,
     sections: `
   palisade:controlPlane:
@@ -233,7 +239,7 @@ function buildTrialVariant({ region, alarmEmail }: EnvironmentTemplateValues): T
       min: 1
       max: 3
       volume: { sizeGiB: 30, iops: 3000, throughputMiBps: 125 }
-  palisade:logs:
+  palisade:logs:${TRAIL}
     retentionDays: 30${alarmEmail === undefined ? "" : `\n    alarmEmails: ${formatYamlValue([alarmEmail])}`}
   palisade:protection:
     # Allows one control plane node and one zone. For a permanent cluster use init --production.
@@ -264,7 +270,7 @@ function buildProductionVariant({ region, alarmEmail }: EnvironmentTemplateValue
   palisade:encryption:
     # Encrypts pod traffic between nodes.
     wireGuard: true
-  palisade:logs:
+  palisade:logs:${TRAIL}
     retentionDays: 400
     # Each address has to confirm a message from AWS.
     alarmEmails: ${alarmEmail === undefined ? `[${PLACEHOLDER_ALARM_EMAIL}] ${UNVERIFIED_VALUE_YAML_COMMENT}` : formatYamlValue([alarmEmail])}

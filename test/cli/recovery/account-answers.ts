@@ -94,6 +94,11 @@ export const ACCOUNT_ANSWERS: Readonly<Record<string, CannedAnswer>> = {
     ...listed("Targets", { Id: "topic", Arn: TOPIC }, { Id: "topic-b", Arn: TOPIC }),
   },
   "aws:cloudwatch/logGroup:LogGroup": byName("logGroups", "logGroupName", "/palisade/vpn"),
+  "aws:cloudwatch/logMetricFilter:LogMetricFilter": {
+    inputs: { logGroupName: "/palisade/trail", name: "root-use" },
+    id: "/palisade/trail:root-use",
+    ...listed("metricFilters", { filterName: "root-use" }, { filterName: "root-use-b" }),
+  },
   "aws:cloudwatch/logStream:LogStream": {
     inputs: { logGroupName: "/palisade/vpn", name: "connections" },
     id: "/palisade/vpn:connections",

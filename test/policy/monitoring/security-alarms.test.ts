@@ -1,5 +1,5 @@
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { securityEventsRaiseAlarmPolicy } from "../../../policy/monitoring/security-alarms";
+import { securityEventsRaiseAlarmPolicy } from "../../../policy/monitoring/account-alarms";
 import { SECURITY_EVENTS } from "../../../policy/monitoring/security-events";
 import {
   createEnvironmentResource,

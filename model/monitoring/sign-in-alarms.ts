@@ -1,0 +1,57 @@
+/**
+ * Plans the alarms on the root user and on sign-ins without MFA that read the trail's log group. AWS records a console
+ * sign-in in a region that depends on the sign-in URL and the browser's cookies (CloudTrail User Guide, "AWS Management
+ * Console sign-in events"). An EventBridge rule sees one region, whereas the trail records all of them.
+ */
+import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
+import type { StackConfig } from "../../config/schema/schema";
+import { getLogGroupName } from "../arns";
+import { getPhysicalName } from "../names";
+
+export interface SignInAlarmPlan {
+  readonly key: string;
+  /** The name of the alarm, and of its metric filter and metric. */
+  readonly name: string;
+  readonly text: string;
+  /** The filter pattern, in the syntax of CloudWatch Logs. */
+  readonly pattern: string;
+}
+
+/** The conditions are those that the CIS AWS Foundations Benchmark recommends for these alarms. */
+const ALARMS = [
+  {
+    key: "alert-root-use",
+    text: "The account's root user signed in or made a call",
+    conditions: [
+      '$.userIdentity.type = "Root"',
+      "$.userIdentity.invokedBy NOT EXISTS",
+      '$.eventType != "AwsServiceEvent"',
+    ],
+  },
+  {
+    key: "alert-sign-in-without-mfa",
+    text: "An IAM user signed in to the console without MFA",
+    conditions: [
+      '$.eventName = "ConsoleLogin"',
+      '$.additionalEventData.MFAUsed != "Yes"',
+      '$.userIdentity.type = "IAMUser"',
+      '$.responseElements.ConsoleLogin = "Success"',
+    ],
+  },
+];
+
+/** Returns whether the stack file asks for these alarms, which replace the forwarding rule in us-east-1. */
+export function readsSignInsFromTrail({ logs: { trail } }: StackConfig): boolean {
+  return trail.mode === "own" && trail.signInAlarms === true;
+}
+
+export function planSignInAlarms(config: StackConfig): readonly SignInAlarmPlan[] {
+  const hasParts = ["trail", "metric-alarms"].every((part) => isAddOnOrOptionalPartEnabled(config, part));
+  if (!readsSignInsFromTrail(config) || !hasParts) return [];
+  return ALARMS.map(({ key, text, conditions }) => ({
+    key,
+    name: getPhysicalName(config, key),
+    text: `${text}: see the log group ${getLogGroupName(config, "trail")}.`,
+    pattern: `{ ${conditions.join(" && ")} }`,
+  }));
+}
