@@ -14,6 +14,8 @@ export class AccountState {
   readonly id: string;
   readonly #resources = new Map<string, KnownResource>();
   readonly #associations = new Map<string, readonly string[]>();
+  /** Key ARNs by region and alias. */
+  readonly #aliases = new Map<string, string>();
 
   constructor(id: string) {
     this.id = id;
@@ -30,6 +32,8 @@ export class AccountState {
     const prefix = `arn:aws:kms:${region}:${this.id}:key/`;
     const [, alias] = reference.split("alias/");
     if (alias === undefined) return reference.startsWith("arn:") ? reference : prefix + reference;
+    const aliased = this.#aliases.get(`${region} alias/${alias}`);
+    if (aliased !== undefined) return aliased;
     const found = [...this.#resources].find(([arn, { tags }]) => arn.startsWith(prefix) && tags["Name"] === alias);
     if (found === undefined) throw new Error(`${region} has no key ${reference}`);
     return found[0];
@@ -38,6 +42,12 @@ export class AccountState {
   /** EC2 authorizes the id of an association against the resources that it connects, and IAM that of a deletion task against its role. */
   resolveAssociation(id: string): readonly string[] {
     return this.#associations.get(id) ?? [id];
+  }
+
+  learnAlias({ service, name, region, parameters }: Operation): void {
+    if (`${service}:${name}` !== "kms:CreateAlias") return;
+    const key = this.resolveKey(region, parameters.get("TargetKeyId") ?? "");
+    this.#aliases.set(`${region} ${parameters.get("AliasName")}`, key);
   }
 
   learnAssociations(operation: Operation, response: string): void {

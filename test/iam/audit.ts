@@ -1,7 +1,7 @@
 /** Evaluates recorded requests with iam-simulate: identity policies, permissions boundary and resource policy together. */
 import type { DeployIamPolicies } from "../../cli/commands/deploy-role/deploy-role";
 import type { Plan } from "../../model/plan";
-import type { Observer } from "../rigs/drills/moto";
+import type { AwsCall, Observer } from "../rigs/drills/moto";
 import { listAuthorizedResourceTypes, matchesArnFormat } from "../support/model/deploy-role/authorization-reference";
 import {
   type IamDecision,
@@ -33,9 +33,9 @@ export class Audit {
   readonly recorded = new Set<string>();
   deployment: Deployment;
 
-  constructor(deployment: Deployment) {
+  constructor(deployment: Deployment, state = new AccountState(deployment.plan.account.id)) {
     this.deployment = deployment;
-    this.state = new AccountState(deployment.plan.account.id);
+    this.state = state;
   }
 
   /** `role` is "deploy" or a key of the plan's roles. Requests must come in order, because each may change the account. */
@@ -53,19 +53,32 @@ export class Audit {
         const implied =
           status < 300 ? listImplied(operation, sent[0]?.resource ?? "", this.deployment.plan, this.state) : [];
         for (const { action } of sent) this.recorded.add(action.toLowerCase());
-        this.#learnKey(operation, sent);
+        learnKey(this.state, operation, sent);
         for (const one of [...sent, ...implied]) {
           const decision = this.decide(role, one, operation.region);
           if (decision !== "allowed") problems.add(`${name}: ${one.action} on ${one.resource} is ${decision}`);
         }
         if (!sent.every((one) => this.#passesEndpoint(role, one)))
           problems.add(`${name}: is blocked by the VPC endpoint`);
-        if (status < 300) this.#learn(operation, sent, String(body));
+        if (status < 300) learn(this.state, operation, sent, String(body));
       } catch (error) {
         problems.add(`${name}: ${String(error)}`);
       }
     }
     return { requests: exchanges.length, operations, problems: [...problems] };
+  }
+
+  /** Decides a request that has no response yet. Throws if it can't be translated. */
+  listDenied(role: string, call: AwsCall): readonly (Authorization & { readonly decision: IamDecision })[] {
+    const operation = decodeOperation(call);
+    // This call names no instance, and so fails before it is authorized: see `review`.
+    if (operation.name === "GetInstanceUefiData" && operation.parameters.get("InstanceId")?.startsWith("ami-"))
+      return [];
+    const sent = listAuthorizations(operation, "", this.state);
+    if (operation.name === "CreateKey") learnKey(this.state, operation, sent);
+    return [...sent, ...listImplied(operation, sent[0]?.resource ?? "", this.deployment.plan, this.state)]
+      .map((one) => ({ ...one, decision: this.decide(role, one, operation.region) }))
+      .filter(({ decision }) => decision !== "allowed");
   }
 
   decide(
@@ -112,7 +125,8 @@ export class Audit {
     const secret = [secrets.bundle, ...Object.values(secrets.machineConfigs)].find(({ namePrefix }) =>
       resource.includes(`:secret:${namePrefix}`),
     );
-    return (secret ?? owners.find(({ arn }) => resource.startsWith(arn)) ?? this.state.get(resource)).policy;
+    const owner = action.startsWith("s3:") ? resource.replace(/\/.*/, "") : resource;
+    return (secret ?? owners.find(({ arn }) => resource.startsWith(arn)) ?? this.state.get(owner)).policy;
   }
 
   /** Lambda functions reach AWS only through the VPC's endpoints. */
@@ -126,29 +140,40 @@ export class Audit {
     const context = { "aws:PrincipalAccount": account.id, "aws:ResourceAccount": account.id };
     return endpoint !== undefined && simulateSinglePolicy(endpoint.policy, { action, resource, context }) === "allowed";
   }
+}
 
-  /** Before the decision: a new key's policy already applies to its tags, and KMS rejects one that locks the caller out. */
-  #learnKey({ service, parameters }: Operation, sent: readonly Authorization[]): void {
-    const policy = parameters.get("Policy");
-    if (service === "kms" && policy !== null)
-      this.state.get(sent.at(-1)?.resource ?? "").policy = JSON.parse(policy) as SimulatedPolicyDocument;
-  }
+/** Updates the state with a request that has succeeded. */
+export function learnFromExchange(state: AccountState, call: AwsCall, response: Buffer): void {
+  const operation = decodeOperation(call);
+  const sent = listAuthorizations(operation, correctArns(String(response)), state);
+  learnKey(state, operation, sent);
+  learn(state, operation, sent, String(response));
+  if (operation.name === "PutBucketPolicy")
+    state.get(sent[0]?.resource ?? "").policy = JSON.parse(String(call.body)) as SimulatedPolicyDocument;
+}
 
-  #learn(operation: Operation, sent: readonly Authorization[], response: string): void {
-    this.state.learnAssociations(operation, response);
-    for (const { action, resource, context } of sent) {
-      const known = this.state.get(resource);
-      const boundary = operation.parameters.get("PermissionsBoundary");
-      if (boundary !== null) known.boundary = boundary;
-      if (!/Tag|Untag/.test(action)) continue;
-      const tags = new Map(Object.entries(known.tags));
-      for (const key of context["aws:TagKeys"] ?? []) {
-        const value = context[`aws:RequestTag/${key}`];
-        if (typeof value === "string") tags.set(key, value);
-        else tags.delete(key);
-      }
-      known.tags = Object.fromEntries(tags);
+/** Before the decision: a new key's policy already applies to its tags, and KMS rejects one that locks the caller out. */
+function learnKey(state: AccountState, { service, parameters }: Operation, sent: readonly Authorization[]): void {
+  const policy = parameters.get("Policy");
+  if (service === "kms" && policy !== null)
+    state.get(sent.at(-1)?.resource ?? "").policy = JSON.parse(policy) as SimulatedPolicyDocument;
+}
+
+function learn(state: AccountState, operation: Operation, sent: readonly Authorization[], response: string): void {
+  state.learnAssociations(operation, response);
+  state.learnAlias(operation);
+  for (const { action, resource, context } of sent) {
+    const known = state.get(resource);
+    const boundary = operation.parameters.get("PermissionsBoundary");
+    if (boundary !== null) known.boundary = boundary;
+    if (!/Tag|Untag/.test(action)) continue;
+    const tags = new Map(Object.entries(known.tags));
+    for (const key of context["aws:TagKeys"] ?? []) {
+      const value = context[`aws:RequestTag/${key}`];
+      if (typeof value === "string") tags.set(key, value);
+      else tags.delete(key);
     }
+    known.tags = Object.fromEntries(tags);
   }
 }
 

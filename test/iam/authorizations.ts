@@ -20,6 +20,7 @@ const RENAMED: readonly (readonly [RegExp, string])[] = [
   [/^lambda:Invoke$/, "lambda:InvokeFunction"],
   [/^s3:(?:HeadBucket|ListObjects(?:V2)?)$/, "s3:ListBucket"],
   [/^s3:ListObjectVersions$/, "s3:ListBucketVersions"],
+  [/^s3:ListBuckets$/, "s3:ListAllMyBuckets"],
   [/^s3:HeadObject$/, "s3:GetObject"],
   [/^s3:DeleteObjects$/, "s3:DeleteObject"],
   [/^s3:(?:(?:Create|Complete)MultipartUpload|UploadPart|CopyObject)$/, "s3:PutObject"],
@@ -75,6 +76,9 @@ const CREATED = /^Create(?:Key|LoadBalancer|TargetGroup|Listener|LifecyclePolicy
 
 function nameAction({ service, name, parameters }: Operation): string {
   const action = RENAMED.reduce((text, [from, to]) => text.replace(from, to), `${service}:${name}`);
+  // S3 Control's operation for the account has the same name as S3's for a bucket.
+  if (!parameters.has("Bucket") && action.endsWith("BucketPublicAccessBlock"))
+    return action.replace("Bucket", "Account");
   const hasVersion = parameters.has("versionId") || parameters.has("VersionId");
   return hasVersion && /^s3:(?:Get|Delete)Object$/.test(action) ? `${action}Version` : action;
 }
@@ -101,7 +105,9 @@ export function listAuthorizations(
     if (isTagging || Object.keys(tags).length === 0 || resources.length === 0) return main;
     const tagAction =
       service === "iam" ? name.replace(/Create(?:ServiceLinked)?/, "Tag") : (TAG_ACTIONS[service] ?? "TagResource");
-    const resource = CREATED.test(name) ? findCreated(operation, response, state) : (resources.at(-1) ?? "");
+    const resource = CREATED.test(name)
+      ? findCreated(operation, response, state) || predictCreated(operation, resources.at(-1) ?? "", state)
+      : (resources.at(-1) ?? "");
     return [
       ...main,
       { action: `${service}:${tagAction}`, resource, context: { ...context, [`${service}:CreateAction`]: name } },
@@ -117,6 +123,13 @@ function findCreated({ service, name, region }: Operation, response: string, { i
   return idField === undefined
     ? value
     : `arn:aws:${service}:${region}:${id}:${idField.slice(0, -2).toLowerCase()}/${value}`;
+}
+
+/** The ARN of a new resource before AWS has chosen its ID. `authorized` is the resource of the operation's own action. */
+function predictCreated({ service, name, region }: Operation, authorized: string, { id }: AccountState): string {
+  if (name === "CreateListener") return `${authorized.replace(":loadbalancer/", ":listener/")}/new`;
+  const type = name.replace(/^Create(?:Lifecycle)?/, "").toLowerCase();
+  return authorized === "*" ? `arn:aws:${service}:${region}:${id}:${type}/new` : authorized;
 }
 
 function findResources(
@@ -146,8 +159,11 @@ function findResources(
       const { tags } = state.get(`arn:aws:ec2:${region}:${state.id}:instance/${get("InstanceId")}`);
       return [format(tags["aws:autoscaling:groupName"] ?? "")];
     }
-    case "kms:key":
-      return [state.resolveKey(region, get("KeyId") || get("TargetKeyId") || get("AliasName"))];
+    case "kms:key": {
+      // Decrypt may name no key. moto's ciphertexts begin with the key's ID.
+      const ofCiphertext = Buffer.from(get("CiphertextBlob"), "base64").toString("latin1", 0, 36);
+      return [state.resolveKey(region, get("KeyId") || get("TargetKeyId") || get("AliasName") || ofCiphertext)];
+    }
     case "kms:alias":
       return [format(get("AliasName").replace("alias/", ""))];
     case "s3:object":

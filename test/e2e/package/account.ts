@@ -6,11 +6,24 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { IAM } from "@aws-sdk/client-iam";
 import { STS } from "@aws-sdk/client-sts";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { readStackFile } from "../../../config/read/stack-file";
 import { AMAZON_LINUX_OWNER_ACCOUNT_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
 import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
+import type { Plan } from "../../../model/plan";
+import { Enforcement } from "../../iam/enforcement";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
-import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "../../rigs/drills/moto";
+import {
+  type AwsCall,
+  type Interceptor,
+  type Moto,
+  type Observer,
+  type Reply,
+  startMoto,
+} from "../../rigs/drills/moto";
+import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
+import { LateResources } from "../../rigs/providers/late-resources";
 
 export const ID = "123456789012";
 export const REGION = "eu-west-1";
@@ -34,6 +47,7 @@ const IMAGES = [
   owner_id,
   name,
   public: true,
+  root_device_type: "ebs",
   architecture: name === NEWEST_ARM_BASTION ? "arm64" : "x86_64",
   creation_date: `2026-12-0${index + 1}T00:00:00.000Z`,
 }));
@@ -60,6 +74,13 @@ export class Account {
   variables: NodeJS.ProcessEnv = {};
   readonly #bucketPolicies = new Map<string, string>();
   #child: ChildProcess | undefined;
+  readonly #allowedRegions: readonly string[] | undefined;
+  #hardening: { readonly enforcement: Enforcement; readonly late: LateResources } | undefined;
+
+  /** With `allowedRegions`, the account is hardened: see `Enforcement` and `LateResources`. */
+  constructor({ allowedRegions }: { readonly allowedRegions?: readonly string[] } = {}) {
+    this.#allowedRegions = allowedRegions;
+  }
 
   async start(): Promise<void> {
     for (const folder of [this.project, this.bin]) mkdirSync(folder);
@@ -68,15 +89,15 @@ export class Account {
       writeFileSync(join(this.bin, tool), "#!/bin/sh\nexit 1\n", { mode: 0o700 });
     const images = join(this.folder, "images.json");
     writeFileSync(images, JSON.stringify(IMAGES));
-    this.moto = await startMoto({ id: ID, region: REGION, images }, undefined, async (call) => {
-      this.calls.push(call);
-      return (
-        (await this.intercept?.(call)) ??
-        this.#answerQuota(call) ??
-        this.#keepBucketPolicy(call) ??
-        answerEc2Setting(call)
-      );
-    });
+    const account = { id: ID, region: REGION, images };
+    this.moto =
+      this.#allowedRegions === undefined
+        ? await startMoto(
+            account,
+            undefined,
+            async (call) => (await this.#answer(call)) ?? this.#keepBucketPolicy(call),
+          )
+        : await this.#startHardened(account, this.#allowedRegions);
     const { Role } = await new IAM(this.moto.settings).createRole({
       RoleName: "AWSReservedSSO_Admin_0123456789abcdef",
       Path: "/aws-reserved/sso.amazonaws.com/",
@@ -119,6 +140,8 @@ export class Account {
     watch?: (output: string) => void,
   ): Promise<Ended> {
     this.calls = [];
+    this.#hardening?.enforcement.denials.clear();
+    this.#hardening?.late.prematureStarts.clear();
     const child = spawn(command, args, {
       cwd: this.project,
       env: { ...this.variables, ...variables },
@@ -168,12 +191,47 @@ export class Account {
     return this.calls.map(({ action }) => action).filter((action) => !/:(?:GET|HEAD|Get|List|Describe)/.test(action));
   }
 
+  /** What a hardened account denied to the last command, and what that command started too early. */
+  listViolations(): readonly string[] {
+    const { enforcement, late } = this.#hardening ?? {};
+    return [...(enforcement?.denials ?? []), ...(late?.prematureStarts ?? [])];
+  }
+
   read(file: string): string {
     return readFileSync(join(this.project, file), "utf8");
   }
 
   edit(file: string, change: (text: string) => string): void {
     writeFileSync(join(this.project, file), change(this.read(file)));
+  }
+
+  async #startHardened(account: Parameters<typeof startMoto>[0], regions: readonly string[]): Promise<Moto> {
+    const observe: Observer = (call, response) => {
+      this.#hardening?.enforcement.observe(call, response);
+      this.#hardening?.late.observe(call, response);
+    };
+    const moto = await startAwsEmulator(
+      account,
+      observe,
+      async (call) => (await this.#answer(call)) ?? answerPublicAccessBlock(call),
+    );
+    const loadPlan = (name: string): Plan => validateAndPlanEnvironment(readStackFile(this.project, name)).plan;
+    this.#hardening = {
+      enforcement: new Enforcement({ id: ID, regions, settings: moto.settings, loadPlan }),
+      late: new LateResources(moto.settings, loadPlan),
+    };
+    return moto;
+  }
+
+  async #answer(call: AwsCall): Promise<Reply | "cut" | undefined> {
+    this.calls.push(call);
+    return (
+      (await this.intercept?.(call)) ??
+      (await this.#hardening?.enforcement.answer(call)) ??
+      (await this.#hardening?.late.answer(call)) ??
+      this.#answerQuota(call) ??
+      answerEc2Setting(call)
+    );
   }
 
   /** moto would apply the policy, which denies the plain HTTP of these tests. */
@@ -191,6 +249,14 @@ export class Account {
     const Value = this.quotas[(JSON.parse(String(body)) as { readonly QuotaCode: string }).QuotaCode];
     return Value === undefined ? undefined : { text: JSON.stringify({ Quota: { Value } }) };
   }
+}
+
+/** Reports the account-wide setting that `Enforcement` applies. */
+function answerPublicAccessBlock({ action, url }: AwsCall): Reply | undefined {
+  if (action !== "s3:GET" || !url.endsWith("/configuration/publicAccessBlock")) return undefined;
+  const names = ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"];
+  const settings = names.map((name) => `<${name}>true</${name}>`).join("");
+  return { text: `<PublicAccessBlockConfiguration>${settings}</PublicAccessBlockConfiguration>` };
 }
 
 /** Answers for the account-wide settings of EC2: nothing is blocked, and every endpoint service is in every zone. */

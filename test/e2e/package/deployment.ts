@@ -1,4 +1,4 @@
-/** Sets up an account on moto for `up` with mock resource providers, and keeps a transcript of the commands. */
+/** Sets up an account on moto for `up`, and keeps a transcript of the commands. */
 import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -8,6 +8,7 @@ import { listLocalChartFiles } from "../../../model/add-ons/release";
 import { writeMockPlugins } from "../../rigs/engine/mock-plugins";
 import { writeMockEtcdArchive } from "../../rigs/engine/project";
 import { CLOUD_FOLDER } from "../../rigs/mock-cloud/cloud";
+import { type ProviderName, writeRealPlugins } from "../../rigs/providers/plugins";
 import { type Account, type Ended, expectEnd, PULUMI } from "./account";
 import { HELM } from "./shop";
 
@@ -18,14 +19,18 @@ interface ProjectTerminal {
   readonly install: () => Promise<void>;
 }
 
-/** Starts the account before the file's tests, and stops it after them. The transcript is `.palisade/<name>.txt`. */
-export function prepareDeployment(account: Account, name: string): ProjectTerminal {
+/**
+ * Starts the account before the file's tests, and stops it after them. The transcript is `.palisade/<name>.txt`. Providers
+ * that are not `real` are mocks.
+ */
+export function prepareDeployment(account: Account, name: string, real: readonly ProviderName[] = []): ProjectTerminal {
   const transcript = join(PALISADE_ROOT, ".palisade", `${name}.txt`);
 
   beforeAll(async () => {
     await account.start();
     writeFileSync(transcript, "");
     writeMockPlugins(account.bin, PULUMI);
+    writeRealPlugins(account.bin, { real, awsEndpoint: account.moto.address });
     const cloud = join(account.folder, "cloud");
     mkdirSync(cloud);
     // moto would keep a thousand versions of the state in memory.
@@ -42,7 +47,14 @@ export function prepareDeployment(account: Account, name: string): ProjectTermin
     const start = Date.now();
     const ended = await account.run(line.split(" "), {}, watch);
     const seconds = Math.round((Date.now() - start) / 1000);
-    appendFileSync(transcript, `$ ${line}\n${ended.output}(exit ${ended.code ?? "by signal"}, ${seconds} s)\n\n`);
+    const violations = account
+      .listViolations()
+      .map((text) => `(account: ${text})\n`)
+      .join("");
+    appendFileSync(
+      transcript,
+      `$ ${line}\n${ended.output}${violations}(exit ${ended.code ?? "by signal"}, ${seconds} s)\n\n`,
+    );
     return ended;
   }
 

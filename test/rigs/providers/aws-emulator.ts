@@ -1,5 +1,5 @@
 /** An AWS account for the real AWS provider: moto, what moto lacks, and a mock of the cluster behind `reconcile`. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DescribeInstancesCommand, EC2Client } from "@aws-sdk/client-ec2";
@@ -10,7 +10,7 @@ import { MotoGaps } from "./moto-gaps";
 
 /** The result's `address` is the `awsEndpoint` of an EngineStack. */
 export async function startAwsEmulator(
-  account: { readonly id: string; readonly region: string },
+  account: Parameters<typeof startMoto>[0],
   observe?: Observer,
   intercept?: Interceptor,
 ): Promise<Moto> {
@@ -22,10 +22,11 @@ export async function startAwsEmulator(
     async (call) => {
       const intercepted = await intercept?.(call);
       if (intercepted !== undefined) return intercepted;
+      if (call.action === "ec2:DescribeImages" && account.images !== undefined) return undefined;
       const [, name] = /\/functions\/([^/]+)\/invocations/.exec(call.url) ?? [];
       return name === undefined
         ? gaps.answer(call, moto.settings.endpoint)
-        : invokeReconcile(moto, folder, name, String(call.body));
+        : invokeReconcile(moto, join(folder, name), name, String(call.body));
     },
     observe,
   );
@@ -60,5 +61,6 @@ async function invokeReconcile(
     inputs: { tags: Object.fromEntries(Tags.map(({ Key = "", Value = "" }) => [Key, Value])) },
   }));
   const variables = found.Configuration?.Environment?.Variables ?? {};
+  mkdirSync(folder, { recursive: true });
   return { text: new ClusterModel(folder, () => instances).run(variables, payload) };
 }

@@ -100,7 +100,9 @@ function selectStatements(
 ): SimulatedPolicyDocument["Statement"] {
   const wanted = action.toLowerCase();
   return Statement.flatMap((statement) => {
-    const Action = [statement.Action].flat().filter((one) => one.toLowerCase() === wanted || /[*?]/.test(one));
+    const Action = [statement.Action]
+      .flat()
+      .filter((one) => wanted.startsWith(one.toLowerCase().replace(/[*?].*/, "")));
     return Action.length === 0 ? [] : [{ ...statement, Action }];
   });
 }
