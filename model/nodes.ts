@@ -12,6 +12,7 @@ import { getPhysicalName } from "./names";
 import { getAddressAtOffset } from "./network/cidr";
 import { getTierPlan, getZoneLetter, type NetworkPlan } from "./network/network";
 import type { SubnetPlan } from "./network/subnet-tiers";
+import { type CpuAndMemory, findMaxWorkerAllocatable } from "./node-size";
 import { omitUndefined } from "./optional-properties";
 
 export interface ControlPlaneNodePlan {
@@ -63,6 +64,10 @@ export interface WorkerGroupPlan {
   readonly max: number;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly { readonly key: string; readonly value: string; readonly effect: string }[];
+  /** An upper bound for a node's allocatable CPU and memory, if one is known. */
+  readonly maxAllocatable?: CpuAndMemory;
+  /** True if the cluster autoscaler removes the unready workers of other pools, but must leave those of this group. */
+  readonly isExemptFromUnreadyScaleDown?: true;
 }
 
 const NODE_IDENTITIES = ["a", "b", "c", "d", "e"] as const;
@@ -140,6 +145,8 @@ function planWorkerGroup(
   zoneCount: number,
 ): WorkerGroupPlan {
   const zoneKey = getZoneLetter(zone);
+  const patchSteps = config.patches?.pools[config.workers.indexOf(pool)];
+  const autoscalerPools = listPoolsHealedByAutoscaler(config);
   return {
     key: `${pool.name}-${zoneKey}`,
     pool: pool.name,
@@ -157,6 +164,8 @@ function planWorkerGroup(
     max: computeZoneShare(pool.max, zoneCount, index),
     labels: getPoolNodeLabels(config, pool),
     taints: pool.taints,
+    ...omitUndefined({ maxAllocatable: findMaxWorkerAllocatable(pool.instanceType, patchSteps) }),
+    ...(autoscalerPools.length > 0 && !autoscalerPools.includes(pool.name) && { isExemptFromUnreadyScaleDown: true }),
   };
 }
 
@@ -179,6 +188,17 @@ export function hasAutoscaledPool(config: StackConfig): boolean {
 export function listAutoHealPools({ requirements, workers }: StackConfig): readonly string[] {
   const isDefault = isRequirementEnforced("0.5.0", requirements.version);
   return workers.filter(({ autoHeal = isDefault }) => autoHeal).map(({ name }) => name);
+}
+
+/**
+ * Returns the names of the autoscaled pools whose unready workers are left to the cluster autoscaler, because Palisade
+ * doesn't heal them and the stack file hasn't turned healing off.
+ */
+export function listPoolsHealedByAutoscaler(config: StackConfig): readonly string[] {
+  const healed = listAutoHealPools(config);
+  return config.workers
+    .filter(({ name, min, max, autoHeal }) => min < max && autoHeal !== false && !healed.includes(name))
+    .map(({ name }) => name);
 }
 
 export function getEtcdQuotaGiB({ controlPlane }: StackConfig): number {

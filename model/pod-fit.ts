@@ -9,21 +9,9 @@ import {
 } from "../config/schema/instance-type";
 import type { StackConfig } from "../config/schema/schema";
 import type { AddOnsPlan } from "./add-ons/plan";
-import {
-  type CpuAndMemory,
-  listPlannedWorkloadRequests,
-  type PlannedWorkloadRequests,
-  sumCpuAndMemory,
-} from "./add-ons/requests";
+import { listPlannedWorkloadRequests, type PlannedWorkloadRequests, sumCpuAndMemory } from "./add-ons/requests";
+import { type CpuAndMemory, computeAllocatable, mayChangeNodeResources, RESERVED_NODE_RESOURCES } from "./node-size";
 
-/**
- * The CPU (millicores) and memory (MiB) that pods can't use on a node: Talos' `systemReserved` (KubeletSystemReserved*
- * in its constants), and the kubelet's eviction threshold of 100 MiB.
- */
-export const RESERVED_NODE_RESOURCES = {
-  controlPlane: { cpu: 50, memory: 512 + 100 },
-  worker: { cpu: 50, memory: 384 + 100 },
-} as const;
 /** The summed requests of the API server, the controller manager and the scheduler (from Talos' k8stemplates). */
 export const STATIC_POD_REQUESTS: CpuAndMemory = { cpu: 200 + 50 + 10, memory: 512 + 256 + 64 };
 /**
@@ -38,13 +26,10 @@ const MEMORY_OVERHEAD = 0.075;
 const TIGHT_FIT_SHARE = 0.9;
 
 /**
- * The next two patterns detect customizations whose effect on a node's free resources Palisade can't compute. If one
- * matches, an instance type that seems too small causes a warning instead of an error. The first matches Helm values
- * that may move or remove pods. The second matches Talos patches that may change Talos' resource requests and
- * reservations.
+ * Matches Helm values that may move or remove pods. Palisade can't compute their effect on a node's free resources, nor
+ * that of some Talos patches. With either, an instance type that seems too small causes a warning instead of an error.
  */
 const POD_MOVING_VALUES = /"(?:nodeSelector|tolerations|affinity)"|"(?:enabled|create)":false/;
-const RESOURCE_CHANGING_PATCH = /resources|system-?reserved|eviction-?hard/i;
 
 const RESOURCES = [
   { resource: "memory", unit: " MiB of memory" },
@@ -113,7 +98,6 @@ function listNodeGroups(config: StackConfig, addOns: AddOnsPlan): readonly NodeG
       ...daemons.filter(({ nodes }) => nodes !== "workers").map(({ requests }) => requests),
       estimateFullestNode(controllers, maxReplicas, controlPlane.count),
     ]);
-  const isPatched = (steps: unknown = []): boolean => RESOURCE_CHANGING_PATCH.test(JSON.stringify(steps));
   return [
     {
       path: ["controlPlane", "instanceType"],
@@ -121,7 +105,7 @@ function listNodeGroups(config: StackConfig, addOns: AddOnsPlan): readonly NodeG
       reserved: RESERVED_NODE_RESOURCES.controlPlane,
       least: onControlPlane(1),
       planned: onControlPlane(Number.POSITIVE_INFINITY),
-      isPatched: isPatched(patches?.controlPlane),
+      isPatched: mayChangeNodeResources(patches?.controlPlane),
     },
     // Only a pool's main instance type is checked, because its additional types have the same size.
     ...workers.map(({ instanceType }, index) => ({
@@ -130,7 +114,7 @@ function listNodeGroups(config: StackConfig, addOns: AddOnsPlan): readonly NodeG
       reserved: RESERVED_NODE_RESOURCES.worker,
       least: onWorkers,
       planned: onWorkers,
-      isPatched: isPatched(patches?.pools[index]),
+      isPatched: mayChangeNodeResources(patches?.pools[index]),
     })),
   ];
 }
@@ -150,11 +134,6 @@ function estimateFullestNode(
     return Math.max(Math.ceil(total / nodes), ...running.map(({ requests }) => requests[resource]));
   };
   return { cpu: compute("cpu"), memory: compute("memory") };
-}
-
-function computeAllocatable(instanceType: string, reserved: CpuAndMemory, overhead: number): CpuAndMemory {
-  const { vCpus, memoryMiB } = estimateCpuAndMemory(instanceType);
-  return { cpu: vCpus * 1000 - reserved.cpu, memory: Math.floor(memoryMiB * (1 - overhead)) - reserved.memory };
 }
 
 /** Describes the requests that exceed `share` of the allocatable resources. Returns an empty string if none does. */

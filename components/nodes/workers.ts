@@ -78,6 +78,8 @@ const STARTUP_SECONDS = 300;
  * completes the lifecycle hook.
  */
 const DELETE_TIMEOUT = "45m";
+/** AWS' limit for the tags of an Auto Scaling group. */
+const MAX_GROUP_TAGS = 50;
 
 /** The worker nodes: a launch template and an Auto Scaling group for each pool and zone. */
 export class Workers extends Component {
@@ -253,6 +255,8 @@ export class Workers extends Component {
   private createGroup(plan: WorkerGroupPlan, template: ec2.LaunchTemplate): autoscaling.Group {
     const { args } = this;
     const targetGroups = args.targetGroupArns?.[plan.pool] ?? [];
+    const tags = Object.entries({ ...this.buildTags(plan), ...args.clusterTags, ...buildNodeTemplateTags(plan) });
+    const optionalTags = listOptionalAutoscalerTags(plan).slice(0, Math.max(0, MAX_GROUP_TAGS - tags.length));
     return new autoscaling.Group(
       `${this.name}-${plan.key}`,
       {
@@ -313,13 +317,11 @@ export class Workers extends Component {
         waitForCapacityTimeout: "0",
         forceDelete: false,
         // Instances get their tags from the Auto Scaling group, so that a changed tag replaces no node.
-        tags: Object.entries({ ...this.buildTags(plan), ...args.clusterTags, ...buildNodeTemplateTags(plan) }).map(
-          ([key, value]) => ({
-            key,
-            value,
-            propagateAtLaunch: !key.startsWith(NODE_TEMPLATE_TAG_PREFIX),
-          }),
-        ),
+        tags: [...tags, ...optionalTags].map(([key, value]) => ({
+          key,
+          value,
+          propagateAtLaunch: !key.startsWith(NODE_TEMPLATE_TAG_PREFIX),
+        })),
       },
       // Changes of `desiredCapacity` are ignored, because the planned size is only the initial one, and later runs must
       // not undo scaling by an autoscaler or a user. Changes of the pool's `min` and `max` are still applied.
@@ -376,6 +378,24 @@ function buildNodeTemplateTags({ labels, min, max, taints, volume }: WorkerGroup
     ...Object.entries(labels).map(([name, value]) => [`${NODE_TEMPLATE_TAG_PREFIX}label/${name}`, value]),
     ...taints.map(({ key, value, effect }) => [`${NODE_TEMPLATE_TAG_PREFIX}taint/${key}`, `${value}:${effect}`]),
   ]);
+}
+
+/**
+ * Returns the autoscaler's tags that a group gets only as far as it has room for them, the most important first.
+ */
+function listOptionalAutoscalerTags(plan: WorkerGroupPlan): readonly (readonly [key: string, value: string])[] {
+  const { min, max, maxAllocatable, isExemptFromUnreadyScaleDown } = plan;
+  if (min === max) return [];
+  return Object.entries({
+    // The wait is ten years, because the removal of unready nodes can't be turned off for a single group.
+    ...(isExemptFromUnreadyScaleDown && { "autoscaling-options/scaledownunreadytime": "87600h" }),
+    // Without these tags, the autoscaler takes all of the instance type's memory and CPU as allocatable. They are upper
+    // bounds, because a lower figure would keep an empty pool from ever starting a pod that is sized to fill a node.
+    ...(maxAllocatable && {
+      "resources/memory": `${maxAllocatable.memory}Mi`,
+      "resources/cpu": `${maxAllocatable.cpu}m`,
+    }),
+  }).map(([name, value]) => [`${NODE_TEMPLATE_TAG_PREFIX}${name}`, value]);
 }
 
 function buildRoleTags(plan: WorkerGroupPlan): Record<string, string> {

@@ -1,11 +1,9 @@
 /** Computes the CPU and memory that the add-ons' pods request, with the stack file's Helm values applied. */
 import { getOwnProperty } from "../../config/read/schema-walk";
 import { parseQuantity } from "../../policy/admission/quantity";
+import type { CpuAndMemory } from "../node-size";
 import { ADD_ON_WORKLOADS, type AddOnWorkload } from "./catalog";
 import { type AddOnsPlan, isHelmRelease } from "./plan";
-
-/** An amount of CPU in millicores, and an amount of memory in MiB. */
-export type CpuAndMemory = Readonly<Record<"cpu" | "memory", number>>;
 
 export interface PlannedWorkloadRequests extends Pick<AddOnWorkload, "addOn" | "kind" | "name" | "nodes"> {
   /** The number of replicas. For a DaemonSet it is 1, which means one pod on each node. */

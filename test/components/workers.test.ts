@@ -264,6 +264,14 @@ describe("Workers", () => {
       // For the autoscaler alone, while the group has no node to look at.
       expect(allTags.filter((tag) => !groupTags.includes(tag))).toMatchObject([
         { key: "k8s.io/cluster-autoscaler/node-template/resources/ephemeral-storage", value: "97Gi" },
+        {
+          key: "k8s.io/cluster-autoscaler/node-template/resources/memory",
+          value: key.startsWith("general") ? "15644Mi" : "3548Mi",
+        },
+        {
+          key: "k8s.io/cluster-autoscaler/node-template/resources/cpu",
+          value: key.startsWith("general") ? "3950m" : "1950m",
+        },
       ]);
       // The AWS cloud controller needs this on nodes. In the template it would replace every worker.
       const clusterTag = { "kubernetes.io/cluster/palisade-test": "owned" };
@@ -272,6 +280,28 @@ describe("Workers", () => {
         ...clusterTag,
       });
     }
+  });
+
+  it("keeps the autoscaler from a pool's unready workers while it removes those of another pool", async () => {
+    const workers = [
+      { ...pool, name: "general", autoHeal: true },
+      { ...pool, name: "ingress" },
+    ];
+    const recording = await build({ ...config, workers, requirements: { version: "0.4.0" } });
+    expect(recording.inputs(GROUP, "workers-general-a")["tags"]).toContainEqual({
+      key: "k8s.io/cluster-autoscaler/node-template/autoscaling-options/scaledownunreadytime",
+      value: "87600h",
+      propagateAtLaunch: false,
+    });
+    expect(JSON.stringify(recording.inputs(GROUP, "workers-ingress-a"))).not.toContain("autoscaling-options");
+  });
+
+  it.each([2, 3])("stays within the 50 tags of a group, with 40 custom tags and %i labels", async (count) => {
+    const createMap = (length: number) => Object.fromEntries(Array.from({ length }, (_, index) => [`k${index}`, "v"]));
+    const workers = [{ ...pool, name: "general", labels: createMap(count) }];
+    const { tags } = (await build({ ...config, workers, tags: createMap(40) })).inputs(GROUP, "workers-general-a");
+    expect(tags).toHaveLength(50);
+    expect(JSON.stringify(tags).match(/node-template\/label/g)).toHaveLength(count);
   });
 
   describe("a changed tag", () => {

@@ -2,7 +2,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseResourceRequests, sumCpuAndMemory } from "../../../model/add-ons/requests";
-import { RESERVED_NODE_RESOURCES, STATIC_POD_REQUESTS } from "../../../model/pod-fit";
+import { RESERVED_NODE_RESOURCES } from "../../../model/node-size";
+import { STATIC_POD_REQUESTS } from "../../../model/pod-fit";
 import { pinnedSource } from "./sources";
 import { CONTRACTS } from "./validator";
 

@@ -1,8 +1,10 @@
 /** What follows the worker pools: CoreDNS' size, and the autoscaler's templates. */
 import { checkConfig } from "../../../config/read/check";
+import { getNestedValue } from "../../../config/read/schema-walk";
 import { planAutoscaler } from "../../../model/add-ons/autoscaler";
 import { listDnsReplicaWarnings, planCoreDnsSizePatches } from "../../../model/kubernetes/cluster-dns";
 import { planNetwork } from "../../../model/network/network";
+import { planWorkerGroups } from "../../../model/nodes";
 import { toFlatConfigMap } from "../../support/config/arbitrary";
 import { createEditedSample } from "../../support/config/sample";
 
@@ -12,6 +14,11 @@ function load(keys: object) {
 }
 const listPatches = (keys: object) => planCoreDnsSizePatches(load(keys)).map(({ objects }) => objects[0]?.["spec"]);
 const taints = [{ key: "batch", value: "true", effect: "NoSchedule" }];
+const RESERVATION_PATCH = {
+  apiVersion: "v1alpha1",
+  kind: "KubeletConfig",
+  config: { systemReserved: { memory: "128Mi" } },
+};
 const TAINTED = { name: "batch", instanceType: "m7i.large", size: 50, min: 50, max: 200, taints };
 
 it.each<[object, readonly number[]]>([
@@ -52,4 +59,28 @@ describe("the autoscaler", () => {
   ])("restarts for %j", (pool) => expect(plan(pool)["podAnnotations"]).not.toEqual(plan({})["podAnnotations"]));
 
   it("keeps running for another size", () => expect(plan({ size: 51 })).toEqual(plan({})));
+
+  it.each<[string, object, boolean]>([
+    ["0.5.0", {}, false],
+    ["0.5.0", { "workers.0.autoHeal": false }, false],
+    ["0.4.0", {}, true],
+    ["0.4.0", { "workers.0.autoHeal": true }, false],
+    ["0.4.0", { "workers.0.autoHeal": false }, false],
+    ["0.4.0", { "workers.0.autoHeal": true, "workers.1": TAINTED }, true],
+    ["0.4.0", { "workers.0.autoHeal": true, "workers.1": { ...TAINTED, max: 50 } }, false],
+  ])("with the pin %s and %j, removes unready workers: %s", (pin, keys, expected) => {
+    const config = load({ "requirements.version": pin, ...keys });
+    const { values } = planAutoscaler(config, planNetwork(config));
+    expect(getNestedValue(values, ["extraArgs", "scale-down-unready-enabled"]) ?? true).toBe(expected);
+  });
+
+  it.each<[object, object | undefined]>([
+    [{ instanceType: "m7i.xlarge" }, { cpu: 3950, memory: 15_644 }],
+    [{ instanceType: "m7i.24xlarge" }, undefined],
+    [{ instanceType: "g5.xlarge" }, undefined],
+    [{ patches: [RESERVATION_PATCH] }, undefined],
+  ])("is told that a node of the pool %j has room for %j", (pool, expected) => {
+    const config = load({ "workers.1": { ...TAINTED, ...pool } });
+    expect(planWorkerGroups(config, planNetwork(config)).at(-1)?.maxAllocatable).toEqual(expected);
+  });
 });
