@@ -91,7 +91,7 @@ const NOTES: readonly string[] = [
   [
     "- Security groups: exact: by group, in both directions.",
     "- Talos host firewall: by port and by the source's subnet tier. On 6443 it also has the clients whose addresses the load balancers preserve.",
-    "- Network ACLs: by subnet tier, with one range per peer from its lowest to its highest port from 1024 up, replies included, within AWS' limit of 20 entries per direction. Replies from outside the VPC reach nodes on ports 1024 to 65535, except 2379-2380, 6443, 10250 and 50000-50001, and 2381 of control plane nodes while etcd is scraped. Talos reserves 50000 and 50001 on the host. A pod that happens to use one of them as its source port for a connection out of the VPC has to connect again.",
+    "- Network ACLs: by subnet tier, with one range per peer from its lowest to its highest port from 1024 up, replies included, within AWS' limit of 20 entries per direction. Replies from outside the VPC reach nodes on ports 1024 to 65535, except 2379-2380, 6443, 10250 and 50000-50001, and 2381 of control plane nodes while etcd is scraped. Talos reserves 50000 and 50001 on the host, and Cilium reserves all of these ports but 2381 in pods, so that they aren't chosen as source ports.",
   ].join("\n"),
 ];
 

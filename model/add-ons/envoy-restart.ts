@@ -71,6 +71,9 @@ function buildDrainSidecar(image: string): ChartValues {
     command: ["perl", "-e", DRAIN_PROGRAM],
     // The sidecar runs as root, which owns the sockets.
     securityContext: RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+    // Talos' OOM handler spares Envoy's pod only if this container has a memory limit too. The request is explicit,
+    // because Kubernetes would otherwise reserve the whole limit for a program that mostly sleeps.
+    resources: { requests: { memory: "0" }, limits: { memory: "64Mi" } },
     volumeMounts: [{ name: "envoy-sockets", mountPath: SOCKET_FOLDER, readOnly: true }],
   };
 }

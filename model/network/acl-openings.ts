@@ -44,10 +44,6 @@ const REPLY_PORTS: readonly PortRange[] = [[1024, 65535]];
 /**
  * The ports on which nodes accept TCP replies from external peers and from `network.destinations`. The gaps keep the
  * ports of etcd, the Kubernetes API, the kubelet and Talos closed.
- *
- * The last gap (50000 and 50001) lies in Linux's ephemeral range, 32768 to 60999. Talos reserves those two ports on the
- * host, but not in pods. A pod that picks one of them (2 of 28,232 ports) gets no reply from outside the VPC, and has
- * to connect again.
  */
 const NODE_REPLY_PORTS: readonly PortRange[] = [
   [1024, 2378],
@@ -56,6 +52,17 @@ const NODE_REPLY_PORTS: readonly PortRange[] = [
   [10251, 49999],
   [50002, 65535],
 ];
+
+/**
+ * Returns the gaps in `NODE_REPLY_PORTS`. A connection out of the VPC hangs if it has one of them as its source port.
+ * The last gap lies in Linux's default ephemeral range, 32768 to 60999. Talos reserves it on the host, but not in pods.
+ */
+export function listPortRangesWithoutReplies(): readonly PortRange[] {
+  return NODE_REPLY_PORTS.flatMap(([, last], index): readonly PortRange[] => {
+    const next = NODE_REPLY_PORTS[index + 1];
+    return next === undefined ? [] : [[last + 1, next[0] - 1]];
+  });
+}
 
 /**
  * The ports on which nodes accept UDP replies. They start at Linux's ephemeral range, because a range from 1024 up

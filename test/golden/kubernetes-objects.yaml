@@ -3955,7 +3955,7 @@ flux:
         memory: 64Mi
         ephemeral-storage: 64Mi
       limits:
-        memory: 512Mi
+        memory: 1Gi
         ephemeral-storage: 4Gi
   sourceController:
     image: ghcr.io/fluxcd/source-controller
@@ -3972,11 +3972,12 @@ flux:
         memory: 64Mi
         ephemeral-storage: 64Mi
       limits:
-        memory: 512Mi
+        memory: 1Gi
         ephemeral-storage: 4Gi
     container:
       additionalArgs:
         - --storage-addr=$(POD_IP):9090
+        - --helm-index-max-size=25165824
     extraEnv:
       - name: POD_IP
         valueFrom:
@@ -3984,6 +3985,8 @@ flux:
             fieldPath: status.podIP
       - name: HTTP_PROXY
         value: http://plain-http-is-disabled.invalid.
+      - name: GOMEMLIMIT
+        value: 921MiB
   kustomizeController:
     image: ghcr.io/fluxcd/kustomize-controller
     tag: v1.8.5
@@ -3999,7 +4002,7 @@ flux:
         memory: 64Mi
         ephemeral-storage: 64Mi
       limits:
-        memory: 512Mi
+        memory: 1Gi
         ephemeral-storage: 4Gi
     container:
       additionalArgs:
@@ -4036,7 +4039,7 @@ flux:
         memory: 64Mi
         ephemeral-storage: 64Mi
       limits:
-        memory: 512Mi
+        memory: 1Gi
         ephemeral-storage: 4Gi
   imageAutomationController:
     create: false

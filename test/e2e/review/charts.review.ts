@@ -23,6 +23,7 @@ import {
   validateHelmValues,
 } from "../../../model/add-ons/release-values";
 import { listPlannedWorkloadRequests, parseResourceRequests, sumCpuAndMemory } from "../../../model/add-ons/requests";
+import { AUTOSCALER_SERVICE_ACCOUNT } from "../../../model/add-ons/service-accounts";
 import {
   applyHelmReleaseOverrides,
   findForbiddenHelmValueOverrides,
@@ -51,7 +52,7 @@ const EXPECTED_VIOLATIONS: Readonly<Record<string, Readonly<Record<string, reado
       "Deployment cilium-operator",
     ],
     "root-file-systems-must-be-read-only": ["DaemonSet cilium", "DaemonSet cilium-envoy", "Deployment cilium-operator"],
-    // No limit of memory: a node whose agent was killed for it has no network.
+    // The init containers and Envoy's drain sidecar request no CPU, and the sidecar no memory.
     "containers-must-have-requests-and-limits": ["DaemonSet cilium", "DaemonSet cilium-envoy"],
     // Holds secrets for policies, and no pod.
     "namespaces-must-deny-traffic-by-default": ["Namespace cilium-secrets"],
@@ -190,6 +191,11 @@ function unmet(objects: readonly KubernetesObject[]): Readonly<Record<string, re
   return Object.fromEntries(Object.entries(found).map(([policy, names]) => [policy, [...names].sort()]));
 }
 
+interface Container {
+  readonly name: string;
+  readonly resources?: { readonly requests?: object; readonly limits?: { readonly memory?: string } };
+}
+
 interface Workload {
   readonly kind: string;
   readonly metadata: { readonly name: string; readonly namespace: string };
@@ -198,23 +204,28 @@ interface Workload {
     readonly template: {
       readonly spec: {
         readonly nodeSelector?: Readonly<Record<string, string>>;
-        readonly containers: readonly { readonly resources?: { readonly requests?: object } }[];
+        readonly containers: readonly Container[];
+        readonly initContainers?: readonly Container[];
       };
     };
   };
 }
 
+function listWorkloads(objects: readonly object[]): readonly Workload[] {
+  return (objects as readonly Workload[]).filter(({ kind }) => /^(?:DaemonSet|Deployment|StatefulSet)$/.test(kind));
+}
+
 /** The preview's check of node sizes and the health check rely on the table of workloads. */
 function expectPlannedPods(from: StackConfig, addOn: string, objects: readonly object[]): void {
-  const found = (objects as readonly Workload[])
-    .filter(({ kind }) => /^(?:DaemonSet|Deployment|StatefulSet)$/.test(kind))
-    .map(({ kind, metadata: { name, namespace }, spec: { replicas = 1, template } }) => {
+  const found = listWorkloads(objects).map(
+    ({ kind, metadata: { name, namespace }, spec: { replicas = 1, template } }) => {
       const nodes = template.spec.nodeSelector?.[CONTROL_PLANE_LABEL] === undefined ? "all" : "control-plane";
       const requests = sumCpuAndMemory(
         template.spec.containers.map(({ resources }) => parseResourceRequests(resources?.requests)),
       );
       return [`${namespace}/${name}`, { addOn, kind, name, nodes, replicas, requests }];
-    });
+    },
+  );
   const planned = listPlannedWorkloadRequests(planAddOns(from, planNetwork(from)))
     .filter((pods) => pods.addOn === addOn)
     .map((pods) => [`${ADD_ON_WORKLOADS.find(({ name }) => name === pods.name)?.namespace}/${pods.name}`, pods]);
@@ -259,6 +270,13 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
 
   review("has the planned workloads, replicas and requests", () => {
     expectPlannedPods(config, name, objects);
+  });
+
+  review("limits the memory of every container, so that Talos' OOM handler spares its pods", () => {
+    const containers = listWorkloads(objects)
+      .map(({ spec }) => spec.template.spec)
+      .flatMap((pod) => [...pod.containers, ...(pod.initContainers ?? [])]);
+    expect(containers.filter(({ resources }) => resources?.limits?.memory === undefined)).toEqual([]);
   });
 
   review("has the recorded defaults for requests and limits", () => {
@@ -334,6 +352,11 @@ test("Falco finds containerd's socket in a mounted folder, which outlives a rest
   expect(pods).toContain('"mountPath":"/host/run/containerd"');
   expect(pods).not.toContain("containerd.sock");
   expect(JSON.stringify(objects)).toContain("- /run/containerd/containerd.sock");
+});
+
+test("the autoscaler runs as the service account that its IAM role trusts", () => {
+  const [deployment] = listWorkloads(releases.filter(({ name }) => name === "cluster-autoscaler").flatMap(rendered));
+  expect(deployment).toHaveProperty("spec.template.spec.serviceAccountName", AUTOSCALER_SERVICE_ACCOUNT.name);
 });
 
 test("the EBS driver's image is the one that its chart was released with", () => {
