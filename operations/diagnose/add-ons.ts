@@ -4,12 +4,12 @@ import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import {
   describeUnreadyWorkload,
   findCertificateProblem,
+  hasJustRestarted,
   listUnreadyAddOns,
-  UNPROBED_POD_MIN_READY_SECONDS,
   type UnreadyWorkload,
 } from "../kubernetes/add-ons";
 import { type KubernetesApiConnection, listKubernetesObjects, sendKubernetesRequest } from "../kubernetes/api";
-import type { ContainerStatus, Pod } from "../kubernetes/pods";
+import type { ContainerStatus, ContainerTermination, Pod } from "../kubernetes/pods";
 import { formatErrorMessage } from "../step-error";
 import type { DiagnosisContext } from "./context";
 import { type DiagnosisEvidence, type DiagnosisFinding, type DiagnosisFindings, passIfNoFindings } from "./finding";
@@ -31,6 +31,9 @@ interface PodProblem {
 
 const MAX_EVENTS = 5;
 const MAX_LOG_LINES = 10;
+/** How many lines are searched for the last error, after which a program may still log its shutdown. */
+const SEARCHED_LOG_LINES = 50;
+const ERROR_LINE = /error|fatal|panic/i;
 
 /** Reports the add-ons that aren't installed or aren't ready, and problems with the gateways' certificates. */
 export async function diagnoseAddOns(
@@ -88,16 +91,21 @@ async function explainWorkload(
   const base = `/api/v1/namespaces/${namespace}`;
   const pods = await listKubernetesObjects<Pod>(api, `${base}/pods?labelSelector=${encodeURIComponent(selector)}`);
   const explained = pods.flatMap((pod) => {
+    // A pod that an update is replacing stops on purpose.
+    const { deletionTimestamp } = pod.metadata;
+    if (deletionTimestamp !== undefined && context.isStarting(new Date(deletionTimestamp))) return [];
     const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
     const containers = [...initContainerStatuses, ...containerStatuses];
     // If all of the pod's containers are ready, a container that has just restarted is taken as the failing one. The
     // reason is that Kubernetes reports a container without a readiness probe as ready between two crashes.
-    const container = containers.find(({ ready }) => !ready) ?? containers.find(hasJustRestarted);
+    const container =
+      containers.find(({ ready }) => !ready) ?? containers.find((one) => hasJustRestarted(one, new Date()));
     return container === undefined && containers.length > 0 ? [] : [{ pod, container, ...describePod(pod, container) }];
   });
   const worst = explained.find(({ isBroken }) => isBroken) ?? explained[0];
   if (worst === undefined) {
-    const next = `Run kubectl -n ${namespace} describe ${kind.toLowerCase()} ${name}.`;
+    const verb = workload.outdated === undefined ? "describe" : "rollout status";
+    const next = `Run kubectl -n ${namespace} ${verb} ${kind.toLowerCase()} ${name}.`;
     // No existing pod explains the problem, so the FailedCreate events are read. They show whether the workload's
     // controller was not allowed to create its pods.
     const events = await readEvents(api, base, "reason=FailedCreate");
@@ -112,21 +120,22 @@ async function explainWorkload(
   const { pod, container, what, next, isBroken } = worst;
   const isLate = !isIncomplete && !context.isStarting(new Date(pod.metadata.creationTimestamp));
   const hasRun = container !== undefined && (container.restartCount > 0 || container.state?.waiting === undefined);
+  const message = findLastTermination(container)?.message;
+  const hasFailed = isBroken || isLate;
   return {
-    status: isBroken || isLate ? "fail" : "pending",
+    status: hasFailed ? "fail" : "pending",
     summary: `${describeUnreadyWorkload(workload)}: the pod ${pod.metadata.name} ${what}`,
     evidence: await Promise.all([
       readEvents(api, base, `involvedObject.name=${pod.metadata.name}`),
       ...(hasRun ? [readLog(api, `${base}/pods/${pod.metadata.name}`, container)] : []),
+      ...(message ? [{ title: "Termination message", lines: message.split("\n").slice(-MAX_LOG_LINES) }] : []),
     ]),
-    next,
+    next: hasFailed ? next : `${next} The pod may also just need more time.`,
   };
 }
 
-function hasJustRestarted({ restartCount, state }: ContainerStatus): boolean {
-  const startedAt = state?.running?.startedAt;
-  if (startedAt === undefined) return false;
-  return restartCount > 0 && Date.now() - Date.parse(startedAt) < UNPROBED_POD_MIN_READY_SECONDS * 1000;
+function findLastTermination(container: ContainerStatus | undefined): ContainerTermination | undefined {
+  return container?.state?.terminated ?? container?.lastState?.terminated;
 }
 
 function describePod({ spec }: Pod, container: ContainerStatus | undefined): PodProblem {
@@ -141,7 +150,7 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
       isBroken: true,
     };
   }
-  const ended = container?.lastState?.terminated;
+  const ended = findLastTermination(container);
   if (ended !== undefined) {
     return {
       what: `restarts: ${container?.name} exited with code ${ended.exitCode} (${ended.reason})`,
@@ -176,16 +185,23 @@ async function readEvents(api: KubernetesApiConnection, base: string, selector: 
   }
 }
 
-/** Returns the last lines of a container's log, or of its previous run if that has terminated. */
+/** Returns the last error and the last lines of a container's last terminated run, or else of its current one. */
 async function readLog(
   api: KubernetesApiConnection,
   pod: string,
-  { name, lastState }: ContainerStatus,
+  { name, state, lastState }: ContainerStatus,
 ): Promise<DiagnosisEvidence> {
-  const query = `container=${name}&tailLines=${MAX_LOG_LINES}&limitBytes=65536&previous=${lastState?.terminated !== undefined}`;
+  const previous = state?.terminated === undefined && lastState?.terminated !== undefined;
+  const query = `container=${name}&tailLines=${SEARCHED_LOG_LINES}&limitBytes=262144&previous=${previous}`;
   const { status, text } = await sendKubernetesRequest(api, "GET", `${pod}/log?${query}`).catch((error: unknown) => ({
     status: 0,
     text: formatErrorMessage(error),
   }));
-  return { title: status === 200 ? `Log of ${name}` : "The log could not be read", lines: text.trimEnd().split("\n") };
+  const lines = text.trimEnd().split("\n");
+  const tail = lines.slice(-MAX_LOG_LINES);
+  const error = lines.findLast((line) => ERROR_LINE.test(line));
+  return {
+    title: status === 200 ? `Log of ${name}` : "The log could not be read",
+    lines: error === undefined || tail.includes(error) ? tail : [error, "...", ...tail],
+  };
 }

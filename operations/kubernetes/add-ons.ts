@@ -13,6 +13,7 @@ import {
   listKubernetesObjects,
   type ObjectWithConditions,
 } from "./api";
+import type { ContainerStatus } from "./pods";
 
 /**
  * How long a pod without a readiness probe must have had the Ready condition before Palisade counts it as ready.
@@ -33,20 +34,25 @@ type WorkloadName = Pick<AddOnWorkload, "addOn" | "kind" | "namespace" | "name">
 export interface UnreadyWorkload extends WorkloadName {
   readonly ready: number;
   readonly desired: number;
+  /** The number of pods that a DaemonSet's rolling update has yet to replace. It is absent if there are none. */
+  readonly outdated?: number;
   /** The label selector of the workload's pods. */
   readonly selector: string;
 }
 
 /** The fields that Palisade reads from a Deployment, a StatefulSet or a DaemonSet. */
 export interface KubernetesWorkload {
-  readonly metadata: { readonly namespace: string; readonly name: string };
+  readonly metadata: { readonly namespace: string; readonly name: string; readonly generation?: number };
   readonly spec: {
     readonly replicas?: number;
+    readonly updateStrategy?: { readonly type: string };
     readonly selector: { readonly matchLabels?: Readonly<Record<string, string>> };
     readonly template: { readonly spec: { readonly containers: readonly { readonly readinessProbe?: object }[] } };
   };
   readonly status?: {
     readonly readyReplicas?: number;
+    readonly observedGeneration?: number;
+    readonly updatedNumberScheduled?: number;
     readonly numberReady?: number;
     readonly desiredNumberScheduled?: number;
   };
@@ -64,27 +70,38 @@ export function readDesiredAndReadyPodCounts({
 }
 
 /**
- * Returns the installed add-on workloads that have fewer ready pods than desired. They are in the order of
- * `WORKLOAD_NAMES`, so that a workload whose failure may explain the others comes first. Rejects if the API fails.
+ * Returns the installed add-on workloads that have fewer ready pods than desired, or an unfinished update. They are in
+ * the order of `WORKLOAD_NAMES`, so that a workload whose failure may explain the others comes first. Rejects if the
+ * API fails.
  *
  * A workload without any ready pod has an outage. One with some ready pods may only be in a rollout, or waiting for a
  * new node. A pod without a readiness probe counts as ready only after `UNPROBED_POD_MIN_READY_SECONDS`, so right after
  * a deployment, callers should poll until the list is empty.
  */
 export async function listUnreadyAddOns(api: KubernetesApiConnection, now: Date): Promise<readonly UnreadyWorkload[]> {
-  const paths = [...new Set(WORKLOAD_NAMES.map(formatListPath))];
+  const counted = await countAddOnPods(api, now, WORKLOAD_NAMES);
+  return counted.filter(({ ready, desired, outdated }) => ready < desired || outdated !== undefined);
+}
+
+/** Counts the pods of each of `workloads` that is installed. */
+export async function countAddOnPods(
+  api: KubernetesApiConnection,
+  now: Date,
+  workloads: readonly WorkloadName[],
+): Promise<readonly UnreadyWorkload[]> {
+  const paths = [...new Set(workloads.map(formatListPath))];
   const lists = new Map(
     await Promise.all(
       paths.map(async (path) => [path, await listKubernetesObjects<KubernetesWorkload>(api, path)] as const),
     ),
   );
   const counted = await Promise.all(
-    WORKLOAD_NAMES.map(async (planned) => {
+    workloads.map(async (planned) => {
       const found = lists.get(formatListPath(planned))?.find(({ metadata }) => metadata.name === planned.name);
       return found === undefined ? [] : [await countPods(api, planned, found, now)];
     }),
   );
-  return counted.flat().filter(({ ready, desired }) => ready < desired);
+  return counted.flat();
 }
 
 /** Returns one message for each add-on workload that has no ready pod at all. */
@@ -93,8 +110,26 @@ export async function listAddOnOutages(api: KubernetesApiConnection, now: Date):
 }
 
 /** Returns a message such as "kube-system/ebs-csi-controller has 0 of 1 pods ready". */
-export function describeUnreadyWorkload({ namespace, name, ready, desired }: UnreadyWorkload): string {
-  return `${namespace}/${name} has ${ready} of ${desired} pods ready`;
+export function describeUnreadyWorkload({ namespace, name, ready, desired, outdated }: UnreadyWorkload): string {
+  const update = outdated === undefined ? "" : `, and ${outdated} still to update`;
+  return `${namespace}/${name} has ${ready} of ${desired} pods ready${update}`;
+}
+
+/** Returns whether a container has restarted so recently that it may only be between two crashes. */
+export function hasJustRestarted({ restartCount, state }: ContainerStatus, now: Date): boolean {
+  const startedAt = state?.running?.startedAt;
+  if (startedAt === undefined) return false;
+  return restartCount > 0 && now.getTime() - Date.parse(startedAt) < UNPROBED_POD_MIN_READY_SECONDS * 1000;
+}
+
+/**
+ * Counts the pods that a DaemonSet's rolling update has yet to replace. Pulumi doesn't wait for a sensor's update, so
+ * right after `up`, the ready pods may all be the old ones.
+ */
+function countOutdatedPods({ metadata, spec, status = {} }: KubernetesWorkload): number {
+  if (spec.updateStrategy?.type !== "RollingUpdate") return 0;
+  const { observedGeneration, desiredNumberScheduled = 0, updatedNumberScheduled = 0 } = status;
+  return desiredNumberScheduled - (observedGeneration === metadata.generation ? updatedNumberScheduled : 0);
 }
 
 function formatListPath({ kind, namespace }: WorkloadName): string {
@@ -115,7 +150,9 @@ async function countPods(
   const selector = Object.entries(spec.selector.matchLabels ?? {})
     .map((label) => label.join("="))
     .join();
-  const workload = { addOn, kind, namespace, name, selector, ...readDesiredAndReadyPodCounts(found) };
+  const outdated = countOutdatedPods(found);
+  const counts = { ...readDesiredAndReadyPodCounts(found), ...(outdated > 0 && { outdated }) };
+  const workload = { addOn, kind, namespace, name, selector, ...counts };
   if (spec.template.spec.containers.some(({ readinessProbe }) => readinessProbe !== undefined)) return workload;
   const path = `/api/v1/namespaces/${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
   const settled = (await listKubernetesObjects<ObjectWithConditions>(api, path)).filter((pod) => {

@@ -3,10 +3,12 @@
  * doesn't run.
  */
 import {
+  APPLICATION_LOG_FORWARDER_ACCOUNT,
   CONTROL_PLANE_LOG_FORWARDER_ACCOUNT,
   WORKER_LOG_FORWARDER_ACCOUNT,
 } from "../../model/add-ons/service-accounts";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { hasJustRestarted } from "./add-ons";
 import {
   hasReadyCondition,
   type KubernetesApiConnection,
@@ -14,6 +16,7 @@ import {
   listKubernetesObjects,
   type ObjectWithConditions,
 } from "./api";
+import type { ContainerStatus } from "./pods";
 
 const NAME_LABEL = "app.kubernetes.io/name";
 const AGENTS = ["falco", CONTROL_PLANE_LOG_FORWARDER_ACCOUNT.name];
@@ -37,6 +40,7 @@ const NEW_CLUSTER_MINUTES = 60;
 interface ListedObject {
   readonly metadata: KubernetesMetadata;
   readonly status?: ObjectWithConditions["status"] & {
+    readonly containerStatuses?: readonly ContainerStatus[];
     readonly nodeInfo?: Record<"osImage" | "kubeletVersion", string>;
   };
   readonly spec?: { readonly providerID?: string; readonly nodeName?: string; readonly unschedulable?: boolean };
@@ -59,14 +63,16 @@ export function listExpectedAgents({ withoutFalco, withoutLogForwarder }: Cluste
 
 /**
  * Counts the nodes by version, and lists those that aren't Ready or that lack a running Falco or log forwarder pod. New
- * nodes and nodes that are leaving aren't expected to have these agents.
+ * nodes and nodes that are leaving aren't expected to have these agents, but a pod that crashes counts on a new node
+ * too. The forwarder of application logs is expected wherever it has a pod.
  */
 export async function summarizeNodeHealth(
   api: KubernetesApiConnection,
   now: Date,
   expectedAgents: readonly string[] = AGENTS,
 ): Promise<NodeHealthSummary> {
-  const selector = encodeURIComponent(`${NAME_LABEL} in (${AGENTS.join()},${WORKER_FORWARDER})`);
+  const names = [...AGENTS, WORKER_FORWARDER, APPLICATION_LOG_FORWARDER_ACCOUNT.name];
+  const selector = encodeURIComponent(`${NAME_LABEL} in (${names.join()})`);
   const [nodes, pods, namespaces] = await Promise.all([
     listKubernetesObjects<ListedObject>(api, "/api/v1/nodes"),
     listKubernetesObjects<ListedObject>(api, `/api/v1/namespaces/kube-system/pods?labelSelector=${selector}`),
@@ -74,14 +80,17 @@ export async function summarizeNodeHealth(
   ]);
   const isNew = ({ metadata }: ListedObject, minutes: number): boolean =>
     now.getTime() - Date.parse(metadata.creationTimestamp) < minutes * 60_000;
-  const running = new Set(
-    pods
-      .filter((pod) => hasReadyCondition(pod) || isNew(pod, NEW_POD_MINUTES))
-      .map(
-        ({ metadata, spec }) =>
-          `${spec?.nodeName} ${metadata.labels?.[NAME_LABEL]?.replace(WORKER_FORWARDER, CONTROL_PLANE_LOG_FORWARDER_ACCOUNT.name)}`,
-      ),
-  );
+  const podsByNode = new Map<string | undefined, readonly ListedObject[]>();
+  for (const pod of pods) podsByNode.set(pod.spec?.nodeName, [...(podsByNode.get(pod.spec?.nodeName) ?? []), pod]);
+  const listMissingAgents = (node: ListedObject): readonly string[] => {
+    const own = podsByNode.get(node.metadata.name) ?? [];
+    const crashing = own.filter((pod) => isCrashing(pod, now)).map(getAgentName);
+    const running = own.filter((pod) => hasReadyCondition(pod) || isNew(pod, NEW_POD_MINUTES)).map(getAgentName);
+    const optional = own.map(getAgentName).filter((agent) => agent === APPLICATION_LOG_FORWARDER_ACCOUNT.name);
+    return [...expectedAgents, ...new Set(optional)].filter(
+      (agent) => crashing.includes(agent) || !(running.includes(agent) || isNew(node, NEW_NODE_MINUTES)),
+    );
+  };
   const isLeaving = (node: ListedObject): boolean => node.spec?.unschedulable === true && !hasReadyCondition(node);
   const versions: Record<string, number> = {};
   for (const { osImage, kubeletVersion } of nodes.flatMap(({ status }) => status?.nodeInfo ?? [])) {
@@ -93,12 +102,21 @@ export async function summarizeNodeHealth(
     versions,
     notReady: nodes.filter((node) => !hasReadyCondition(node)).map(({ metadata }) => metadata.name),
     missingAgents: nodes
-      .filter((node) => !isNew(node, NEW_NODE_MINUTES) && !isLeaving(node))
-      .map(({ metadata: { name } }) => ({
-        node: name,
-        agents: expectedAgents.filter((agent) => !running.has(`${name} ${agent}`)),
-      }))
+      .filter((node) => !isLeaving(node))
+      .map((node) => ({ node: node.metadata.name, agents: listMissingAgents(node) }))
       .filter(({ agents }) => agents.length > 0),
     isNewCluster: namespaces.some((namespace) => isNew(namespace, NEW_CLUSTER_MINUTES)),
   };
+}
+
+function getAgentName({ metadata }: ListedObject): string {
+  const name = metadata.labels?.[NAME_LABEL] ?? "";
+  return name === WORKER_FORWARDER ? CONTROL_PLANE_LOG_FORWARDER_ACCOUNT.name : name;
+}
+
+/** Returns whether a pod has a container that has restarted, and has not been running steadily since. */
+function isCrashing({ status }: ListedObject, now: Date): boolean {
+  return (status?.containerStatuses ?? []).some(
+    (container) => (container.restartCount > 0 && !container.ready) || hasJustRestarted(container, now),
+  );
 }

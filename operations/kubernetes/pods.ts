@@ -1,6 +1,13 @@
 /** Lists the cluster's pods, and declares the fields of a pod that Palisade reads. */
 import { type KubernetesApiConnection, type KubernetesMetadata, listKubernetesObjectPages } from "./api";
 
+/** How a run of a container has ended. */
+export interface ContainerTermination {
+  readonly reason?: string;
+  readonly exitCode: number;
+  readonly message?: string;
+}
+
 export interface ContainerStatus {
   readonly name: string;
   readonly image: string;
@@ -9,8 +16,9 @@ export interface ContainerStatus {
   readonly state?: {
     readonly waiting?: { readonly reason?: string };
     readonly running?: { readonly startedAt: string };
+    readonly terminated?: ContainerTermination;
   };
-  readonly lastState?: { readonly terminated?: { readonly reason?: string; readonly exitCode: number } };
+  readonly lastState?: { readonly terminated?: ContainerTermination };
 }
 
 export interface Pod {

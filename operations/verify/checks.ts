@@ -428,7 +428,7 @@ export async function postKubernetesObject(api: KubernetesApiConnection, path: s
 }
 
 /** Polls a condition every second, and returns whether it became true within `seconds`. */
-async function pollUntil(seconds: number, condition: () => Promise<boolean>): Promise<boolean> {
+export async function pollUntil(seconds: number, condition: () => Promise<boolean>): Promise<boolean> {
   const end = Date.now() + seconds * 1000;
   while (!(await condition())) {
     if (Date.now() > end) return false;

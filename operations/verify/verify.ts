@@ -27,6 +27,7 @@ import {
   verifySecretsEncrypted,
   verifyTls12Rejected,
 } from "./checks";
+import { listPlannedSensors, verifySensorsRun } from "./sensors";
 
 /** The result of one `verify` check, as a row of the command's table. */
 export interface VerifyResultRow {
@@ -106,6 +107,7 @@ function runVerifyChecks(
     const problems = all.filter(({ isFine }) => !isFine).map(({ text }) => text);
     return [problems.length === 0, [...new Set(problems)].join("; ") || summary(all)];
   };
+  const sensors = listPlannedSensors(context.config);
   return Promise.all([
     toResultRow("K8S-01", "anonymous requests refused", verifyAnonymousRequestsRejected(context)),
     toResultRow("K8S-04", "TLS 1.2 refused", verifyTls12Rejected(context)),
@@ -135,6 +137,7 @@ function runVerifyChecks(
       summarizeInspection("health", () => "clocks in sync, members vote"),
     ),
     toResultRow("K8S-22", "admission as planned", verifyAdmissionMatchesPlan(context)),
+    ...(sensors.length === 0 ? [] : [toResultRow("MON-08", "sensors run", verifySensorsRun(context, sensors))]),
   ]);
 }
 

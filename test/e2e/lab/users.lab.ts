@@ -151,11 +151,12 @@ test("a reader runs status", async () => {
   expectAllowed("reader", "s3:GetObject", "autoscaling:DescribeInstanceRefreshes", "cloudwatch:DescribeAlarms");
 });
 
-test("an administrator runs verify, which finds only that the lab's network ignores policies", async () => {
+test("an administrator runs verify, which finds only that the lab's network ignores policies and that no sensor runs", async () => {
   await sendPlannedAdmission(site, "apply");
   const { stdout, said } = await site.command(["verify", "--role", "admin", "--image", BUSYBOX, "--json"]);
   expect((JSON.parse(stdout || said) as VerifyResultRow[]).filter(({ result }) => result !== "pass")).toMatchObject([
     { id: "INF-20", seen: "a pod connects in spite of it" },
+    { id: "MON-08", seen: expect.stringContaining("kube-system/falco is not installed") },
   ]);
   expectAllowed("admin", "logs:FilterLogEvents", "ec2:DescribeInstances", "ec2:DescribeNetworkInterfaces");
 });

@@ -29,7 +29,9 @@ const exec = (command: string, ...more: string[]) => site.command(["talosconfig"
 const addressOf = (node: string) => site.cluster.lab.nodes[node]?.address.split("/")[0] ?? "";
 
 beforeAll(async () => {
-  site = await Site.start("watched", { "controlPlane.count": 1, protection: { disposable: true } });
+  // This lab installs no sensors.
+  const addOns = { falco: { enabled: false }, logs: { enabled: false } };
+  site = await Site.start("watched", { "controlPlane.count": 1, addOns, protection: { disposable: true } });
   await site.form();
   await until(async () => (await kubectl("get", "nodes")).match(/ Ready/g)?.length === 2, 180, 2);
   await sendPlannedAdmission(site, "apply");

@@ -2,9 +2,11 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { buildDeployIamPolicies } from "../../../cli/commands/deploy-role/deploy-role";
+import type { StatusRow } from "../../../operations/status";
 import type { VerifyResultRow } from "../../../operations/verify/verify";
 import { Audit } from "../../iam/audit";
 import { netChanges } from "../../rigs/engine/operations";
+import { FALCO_ERROR } from "../../rigs/lab/crashing-falco";
 import { getOrCreateLabCa } from "../../rigs/lab/lab-ca";
 import { KUBERNETES } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
@@ -129,6 +131,7 @@ it("has a ready pod for every add-on that the lab can build", async () => {
   const listNames = (workloads: Workload[]) => workloads.map(({ metadata }) => metadata.name).sort();
   report(`Ready: ${listNames(items.filter(isReady)).join(", ")}`);
   expect(listNames(items.filter((one) => !isReady(one)))).toEqual([
+    "falco",
     "kubelet-csr-approver",
     "log-forwarder",
     "log-forwarder-worker",
@@ -145,6 +148,13 @@ it("has a ready pod for every add-on that the lab can build", async () => {
       ],
     ]),
   );
+});
+
+it("ends that up with a warning that has the last error of Falco, which crashes", async () => {
+  const printed = await site.readEndOfUp();
+  report(printed);
+  expect(printed.replaceAll(/\s+/g, " ")).toContain("Warning: An add-on is not ready: kube-system/falco has 0 of");
+  expect(printed).toContain(`Log of falco:\n  | ${FALCO_ERROR}`);
 });
 
 it("answers kubectl top for every node", async () => {
@@ -262,11 +272,15 @@ it("sent only requests that IAM allows, as the roles of the pods' tokens", async
 });
 
 // Other rows fail or time out here, because the lab has no log forwarder and no node for the gateway.
-it("has the admission policies that verify expects", async () => {
+it("has the admission policies that verify expects, and fails verify for Falco", async () => {
   const { code, stdout, stderr } = await site.command("verify", "--json", "--seconds", "20");
   if (!stdout.startsWith("[")) throw new Error(`exit code ${code}: ${stdout}${stderr}`);
   const rows: readonly VerifyResultRow[] = JSON.parse(stdout);
   for (const { check, result, seen } of rows) report(`verify: ${check}: ${result}: ${seen}`);
+  expect(rows.find(({ check }) => check === "sensors run")).toMatchObject({
+    result: "FAIL",
+    seen: expect.stringContaining("kube-system/falco has 0 of"),
+  });
   expect(rows.find(({ check }) => check === "admission as planned")).toMatchObject({
     result: "pass",
     seen: expect.stringMatching(/^[1-9]\d* policies and bindings; pin 0\.5\.0/),
@@ -294,6 +308,15 @@ it("applies a change of the stack file to the cluster", async () => {
 it("has kept an administrator's label on its Namespaces through the refresh and each up", async () => {
   const labeled = await kubectl("get namespaces --selector=palisade/verify=accepted --output=name");
   expect(labeled.trim().split("\n")).toEqual(["namespace/blog", "namespace/shop"]);
+});
+
+it("fails status, which names Falco", async () => {
+  const { code, stdout, stderr } = await site.command("status", "--json");
+  if (!stdout.startsWith("{")) throw new Error(`exit code ${code}: ${stdout}${stderr}`);
+  const rows: readonly StatusRow[] = JSON.parse(stdout).checks;
+  for (const { name, state, detail } of rows) report(`status: ${name}: ${state}: ${detail}`);
+  expect(rows).toContainEqual({ name: "agents", state: "failed", detail: expect.stringContaining("lacks falco") });
+  expect(code).toBe(1);
 });
 
 it("destroys everything", async () => {

@@ -1,8 +1,10 @@
 /** A stack with the real TLS, random and Kubernetes providers, whose instances are Talos nodes in the lab. AWS is a mock. */
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type NetConnectOpts } from "node:net";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { StackFile } from "../../../config/read/stack-file";
 import { CERT_MANAGER_ADD_ON } from "../../../model/add-ons/cert-manager";
@@ -16,6 +18,7 @@ import { AWS_PORT } from "../../rigs/drills/site";
 import { startStackSite } from "../../rigs/drills/stack-site";
 import { writeCharts, writeCommands } from "../../rigs/engine/lab-project";
 import { addBusyBox } from "../../rigs/lab/add-on-images";
+import { writeCrashingFalcoChart } from "../../rigs/lab/crashing-falco";
 import { getOrCreateLabCa } from "../../rigs/lab/lab-ca";
 import { builtProgram } from "../../rigs/lab/programs";
 import { findPinnedCharts, prepareCharts } from "../../rigs/lab/real-add-ons";
@@ -41,7 +44,8 @@ export async function startLabStack(stackFile: StackFile) {
   const { cluster } = site;
   const { lab } = cluster;
   writeProgram(stack.folder);
-  writeCharts(join(stack.folder, "project"), plan, { ...prepareCharts(lab), ...charts });
+  const falco = writeCrashingFalcoChart(stack.folder);
+  writeCharts(join(stack.folder, "project"), plan, { ...prepareCharts(lab), ...charts, falco });
   const services = await startServices(site, fleet);
   const webImage = await services.registry.push({
     name: `${plan.account.id}.dkr.ecr.${plan.account.region}.amazonaws.com/shop/web`,
@@ -55,6 +59,7 @@ export async function startLabStack(stackFile: StackFile) {
   const aws = await forward("127.0.0.1", 0, { path: site.file("aws") });
   const awsUrl = `http://127.0.0.1:${(aws.address() as AddressInfo).port}`;
   site.fault = ({ action }) => (action === "ec2:DescribeNetworkInterfaces" ? { text: BALANCER_INTERFACES } : undefined);
+  const stackFilePath = join(stack.folder, "project", `Pulumi.${plan.environment}.yaml`);
   let isApproving = false;
 
   return {
@@ -76,6 +81,12 @@ export async function startLabStack(stackFile: StackFile) {
         },
       });
       return succeeded(run);
+    },
+    /** Returns what `palisade up` adds to a successful run of Pulumi. It reaches the API as the engine does. */
+    async readEndOfUp(): Promise<string> {
+      const program = ["--require", join(PALISADE_ROOT, "cli/loader.cjs"), join(__dirname, "end-of-up.ts")];
+      const args = [...program, plan.environment, stackFilePath];
+      return (await promisify(execFile)(process.execPath, args, { env: awsVariables(awsUrl) })).stderr;
     },
     kubectl: (...args: string[]) => cluster.kubectl(args, { timeout: 300_000 }),
     apply: (object: object, ...args: string[]) =>
@@ -101,14 +112,13 @@ export async function startLabStack(stackFile: StackFile) {
         AWS_ENDPOINT_URL_EC2: `https://ec2.${plan.account.region}.amazonaws.com`,
         AWS_CA_BUNDLE: getOrCreateLabCa().certificate,
       }).map((pair) => pair.join("="));
-      const file = join(stack.folder, "project", `Pulumi.${plan.environment}.yaml`);
       const line = [
         process.execPath,
         join(PALISADE_ROOT, "cli/start.mjs"),
         name,
         plan.environment,
         "--config",
-        file,
+        stackFilePath,
         ...words,
       ];
       return lab.run("env", [...variables, ...line], { timeout: 300_000 });

@@ -153,7 +153,7 @@ export class Application {
     await this.waitUntilServing();
   }
 
-  /** Removes its pods, which have no image, so that `up` doesn't wait for them. A policy keeps the program from that. */
+  /** Removes its pods, which have no image, so that drills can expect every pod to run. */
   async omitLogForwarder(): Promise<void> {
     const patch = { spec: { template: { spec: { nodeSelector: { "lab.invalid/has-image": "true" } } } } };
     const names = `${CONTROL_PLANE_LOG_FORWARDER_ACCOUNT.name} ${WORKER_LOG_FORWARDER_ACCOUNT.name}`;

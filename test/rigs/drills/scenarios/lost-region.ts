@@ -181,6 +181,7 @@ async function checkDeployers(drill: Drill, { volumes }: Saved): Promise<void> {
   await application.omitLogForwarder();
   const output = await drill.execute(`npx palisade up ${STANDBY}`);
   // The lab installs empty charts for these three add-ons, so `up` warns of them. All others must be ready.
+  assert.doesNotMatch(output, /An add-on is not ready:\s+\S+\/\S+\s+has/);
   assert.match(output, /An add-on is not ready: not installed: metrics-server, falco,\s+cluster-autoscaler\s+Next:/);
   assert.doesNotMatch(output, /\d+ (?:to )?(?:create|update|replace|delete)/, "a second up has changed resources");
   drill.say("check", "a second up succeeds, and changes nothing");
