@@ -2,7 +2,7 @@
  * Implements the relay: a TCP server on a local port that forwards to the Kubernetes API for as long as a caller may
  * need it.
  */
-import { createServer, connect as dial, type Server, type Socket } from "node:net";
+import { type AddressInfo, createServer, connect as dial, type Server, type Socket } from "node:net";
 import { isProcessRunning } from "../processes";
 import type { HostAndPort } from "../reach";
 
@@ -26,9 +26,9 @@ export interface RelayOptions {
   readonly upstream: RelayUpstream;
   /**
    * The time without any client connection after which the relay stops. It keeps running while a process that was
-   * registered with `keepRelayOpenForProcess` is alive.
+   * registered with `keepRelayOpenForProcess` is alive. Without this option, it never stops by itself.
    */
-  readonly idleMilliseconds: number;
+  readonly idleMilliseconds?: number;
   readonly log: (text: string) => void;
 }
 
@@ -39,6 +39,7 @@ export interface RelayOptions {
 const TLS_HANDSHAKE = 0x16;
 const CALLER_COMMAND = "caller ";
 const END_COMMAND = "end";
+const SPARE_COMMAND = "spare ";
 
 /**
  * Tells the relay (the local port forwarder to the Kubernetes API) to keep running until the process `pid` has ended,
@@ -48,25 +49,38 @@ const END_COMMAND = "end";
  * client-go asks for a credential, and client-go reuses that credential while it is valid, but may keep reconnecting
  * for hours.
  */
-export function keepRelayOpenForProcess(port: number, pid: number): Promise<void> {
-  return sendRelayCommand(port, `${CALLER_COMMAND}${pid}`);
+export async function keepRelayOpenForProcess(port: number, pid: number): Promise<void> {
+  await sendRelayCommand(port, `${CALLER_COMMAND}${pid}`);
 }
 
 /**
  * Asks the relay at a port to stop. Use it when the relay's connection no longer works, so that a new relay can use
  * another route.
  */
-export function requestRelayStop(port: number): Promise<void> {
-  return sendRelayCommand(port, END_COMMAND);
+export async function requestRelayStop(port: number): Promise<void> {
+  await sendRelayCommand(port, END_COMMAND);
 }
 
-/** Sends a control command to the relay at a port, and resolves when the connection has closed. */
-function sendRelayCommand(port: number, command: string): Promise<void> {
+/**
+ * Tells the relay at `port` that it can forward to this process's relay at `sparePort`. Returns whether anything
+ * listens at `port`. Any local user could send this command, but learns nothing by it, because clients verify the API
+ * server's certificate.
+ */
+export function offerSpareRelay(port: number, sparePort: number): Promise<boolean> {
+  return sendRelayCommand(port, `${SPARE_COMMAND}${process.pid} ${sparePort}`);
+}
+
+/** Sends a control command to the relay at a port. When the connection has closed, resolves to whether it was open. */
+function sendRelayCommand(port: number, command: string): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = dial({ host: "127.0.0.1", port });
+    let hasConnected = false;
+    const socket = dial({ host: "127.0.0.1", port }, () => {
+      hasConnected = true;
+    });
+    socket.setTimeout(ANSWER_TIMEOUT_MILLISECONDS, () => socket.destroy());
     // Connection errors are ignored, because the relay may have just stopped.
     socket.on("error", () => {});
-    socket.once("close", () => resolve());
+    socket.once("close", () => resolve(hasConnected));
     socket.end(command);
     socket.resume();
   });
@@ -74,6 +88,8 @@ function sendRelayCommand(port: number, command: string): Promise<void> {
 
 /** How long the relay waits for the API's first bytes. A TLS server answers the client's first message at once. */
 const ANSWER_TIMEOUT_MILLISECONDS = 5_000;
+/** A spare relay gets longer, because it may first have to look up its route and to open a tunnel. */
+const SPARE_TIMEOUT_MILLISECONDS = 30_000;
 const FORWARD_ATTEMPTS = 2;
 
 /** A TCP server on 127.0.0.1 that forwards TLS connections to the Kubernetes API, and stops when nobody needs it. */
@@ -84,6 +100,9 @@ export class KubernetesApiRelay {
   private readonly server: Server;
   private readonly clients = new Set<Socket>();
   private readonly callers = new Set<number>();
+  /** The IDs of the processes that offer a spare relay, by its port. */
+  private readonly spares = new Map<number, number>();
+  private hasUpstreamFailed = false;
   private idle: NodeJS.Timeout | undefined;
   private ending: Promise<void> | undefined;
   private settle: () => void = () => {};
@@ -107,6 +126,10 @@ export class KubernetesApiRelay {
     return relay;
   }
 
+  get port(): number {
+    return (this.server.address() as AddressInfo | null)?.port ?? this.options.port;
+  }
+
   /** Stops the relay and closes its connections. It is safe to call this more than once. */
   end(reason: string): Promise<void> {
     this.ending ??= this.close(reason);
@@ -124,6 +147,7 @@ export class KubernetesApiRelay {
 
   private waitForClients(): void {
     const { idleMilliseconds } = this.options;
+    if (idleMilliseconds === undefined) return;
     clearTimeout(this.idle);
     this.idle = setTimeout(() => {
       if ([...this.callers].some(isProcessRunning)) this.waitForClients();
@@ -150,6 +174,14 @@ export class KubernetesApiRelay {
     client.destroy();
     if (command === END_COMMAND) void this.end("on request");
     else if (command.startsWith(CALLER_COMMAND)) this.callers.add(Number(command.slice(CALLER_COMMAND.length)));
+    else if (command.startsWith(SPARE_COMMAND)) this.addSpare(command.slice(SPARE_COMMAND.length));
+  }
+
+  private addSpare(offer: string): void {
+    const [pid = 0, port = 0] = /^\d+ \d+$/.test(offer) ? offer.split(" ").map(Number) : [];
+    if (port < 1 || port > 65_535 || port === this.port || this.spares.get(port) === pid) return;
+    this.spares.set(port, pid);
+    this.options.log(`process ${pid} has a spare relay on port ${port}`);
   }
 
   /**
@@ -163,17 +195,41 @@ export class KubernetesApiRelay {
 
   /**
    * Forwards a client's connection to the API. A broken tunnel may still accept connections, so the client's first data
-   * is buffered, and sent again through a new tunnel if the API doesn't answer.
+   * is buffered, and sent again through a new tunnel if the API doesn't answer. After a failure, the spare relays are
+   * tried first, so that clients don't time out on a route that stays broken.
    */
   private async forward(client: Socket, first: Buffer): Promise<void> {
     const sentChunks = [first];
     for (let attempt = 1; attempt <= FORWARD_ATTEMPTS; attempt++) {
-      const endpoint = await this.options.upstream.getEndpoint();
-      if (await pipeAfterFirstAnswer(client, dial({ ...endpoint }), sentChunks)) return;
-      this.options.log("lost the connection to the API");
-      await this.options.upstream.lost(endpoint);
+      if (this.hasUpstreamFailed && (await this.forwardToSpare(client, sentChunks))) return;
+      try {
+        if (await this.forwardToUpstream(client, sentChunks)) return;
+      } catch (error) {
+        this.hasUpstreamFailed = true;
+        if (await this.forwardToSpare(client, sentChunks)) return;
+        throw error;
+      }
     }
     throw new Error("reconnected, but the API does not answer");
+  }
+
+  private async forwardToUpstream(client: Socket, sentChunks: Buffer[]): Promise<boolean> {
+    const endpoint = await this.options.upstream.getEndpoint();
+    const isDone = await pipeAfterFirstAnswer(client, endpoint, sentChunks, ANSWER_TIMEOUT_MILLISECONDS);
+    this.hasUpstreamFailed = !isDone;
+    if (isDone) return true;
+    this.options.log("lost the connection to the API");
+    await this.options.upstream.lost(endpoint);
+    return false;
+  }
+
+  private async forwardToSpare(client: Socket, sentChunks: Buffer[]): Promise<boolean> {
+    for (const [port, pid] of this.spares) {
+      const endpoint = { host: "127.0.0.1", port };
+      if (!isProcessRunning(pid)) this.spares.delete(port);
+      else if (await pipeAfterFirstAnswer(client, endpoint, sentChunks, SPARE_TIMEOUT_MILLISECONDS)) return true;
+    }
+    return false;
   }
 }
 
@@ -182,8 +238,15 @@ export class KubernetesApiRelay {
  * answer and the client is still connected. `sentChunks` then contains everything that the client has sent, for a
  * retry.
  */
-function pipeAfterFirstAnswer(client: Socket, server: Socket, sentChunks: Buffer[]): Promise<boolean> {
+function pipeAfterFirstAnswer(
+  client: Socket,
+  endpoint: TcpEndpoint,
+  sentChunks: Buffer[],
+  milliseconds: number,
+): Promise<boolean> {
   return new Promise((resolve) => {
+    if (client.destroyed) return resolve(true);
+    const server = dial({ ...endpoint });
     const keep = (part: Buffer) => {
       sentChunks.push(part);
       server.write(part);
@@ -199,7 +262,7 @@ function pipeAfterFirstAnswer(client: Socket, server: Socket, sentChunks: Buffer
       // A client that has disconnected counts as done, because there is nothing to retry.
       resolve(client.destroyed);
     };
-    const timer = setTimeout(giveUp, ANSWER_TIMEOUT_MILLISECONDS);
+    const timer = setTimeout(giveUp, milliseconds);
     server.on("error", () => {});
     server.once("close", giveUp);
     client.once("close", giveUp);

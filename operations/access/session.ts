@@ -22,6 +22,8 @@ export interface BastionTunnelTarget {
   /** The destination's host name or IP address, as seen from the bastion. */
   readonly host: string;
   readonly port: number;
+  /** The environment variables of the AWS CLI. The default is those of this process. */
+  readonly env?: NodeJS.ProcessEnv;
 }
 
 const TUNNEL_TOOLS: Readonly<Record<string, string>> = {
@@ -98,7 +100,7 @@ export class BastionTunnel {
       // `detached` gives the AWS CLI its own process group, so that one signal ends both the CLI and the
       // session-manager-plugin that it starts. `env` is passed explicitly because Jest replaces `process.env` with a
       // copy, whose changes the child process wouldn't inherit by default.
-      { env: process.env, stdio: ["ignore", "pipe", "pipe"], detached: true },
+      { env: target.env ?? process.env, stdio: ["ignore", "pipe", "pipe"], detached: true },
     );
     const ended = once(child, "exit").catch(() => undefined);
     try {

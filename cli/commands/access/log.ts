@@ -38,7 +38,10 @@ export function getClusterAccessFilePath(
  *
  * @param writer The command that each line names, because several commands write at the same time.
  */
-export function openCredentialLog(environment: string, writer: "credential" | "listen"): (text: string) => void {
+export function openCredentialLog(
+  environment: string,
+  writer: "credential" | "listen" | "spare",
+): (text: string) => void {
   const file = join(PROJECT_FOLDER, getCredentialLogPath(environment));
   return (text) =>
     tryOrUndefined(() => {

@@ -4,10 +4,17 @@ import { once } from "node:events";
 import { constants } from "node:os";
 import { delimiter, dirname } from "node:path";
 import { formatRedactedValue } from "../../../config/read/redacted-text";
+import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
+import { type DirectOrTunnelRouteToApi, findDirectOrTunnelRouteToApi } from "../../../operations/access/routes";
+import { startSpareRelay } from "../../../operations/access/spare-relay";
+import { withCredentials } from "../../../operations/aws-client";
+import { joinTrustedCaCertificates } from "../../../pki/bundle";
+import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { getSystemErrorCode } from "../../lib/system";
+import { openCredentialLog } from "../access/log";
 import { startCredentialServer } from "./credential-server";
-import type { DeployRoleSession } from "./role-session";
+import { createRenewingCredentialProvider, type DeployRoleSession } from "./role-session";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -22,6 +29,8 @@ export interface DeployRoleProcessOptions {
    */
   readonly region: string;
   readonly variables: NodeJS.ProcessEnv;
+  /** The environment whose Kubernetes API must stay reachable while the program runs. */
+  readonly cluster?: LoadedEnvironment;
   readonly cwd?: string;
   /** The signal that the program gets when this process is told to stop. The default is SIGINT. */
   readonly stopSignal?: NodeJS.Signals;
@@ -44,6 +53,7 @@ export async function runAsDeployRole(options: DeployRoleProcessOptions): Promis
   const AWS_REGION = process.env["AWS_REGION"] || process.env["AWS_DEFAULT_REGION"] || region;
   const server = session === undefined ? undefined : await startCredentialServer(session);
   const env = { ...process.env, ...(server && { ...server.variables, AWS_REGION }), ...variables, PATH };
+  const stopSpareRelay = options.cluster && (await keepApiReachable(options.cluster, session, env));
   const formerListeners = SIGNALS.map((signal) => [signal, process.listeners(signal)] as const);
   let isSignalled = false;
   try {
@@ -68,6 +78,7 @@ export async function runAsDeployRole(options: DeployRoleProcessOptions): Promis
       next: "install it, or check PATH",
     });
   } finally {
+    await stopSpareRelay?.();
     server?.close();
     // The previous signal listeners are restored, so that a signal can stop whatever the caller does next. They aren't
     // restored if a signal arrived while the child process ran. A duplicate of that signal may still arrive, and the
@@ -79,4 +90,23 @@ export async function runAsDeployRole(options: DeployRoleProcessOptions): Promis
       }
     }
   }
+}
+
+/** Starts a spare relay that has the program's renewed credentials, and returns a function that stops it. */
+function keepApiReachable(
+  { config, plan }: LoadedEnvironment,
+  session: DeployRoleSession | undefined,
+  env: NodeJS.ProcessEnv,
+): Promise<() => Promise<void>> {
+  const credentials = session && createRenewingCredentialProvider(session);
+  const findRoute = async (): Promise<DirectOrTunnelRouteToApi> => {
+    const aws = new ClusterAccessLookups(config);
+    const route = await findDirectOrTunnelRouteToApi(plan, aws, joinTrustedCaCertificates(await aws.bundle(), "k8s"));
+    return "session" in route ? { session: { ...route.session, env } } : route;
+  };
+  return startSpareRelay({
+    port: plan.access.kubernetes.localPort,
+    findRoute: () => withCredentials(credentials, findRoute),
+    log: openCredentialLog(config.environment, "spare"),
+  });
 }

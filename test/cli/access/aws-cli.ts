@@ -2,7 +2,7 @@
  * Stands in for the AWS CLI and its session-manager-plugin, for `aws ssm start-session` only. It opens a port as the plugin does, and forwards it to a server of the
  * test. Like the CLI it is two processes, and the outer one ignores Ctrl-C while the inner one runs.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** The plugin. While it runs, a file has its parameters. */
@@ -38,8 +38,16 @@ if (refusal !== "") {
   process.exit(254);
 }
 process.on("SIGINT", () => {});
-const plugin = spawn(process.execPath, [__dirname + "/plugin.cjs", folder, port, ...args], { stdio: "inherit" });
-plugin.on("exit", (code) => process.exit(code ?? 1));
+const { AWS_ACCESS_KEY_ID, AWS_CONTAINER_CREDENTIALS_FULL_URI: url, AWS_CONTAINER_AUTHORIZATION_TOKEN: authorization } = process.env;
+(async () => {
+  const key = AWS_ACCESS_KEY_ID ?? (url && (await (await fetch(url, { headers: { authorization } })).json()).AccessKeyId);
+  if (existsSync(folder + "/expired") && readFileSync(folder + "/expired", "utf8") === key) {
+    console.error("An error occurred (ExpiredTokenException) when calling the StartSession operation");
+    process.exit(254);
+  }
+  const plugin = spawn(process.execPath, [__dirname + "/plugin.cjs", folder, port, ...args], { stdio: "inherit" });
+  plugin.on("exit", (code) => process.exit(code ?? 1));
+})();
 `;
 
 export class AwsCli {
@@ -61,6 +69,13 @@ export class AwsCli {
   /** Refuses every later session with this message. An empty text allows sessions again. */
   refuse(message: string): void {
     writeFileSync(join(this.folder, "refusal"), message);
+    rmSync(join(this.folder, "expired"), { force: true });
+  }
+
+  /** Ends every session, as Session Manager does after a time, and refuses new ones to this access key. */
+  expire(accessKeyId: string): void {
+    writeFileSync(join(this.folder, "expired"), accessKeyId);
+    for (const { pid } of this.sessions()) process.kill(pid, "SIGKILL");
   }
 
   /** The plugins that run: process id and command line. */
