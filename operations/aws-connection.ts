@@ -1,13 +1,14 @@
 /**
- * Applies HTTPS_PROXY, NO_PROXY and AWS_CA_BUNDLE to AWS clients. The AWS CLI and Pulumi's AWS provider honor these
- * variables, but the SDK for JavaScript doesn't, and Node.js 22.12 has no proxy support of its own.
+ * Applies HTTPS_PROXY, NO_PROXY and AWS_CA_BUNDLE to AWS clients and downloads. The AWS CLI and Pulumi's AWS provider
+ * honor these variables, but the SDK for JavaScript doesn't, and Node.js 22.12 has no proxy support of its own.
  */
 import { readFileSync } from "node:fs";
 import { request as requestHttp } from "node:http";
 import { Agent, type RequestOptions, request as requestHttps } from "node:https";
 import { isIP, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { createSecureContext, type SecureContext } from "node:tls";
+import { createSecureContext, getCACertificates, rootCertificates, type SecureContext } from "node:tls";
+import { tryOrUndefined } from "../pki/attempt";
 import { AwsConnectionError } from "./aws-failure";
 
 /** The timeouts of the SDK's request handler, in milliseconds. */
@@ -37,6 +38,24 @@ export function buildConnectionSettings(timeouts: AwsTimeouts): object | undefin
   // The SDK passes `clientConfig` to the clients that its credential providers create, such as those of IAM Identity
   // Center.
   return { requestHandler, clientConfig: { requestHandler } };
+}
+
+/**
+ * Returns an agent for hosts outside AWS, or undefined if there is neither a proxy nor a CA bundle. It trusts the usual
+ * CAs too, because the bundle has to cover only AWS.
+ */
+export function createDownloadAgent(): Agent | undefined {
+  const proxy = readVariable("HTTPS_PROXY");
+  const ca = readCaBundle();
+  if (proxy === undefined && ca === undefined) return undefined;
+  return new AwsAgent(proxy, readVariable("NO_PROXY") ?? "", ca && [...listDefaultCas(), ca].join("\n"));
+}
+
+function listDefaultCas(): readonly string[] {
+  // Node.js has this function from 22.15 on.
+  if (typeof getCACertificates === "function") return getCACertificates();
+  const extra = tryOrUndefined(() => readFileSync(process.env["NODE_EXTRA_CA_CERTS"] ?? "", "utf8"));
+  return [...rootCertificates, extra ?? ""];
 }
 
 /** Returns a variable's value. As in Pulumi's providers, the upper-case name comes first, and empty means unset. */
@@ -118,7 +137,7 @@ let hasWarnedOfSocksProxy = false;
 function warnOfSocksProxy(): void {
   if (hasWarnedOfSocksProxy) return;
   hasWarnedOfSocksProxy = true;
-  process.stderr.write("Warning: HTTPS_PROXY is a SOCKS proxy, so Palisade connects to AWS directly.\n");
+  process.stderr.write("Warning: HTTPS_PROXY is a SOCKS proxy, so Palisade connects directly.\n");
 }
 
 /** Asks a proxy for a tunnel to `target`, which is "host:port". Errors never contain the proxy's user or password. */

@@ -6,6 +6,7 @@ import { findFailedIamAction } from "../../operations/aws-client";
 import { diagnoseAwsFailure } from "../../operations/aws-failure";
 import { formatErrorMessage } from "../../operations/step-error";
 import { ExitCode, ExpectedError } from "./exit";
+import { settleNetworkVariables } from "./network-variables";
 import { getSystemErrorCode } from "./system";
 
 const UNFINISHED_MESSAGE =
@@ -39,6 +40,7 @@ export function runCommand(command: () => Promise<unknown>): void {
     fail(error);
     process.exit();
   });
+  settleNetworkVariables(process.env);
   command()
     .catch((error: unknown) => {
       if (!isCommanderError(error)) return fail(error);

@@ -51,12 +51,7 @@ export function downloadHelmCharts(charts: readonly PinnedChart[]): Promise<void
  * the error's message.
  */
 function runCommand(...args: readonly string[]): Promise<void> {
-  const child = spawn(process.execPath, [CLI_ENTRY_FILE, ...args], {
-    stdio: ["ignore", "pipe", "pipe"],
-    // This makes Node.js use the proxy environment variables, as the Pulumi CLI and the providers, which are written in
-    // Go, do by default.
-    env: { ...process.env, NODE_USE_ENV_PROXY: "1" },
-  });
+  const child = spawn(process.execPath, [CLI_ENTRY_FILE, ...args], { stdio: ["ignore", "pipe", "pipe"] });
   let problem = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     problem += text;

@@ -206,6 +206,9 @@ test("a missing AMI delays only the patch of Talos", async () => {
   expect(await upgrade(before, {}, "--offline")).toMatchObject({ code: 0, text: patchKubernetes(before) });
 });
 
+// With one of these variables, a download would not use the `fetch` that the tests below replace.
+beforeAll(() => void Object.assign(process.env, { AWS_CA_BUNDLE: "", HTTPS_PROXY: "", https_proxy: "" }));
+
 test("below the pin 0.5.0, a missing AMI alone fails only with --check-upstream", async () => {
   const text = patchBastion(patchKubernetes(addPools(NEW, { gpu: byId(6) }))).replace("0.5.0", "0.4.0");
   const deployed = { ...WITH_PATCHES, ...runs("v1.14.1", `v${KUBERNETES_PATCH}`) };
@@ -243,7 +246,7 @@ test("--check-upstream takes a newer release of the same minor version, and noth
       const said = expect.stringContaining("--check-upstream: https://dl.k8s.io/");
       expect(await check(reply)).toMatchObject({ code: 2, text: PATCHED, said });
     }
-    expect((await check(() => Promise.reject(new Error("fetch failed")))).said).toContain("NODE_USE_ENV_PROXY=1");
+    expect((await check(() => Promise.reject(new Error("fetch failed")))).said).toContain("HTTPS_PROXY");
   } finally {
     fetch.mockRestore();
   }

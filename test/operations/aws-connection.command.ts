@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { rootCertificates } from "node:tls";
 import { buildSync } from "esbuild";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { isExemptFromProxy } from "../../operations/aws-connection";
@@ -27,12 +28,31 @@ import { S3 } from "@aws-sdk/client-s3";
 import { STS } from "@aws-sdk/client-sts";
 import { createClient } from "./operations/aws-client";
 import { toAwsError } from "./operations/aws-error";
+import { execFileSync } from "node:child_process";
+import { Client, credentials, Server, ServerCredentials } from "@grpc/grpc-js";
+import { runCommand } from "./cli/lib/run-command";
+import { fetchWithProxyAndCa } from "./operations/fetch";
+const others = {
+  async fetch(url, body) {
+    const response = await fetchWithProxyAndCa(url, body && { method: "POST", body });
+    return [response.status, response.url, await response.text()].join(" ");
+  },
+  // Pulumi's SDK reaches the engine like this.
+  grpc: () => new Promise((resolve) => new Server().bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (_, port) =>
+    new Client("127.0.0.1:" + port, credentials.createInsecure()).waitForReady(Date.now() + 10000, (error) => resolve(error?.message ?? "done")))),
+  child: (...args) => new Promise((resolve) => runCommand(async () => {
+    process.exitCode = 0;
+    setImmediate(resolve, execFileSync(process.execPath, args, { encoding: "utf8" }));
+  })),
+};
 const create = (Service) => createClient(Service, { region: "eu-central-1" }, { attempts: 1, explain: toAwsError });
 const call = async () =>
   process.argv[2] === "upload"
     ? await create(S3).putObject({ Bucket: "bucket", Key: "key", Body: Buffer.alloc(3 * 2 ** 20) })
     : await create(STS).getCallerIdentity();
-call().then(() => console.log("done"), (error) => console.log(error.message));
+const other = others[process.argv[2]]?.(...process.argv.slice(3));
+if (other) other.catch((error) => error.code ?? error.cause?.code ?? error.message).then((text) => process.stdout.write(text, () => process.exit()));
+else call().then(() => console.log("done"), (error) => console.log(error.message));
 `;
 
 const servers: Server[] = [];
@@ -99,6 +119,8 @@ beforeAll(async () => {
       const form = new URLSearchParams(String(await buffer(asked)));
       const action = form.get("Action") ?? asked.url?.split("?")[0] ?? "";
       calls.push(`${action} ${tunnelPorts.has(asked.socket.remotePort) ? "by proxy" : "directly"}`);
+      if (action === "/moved" || action === "/loop")
+        response.writeHead(302, { location: action === "/loop" ? action : "/token" });
       response.end(answer(action));
     }),
   );
@@ -134,6 +156,53 @@ describe("AWS_CA_BUNDLE", () => {
     expect(await call({ ...KEYS, AWS_CA_BUNDLE: locate(name) })).toContain(
       `AWS_CA_BUNDLE: ${problem}, got "${locate(name)}"; set it`,
     );
+  });
+});
+
+describe("a download", () => {
+  const at = (path: string): string => `https://${addresses.aws}${path}`;
+
+  it("uses the proxy and the CA, also after a redirect", async () => {
+    const text = await call({ ...TRUSTING, https_proxy: addresses.proxy }, "fetch", at("/moved"));
+    expect([text, calls]).toEqual([`200 ${at("/token")} ${answer("/token")}`, ["/moved by proxy", "/token by proxy"]]);
+  });
+
+  it("sends a body, and uses the CA without a proxy", async () => {
+    expect(await call(TRUSTING, "fetch", at("/"), "Action=Posted")).toMatch(/^200 /);
+    expect(calls).toEqual(["Posted directly"]);
+  });
+
+  it("still trusts the other CAs of Node.js, and no more", async () => {
+    writeFileSync(locate("other.pem"), rootCertificates[0] ?? "");
+    const variables = { AWS_CA_BUNDLE: locate("other.pem") };
+    expect(await call(variables, "fetch", at("/"))).toBe("DEPTH_ZERO_SELF_SIGNED_CERT");
+    expect(await call({ ...variables, NODE_EXTRA_CA_CERTS: locate("ca.pem") }, "fetch", at("/"))).toMatch(/^200 /);
+  });
+
+  it("ends a loop of redirects", async () => {
+    expect(await call(TRUSTING, "fetch", at("/loop"))).toBe("too many redirects");
+  });
+});
+
+describe("a command's child process", () => {
+  it.each([
+    ["https_proxy", { NO_PROXY: "127.0.0.1" }],
+    ["http_proxy", { no_proxy: "*" }],
+    ["https_proxy", { no_grpc_proxy: "example.com" }],
+  ])("reaches a local gRPC server with %s and %j", async (name, exceptions) => {
+    const variables = { [name]: `http://${addresses.proxy}`, ...exceptions };
+    expect([await call(variables, "child", locate("client.js"), "grpc"), tunnels.length]).toEqual(["done", 0]);
+  });
+
+  it("gets one proxy, one list of exceptions and the CA, under every name", async () => {
+    const variables = { ...TRUSTING, HTTPS_PROXY: addresses.proxy, https_proxy: addresses.tlsProxy, no_proxy: "a, b" };
+    const exceptions = "a,b,localhost,127.0.0.1,::1";
+    expect(JSON.parse(await call(variables, "child", "--print", "JSON.stringify(process.env)"))).toMatchObject({
+      https_proxy: addresses.proxy,
+      NO_PROXY: exceptions,
+      no_proxy: exceptions,
+      NODE_EXTRA_CA_CERTS: locate("ca.pem"),
+    });
   });
 });
 

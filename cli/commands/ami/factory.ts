@@ -7,6 +7,7 @@ import type { CustomAmiContents } from "../../../config/schema/image-contents";
 import type { ValidationFault } from "../../../config/schema/key-declaration";
 import { SCHEMATIC_ID_PATTERN, TALOS_EXTENSION_NAME_PATTERN } from "../../../config/schema/value-schema";
 import { getErrorName } from "../../../operations/aws-failure";
+import { type DownloadRequest, fetchWithProxyAndCa } from "../../../operations/fetch";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { ExpectedError } from "../../lib/exit";
 import type { DiskImageStream } from "./unpack";
@@ -138,7 +139,7 @@ export class ImageFactoryClient {
     return { name: `${this.#base}/${path}`, chunks: read(), bytes: Number(headers.get("content-length")) || undefined };
   }
 
-  async #readText(path: string, request: RequestInit = {}): Promise<string> {
+  async #readText(path: string, request: DownloadRequest = {}): Promise<string> {
     return this.#readBody(path, await this.#request(path, request));
   }
 
@@ -150,11 +151,11 @@ export class ImageFactoryClient {
 
   /**
    * Sends a request to the factory, and throws on an error status that is not in `tolerated`. It sets no timeout,
-   * because Node gives up after five minutes without data.
+   * because a download gives up after five minutes without data.
    */
-  async #request(path: string, request: RequestInit = {}, tolerated: readonly number[] = []): Promise<Response> {
+  async #request(path: string, request: DownloadRequest = {}, tolerated: readonly number[] = []): Promise<Response> {
     const url = `${this.#base}/${path}`;
-    const response = await fetch(url, request).catch((error: unknown) => {
+    const response = await fetchWithProxyAndCa(url, request).catch((error: unknown) => {
       throw this.#describeFailure(path, error);
     });
     if (!isHttpsOrLocalhost(new URL(response.url))) {
@@ -171,6 +172,7 @@ export class ImageFactoryClient {
   }
 
   #describeFailure(path: string, error: unknown): ExpectedError {
+    if (error instanceof ExpectedError) return error;
     const cause = (error as Error).cause ?? error;
     const code = (cause as NodeJS.ErrnoException).code ?? getErrorName(cause);
     return new ExpectedError(`${this.#base}/${path}: cannot be downloaded (${code})`, {

@@ -1,4 +1,6 @@
 /** Asks the Kubernetes project for patch releases that were published after this version of Palisade. */
+
+import { fetchWithProxyAndCa } from "../../../operations/fetch";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { ExpectedError } from "../../lib/exit";
 import { getSystemErrorCode } from "../../lib/system";
@@ -13,10 +15,10 @@ export async function fetchNewestKubernetesRelease(minor: number): Promise<strin
   const url = `https://dl.k8s.io/release/stable-1.${minor}.txt`;
   const reject = (wrong: string): never => {
     throw new ExpectedError(`--check-upstream: ${url} ${wrong}`, {
-      next: "try again, behind a proxy with NODE_USE_ENV_PROXY=1, or leave the option out and name the release with --kubernetes",
+      next: "try again, behind a proxy with HTTPS_PROXY, or leave the option out and name the release with --kubernetes",
     });
   };
-  const { status, text } = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_SECONDS * 1000) })
+  const { status, text } = await fetchWithProxyAndCa(url, { signal: AbortSignal.timeout(TIMEOUT_SECONDS * 1000) })
     .then(async (response) => ({ status: response.status, text: await response.text() }))
     .catch((error: unknown) => {
       const code = getSystemErrorCode(error instanceof Error ? error.cause : undefined);

@@ -233,6 +233,10 @@ describe("patches", () => {
     return runJob("patches", "find", project, {
       ...variables,
       LOOKUP: "--offline",
+      // With one of these three, the download would not use `fetch`.
+      AWS_CA_BUNDLE: "",
+      HTTPS_PROXY: "",
+      https_proxy: "",
       NODE_OPTIONS: `--require ${at("upstream.cjs")}`,
     });
   }

@@ -65,11 +65,6 @@ test("the weekly patches start only from the default branch", () => {
   ]);
 });
 
-test("the weekly patches reach dl.k8s.io through a runner's proxy", () => {
-  const steps = jobs.flatMap(({ job }) => job.steps).filter(({ run }) => run?.includes("--check-upstream"));
-  expect(steps).toMatchObject([{ env: { NODE_USE_ENV_PROXY: "1" } }]);
-});
-
 test("a job that needs AWS runs only after a repository variable has turned it on", () => {
   const withRole = jobs.filter(({ job }) => job.permissions?.["id-token"] !== undefined);
   expect(withRole).toHaveLength(4);

@@ -61,8 +61,6 @@ jobs:
       - name: Write the patches, and let the gate explain them
         env:
           LOOKUP: ${{ vars.PATCH_ROLE_ARN != '' && '--skip-cluster' || '--offline' }}
-          # Makes --check-upstream honor a runner's HTTPS_PROXY.
-          NODE_USE_ENV_PROXY: "1"
         # GitHub starts no workflow by itself for a pull request that a workflow has opened, so the gate runs here too.
         run: |
           set -o pipefail
