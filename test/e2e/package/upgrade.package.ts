@@ -105,10 +105,13 @@ describe("from the tarball", () => {
     expectEnd(await enter("npx palisade bootstrap dev"), 0, "Nothing to change");
   });
 
-  it("up replaces no node, and leaves the gateway alone", async () => {
+  it("up replaces no node, keeps the gateway's load balancer, and updates Cilium in place", async () => {
     const changes = await deploy();
     expect(listChangedNodes(changes)).toEqual([]);
-    expect(changes.filter(({ urn }) => /web-.*load-balancer|Release::add-ons-cilium$/.test(urn))).toEqual([]);
+    expect(changes.filter(({ urn }) => /web-.*load-balancer/.test(urn))).toEqual([]);
+    expect(changes.filter(({ urn }) => urn.endsWith("Release::add-ons-cilium"))).toMatchObject([
+      { operation: "update" },
+    ]);
   });
 
   it("upgrade takes the patches, and the gate explains them", async () => {
