@@ -13,6 +13,7 @@ import { recordOutputsUsedInHelmValues } from "../components/kubernetes/chart-ou
 import type { LogGroupsByKey } from "../components/monitoring/log-groups";
 import type { GatewayLoadBalancerOutputs } from "../components/network/web-load-balancer";
 import { PalisadeError } from "../components/palisade-error";
+import { startCallerCheck } from "../components/run/caller-check";
 import { prepareDeployment, startClusterWatch } from "../components/run/preparation";
 import { ReadyCluster } from "../components/run/ready-cluster";
 import { stopIfStandbyAwaitsFailover } from "../components/run/standby";
@@ -161,6 +162,8 @@ async function createCluster(): Promise<Cluster> {
   });
   pulumi.runtime.registerStackTransformation(limitS3ObjectTags(provider, plan.tags));
 
+  const watch = await startClusterWatch(plan, { provider }, deployed, secrets.secretsBundle !== undefined);
+  const callerCheck = startCallerCheck(watch, true);
   const environment = new Environment(
     "environment",
     {
@@ -168,10 +171,12 @@ async function createCluster(): Promise<Cluster> {
       ...omitUndefined({ alarmWebhook: secrets.alarmWebhook, talosAuthority: secrets.talosAuthority }),
       ...selectImportedBundle(secrets),
       now: new Date(),
-      watch: await startClusterWatch(plan, { provider }, deployed, secrets.secretsBundle !== undefined),
+      watch,
     },
-    { providers: { aws: provider } },
+    { providers: { aws: provider }, ...callerCheck?.options },
   );
+  // A team's own resources needn't depend on the environment, so the program waits too.
+  if (callerCheck !== undefined) await callerCheck.passed;
 
   // This transformation records which values of a team's Helm charts are Pulumi outputs, so that policies can leave
   // them out of a chart's digest. It is registered after the environment is created, because Palisade's own charts need

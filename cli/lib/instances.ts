@@ -63,3 +63,8 @@ function deriveVcpus(instanceType: string): number | undefined {
   if (size.endsWith("xlarge")) return 4 * (Number.parseInt(size, 10) || 1);
   return size === "large" || isBurstableInstanceType(instanceType) ? 2 : 1;
 }
+
+/** Returns whether a key of `PlannedInstances` is a worker pool's. Pulumi doesn't wait for such instances to launch. */
+export function isWorkerPool(key: string): boolean {
+  return key.startsWith("workers");
+}

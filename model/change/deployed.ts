@@ -10,9 +10,10 @@ import { getInstanceArchitecture } from "../../config/schema/instance-type";
 import { CLOUD_CONTROLLER_ADD_ON } from "../add-ons/cloud-controller";
 import { MACHINE_CONFIG_DIGEST_TAG } from "../control-plane/cluster-target";
 import { readImmutableNodeSettings } from "../control-plane/single-node";
+import { type AwsResourceIdentity, identifyAwsResource } from "../deploy-role/creations";
 import { parseDeclaredSubnet } from "../network/existing-vpc";
 import { omitUndefined } from "../optional-properties";
-import { getResourceNameFromUrn, type StateResource } from "../state";
+import { getResourceNameFromUrn, getResourceTypeFromUrn, type StateResource } from "../state";
 import {
   type ConfigSnapshot,
   type DataStoreProtectionSnapshot,
@@ -57,6 +58,8 @@ export interface DeployedEnvironment {
   readonly images: NodeImages;
   /** Whether the state has no resource of the environment. */
   readonly isEmpty: boolean;
+  /** The environment's AWS resources. */
+  readonly awsResources?: readonly AwsResourceIdentity[];
   /**
    * Whether a cluster may exist: the state has a Kubernetes resource, or a control plane instance from a release of
    * Palisade that left it to users to start etcd. Otherwise there is no cluster data to lose.
@@ -133,6 +136,7 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
   return {
     cloudController: readString(getAtDottedPath(controller?.inputs, "values.image"), "tag"),
     isEmpty: own.length === 0,
+    awsResources: own.flatMap(({ urn, inputs }) => identifyAwsResource(getResourceTypeFromUrn(urn), inputs)),
     hasCluster: own.some(({ urn }) => /\$kubernetes:[^$]+::/.test(urn)) || instances.some(lacksClusterTag),
     configuration: { settings, controlPlane: nodes, loadBalancers, stores },
     workerGroups: describeGroups(templates, select("Workers$aws:autoscaling/group:Group")),

@@ -7,6 +7,7 @@ import { z } from "zod";
 import type { StackConfig } from "../../config/schema/schema";
 import { listDeployRoleArns } from "../arns";
 import { buildPermissionsBoundary, type NamedIamPolicy } from "../deploy-role/boundary";
+import { omitOptionalReads } from "../deploy-role/optional-reads";
 import { buildPodPermissionsBoundary } from "../deploy-role/pod-boundary";
 import { AWS_DATA_SOURCE_TYPES, buildDeployRolePolicies } from "../deploy-role/policies";
 import { buildDeployRoleInlinePolicy } from "../deploy-role/team-permissions";
@@ -52,7 +53,10 @@ export function listBootstrapIamStatements(config: StackConfig, types: readonly 
   const key = buildArn(config, "kms", "key/any");
   const backend = { project: PROJECT_NAME, bucket: getStateBucketName(config), stateKeyArn: key, configKeyArn: key };
   const known = [...types.filter((type) => type in IAM_ACTIONS_BY_RESOURCE_TYPE), ...AWS_DATA_SOURCE_TYPES];
-  const role = [...buildDeployRolePolicies(config, known, backend), buildDeployRoleInlinePolicy(config) ?? []].flat();
+  const managed = buildDeployRolePolicies(config, known, backend).map(({ document }) => ({
+    document: { ...document, Statement: omitOptionalReads(document.Statement) },
+  }));
+  const role = [...managed, buildDeployRoleInlinePolicy(config) ?? []].flat();
   return [
     ...role.flatMap(({ document }) => listStatements("role", document)),
     ...(permissionsBoundaryArn
@@ -118,15 +122,21 @@ function listUncoveredStatements(
 ): readonly IamStatementSummary[] {
   const scopes = groupByKey(present, ({ scope }) => scope);
   const shapes = groupByKey(present, ({ shape }) => shape);
-  return wanted.filter(({ scope, shape, values = {}, actions, resources }) => {
+  return wanted.filter(({ scope, shape, values = {}, isDenial, actions, resources }) => {
     const hasAllValues = (other: IamStatementSummary): boolean =>
       Object.entries(values).every(([key, list]) => list.every((value) => other.values?.[key]?.includes(value)));
     const sameScope = scopes.get(scope) ?? [];
     const sameShape: readonly IamStatementSummary[] = shape ? (shapes.get(shape) ?? []) : [];
     const wider = [...sameScope, ...sameShape.filter(hasAllValues)];
     return resources.some((resource) => {
+      // Up to 0.5.0, statements on service-linked roles had conditions that only repeated the service in the ARN.
+      const candidates = resource.includes(":role/aws-service-role/")
+        ? present.filter((other) => other.isDenial === isDenial)
+        : wider;
       const covered = new Set(
-        wider.filter((statement) => statement.resources.includes(resource)).flatMap((statement) => statement.actions),
+        candidates
+          .filter((statement) => statement.resources.includes(resource))
+          .flatMap((statement) => statement.actions),
       );
       return actions.some((action) => !covered.has(action));
     });

@@ -26,6 +26,7 @@ const PREVIEW = { summaryEvent: { isPreview: true } };
 const UPDATE = { summaryEvent: { isPreview: false } };
 const ERROR = { diagnosticEvent: { severity: "error", urn: "u", message: "creating EC2 Instance: failed" } };
 let aws: AwsApi;
+let denial = "AccessDenied";
 
 beforeAll(async () => {
   const stackFile = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
@@ -39,16 +40,18 @@ beforeAll(async () => {
   aws = await AwsApi.start({
     sts: () => nest("Response GetCallerIdentityResult Arn", `arn:aws:sts::111122223333:assumed-role/${role}/ci`),
     s3: ({ parameters }) => {
+      if (parameters.has("versioning")) return reject(404, "NoSuchBucket");
       const prefix = parameters.get("prefix");
       if (prefix === null) return { checkpoint: {} };
       return nest("ListBucketResult", prefix.endsWith("staging.json") ? nest("Contents Key", prefix) : "");
     },
     "autoscaling:DescribeInstanceRefreshes": () => nest("Response DescribeInstanceRefreshesResult", ""),
-    monitoring: () => reject(404, "ResourceNotFound"),
-    "*": () => reject(403, "AccessDenied"),
+    "*": () => reject(403, "AccessDenied", denial),
   });
   delete process.env["AWS_PROFILE"];
   Object.assign(process.env, aws.variables, { PATH: `${PROJECT_FOLDER}:${process.env["PATH"]}` });
+  // S3 Control puts the account's ID before the mock's IP address, and logs that the result is no URL.
+  jest.spyOn(console, "error").mockReturnValue();
   jest.spyOn(process.stderr, "write").mockReturnValue(true);
 });
 afterAll(async () => {
@@ -66,6 +69,27 @@ it.each([
   const EVENTS = events.map((event) => `${JSON.stringify(event)}\n`).join("");
   Object.assign(process.env, { CODE: String(code), EVENTS });
   expect(await runUpCommand("staging", [], { yes: true })).toBe(code);
+});
+
+describe("with an empty state, in a region that a service control policy denies", () => {
+  beforeAll(() => {
+    denial = "with an explicit deny in a service control policy";
+    Object.assign(process.env, { CODE: "7", EVENTS: "" });
+  });
+  afterAll(() => {
+    denial = "AccessDenied";
+    delete process.env["PALISADE_SKIP_ACCOUNT_CHECK"];
+  });
+
+  it("stops before Pulumi starts", async () => {
+    await expect(runUpCommand("staging", [], { yes: true })).rejects.toThrow(/^nothing was created: .*\(regions\)/);
+  });
+
+  it("starts Pulumi with --target, or if the check is skipped", async () => {
+    expect(await runUpCommand("staging", ["--target=urn"], { yes: true })).toBe(7);
+    process.env["PALISADE_SKIP_ACCOUNT_CHECK"] = "true";
+    expect(await runUpCommand("staging", [], { yes: true })).toBe(7);
+  });
 });
 
 describe("after the end of support", () => {

@@ -1,7 +1,9 @@
 /** Lists the permissions boundaries that are managed outside Palisade, and the IAM roles that each of them limits. */
+
 import type { StackConfig } from "../../../config/schema/schema";
 import { listDeployRoleArns } from "../../../model/arns";
 import { buildPermissionsBoundary } from "../../../model/deploy-role/boundary";
+import { omitOptionalReads } from "../../../model/deploy-role/optional-reads";
 import { buildDeployRoleInlinePolicy, toAllowStatements } from "../../../model/deploy-role/team-permissions";
 import { planRoles } from "../../../model/iam/roles";
 import { buildRoleArn, getPhysicalName } from "../../../model/names";
@@ -30,7 +32,7 @@ function listAllowStatements(policies: readonly { readonly document: IamPolicyJs
 }
 
 /**
- * Returns the deploy roles with the Allow statements of their managed and inline IAM policies.
+ * Returns the deploy roles with the Allow statements of their managed and inline IAM policies, without optional reads.
  *
  * @param policies The managed policies that `bootstrap` writes.
  */
@@ -38,11 +40,11 @@ export function listDeployRolePermissions(
   config: StackConfig,
   policies: readonly ManagedIamPolicy[],
 ): readonly RoleWithBoundary[] {
-  const attached = [
-    ...policies.filter(({ isBoundary }) => !isBoundary),
-    buildDeployRoleInlinePolicy(config) ?? [],
-  ].flat();
-  return listDeployRoleArns(config).map((arn) => ({ arn, statements: listAllowStatements(attached) }));
+  const statements = [
+    ...omitOptionalReads(listAllowStatements(policies.filter(({ isBoundary }) => !isBoundary))),
+    ...(buildDeployRoleInlinePolicy(config)?.document.Statement ?? []),
+  ];
+  return listDeployRoleArns(config).map((arn) => ({ arn, statements }));
 }
 
 /**

@@ -1,13 +1,15 @@
 /** Plans the `bootstrap` steps in IAM: the deploy role, its policies and the permissions boundaries. */
+
 import { IAM, paginateListAttachedRolePolicies } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../../config/schema/schema";
 import { listDeployRoleArns } from "../../../model/arns";
+import { MANAGED_POLICY_LIMITS } from "../../../model/deploy-role/policies";
 import {
   buildDeployRoleInlinePolicy,
   getDeployRoleInlinePolicyName,
 } from "../../../model/deploy-role/team-permissions";
 import { getPhysicalName } from "../../../model/names";
-import { ignoreMissingResource } from "../../../operations/aws-error";
+import { ignoreMissingOrDenied, ignoreMissingResource } from "../../../operations/aws-error";
 import type { CallerIdentity } from "../../../operations/aws-identity";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
@@ -170,6 +172,7 @@ async function planDeployRoleSteps(
   }
   const attached = role === undefined ? [] : await listAttachedPolicyArns(iam, RoleName);
   const missing = policies.filter((policy) => !attached.includes(policy));
+  const quotaWarnings = await checkAttachmentQuota(iam, RoleName, attached.length, missing.length);
   const { kept: current, deleted } = dropDeletedPrincipals(
     parseIamPolicyJson(role?.AssumeRolePolicyDocument).Statement,
   );
@@ -239,9 +242,36 @@ async function planDeployRoleSteps(
         rejectReserved("the policies");
         for (const PolicyArn of missing) await iam.attachRolePolicy({ RoleName, PolicyArn });
       },
-    ),
+    ).map((step) => ({ ...step, details: quotaWarnings })),
     ...(await planInlinePolicySteps(iam, config, RoleName)),
   ];
+}
+
+/**
+ * Throws `ExpectedError` if the role can't take the missing managed policies. Returns a warning if that depends on a
+ * quota that the caller may not read.
+ */
+async function checkAttachmentQuota(
+  iam: IAM,
+  role: string,
+  attached: number,
+  missing: number,
+): Promise<readonly string[]> {
+  const total = attached + missing;
+  if (missing === 0 || total <= MANAGED_POLICY_LIMITS.perRole) return [];
+  // IAM returns this quota, although the SDK's type of the map lacks it.
+  const summary: Readonly<Record<string, number>> | undefined = (
+    await iam.getAccountSummary().catch(ignoreMissingOrDenied)
+  )?.SummaryMap;
+  const quota = summary?.["AttachedPoliciesPerRoleQuota"];
+  if (quota === undefined) return [`Warning: this fails unless the account allows ${total} managed policies per role.`];
+  if (total <= quota) return [];
+  throw new ExpectedError(
+    `${role}: would have ${total} managed policies (${attached} now), but the account allows ${quota} per role`,
+    {
+      next: `detach ${total - quota}, name another role in account.deployRoleArns, or raise IAM's quota L-0DA4ABF3 in Service Quotas`,
+    },
+  );
 }
 
 function listAttachedPolicyArns(iam: IAM, RoleName: string): Promise<readonly string[]> {

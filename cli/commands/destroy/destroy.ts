@@ -8,7 +8,7 @@ import { ENVIRONMENT_TAG, listHomeAndBackupRegions } from "../../../model/deploy
 import { getClusterTags } from "../../../model/names";
 import { type ExportedState, getResourceNameFromUrn, type StateResource } from "../../../model/state";
 import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
-import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import { exportPulumiStackState } from "../../../operations/state";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
@@ -23,7 +23,7 @@ import { printNotice, withProgress } from "../../lib/terminal";
 import { S3StateBackend } from "../bootstrap/backend";
 import { buildPulumiEnvVariables, requirePulumiCli } from "../up/pulumi";
 import { runAsDeployRole } from "../up/role-process";
-import { assumeDeployRole, isCallerDeployRole, type MfaOptions } from "../up/role-session";
+import { assumeDeployRole, type MfaOptions } from "../up/role-session";
 
 export type DestroyOptions = MfaOptions & Readonly<Partial<Record<"yes" | "previewOnly" | "runProgram", true>>>;
 

@@ -1,7 +1,7 @@
 /** The `diagnose` command runs read-only checks on an environment, and reports the first problem. */
 
 import { ConfigError } from "../../../config/error";
-import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import { CHECK_TIMEOUT_SECONDS, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
 import { type DiagnosisCheckResult, findFirstFailedOrPendingResult } from "../../../operations/diagnose/finding";
 import type { FailedPulumiRun } from "../../../operations/diagnose/run-errors";
@@ -14,7 +14,7 @@ import { readPalisadeVersion } from "../../lib/project";
 import { cleanUpOnSignal } from "../../lib/run-command";
 import { formatJson, printNotice, withProgress } from "../../lib/terminal";
 import { S3StateBackend } from "../bootstrap/backend";
-import { assumeDeployRole, isCallerDeployRole, type MfaOptions, setProcessCredentials } from "../up/role-session";
+import { assumeDeployRole, type MfaOptions, setProcessCredentials } from "../up/role-session";
 import { loadFailedRun } from "./last-run";
 import { redactSettings } from "./redact";
 import { renderDiagnosis, sanitizeCheckResult } from "./render";

@@ -4,14 +4,20 @@ import { CloudWatchLogs, paginateDescribeLogGroups } from "@aws-sdk/client-cloud
 import { GuardDuty } from "@aws-sdk/client-guardduty";
 import { IAM, paginateListInstanceProfiles, paginateListRoles } from "@aws-sdk/client-iam";
 import { KMS, paginateListAliases } from "@aws-sdk/client-kms";
-import { Lambda, paginateListFunctions } from "@aws-sdk/client-lambda";
+import { Lambda } from "@aws-sdk/client-lambda";
 import { S3 } from "@aws-sdk/client-s3";
 import { S3Control } from "@aws-sdk/client-s3-control";
 import type { Plan } from "../../../model/plan";
 import { AwsError, ignoreMissingResource } from "../../../operations/aws-error";
 import { formatCliCommand } from "../../../policy/spelling";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
-import { collectDoctorResults, type DoctorContext, type DoctorResults, toDoctorResults } from "./result";
+import {
+  allowDeployment,
+  collectDoctorResults,
+  type DoctorContext,
+  type DoctorResults,
+  toDoctorResults,
+} from "./result";
 
 type ManagedNamesReader = DoctorContext["getManaged"];
 type ResourceNames = readonly (string | undefined)[];
@@ -73,6 +79,11 @@ export function checkNameCollisions(plan: Plan, getManaged: ManagedNamesReader):
       page.Aliases?.map((alias) => alias.AliasName),
     );
   const functions = [plan.reconcile, talosAccess, talosAccess.monitor, backups?.backup, backups?.restoreTest];
+  const functionNames = functions.flatMap((planned) => planned?.name ?? []);
+  const lambda = createRetryingAwsClient(Lambda, account);
+  // The deploy role may not list functions, because the list has everybody's environment variables.
+  const findFunction = async (FunctionName: string) =>
+    (await lambda.getFunction({ FunctionName }).catch(ignoreMissingResource))?.Configuration?.FunctionName;
   const logGroupNamePrefix = `/${plan.project}/${plan.environment}/`;
   return collectDoctorResults(
     [
@@ -105,13 +116,7 @@ export function checkNameCollisions(plan: Plan, getManaged: ManagedNamesReader):
           (page) => page.logGroups?.map((group) => group.logGroupName),
         ),
       ),
-      compare(
-        "Lambda function",
-        functions.map((lambda) => lambda?.name),
-        collectPageItems(paginateListFunctions({ client: createRetryingAwsClient(Lambda, account) }, {}), (page) =>
-          page.Functions?.map((lambda) => lambda.FunctionName),
-        ),
-      ),
+      compare("Lambda function", functionNames, Promise.all(functionNames.map(findFunction))),
       compare(
         "Auto Scaling group",
         plan.workers.map(({ name }) => name),
@@ -120,9 +125,11 @@ export function checkNameCollisions(plan: Plan, getManaged: ManagedNamesReader):
           (page) => page.AutoScalingGroups?.map((group) => group.AutoScalingGroupName),
         ),
       ),
-      ...[...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)].map(({ name, region }) =>
-        compare("bucket", [name], listBucketNameIfTaken(name, region)),
-      ),
+      ...[...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)].map(async ({ name, region }) => {
+        const status = await probeBucketName(name, region);
+        if (status === "free") return [];
+        return allowDeployment(await compare("bucket", [name], Promise.resolve([name])), status === "denied");
+      }),
     ],
     "no collision of roles, keys, buckets, log groups, Lambda functions or Auto Scaling groups",
   );
@@ -146,15 +153,16 @@ async function reportTakenNames(
 }
 
 /**
- * Returns a list with the bucket's name if the bucket exists in any account, and an empty list otherwise. Bucket names
- * are global, and S3 reports a missing bucket to any caller, so a denial or a redirect means that the bucket exists.
+ * Finds out whether a bucket exists in any account. Bucket names are global, and S3 reports a missing bucket to any
+ * caller, so "denied" means that the bucket exists, unless a VPC endpoint or a proxy has denied the request.
  */
-export async function listBucketNameIfTaken(Bucket: string, region: string): Promise<readonly string[]> {
+export async function probeBucketName(Bucket: string, region: string): Promise<"free" | "taken" | "denied"> {
   try {
     await createRetryingAwsClient(S3, { region }).getBucketVersioning({ Bucket });
-    return [Bucket];
+    return "taken";
   } catch (error) {
-    const exists = error instanceof AwsError && (error.kind === "denied" || error.code === "PermanentRedirect");
-    return exists ? [Bucket] : (ignoreMissingResource(error) ?? []);
+    if (error instanceof AwsError && error.code === "PermanentRedirect") return "taken";
+    if (error instanceof AwsError && error.kind === "denied" && !error.isDeniedByScp) return "denied";
+    return ignoreMissingResource(error) ?? "free";
   }
 }

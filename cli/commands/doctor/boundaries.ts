@@ -8,8 +8,14 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { planSecondAccount } from "../../../model/backups/second-account";
 import { ENVIRONMENT_TAG, listHomeAndBackupRegions } from "../../../model/deploy-role/grant";
 import { groupByKey } from "../../../model/grouping";
+import {
+  type AllSomeOrNone,
+  combineAllSomeOrNoneResults,
+  evaluatePermissionAgainstPolicy,
+  type IamRequestContext,
+} from "../../../model/iam/policy-coverage";
+import { parseIdentityPolicy } from "../../../model/iam/policy-statements";
 import { ignoreMissingResource } from "../../../operations/aws-error";
-import { type ParsedIamStatement, parseIamStatements } from "../../../policy/identity/iam";
 import { formatCliCommand } from "../../../policy/spelling";
 import { createRetryingAwsClient } from "../../lib/aws/client";
 import {
@@ -24,12 +30,6 @@ import {
   parseIamPolicyJson,
   toIamPolicyJson,
 } from "../bootstrap/iam-documents";
-import {
-  type AllSomeOrNone,
-  combineAllSomeOrNoneResults,
-  evaluatePermissionAgainstBoundary,
-  type IamRequestContext,
-} from "./boundary-coverage";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 /**
@@ -115,17 +115,15 @@ export function evaluateRoleActionsAgainstBoundary(
   role: RoleWithBoundary,
   boundary: IamPolicyJson,
 ): ReadonlyMap<string, AllSomeOrNone> {
-  const read = (document: IamPolicyJson): readonly ParsedIamStatement[] =>
-    parseIamStatements(JSON.stringify(document)) ?? [];
-  const limits = read(boundary);
-  const needs = read(toIamPolicyJson(role.statements)).flatMap(({ actions, resources, conditions }) =>
+  const limits = parseIdentityPolicy(boundary);
+  const needs = parseIdentityPolicy(toIamPolicyJson(role.statements)).flatMap(({ actions, resources, conditions }) =>
     actions.flatMap((action) =>
       resources.map((resource) => ({ action, resource: narrowServiceRolePath(resource), conditions })),
     ),
   );
   const entries = [...groupByKey(needs, ({ action }) => action)].map(([action, actionNeeds]) => {
     const extents = actionNeeds.map((need) =>
-      evaluatePermissionAgainstBoundary(limits, {
+      evaluatePermissionAgainstPolicy(limits, {
         ...need,
         context: predictRequestContext(config, role, action, need.resource),
       }),
@@ -158,12 +156,15 @@ function predictRequestContext(
   const { account, environment } = config;
   const secondAccount = planSecondAccount(config);
   const isOwnKey = role.usesOwnKeys === true && action.startsWith("kms:") && resource !== secondAccount?.keyArn;
+  const linkedService = /:role\/aws-service-role\/([^*/]+)\//.exec(resource)?.[1];
   return {
     "aws:principalaccount": [account.id],
     "aws:securetransport": ["true"],
     "aws:requestedregion": predictRequestedRegions(config, action, resource),
     ...(role.arn.includes("*") ? {} : { "aws:principalarn": [role.arn] }),
     ...(account.permissionsBoundaryArn === undefined ? { "iam:permissionsboundary": [] } : {}),
+    ...(linkedService && action === "iam:CreateServiceLinkedRole" ? { "iam:awsservicename": [linkedService] } : {}),
+    ...(linkedService && action === "iam:PassRole" ? { "iam:passedtoservice": [linkedService] } : {}),
     ...(isOwnKey ? { [`aws:resourcetag/${ENVIRONMENT_TAG}`]: [environment] } : {}),
   };
 }

@@ -18,7 +18,13 @@ import { planDns } from "../../../model/network/dns";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { warnOnAccessDenied } from "./resource-lookups";
-import { collectDoctorResults, type DoctorContext, type DoctorResults, toDoctorResults } from "./result";
+import {
+  allowDeployment,
+  collectDoctorResults,
+  type DoctorContext,
+  type DoctorResults,
+  toDoctorResults,
+} from "./result";
 
 /** A Route 53 hosted zone whose names can be resolved from inside the VPC. */
 interface ResolvedZone {
@@ -132,7 +138,7 @@ async function checkHiddenNames(
   const isDeployed = managed.includes(dns.zone);
   return isDeployed
     ? toDoctorResults("warn", `${problem}; add the records that the VPC needs to the private zone`)
-    : toDoctorResults("fail", `${problem}; choose an unused name before the first up`);
+    : allowDeployment(toDoctorResults("fail", `${problem}; choose an unused name before the first up`));
 }
 
 /**
@@ -161,9 +167,10 @@ async function checkGatewayName(
       `the VPC's private zone ${zone.name} (${zone.id}) hides ${name} from pods and cert-manager, so no certificate is issued; use a name outside it, or your own certificate and record instead of hostedZoneId`,
     );
   }
-  return problems.flatMap((problem) =>
+  const results = problems.flatMap((problem) =>
     toDoctorResults("fail", `${removeConfigNamespace(formatConfigPath(path))}: ${problem}`),
   );
+  return allowDeployment(results, conflict === undefined);
 }
 
 /** Returns an A or CNAME record of the name that isn't the stack's, and that can't coexist with the stack's record. */

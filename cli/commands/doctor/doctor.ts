@@ -4,7 +4,6 @@
  */
 
 import { escapeControlCharacters } from "../../../config/read/visible-text";
-import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
 import { type CallerIdentity, requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand } from "../../../policy/spelling";
@@ -17,19 +16,11 @@ import { inspectStateBackend } from "../bootstrap/backend-status";
 import { createManagedPolicyRenderer } from "../bootstrap/iam-documents";
 import { StackFileText } from "../bootstrap/stack-text";
 import { renderCheckRow } from "../diagnose/render";
-import { checkGuardDuty, checkNameCollisions, checkS3BlockPublicAccess } from "./account";
+import { listAccountChecks } from "./account-checks";
 import { checkPermissionsBoundaries } from "./boundaries";
-import { checkDnsConflicts } from "./dns";
-import { checkEc2Settings } from "./ec2-settings";
-import { checkInstanceAmis, checkInstanceTypeOfferings } from "./instances";
 import { checkExistingVpcInAws } from "./network";
-import { checkNewAccountLimits } from "./new-account";
-import { checkServiceQuotas } from "./quotas";
-import { checkReferencedAwsResources } from "./references";
-import { checkRegionAccess } from "./regions";
 import { collectDoctorResults, type DoctorResult, type DoctorResults, toDoctorResults } from "./result";
 import { checkCallerIdentity, checkDeployRoleIsCurrent, checkLocalTools, reportPendingBootstrapSteps } from "./setup";
-import { checkUnknownRegionsAndInstanceTypes } from "./unknown-names";
 
 /** Runs the `doctor` command, and returns its exit code. */
 export async function runDoctorCommand(environment: string, json: boolean): Promise<number> {
@@ -53,27 +44,14 @@ export async function runDoctorCommand(environment: string, json: boolean): Prom
     why = "needs credentials of the account",
   ) => (typeof caller === "string" ? toDoctorResults("unknown", why) : await check(caller));
   const problem = file.findProblem()?.message;
-  const hasDnsSettings = (config.network.dnsZone ?? config.network.vpcId ?? config.applications.domain) !== undefined;
+  const accountChecks = Object.entries(listAccountChecks(loaded, getManaged));
   const checks: Readonly<Record<string, Promise<DoctorResults>>> = {
     tools: checkLocalTools(plan),
     "stack file": Promise.resolve(
       toDoctorResults(problem === undefined ? "pass" : "fail", problem ?? "no unverified value"),
     ),
     identity: runWithCredentials((known) => checkCallerIdentity(config, known), String(caller)),
-    "new account": runWithCredentials(() => checkNewAccountLimits(plan)),
-    regions: runWithCredentials(() => checkRegionAccess(plan)),
-    quotas: runWithCredentials(() => checkServiceQuotas(plan)),
-    AMIs: runWithCredentials(() => checkInstanceAmis(loaded)),
-    "instance types": runWithCredentials(() => checkInstanceTypeOfferings(plan)),
-    ...(warnOfUnknownRegionsAndTypes(config).length > 0 && {
-      "unknown names": runWithCredentials(() => checkUnknownRegionsAndInstanceTypes(config)),
-    }),
-    "public access": runWithCredentials(() => checkS3BlockPublicAccess(plan)),
-    "EC2 settings": runWithCredentials(() => checkEc2Settings(plan, getManaged)),
-    GuardDuty: runWithCredentials(() => checkGuardDuty(plan, getManaged)),
-    names: runWithCredentials(() => checkNameCollisions(plan, getManaged)),
-    references: runWithCredentials(() => checkReferencedAwsResources({ config, getManaged })),
-    ...(hasDnsSettings && { DNS: runWithCredentials(() => checkDnsConflicts({ config, getManaged })) }),
+    ...Object.fromEntries(accountChecks.map(([name, check]) => [name, runWithCredentials(check)])),
     ...(plan.network.vpcId !== undefined && {
       network: runWithCredentials(() => checkExistingVpcInAws(loaded, record)),
     }),
@@ -94,7 +72,7 @@ export async function runDoctorCommand(environment: string, json: boolean): Prom
     ),
   };
   const labeledChecks = Object.entries(checks).map(async ([check, run]) =>
-    (await collectDoctorResults([run])).map((result) => ({ check, ...result })),
+    (await collectDoctorResults([run])).map(({ status, message }) => ({ check, status, message })),
   );
   const results = (await withProgress(Promise.all(labeledChecks))).flat();
   const count = (status: DoctorResult["status"]) => results.filter((result) => result.status === status).length;

@@ -13,10 +13,10 @@ import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { describeMissingAmi, findNewestAmi, listInstanceTypesByZone } from "../../lib/aws/catalog";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
-import { BASTION_SETTING_PATH, listPlannedInstances, type PlannedInstances } from "../../lib/instances";
+import { BASTION_SETTING_PATH, isWorkerPool, listPlannedInstances, type PlannedInstances } from "../../lib/instances";
 import { listAmiContentDifferences, readAmiContentTags } from "../ami/tags";
 import { type ConfiguredAmi, listConfiguredAmis } from "../upgrade/images";
-import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
+import { allowDeployment, collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 /** Returns EC2's descriptions of the instance types. Throws if the region lacks one of the types. */
 export function fetchInstanceTypeInfo(ec2: EC2, types: readonly string[]): Promise<readonly InstanceTypeInfo[]> {
@@ -38,7 +38,9 @@ export function checkInstanceAmis({ config, plan }: LoadedEnvironment): Promise<
   const instanceChecks = [...instancesByKey.values()].map((instances) =>
     checkInstanceImage(ec2, instances, config, plan.account.region),
   );
-  const customImageChecks = listConfiguredAmis(config).map((use) => checkCustomImage(ec2, use, config));
+  const customImageChecks = listConfiguredAmis(config).map((use) =>
+    checkCustomImage(ec2, use, config).then(allowDeployment),
+  );
   return collectDoctorResults(
     [...instanceChecks, ...customImageChecks],
     `all exist and fit their instances; ${needsTpm ? "nodes have a TPM" : "no TPM is needed"}`,
@@ -71,12 +73,13 @@ async function checkInstanceImage(
       "fail",
       `${subject} has no NitroTPM; ${fix} (${formatDocsPath("docs/guides/nodes.md")}), or set encryption.diskKey to node-id`,
     );
-  return [
+  const results = [
     ...(ami.TpmSupport === "v2.0"
       ? []
       : reportMissingTpm(`the AMI ${ami.ImageId}`, `run ${formatCliCommand("ami", config.environment, "--pin")}`)),
     ...(type?.NitroTpmSupport === "supported" ? [] : reportMissingTpm(instanceType, "use one that has")),
   ];
+  return allowDeployment(results, isWorkerPool(key));
 }
 
 /** Returns whether an instance type has an ARM processor. It asks EC2 only if Palisade doesn't know the family. */
@@ -141,18 +144,22 @@ export async function checkInstanceTypeOfferings(plan: Plan): Promise<DoctorResu
   const problems = [
     ...[...zonesInUse]
       .filter((zone) => !offered.has(zone))
-      .map((zone) => {
+      .flatMap((zone) => {
         const key = plan.account.zones.includes(zone) ? "account.zones" : "network.databaseZones";
-        return `${key}: the account cannot use ${zone}; choose from ${[...offered.keys()].join(", ")}`;
+        return toDoctorResults(
+          "fail",
+          `${key}: the account cannot use ${zone}; choose from ${[...offered.keys()].join(", ")}`,
+        );
       }),
     ...instances
       .filter(({ zone, instanceType }) => offered.get(zone)?.includes(instanceType) === false)
-      .map(({ key, zone, instanceType }) => {
+      .flatMap(({ key, zone, instanceType }) => {
         const zones = [...offered].filter(([, has]) => has.includes(instanceType)).map(([name]) => name);
         const elsewhere = zones.length === 0 ? "" : `, or zones out of ${zones.join(", ")}`;
-        return `${key}.instanceType: ${zone} does not offer ${instanceType}; use another type${elsewhere}`;
+        const message = `${key}.instanceType: ${zone} does not offer ${instanceType}; use another type${elsewhere}`;
+        return allowDeployment(toDoctorResults("fail", message), isWorkerPool(key));
       }),
   ];
   if (problems.length === 0) return toDoctorResults("pass", `${types.join(", ")}: offered in their zones`);
-  return problems.flatMap((problem) => toDoctorResults("fail", problem));
+  return problems;
 }

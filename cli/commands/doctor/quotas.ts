@@ -15,9 +15,9 @@ import type { Plan } from "../../../model/plan";
 import { getEc2Tag } from "../../../operations/aws-call";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
-import { listPlannedInstances } from "../../lib/instances";
+import { isWorkerPool, listPlannedInstances } from "../../lib/instances";
 import { fetchInstanceTypeInfo } from "./instances";
-import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
+import { allowDeployment, collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 /**
  * EC2's vCPU quotas. Each row has a pattern for the start of an instance type, the quota's name, its On-Demand code and
@@ -42,6 +42,8 @@ interface QuotaDemand {
   readonly ServiceCode: "ec2" | "vpc";
   readonly QuotaCode: string;
   readonly needed: number;
+  /** The amount without which Pulumi fails. It leaves out the workers, of which some may be enough. */
+  readonly least?: number;
   /** The amount needed when every worker pool is at its `max`. */
   readonly most?: number;
   readonly usedByOthers: number;
@@ -51,6 +53,8 @@ interface QuotaDemand {
 interface InstanceCounts {
   readonly type: string;
   readonly isSpot: boolean;
+  /** The number of instances that Pulumi launches itself. */
+  readonly least?: number;
   /** The number of instances that the environment starts with. */
   readonly size: number;
   /** The number of the environment's instances when every worker pool is at its `max`. */
@@ -123,12 +127,19 @@ async function countInstances(client: EC2, plan: Plan): Promise<readonly Instanc
       max: 0,
       others: 1,
     })),
-    ...listPlannedInstances(plan).flatMap(({ instanceType: type, size, max, spotPercent }) => {
+    ...listPlannedInstances(plan).flatMap(({ key, instanceType: type, size, max, spotPercent }) => {
       // The number of Spot instances is rounded down, because Auto Scaling rounds in favor of On-Demand.
       const countSpot = (all: number) => Math.floor((all * spotPercent) / 100);
       return [
         { type, isSpot: true, size: countSpot(size), max: countSpot(max), others: 0 },
-        { type, isSpot: false, size: size - countSpot(size), max: max - countSpot(max), others: 0 },
+        {
+          type,
+          isSpot: false,
+          least: isWorkerPool(key) ? 0 : size,
+          size: size - countSpot(size),
+          max: max - countSpot(max),
+          others: 0,
+        },
       ];
     }),
   ];
@@ -149,8 +160,8 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly QuotaD
       const counted = uses.filter(
         (use) => use.isSpot === isSpot && VCPU_QUOTAS.find(([start]) => start.test(use.type)) === quota,
       );
-      const sum = (key: "size" | "max" | "others") =>
-        counted.reduce((all, use) => all + use[key] * readVcpus(use.type), 0);
+      const sum = (key: "least" | "size" | "max" | "others") =>
+        counted.reduce((all, use) => all + (use[key] ?? 0) * readVcpus(use.type), 0);
       const name = `${isSpot ? "Spot" : "On-Demand"} ${family} vCPUs`;
       if (QuotaCode === undefined) return [];
       return [
@@ -158,6 +169,7 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly QuotaD
           name,
           ServiceCode: "ec2" as const,
           QuotaCode,
+          least: sum("least"),
           needed: sum("size"),
           most: sum("max"),
           usedByOthers: sum("others"),
@@ -175,7 +187,7 @@ export async function checkServiceQuotaHeadroom(
   { account }: Pick<Plan, "account">,
   demand: QuotaDemand,
 ): Promise<DoctorResults> {
-  const { name, ServiceCode, QuotaCode, needed, most = needed, usedByOthers } = demand;
+  const { name, ServiceCode, QuotaCode, needed, least = needed, most = needed, usedByOthers } = demand;
   if (most === 0) return [];
   const quotas = createRetryingAwsClient(ServiceQuotas, account);
   // If Service Quotas has no value for this account, use AWS' default value. Some quotas have an account-specific
@@ -191,10 +203,11 @@ export async function checkServiceQuotaHeadroom(
   const freeText = usedByOthers > 0 ? `${free} left of ${Quota?.Value}` : `${free}`;
   const found = `${name}: needs ${neededText}, has ${freeText}`;
   if (most <= free) return toDoctorResults("pass", found);
-  return toDoctorResults(
+  const results = toDoctorResults(
     needed <= free ? "warn" : "fail",
     `${found}; ${describeQuotaIncreaseCommand(account.region, demand, usedByOthers + most)}`,
   );
+  return allowDeployment(results, least <= free);
 }
 
 /** Returns the advice to request a quota increase, with the AWS CLI command for it. */

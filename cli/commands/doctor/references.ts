@@ -18,6 +18,7 @@ import {
   warnOfUnverifiableAccount,
 } from "./resource-lookups";
 import {
+  allowDeployment,
   collectDoctorResults,
   type DoctorContext,
   type DoctorResults,
@@ -63,6 +64,14 @@ export const AWS_RESOURCE_CHECKS_BY_SETTING: Readonly<Record<string, ReferencedA
   "backups.secondAccount.keyArn": checkBackupAccountBucketAndKmsKey,
 };
 
+/** The checks of resources that only the running cluster or its users need, or that AWS may accept in any state. */
+const RUNTIME_CHECKS = [
+  checkAcmCertificate,
+  checkBackupAccountBucketAndKmsKey,
+  checkExistingTrailIsLogging,
+  checkStsEndpoint,
+];
+
 /** A value of the stack file, with its key and the map or list that contains it. */
 interface StackFileValue {
   /** The value's full key, with list indexes, such as "access.talos.admin[0]". */
@@ -93,7 +102,8 @@ export function checkReferencedAwsResources(context: DoctorContext): Promise<Doc
       const results = await lookUp(String(value), { ...context, key, parent }).catch((error: unknown) =>
         toDoctorResults("unknown", `not checked: ${formatErrorMessage(error)}`),
       );
-      return results.map(({ status, message }) => ({ status, message: `${key}: ${message}` }));
+      const labeled = results.map((result) => ({ ...result, message: `${key}: ${result.message}` }));
+      return allowDeployment(labeled, RUNTIME_CHECKS.includes(lookUp));
     }),
   );
   return collectDoctorResults(parts);

@@ -20,7 +20,7 @@ import {
   VPN_HAS_NEWER_CRL_MESSAGE,
   validateCertificateRevocationList,
 } from "../up/revocation-list";
-import { listBucketNameIfTaken } from "./account";
+import { probeBucketName } from "./account";
 import { type DoctorResults, type ReferencedAwsResourceCheck, toDoctorResults } from "./result";
 
 const EXPIRY_WARNING_DAYS = 30;
@@ -147,7 +147,7 @@ export const checkBackupAccountBucketAndKmsKey: ReferencedAwsResourceCheck = asy
   const [, , , region = "", id = ""] = KeyId.split(":");
   const deploy = `deploy the template there, and use its output KeyArn (${formatDocsPath("docs/guides/backups.md")})`;
   const bucket = getSecondAccountBucketName(config, id, region);
-  if ((await listBucketNameIfTaken(bucket, region)).length === 0)
+  if ((await probeBucketName(bucket, region)) === "free")
     return toDoctorResults("fail", `account ${id} has no bucket ${bucket}; ${deploy}`);
   return createRetryingAwsClient(KMS, { region })
     .describeKey({ KeyId })

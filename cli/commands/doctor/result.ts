@@ -11,6 +11,8 @@ export interface DoctorResult {
   /** The outcome of the check. With "warn", `up` can still succeed. "unknown" means that the check could not run. */
   readonly status: "pass" | "warn" | "fail" | "unknown";
   readonly message: string;
+  /** True for a failure with which Pulumi may still finish, so that the first `up` only warns of it. */
+  readonly mayDeploy?: true;
 }
 
 export type DoctorResults = readonly DoctorResult[];
@@ -18,6 +20,11 @@ export type DoctorResults = readonly DoctorResult[];
 /** Returns a list with one result, so that callers can return it or spread it into a longer list. */
 export function toDoctorResults(status: DoctorResult["status"], message: string): DoctorResults {
   return [{ status, message }];
+}
+
+/** Marks the failures among the results as ones that don't stop `up`, if `mayDeploy` is true. */
+export function allowDeployment(results: DoctorResults, mayDeploy = true): DoctorResults {
+  return results.map((result) => (mayDeploy && result.status === "fail" ? { ...result, mayDeploy } : result));
 }
 
 /**

@@ -6,7 +6,7 @@ import { EC2, paginateDescribeVpcs } from "@aws-sdk/client-ec2";
 import { type GetHostedZoneResponse, Route53 } from "@aws-sdk/client-route-53";
 import { getOwnProperty } from "../../../config/read/schema-walk";
 import { parseCidr, parsedCidrContains, parsedCidrsOverlap } from "../../../config/schema/cidr";
-import { findGateway } from "../../../config/schema/gateways";
+import { findGateway, listGateways } from "../../../config/schema/gateways";
 import { isWithinDomain } from "../../../config/schema/host-schema";
 import type { StackConfig } from "../../../config/schema/schema";
 import { planDns } from "../../../model/network/dns";
@@ -14,7 +14,7 @@ import { planNetworkFlows } from "../../../model/network/ports";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
 import { checkServiceQuotaHeadroom } from "./quotas";
-import { type DoctorResults, type ReferencedAwsResourceCheck, toDoctorResults } from "./result";
+import { allowDeployment, type DoctorResults, type ReferencedAwsResourceCheck, toDoctorResults } from "./result";
 
 /**
  * Returns the parameters of an EC2 request that filters by one value. Lookups by ID use a filter, because EC2 then
@@ -229,15 +229,16 @@ function listDomains(keys: unknown): readonly string[] {
 }
 
 /** Checks that a gateway's hosted zone is public and contains the domains that use it. */
-export const checkPublicHostedZone: ReferencedAwsResourceCheck = (id, { config, parent }) =>
-  checkHostedZone(config, id, listDomains(parent), ({ HostedZone }) =>
-    HostedZone?.Config?.PrivateZone === true
-      ? toDoctorResults(
-          "fail",
-          `${id} is private, so Let's Encrypt cannot read it; name a public zone, or remove the key`,
-        )
-      : [],
+export const checkPublicHostedZone: ReferencedAwsResourceCheck = async (id, { config, parent }) => {
+  const privateZone = `${id} is private, so Let's Encrypt cannot read it; name a public zone, or remove the key`;
+  const results = await checkHostedZone(config, id, listDomains(parent), ({ HostedZone }) =>
+    HostedZone?.Config?.PrivateZone === true ? allowDeployment(toDoctorResults("fail", privateZone)) : [],
   );
+  const hasRecord = listGateways(config.applications).some(
+    ({ names, dnsRecord }) => dnsRecord !== "none" && names.some(({ hostedZoneId }) => hostedZoneId === id),
+  );
+  return allowDeployment(results, !hasRecord || config.standby !== undefined);
+};
 
 /**
  * Checks that `network.hostedZoneId` contains the cluster's DNS zone, and warns if it is a private zone that isn't

@@ -10,7 +10,7 @@ import type { StandbyConfig, StandbyStage } from "../../../config/schema/standby
 import { omitUndefined } from "../../../model/optional-properties";
 import { connectToDeployedEnvironment } from "../../../operations/access/deployed";
 import { withCredentials } from "../../../operations/aws-client";
-import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import {
   type FailoverOperations,
   type FailoverStepOptions,
@@ -33,7 +33,6 @@ import { requirePulumiCli } from "../up/pulumi";
 import {
   assumeDeployRole,
   createRenewingCredentialProvider,
-  isCallerDeployRole,
   type MfaOptions,
   startProcessWideMfaSession,
 } from "../up/role-session";

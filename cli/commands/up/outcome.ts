@@ -6,6 +6,7 @@ import type { StateResource } from "../../../model/state";
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
 import { findFirstFailedOrPendingResult } from "../../../operations/diagnose/finding";
 import { UNPROBED_POD_MIN_READY_SECONDS } from "../../../operations/kubernetes/add-ons";
+import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
 import { formatCliCommand } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { cleanUpOnSignal } from "../../lib/run-command";
@@ -42,6 +43,8 @@ export async function reportUpOutcome(
   const hasFailed = code !== 0 && errors.length > 0 && !violatesPolicy;
   const hasUpdated = code === 0 && !isPreview;
   if (isCancelled || !(hasUpdated || hasFailed)) return;
+  // The check of the caller stops a run before any change, and names the cure itself.
+  if (errors.some(({ message }) => message.includes(SKIP_ROLE_CHECK_VARIABLE))) return;
   const run = hasFailed
     ? {
         ended: new Date().toISOString(),

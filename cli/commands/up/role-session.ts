@@ -38,10 +38,6 @@ export const IAM_PROPAGATION_SECONDS = 15;
 
 const RENEWAL_MARGIN_MILLISECONDS = 10 * 60_000;
 
-export function isCallerDeployRole(config: StackConfig, { type, name }: CallerIdentity): boolean {
-  return type === "assumed-role" && listDeployRoleArns(config).some((arn) => arn.endsWith(`/${name}`));
-}
-
 /**
  * Throws unless the caller is an IAM user or an assumed role, because other identities cannot assume the deploy role.
  */

@@ -3,7 +3,7 @@
  * commands get automatically renewed credentials, as Pulumi does in `up`.
  */
 import { existsSync } from "node:fs";
-import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatCliCommand } from "../../../policy/spelling";
 import { warnOfConflictingBackend } from "../../lib/backend-settings";
 import { loadEnvironmentLeniently } from "../../lib/environment";
@@ -13,7 +13,7 @@ import { printNotice, withProgress } from "../../lib/terminal";
 import { locateKubeconfig } from "../access/write-kubeconfig";
 import { S3StateBackend } from "../bootstrap/backend";
 import { runAsDeployRole } from "./role-process";
-import { assumeDeployRole, isCallerDeployRole, type MfaOptions } from "./role-session";
+import { assumeDeployRole, type MfaOptions } from "./role-session";
 
 /**
  * Runs the user's shell or the given command as the deploy role, and returns its exit code. It doesn't read the state,

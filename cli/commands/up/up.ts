@@ -11,7 +11,8 @@ import { listDownloads } from "../../../model/downloads";
 import { listSupportProblems } from "../../../model/monitoring/support";
 import { formatAwaitingFailoverMessage } from "../../../model/standby";
 import { isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
-import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
+import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand } from "../../../policy/spelling";
 import { findEnforcementLevelsFile } from "../../evaluate/policy-settings";
@@ -25,7 +26,7 @@ import { createUnfinishedBootstrapError, S3StateBackend } from "../bootstrap/bac
 import { StackFileText } from "../bootstrap/stack-text";
 import { type PulumiRunSummary, readPulumiEventLog } from "../diagnose/last-run";
 import { preparePolicyPack } from "../policy/policy-pack";
-import { requireUpToDateDeployRole } from "./deploy-role-check";
+import { requireDeployableAccount } from "./account-check";
 import { cacheDownloadsInStateBucket, restoreDownloadsFromStateBucket } from "./download-cache";
 import { saveFindingsIfSuppressionExpired } from "./expired-suppressions";
 import { isContinueOnErrorFlagSafe } from "./optional-parts";
@@ -33,7 +34,7 @@ import { reportUpOutcome } from "./outcome";
 import { buildPulumiEnvVariables, describeUntestedPulumiVersion, requirePulumiCli } from "./pulumi";
 import { importRevocationList, requireValidRevocationList } from "./revocation-list";
 import { runAsDeployRole } from "./role-process";
-import { assumeDeployRole, IAM_PROPAGATION_SECONDS, isCallerDeployRole, type MfaOptions } from "./role-session";
+import { assumeDeployRole, IAM_PROPAGATION_SECONDS, type MfaOptions } from "./role-session";
 import { printWarningWithCiAnnotation } from "./warning";
 import { waitForWorkerInstanceRefreshes } from "./workers";
 
@@ -54,6 +55,9 @@ export interface UpOptions extends MfaOptions {
  * different one.
  */
 const STACK_SELECTING_OPTION = /^(?:-[dejQy]*[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
+
+/** Matches the Pulumi options that limit a run to some resources. */
+const TARGETING_OPTION = /^(?:-[dejQy]*t|--target(?:-replace)?(?:=|$))/;
 
 /** Matches the Pulumi options that skip the preview, including `-f` among other short options, as in `-yf`. */
 const PREVIEW_SKIPPING_OPTION = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
@@ -86,13 +90,14 @@ export async function runUpCommand(
   const session = isCallerDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
   const backend = new S3StateBackend(config, session?.first);
   await requireStackInBackend(backend, environment);
-  if (!loaded.plan.disabledParts.includes("dashboard")) {
-    await withProgress(requireUpToDateDeployRole(loaded.plan, session?.first, IAM_PROPAGATION_SECONDS));
-  }
   const before = await withProgress(backend.readState()).then(
     (found) => found?.resources ?? [],
     () => undefined,
   );
+  // The checks of the account and the role are about the whole plan, of which a targeted run may need nothing.
+  const isTargeted = pulumiArgs.some((arg) => TARGETING_OPTION.test(arg)) || isVariableOn("PULUMI_OPTION_TARGET");
+  const isFirstRun = before?.every(({ type }) => !type.startsWith("aws:")) === true;
+  if (isFirstRun && !isTargeted) await requireDeployableAccount(loaded, session?.first);
   const continuesOnError = before !== undefined && isContinueOnErrorFlagSafe(before);
   preparePolicyPack({ silent: true, allowsExpired: true });
   const args = [
@@ -130,6 +135,7 @@ export async function runUpCommand(
     variables: {
       ...backend.variables,
       ...policyVariables,
+      ...(isTargeted && { [SKIP_ROLE_CHECK_VARIABLE]: "true" }),
       ...options.asStep?.variables,
       PULUMI_DEBUG_COMMANDS: "true",
     },

@@ -11,10 +11,10 @@ import {
   toIamPolicyJson,
 } from "../../../cli/commands/bootstrap/iam-documents";
 import { checkBoundaryAllowsRoleActions } from "../../../cli/commands/doctor/boundaries";
-import { evaluatePermissionAgainstBoundary } from "../../../cli/commands/doctor/boundary-coverage";
 import type { StackConfig } from "../../../config/schema/schema";
 import { buildDeployRolePolicies } from "../../../model/deploy-role/policies";
 import { IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../../model/deploy-role/type-actions";
+import { evaluatePermissionAgainstPolicy } from "../../../model/iam/policy-coverage";
 import { parseIamStatements } from "../../../policy/identity/iam";
 import { prodConfig } from "../../support/model/environments";
 
@@ -200,7 +200,7 @@ describe("the evaluation", () => {
     const agrees = (statements: readonly object[]): void => {
       const text = JSON.stringify(toIamPolicyJson(statements as readonly IamStatementJson[]));
       for (const [action, resource, calls, arns] of NEEDS) {
-        const extent = evaluatePermissionAgainstBoundary(parseIamStatements(text) ?? [], {
+        const extent = evaluatePermissionAgainstPolicy(parseIamStatements(text) ?? [], {
           action,
           resource,
           conditions: [],

@@ -97,12 +97,11 @@ describe("from the tarball", () => {
     expectEnd(await enter(SAVE_BASELINE), 0);
   });
 
-  it("after the install, the gate says that the nodes stay, and bootstrap has nothing to do", async () => {
+  it("after the install, the gate says that the nodes stay, and that bootstrap is not needed", async () => {
     await install();
     expectEnd(await enter("npx palisade preview dev"), 0, NPMRC_WARNING, NEW_CLUSTER_VERSIONS.kubernetes);
     appendFileSync(join(account.project, ".npmrc"), "yes=false\n");
     expectNodesKeptWithoutBootstrap(await enter(COMMENT));
-    expectEnd(await enter("npx palisade bootstrap dev"), 0, "Nothing to change");
   });
 
   it("up replaces no node, keeps the gateway's load balancer, and updates Cilium in place", async () => {

@@ -34,7 +34,6 @@ const ANSWERS = {
     return nest("Response GetCallerIdentityResult", nest("Arn", role) + nest("Account", ACCOUNT));
   },
   s3: () => nest("ListBucketResult Contents Key", ".pulumi/stacks/palisade/dev.json"),
-  "monitoring:GetDashboard": () => ({}),
   "autoscaling:DescribeInstanceRefreshes": () => nest("Response DescribeInstanceRefreshesResult InstanceRefreshes", ""),
 };
 let aws: AwsApi;

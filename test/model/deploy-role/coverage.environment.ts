@@ -2,12 +2,15 @@
 
 import type { RecordedResource } from "../../../cli/offline/deployment";
 import type { StackConfig } from "../../../config/schema/schema";
+import { identifyAwsResource, listDeniedCreations } from "../../../model/deploy-role/creations";
+import { omitOptionalReads } from "../../../model/deploy-role/optional-reads";
 import {
   buildDeployRolePolicies,
   buildGrantsForAllAwsServices,
   type DeployRolePolicy,
 } from "../../../model/deploy-role/policies";
 import { collectRequiredActions, IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../../model/deploy-role/type-actions";
+import { parseIdentityPolicy } from "../../../model/iam/policy-statements";
 import { listAuthorizedResourceTypes, matchesArnFormat } from "../../support/model/deploy-role/authorization-reference";
 import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
 import {
@@ -65,6 +68,32 @@ describe.each(TEST_ENVIRONMENT_NAMES)("%s", (name) => {
       ].slice(0, 60),
     ).toEqual([]);
     expect(requests.length).toBeGreaterThan(2500);
+  });
+
+  it("the check before a run rejects only creations that the evaluator denies, whichever policy the role lacks", () => {
+    const { config, policies, resources } = of(name);
+    const distinct = new Map(resources.map((one) => [JSON.stringify(identifyAwsResource(one.type, one.inputs)), one]));
+    const listRejected = (attached: readonly DeployRolePolicy[]) => {
+      const statements = parseIdentityPolicy({
+        Statement: omitOptionalReads(attached.flatMap(({ document }) => document.Statement)),
+      });
+      return [...distinct.values()].filter(
+        ({ type, inputs }) =>
+          listDeniedCreations(config.account, statements, identifyAwsResource(type, inputs)).length > 0,
+      );
+    };
+    expect(listRejected(policies).map(({ urn }) => urn)).toEqual([]);
+    const rejected = policies.flatMap((missing) => {
+      const rest = policies.filter((policy) => policy !== missing);
+      return listRejected(rest).map((resource) => ({ resource, rest }));
+    });
+    const wronglyRejected = rejected.filter(({ resource, rest }) =>
+      listRequestsForResource(config, resource)
+        .filter(({ action }) => action === IAM_ACTIONS_BY_RESOURCE_TYPE[resource.type]?.create[0])
+        .every((request) => allowed(rest, request)),
+    );
+    expect(wronglyRejected.map(({ resource }) => resource.urn)).toEqual([]);
+    expect(rejected.length).toBeGreaterThan(50);
   });
 
   it("every action of a type is requested at least once", () => {

@@ -1,8 +1,10 @@
 /** The documents fit IAM's limits, and there are things that the role may never do. */
+
 import fc from "fast-check";
 import { checkConfig } from "../../../config/read/check";
 import type { StackConfig } from "../../../config/schema/schema";
 import { listDeployRoleArns } from "../../../model/arns";
+import { METADATA_WILDCARDS, omitOptionalReads } from "../../../model/deploy-role/optional-reads";
 import { buildDeployRolePolicies, MANAGED_POLICY_LIMITS } from "../../../model/deploy-role/policies";
 import { collectRequiredActions } from "../../../model/deploy-role/type-actions";
 import { planRoles } from "../../../model/iam/roles";
@@ -47,7 +49,7 @@ describe("the documents", () => {
     for (const { Action } of CONFIGS.flatMap((config) =>
       listDeployRoleStatements(buildDeployRolePolicies(config, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND)),
     )) {
-      const actions = [Action].flat();
+      const actions = [Action].flat().filter((action) => !METADATA_WILDCARDS.includes(action));
       expect(actions.filter((action) => !/^[a-z0-9]+:[A-Z]\w+$/.test(action))).toEqual([]);
       expect(new Set(actions).size).toBe(actions.length);
     }
@@ -56,8 +58,8 @@ describe("the documents", () => {
   });
 
   it("allow an action on all resources only if AWS can't limit it, and then only in the environment's regions or VPCs", () => {
-    const unscoped = listDeployRoleStatements(
-      buildDeployRolePolicies(prodConfig, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND),
+    const unscoped = omitOptionalReads(
+      listDeployRoleStatements(buildDeployRolePolicies(prodConfig, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND)),
     ).filter(({ Resource }) => Resource === "*");
     expect(unscoped.filter(({ Condition }) => Condition === undefined)).toEqual([]);
     const limited = unscoped

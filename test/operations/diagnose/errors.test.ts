@@ -64,7 +64,7 @@ describe("the entry for a denied call is valid, and IAM allows the call with it"
     ["a secret's name", "secretsmanager:CreateSecret", "shop/db", secret],
     ["a role's name", "iam:GetRole", "role shop", `arn:aws:iam::${id}:role/team/shop`],
     ["a profile's name", "iam:GetInstanceProfile", "instance profile shop", `arn:aws:iam::${id}:instance-profile/shop`],
-    ["a kind and an ARN", "iam:GetPolicy", `policy arn:aws:iam::${id}:policy/shop`, `arn:aws:iam::${id}:policy/shop`],
+    ["a kind and an ARN", "iam:TagPolicy", `policy arn:aws:iam::${id}:policy/shop`, `arn:aws:iam::${id}:policy/shop`],
     ["no resource", "rds:DescribeDBEngineVersions", "", "*"],
   ])("%s", (_, action, named, resource) => {
     expect(evaluate(config, action, resource)).toBe("not allowed");

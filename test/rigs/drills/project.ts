@@ -139,6 +139,8 @@ export class Project {
       AWS_ACCESS_KEY_ID: undefined,
       AWS_SECRET_ACCESS_KEY: undefined,
       AWS_CONFIG_FILE: this.file("aws-config"),
+      // The Site creates the plan's buckets and keys in moto before the first `up`, and registers no AMI.
+      PALISADE_SKIP_ACCOUNT_CHECK: "true",
       PULUMI_BACKEND_URL: `s3://palisade-state-${environment}-${account.id}?region=${account.region}`,
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       PULUMI_SKIP_CHECKPOINTS: "true",

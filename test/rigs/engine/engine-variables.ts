@@ -28,7 +28,8 @@ export function engineVariables(folder: string): Record<string, string> {
     AWS_SESSION_TOKEN: "",
     AWS_PROFILE: "",
     AWS_EC2_METADATA_DISABLED: "true",
-    // The program reads an existing VPC and tries a launch with the AWS SDK, for which there is no mock here.
+    // The program reads its role and an existing VPC, and tries a launch, with the AWS SDK, for which there is no mock here.
+    PALISADE_SKIP_ROLE_CHECK: "true",
     PALISADE_SKIP_VPC_CHECK: "true",
     PALISADE_SKIP_LAUNCH_CHECK: "true",
   };

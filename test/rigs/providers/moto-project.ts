@@ -62,6 +62,8 @@ export class MotoProject {
       AWS_ACCESS_KEY_ID: Credentials?.AccessKeyId,
       AWS_SECRET_ACCESS_KEY: Credentials?.SecretAccessKey,
       AWS_SESSION_TOKEN: Credentials?.SessionToken,
+      // These projects test runs that fail partway, and their moto lacks the account's quotas and settings.
+      PALISADE_SKIP_ACCOUNT_CHECK: "true",
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       PULUMI_SKIP_UPDATE_CHECK: "true",
       [CLOUD_FOLDER]: cloud,

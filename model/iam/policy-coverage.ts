@@ -1,12 +1,11 @@
 /**
- * Evaluates whether a permissions boundary allows "all", "some" or "none" of the requests that a role's IAM policies
- * allow. A yes or no is not enough, because one statement describes many requests, and their context is only partly
- * known.
+ * Evaluates whether an IAM policy or a permissions boundary allows "all", "some" or "none" of a set of requests. A yes
+ * or no is not enough, because the requests' resources and context are only partly known.
  */
-import type { ParsedIamCondition, ParsedIamStatement } from "../../../policy/identity/iam";
+import type { ParsedIamCondition, ParsedIamStatement } from "./policy-statements";
 
 /**
- * Whether a statement matches, or a permissions boundary allows, all, some or none of a set of IAM requests. "some" is
+ * Whether a statement matches, or a policy allows, all, some or none of a set of IAM requests. "some" is
  * also used if the answer can't be determined.
  */
 export type AllSomeOrNone = "all" | "some" | "none";
@@ -51,24 +50,24 @@ export function combineAllSomeOrNoneResults(extents: readonly AllSomeOrNone[]): 
 }
 
 /**
- * Returns whether a permissions boundary allows all, some or none of the IAM requests that `need` describes,
+ * Returns whether a policy allows all, some or none of the IAM requests that `need` describes,
  * considering both its Allow and its Deny statements.
  */
-export function evaluatePermissionAgainstBoundary(
-  boundary: readonly ParsedIamStatement[],
+export function evaluatePermissionAgainstPolicy(
+  policy: readonly ParsedIamStatement[],
   need: NeededPermission,
 ): AllSomeOrNone {
   const pinned = need.conditions.filter(({ operator }) => operator === "stringequals");
   const context = { ...need.context, ...Object.fromEntries(pinned.map(({ key, values }) => [key, values])) };
   const measure = (effect: ParsedIamStatement["effect"]): AllSomeOrNone => {
-    const statements = boundary.filter((statement) => statement.effect === effect);
+    const statements = policy.filter((statement) => statement.effect === effect);
     return unite(statements.map((statement) => matchStatement(statement, { ...need, context })));
   };
   return intersect([measure("Allow"), negate(measure("Deny"))]);
 }
 
 /**
- * Returns whether a statement of the boundary applies to all, some or none of the requests in `need`, by its actions,
+ * Returns whether a statement of the policy applies to all, some or none of the requests in `need`, by its actions,
  * resources and conditions.
  */
 function matchStatement(statement: ParsedIamStatement, need: NeededPermission): AllSomeOrNone {
@@ -86,7 +85,7 @@ function matchStatement(statement: ParsedIamStatement, need: NeededPermission): 
 }
 
 /**
- * Matches the resource that a role needs against a resource pattern of the boundary. AWS documents policy variables
+ * Matches the resource that a role needs against a resource pattern of the policy. AWS documents policy variables
  * only for the part of an ARN after the account ID. If the pattern has a variable before that part, all its variables
  * count as unknown.
  */
@@ -113,7 +112,7 @@ const MATCHERS_BY_OPERATOR: Readonly<Record<string, PatternMatcher>> = {
   bool: matchIgnoringCase,
 };
 
-/** Returns whether all, some or none of a role's IAM requests satisfy one condition of a permissions boundary. */
+/** Returns whether all, some or none of a role's IAM requests satisfy one condition of the policy. */
 function matchCondition(condition: ParsedIamCondition, { conditions, context }: NeededPermission): AllSomeOrNone {
   const { operator, key, values } = condition;
   const isRequiredByRole = conditions.some((own) => serializeCondition(own) === serializeCondition(condition));
@@ -178,7 +177,7 @@ function matchArn(pattern: string, arn: string): AllSomeOrNone {
  * Returns whether `pattern` matches all, some or none of the strings that `wanted` matches. Both may contain the
  * wildcards `*` and `?`.
  */
-function matchWildcards(pattern: string, wanted: string): AllSomeOrNone {
+export function matchWildcards(pattern: string, wanted: string): AllSomeOrNone {
   if (canAlign(pattern, wanted, false)) return "all";
   return /[*?]/.test(wanted) && canAlign(pattern, wanted, true) ? "some" : "none";
 }

@@ -1,0 +1,38 @@
+/** Lists the checks of the AWS account that `doctor` and the first `up` share. */
+import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { checkGuardDuty, checkNameCollisions, checkS3BlockPublicAccess } from "./account";
+import { checkDnsConflicts } from "./dns";
+import { checkEc2Settings } from "./ec2-settings";
+import { checkInstanceAmis, checkInstanceTypeOfferings } from "./instances";
+import { checkNewAccountLimits } from "./new-account";
+import { checkServiceQuotas } from "./quotas";
+import { checkReferencedAwsResources } from "./references";
+import { checkRegionAccess } from "./regions";
+import type { DoctorContext, DoctorResults } from "./result";
+import { checkUnknownRegionsAndInstanceTypes } from "./unknown-names";
+
+/** Returns the checks by the names of their rows. */
+export function listAccountChecks(
+  loaded: LoadedEnvironment,
+  getManaged: DoctorContext["getManaged"],
+): Readonly<Record<string, () => Promise<DoctorResults>>> {
+  const { config, plan } = loaded;
+  const hasDnsSettings = (config.network.dnsZone ?? config.network.vpcId ?? config.applications.domain) !== undefined;
+  return {
+    "new account": () => checkNewAccountLimits(plan),
+    regions: () => checkRegionAccess(plan),
+    quotas: () => checkServiceQuotas(plan),
+    AMIs: () => checkInstanceAmis(loaded),
+    "instance types": () => checkInstanceTypeOfferings(plan),
+    ...(warnOfUnknownRegionsAndTypes(config).length > 0 && {
+      "unknown names": () => checkUnknownRegionsAndInstanceTypes(config),
+    }),
+    "public access": () => checkS3BlockPublicAccess(plan),
+    "EC2 settings": () => checkEc2Settings(plan, getManaged),
+    GuardDuty: () => checkGuardDuty(plan, getManaged),
+    names: () => checkNameCollisions(plan, getManaged),
+    references: () => checkReferencedAwsResources({ config, getManaged }),
+    ...(hasDnsSettings && { DNS: () => checkDnsConflicts({ config, getManaged }) }),
+  };
+}

@@ -1,0 +1,90 @@
+/** Compares the deploy role and the permissions boundaries in IAM with what a run needs. */
+import type { IAM } from "@aws-sdk/client-iam";
+import type { StackConfig } from "../config/schema/schema";
+import { buildPermissionsBoundary } from "../model/deploy-role/boundary";
+import { type AwsResourceIdentity, listDeniedCreations } from "../model/deploy-role/creations";
+import { buildPodPermissionsBoundary } from "../model/deploy-role/pod-boundary";
+import { buildDeployRoleInlinePolicy } from "../model/deploy-role/team-permissions";
+import { evaluatePermissionAgainstPolicy } from "../model/iam/policy-coverage";
+import { type ParsedIamStatement, parseIdentityPolicy } from "../model/iam/policy-statements";
+import { formatCliCommand } from "../policy/spelling";
+import { isAwsErrorOfKind } from "./aws-error";
+import { readManagedPolicy, readRolePolicies } from "./role-policies";
+import { formatErrorMessage } from "./step-error";
+
+export const SKIP_ROLE_CHECK_VARIABLE = "PALISADE_SKIP_ROLE_CHECK";
+
+const MAX_LISTED_PERMISSIONS = 8;
+
+export interface RoleProblem {
+  /** Whether the run would fail. Any other problem is a warning. */
+  readonly isCertain: boolean;
+  readonly message: string;
+}
+
+/** Returns the problems of a run that creates `resources` as the role. What can't be read becomes a warning. */
+export async function findRoleProblems(
+  iam: IAM,
+  config: StackConfig,
+  role: string,
+  resources: readonly AwsResourceIdentity[],
+): Promise<readonly RoleProblem[]> {
+  const { account, environment } = config;
+  const bootstrap = `run ${formatCliCommand("bootstrap", environment)} as an administrator`;
+  const problems: RoleProblem[] = [];
+  const report = (isCertain: boolean, subject: string, denied: readonly string[], next: string): void => {
+    if (denied.length > 0)
+      problems.push({ isCertain, message: `${subject} doesn't allow ${abridge(denied)}; ${next}` });
+  };
+  try {
+    const { statements, boundaryArn } = await readRolePolicies(iam, role);
+    report(true, `The deploy role ${role}`, listDeniedCreations(account, statements, resources), bootstrap);
+    if (boundaryArn !== undefined) {
+      const denied = listDeniedCreations(account, await readManagedPolicy(iam, boundaryArn), resources);
+      report(true, `The deploy role's boundary ${boundaryArn}`, denied, "ask its owner to allow that");
+    }
+    // The remaining permissions are for the team's resources and for the running cluster, so this run may not need them.
+    const inline = buildDeployRoleInlinePolicy(config);
+    if (inline !== undefined)
+      report(
+        false,
+        `palisade:account.deployPermissions: ${role}`,
+        listMissingActions(statements, inline.document),
+        bootstrap,
+      );
+    for (const [arn, { name, document }] of [
+      [account.permissionsBoundaryArn, buildPermissionsBoundary(config)],
+      [account.podBoundaryArn, buildPodPermissionsBoundary(config)],
+    ] as const) {
+      if (!arn?.endsWith(`:policy/${name}`)) continue;
+      report(false, `The boundary ${name}`, listMissingActions(await readManagedPolicy(iam, arn), document), bootstrap);
+    }
+  } catch (error) {
+    const isOutdated = isAwsErrorOfKind(error, "denied", "missing") && !error.isDeniedByScp;
+    const reason = isOutdated
+      ? `it can't read all of its policies and boundaries; ${bootstrap}`
+      : formatErrorMessage(error);
+    problems.push({ isCertain: false, message: `The permissions of ${role} are not checked: ${reason}` });
+  }
+  return problems;
+}
+
+/** Lists the actions that the `wanted` policy allows on a resource on which the `actual` statements never do. */
+function listMissingActions(actual: readonly ParsedIamStatement[], wanted: object): readonly string[] {
+  const missing = parseIdentityPolicy(wanted)
+    .filter(({ effect }) => effect === "Allow")
+    .flatMap(({ actions, resources, conditions }) =>
+      actions.filter((action) =>
+        resources.some(
+          (resource) =>
+            evaluatePermissionAgainstPolicy(actual, { action, resource, conditions, context: {} }) === "none",
+        ),
+      ),
+    );
+  return [...new Set(missing)];
+}
+
+function abridge(permissions: readonly string[]): string {
+  const more = permissions.length - MAX_LISTED_PERMISSIONS;
+  return permissions.slice(0, MAX_LISTED_PERMISSIONS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
