@@ -2,8 +2,7 @@
  * Installs what a checkout needs before a command can run, and lists the test suites. cli/start.mjs loads this file,
  * which is plain JavaScript because nothing may be installed yet.
  */
-import { createHash } from "node:crypto";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { fail, npm } from "../cli/node-binary.mjs";
@@ -65,30 +64,43 @@ const SUITES = {
   },
 };
 
-/**
- * Runs `npm ci`, unless there is a complete install from the same lockfile. The stamp file is written last, so that an
- * interrupted install is repeated.
- */
+/** Runs `npm ci`, unless there is a complete install from the same lockfile. */
 export function installOnce(command) {
-  const lock = createHash("sha256").update(lockfile()).digest("hex");
-  const stamp = join(ROOT, "node_modules", ".palisade-lock");
   const whole = NEEDED.every((name) => existsSync(join(ROOT, "node_modules", name, "package.json")));
-  if (whole && RUN_IN_PULUMI.includes(command)) return;
-  if (whole && existsSync(stamp) && readFileSync(stamp, "utf8") === lock) return;
+  const locked = readLockedPackages();
+  if (whole && (RUN_IN_PULUMI.includes(command) || areInstalled(locked))) return;
   process.stderr.write("Installing the dependencies pinned in package-lock.json (once, about half a minute) ...\n");
   if (npm(["ci"], { cwd: ROOT, stdio: ["ignore", "pipe", "inherit"] }).status !== 0) {
     fail(
       "npm ci failed: the dependencies are not installed. Check that the npm registry can be reached and that package.json and package-lock.json agree, then run the command again.",
     );
   }
-  writeFileSync(stamp, lock);
 }
 
-function lockfile() {
+function readPackages(lockfile) {
+  return JSON.parse(readFileSync(join(ROOT, lockfile), "utf8").trim()).packages;
+}
+
+function readLockedPackages() {
   try {
-    return readFileSync(join(ROOT, "package-lock.json"));
+    return readPackages("package-lock.json");
   } catch (error) {
-    return fail(`package-lock.json: cannot be read (${error.code}); restore it from the repository.`);
+    return fail(`package-lock.json: cannot be read (${error.code ?? "invalid JSON"}); restore it from the repository.`);
+  }
+}
+
+/**
+ * Compares the lockfile's packages with npm's own record of node_modules. npm writes that record after the packages, so
+ * an interrupted install has none. Optional packages are missing if they are for another platform.
+ */
+function areInstalled(locked) {
+  try {
+    const installed = readPackages("node_modules/.package-lock.json");
+    return Object.entries(locked).every(([path, { version, optional }]) =>
+      path in installed ? installed[path].version === version : path === "" || optional,
+    );
+  } catch {
+    return false;
   }
 }
 
