@@ -3,11 +3,15 @@
  * in each backup region.
  */
 
-import { isAddOnOrOptionalPartEnabled } from "../config/schema/add-ons-schema";
 import type { StackConfig } from "../config/schema/schema";
 import { BACKUPS_S3_PREFIX, hasOwnCloudTrail } from "./arns";
 import { planSecondAccount, type SecondAccountPlan } from "./backups/second-account";
-import { buildAuditBucketPolicy, buildBackupsBucketPolicy, buildIssuerBucketPolicy } from "./iam/bucket-policies";
+import {
+  buildAuditBucketPolicy,
+  buildBackupsBucketPolicy,
+  buildIssuerBucketPolicy,
+  isIssuerBucketPublic,
+} from "./iam/bucket-policies";
 import type { PolicyDocument } from "./iam/iam-document";
 import { type KmsKeyPlan, planBackupReplicaKmsKey } from "./keys";
 import { buildBucketArn, getBucketName } from "./names";
@@ -70,7 +74,6 @@ export interface StoragePlan {
   readonly protect: boolean;
 }
 
-const ISSUER = "issuer";
 const ABORT_MULTIPART_DAYS = 7;
 const NONCURRENT_DAYS = 30;
 /** The days for which deleted or overwritten backups are kept, to leave time to notice a deletion and undo it. */
@@ -116,26 +119,16 @@ export function planBackupsBucket(config: StackConfig, region: string): BucketPl
 
 /**
  * Plans the bucket for the OIDC discovery document and the public keys with which outside services verify service
- * account tokens. New tokens name the bucket's URL as their issuer, so the bucket always exists. Its policy may make
- * objects public only while IRSA is on.
+ * account tokens. The bucket exists even without IRSA, because tokens name a URL that leads to it, so nobody else must
+ * be able to create a bucket with its name.
  */
 function planIssuerBucket(config: StackConfig): BucketPlan {
   return {
-    ...planBucketBasics(config, ISSUER, config.account.region, buildIssuerBucketPolicy),
-    // Without IRSA the bucket is private but still exists. Service account tokens name the bucket's URL as their
-    // issuer, so nobody else must be able to create a bucket with this name.
-    ...(isAddOnOrOptionalPartEnabled(config, "irsa") && { isPublic: true }),
+    ...planBucketBasics(config, "issuer", config.account.region, buildIssuerBucketPolicy),
+    ...(isIssuerBucketPublic(config) && { isPublic: true }),
     bucketKey: false,
     lifecycle: { noncurrentExpireDays: NONCURRENT_DAYS, abortMultipartDays: ABORT_MULTIPART_DAYS },
   };
-}
-
-/**
- * Returns the URL of the token issuer, which is the address of its bucket. S3 has the same domain in both partitions
- * that Palisade supports.
- */
-export function getTokenIssuerUrl(config: StackConfig): string {
-  return `https://${getBucketName(config, ISSUER)}.s3.${config.account.region}.amazonaws.com`;
 }
 
 export function planStorage(config: StackConfig): StoragePlan {

@@ -12,9 +12,9 @@ import type { Storage } from "../storage/storage";
 import type { Machines } from "./machines";
 
 export interface TokenIssuerArgs {
-  /** The HTTPS URL of the issuer's S3 bucket, which service account tokens name as their issuer. */
+  /** The HTTPS URL that serves the issuer's bucket, and that service account tokens name as their issuer. */
   readonly issuer: string;
-  /** Name of the issuer's bucket, as an output that resolves once the bucket policy makes the two OIDC files public. */
+  /** Name of the issuer's bucket, as an output that resolves once the bucket policy is in place. */
   readonly bucket: pulumi.Input<string>;
   /**
    * The PEM private keys that sign service account tokens, as a secret output. Only their public keys are published.

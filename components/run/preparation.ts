@@ -22,6 +22,7 @@ import {
 } from "./deployed-state";
 import { checkExistingVpc } from "./existing-vpc";
 import { checkControlPlaneCanLaunch } from "./launch-check";
+import { rejectPlaceholderIssuer } from "./placeholder-issuer";
 import { warnWithoutPolicyPack } from "./policy-pack-warning";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
 import { SKIP_BACKUP_ENV_VAR, SoleControlPlaneNodeUpdater } from "./single-node";
@@ -42,6 +43,7 @@ export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
   const missingCharts = hasEngine ? listDownloads(plan).filter((chart) => !isChartIntact(chart)) : [];
   if (hasEngine) rejectSampleBackupRecipients(plan);
+  if (hasEngine && !pulumi.runtime.isDryRun()) rejectPlaceholderIssuer(plan);
   if (hasEngine) await warnWithoutPolicyPack(plan.environment);
   if (hasEngine && plan.network.vpcId !== undefined) {
     // The configuration is loaded again, because the messages of the VPC check name stack file keys, which the plan

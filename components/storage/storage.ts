@@ -34,10 +34,7 @@ export class Storage extends Component {
   readonly backupsBucket: pulumi.Output<string>;
   /** ARN of the backups bucket. */
   readonly backupsBucketArn: pulumi.Output<string>;
-  /**
-   * Name of the token issuer's bucket, as an output that resolves once the bucket policy makes the issuer's two files
-   * public.
-   */
+  /** Name of the token issuer's bucket, as an output that resolves once the bucket policy is in place. */
   readonly issuerBucket: pulumi.Output<string>;
 
   constructor(name: string, args: StorageArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -1,5 +1,6 @@
 /** Validates that the access methods in a stack file are complete and fit the network. */
 import { getInstanceArchitecture } from "../schema/instance-type";
+import { hasCloudFront, NEW_CLOUDFRONT_ISSUER } from "../schema/issuer-schema";
 import { isBehindTransitGateway, listSiemAndRegistryMirrorCidrs } from "./collector-and-mirrors";
 import { hasTransitGatewayDestination } from "./egress";
 import { type ValidationRule, violationIf } from "./validation-rule";
@@ -124,6 +125,16 @@ const checkBastionArchitecture: ValidationRule = ({ access }) => {
   );
 };
 
+const checkCloudFrontExists: ValidationRule = ({ access, account }) =>
+  violationIf(
+    access?.serviceAccountIssuer === NEW_CLOUDFRONT_ISSUER &&
+      account?.region !== undefined &&
+      !hasCloudFront(account.region),
+    ["access", "serviceAccountIssuer"],
+    "needs CloudFront, which GovCloud doesn't have",
+    "name a URL of your own, or remove the key for a public bucket",
+  );
+
 /** The validation rules for the `access` section. */
 export const ACCESS_VALIDATION_RULES: readonly ValidationRule[] = [
   checkAccessMethodExists,
@@ -133,4 +144,5 @@ export const ACCESS_VALIDATION_RULES: readonly ValidationRule[] = [
   checkVpnAccessGroup,
   checkBastionArchitecture,
   checkPodRoleVpcs,
+  checkCloudFrontExists,
 ];

@@ -15,6 +15,7 @@ import {
   REPLACES_BASTION,
   REPLACES_CONTROL_PLANE,
 } from "./effects";
+import { serviceAccountIssuerSchema } from "./issuer-schema";
 import {
   defineStackFileKey,
   useFieldDefaultsWhenOmitted,
@@ -263,6 +264,7 @@ export const accessSchema = z.strictObject({
     example: "tgw-0a1b2c3d4e5f60718",
     onChange: [defineAccessChangeEffect("changes the network that the VPC is attached to"), MAY_NEED_BOOTSTRAP_COMMAND],
   }),
+  serviceAccountIssuer: serviceAccountIssuerSchema,
   podRoleVpcArns: defineStackFileKey(
     withCustomValidation(
       z.array(createArnSchema("ec2", "[a-z0-9-]+:\\d{12}:vpc/vpc-[0-9a-f]{8}(?:[0-9a-f]{9})?", "a VPC")),

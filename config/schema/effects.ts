@@ -66,7 +66,7 @@ export const defineDataLossEffect = (text: string, condition: ChangeCondition): 
 export const defineCapacityLossEffect = (text: string, condition = ON_ANY_CHANGE): StackFileKeyChangeEffect =>
   defineStackFileKeyChangeEffect("capacity", text, condition);
 
-const IMMUTABLE_KEY_ADVICE = "restore the value, or create a new environment";
+export const IMMUTABLE_KEY_ADVICE = "restore the value, or create a new environment";
 
 /**
  * Creates the `onChange` effects for a stack file key that must not change after the environment is deployed. The

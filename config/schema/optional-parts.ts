@@ -57,7 +57,7 @@ export const OPTIONAL_AWS_PARTS = {
     keys: /^(?:talos|certificate-monitor)/,
   },
   irsa: {
-    what: "the public OIDC issuer, without which no pod can assume an IAM role",
+    what: "the OIDC issuer, without which no pod can assume an IAM role",
     urns: /:TokenIssuer\$|:Bucket(?:Policy|PublicAccessBlock)::storage-issuer$/,
     keys: /^pod-/,
   },

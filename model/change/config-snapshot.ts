@@ -9,6 +9,7 @@ import type { SettingValue } from "../../config/schema/change-conditions";
 import type { StackConfig } from "../../config/schema/schema";
 import { computeControlPlaneConfigDigests, computeMachineConfigDigest } from "../machine/digests";
 import type { Plan } from "../plan";
+import { toIssuerSetting } from "../token-issuer";
 import { encodeUserData, renderCanonicalDocuments } from "../user-data";
 import { iamStatementSummarySchema, listBootstrapIamStatements } from "./permissions";
 import { computeJsonDigest, formatImageName, normalizeSettingsForComparison } from "./settings";
@@ -154,6 +155,7 @@ export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolea
       "network.podCidr": machines.cluster.podCidr,
       "network.serviceCidr": machines.cluster.serviceCidr,
       "network.dnsZone": plan.dns.zone,
+      "access.serviceAccountIssuer": toIssuerSetting(machines.cluster.issuer),
       "talos.version": plan.versions.talos,
       "talos.image": formatImageName(controlPlane.image),
       "talos.architecture": controlPlane.architecture,

@@ -14,6 +14,7 @@ import { type AwsResourceIdentity, identifyAwsResource } from "../deploy-role/cr
 import { parseDeclaredSubnet } from "../network/existing-vpc";
 import { omitUndefined } from "../optional-properties";
 import { getResourceNameFromUrn, getResourceTypeFromUrn, type StateResource } from "../state";
+import { readIssuerSetting } from "../token-issuer";
 import {
   type ConfigSnapshot,
   type DataStoreProtectionSnapshot,
@@ -109,11 +110,13 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
   );
   const bundleSetting = generatedKeys.length === 0 ? "secret" : null;
   const [first] = nodes;
+  const machineConfig = readString(documents, "control-plane-a") ?? "";
   const settings = omitUndefined({
     ...vpcSettings,
     "network.dnsZone":
       readString(select("Dns$aws:route53/zone:Zone")[0]?.inputs, "name") ?? recordName?.replace(/^api\./, ""),
-    ...readImmutableNodeSettings(readString(documents, "control-plane-a") ?? ""),
+    ...readImmutableNodeSettings(machineConfig),
+    "access.serviceAccountIssuer": readIssuerSetting(machineConfig),
     "talos.image": first?.image,
     "talos.architecture": first?.instanceType && getInstanceArchitecture(first.instanceType),
     "controlPlane.volume.sizeGiB": first && Math.max(...nodes.map(({ volumeGiB = 0 }) => volumeGiB)),

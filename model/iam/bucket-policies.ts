@@ -4,9 +4,10 @@
  */
 
 import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
+import { hasCloudFront } from "../../config/schema/issuer-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { BACKUPS_S3_PREFIX, getRoleArn, getTrailArn, listDeployRoleArns } from "../arns";
-import { buildBucketArn, getBucketName } from "../names";
+import { buildArn, buildBucketArn, getBucketName } from "../names";
 import {
   allowPrincipal,
   buildPolicyDocument,
@@ -125,21 +126,28 @@ function restrictBackupWriters(config: StackConfig, bucket: string): readonly Ia
   ];
 }
 
+/** Returns whether AWS reads the token issuer's files directly from the bucket, which it does without credentials. */
+export function isIssuerBucketPublic(config: StackConfig): boolean {
+  return isAddOnOrOptionalPartEnabled(config, "irsa") && config.access.serviceAccountIssuer === undefined;
+}
+
 /**
- * Builds the policy of the token issuer's bucket. With IRSA, everyone may read the two files with which AWS verifies
- * service account tokens. No statement allows other accounts anything else.
+ * Builds the policy of the token issuer's bucket. With IRSA, it opens the two files with which AWS verifies service
+ * account tokens, either to everyone or to CloudFront. Their content is public, so any distribution of the account may
+ * read them, also one that a team creates for its own URL.
  */
 export function buildIssuerBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const arn = buildBucketArn(config, bucket);
-  if (!isAddOnOrOptionalPartEnabled(config, "irsa"))
-    return buildPolicyDocument(...buildBaselineStatements(config, bucket));
-  return buildPolicyDocument(
-    ...buildBaselineStatements(config, bucket, [arn]),
-    allowPrincipal(
-      "PublicFiles",
-      "*",
-      "s3:GetObject",
-      Object.values(OIDC_ISSUER_FILE_PATHS).map((path) => `${arn}/${path}`),
-    ),
-  );
+  const files = Object.values(OIDC_ISSUER_FILE_PATHS).map((path) => `${arn}/${path}`);
+  if (isIssuerBucketPublic(config)) {
+    return buildPolicyDocument(
+      ...buildBaselineStatements(config, bucket, [arn]),
+      allowPrincipal("PublicFiles", "*", "s3:GetObject", files),
+    );
+  }
+  const cloudFront = allowPrincipal("CloudFrontReads", { Service: "cloudfront.amazonaws.com" }, "s3:GetObject", files, {
+    ArnLike: { "aws:SourceArn": buildArn(config, "cloudfront", "distribution/*", "") },
+  });
+  const mayUseCloudFront = isAddOnOrOptionalPartEnabled(config, "irsa") && hasCloudFront(config.account.region);
+  return buildPolicyDocument(...buildBaselineStatements(config, bucket), ...(mayUseCloudFront ? [cloudFront] : []));
 }

@@ -8,7 +8,7 @@ import { getRoleArn, type IamRoleShortName } from "../arns";
 import { AWS_TOKEN_AUDIENCE, buildPodAwsIdentity, type PodAwsIdentity } from "../kubernetes/aws-identity";
 import { buildArn } from "../names";
 import { omitUndefined } from "../optional-properties";
-import { getTokenIssuerUrl } from "../storage";
+import { getTokenIssuerUrl } from "../token-issuer";
 import { OIDC_ISSUER_FILE_PATHS } from "./bucket-policies";
 import { buildPolicyDocument } from "./iam-document";
 import type { TrustPolicyDocument } from "./role-policies";

@@ -64,7 +64,7 @@ function buildOidcArguments({ singleSignOn }: ClusterWideMachineSettings): Kuber
 
 /**
  * Returns the two issuers of service account tokens that the API server accepts. New tokens name the first, which is
- * the URL of the token issuer's S3 bucket. The second is the Kubernetes API's URL, which older clusters used as their
+ * the URL from which AWS reads the keys. The second is the Kubernetes API's URL, which older clusters used as their
  * issuer. It is accepted so that their tokens stay valid. Both use the same signing key.
  */
 export function listServiceAccountIssuers({

@@ -15,7 +15,7 @@ import type { NetworkPlan } from "../network/network";
 import type { NetworkFlow } from "../network/ports";
 import { planControlPlane } from "../nodes";
 import { omitUndefined } from "../optional-properties";
-import { getTokenIssuerUrl } from "../storage";
+import { getTokenIssuerUrl } from "../token-issuer";
 import { sortBy } from "../user-data";
 import { getTalosVersionContract, type TalosVersionContract } from "./contract";
 import { planRegistryAccess, type RegistrySettings } from "./registries";

@@ -9,11 +9,12 @@ import { SNS } from "@aws-sdk/client-sns";
 import { getEventRuleName, getLogGroupName } from "../../model/arns";
 import { OIDC_ISSUER_FILE_PATHS } from "../../model/iam/bucket-policies";
 import { HEALTH_ALARMS } from "../../model/monitoring/health";
-import { getTokenIssuerUrl } from "../../model/storage";
+import { getTokenIssuerUrl } from "../../model/token-issuer";
 import { formatCliCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
 import { ignoreMissingResource, isAwsErrorOfKind, rethrowAsAwsError, toAwsError } from "../aws-error";
 import { listMetricAlarms } from "../status";
+import { findServedIssuerProblem, ISSUER_REPAIR_ADVICE } from "../token-issuer";
 import type { DiagnosisContext } from "./context";
 import { type DiagnosisFindings, passIfNoFindings, reportMissingResource } from "./finding";
 
@@ -29,6 +30,15 @@ function warn(summary: string, next: string): DiagnosisFindings {
  */
 export async function diagnoseOidcIssuer({ config, plan }: DiagnosisContext): Promise<DiagnosisFindings> {
   if (plan.disabledParts.includes("irsa")) return [];
+  if (config.access.serviceAccountIssuer !== undefined) {
+    return await findServedIssuerProblem(config).then(
+      (problem): DiagnosisFindings =>
+        problem === undefined
+          ? [{ status: "pass", summary: "its URL serves the current keys" }]
+          : warn(`${problem}, so pods may be unable to assume roles`, ISSUER_REPAIR_ADVICE),
+      (error: unknown) => ignoreMissingResource(error) ?? reportMissingResource("the discovery document", plan),
+    );
+  }
   const Bucket = plan.storage.buckets.find(({ key }) => key === "issuer")?.name;
   const s3 = createClient(S3, config.account, { isAnonymous: true, explain: toAwsError });
   try {

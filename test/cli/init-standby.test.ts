@@ -326,3 +326,15 @@ it("gives a standby, and the standby of that, the primary's suppressions", async
     listUnusedSuppressions(readProjectSuppressions(folder, POLICIES), [locate(stack)], []).length;
   expect([countStale("prod"), countStale("prod2")]).toEqual([1, 0]);
 });
+
+it("gives the standby a CloudFront distribution of its own", async () => {
+  writePrimary(PRODUCTION, { "access.serviceAccountIssuer": "https://d111111abcdef8.cloudfront.net" });
+  expect((await derive()).config.access.serviceAccountIssuer).toBe("cloudfront");
+});
+
+it("asks for the standby's issuer if the primary has its own URL", async () => {
+  writePrimary(PRODUCTION, { "access.serviceAccountIssuer": "https://oidc.example.com/prod" });
+  await expectRejection({}, /each cluster needs its own URL; add --set access.serviceAccountIssuer=/);
+  const { plan } = await derive({ set: ["access.serviceAccountIssuer=https://oidc.example.com/prod2"] });
+  expect(plan.machines.cluster.issuer).toBe("https://oidc.example.com/prod2");
+});

@@ -2,7 +2,7 @@
 import type { StackConfig } from "../../config/schema/schema";
 import { buildServiceAccountTrustPolicy, getOidcProviderArn } from "../../model/iam/pod-identity";
 import { planRoles } from "../../model/iam/roles";
-import { getTokenIssuerUrl } from "../../model/storage";
+import { getTokenIssuerUrl } from "../../model/token-issuer";
 import { listMessagesAfterEdits } from "../support/config/sample";
 import { prodConfig } from "../support/model/environments";
 import { simulateSinglePolicy } from "../support/model/iam-evaluator";

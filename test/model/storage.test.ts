@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../config/schema/schema";
-import { type BucketPlan, getTokenIssuerUrl, planStorage } from "../../model/storage";
+import { type BucketPlan, planStorage } from "../../model/storage";
+import { getTokenIssuerUrl } from "../../model/token-issuer";
 import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
 import { type SimulatedRequest, simulateSinglePolicy } from "../support/model/iam-evaluator";
 

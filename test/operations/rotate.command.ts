@@ -4,13 +4,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { addPulumiLockChecks } from "../../cli/commands/incidents/lock";
+import { runRotateCommand } from "../../cli/commands/rotate/rotate";
 import { PALISADE_ROOT } from "../../cli/lib/root";
+import { fetchWithProxyAndCa } from "../../operations/fetch";
 import { planTalosCaRevocation } from "../../operations/incidents/revoke";
 import type { RunningEnvironment } from "../../operations/running-environment";
 import { AwsApi, nest, reject } from "../rigs/aws-api/aws-api";
 import { runCliCommand } from "../support/cli/command";
 import { prodConfig } from "../support/model/environments";
 import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
+
+jest.mock("../../operations/fetch");
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-rotate-"));
 const file = join(folder, "Pulumi.staging.yaml");
@@ -30,7 +34,8 @@ let [stored, cluster, rewrites, lock] = ["", {} as Cluster, [] as string[], "non
 let server: AwsApi;
 beforeAll(async () => {
   server = await AwsApi.start({
-    "*": ({ service, body }) => {
+    "*": ({ service, body, path }) => {
+      if (path.includes("-issuer-")) return { keys: ["old", "new"] };
       if (service === "sts") return nest("Response GetCallerIdentityResult Arn", "arn:aws:iam::111122223333:user/me");
       if (service === "secretsmanager")
         return { VersionId: "1", SecretString: JSON.stringify({ old: { key: "dropped" }, next: { key: "unused" } }) };
@@ -86,6 +91,21 @@ test("the revert of issue keeps the new keys, and leads only forward", async () 
   expect(text).toBe(atStage("1-reverted"));
   expect(await rotate(text, {}, "--revert")).toMatchObject({ code: 1, text });
   expect((await rotate(text)).config["palisade:keys"]).toEqual({ rotation: "1-issue" });
+});
+
+test.each([
+  ["serves both keys", "1-issue", async () => new Response('{"keys":["old","new"]}')],
+  ["serves an old copy", "1-accept", async () => new Response('{"keys":["old"]}')],
+  ["is denied the bucket", "1-accept", async () => new Response("", { status: 403 })],
+  ["can't be reached from here", "1-issue", () => Promise.reject(new Error("ENOTFOUND"))],
+])("if the issuer's URL %s, the stack file ends at %s", async (_, stage, respond) => {
+  [stored, cluster] = ["1-accept", {}];
+  const issuer = "$&\n    serviceAccountIssuer: https://oidc.example.com";
+  writeFileSync(file, atStage(stored).replace("palisade:access:", issuer));
+  jest.mocked(fetchWithProxyAndCa).mockImplementation(respond);
+  const outputs = [process.stdout, process.stderr].map((stream) => jest.spyOn(stream, "write").mockReturnValue(true));
+  await runRotateCommand("staging", { config: file }).finally(() => outputs.map((output) => output.mockRestore()));
+  expect(readFileSync(file, "utf8")).toContain(`rotation: ${stage}`);
 });
 
 test("--dry-run changes neither the file nor a Secret", async () => {

@@ -1,6 +1,6 @@
 /**
  * The `bootstrap` command creates what must exist before `pulumi up`, and keeps it up to date: the state bucket, two
- * KMS keys, the deploy role and the Pulumi stack.
+ * KMS keys, the deploy role, the Pulumi stack and the OIDC issuer's CloudFront distribution.
  */
 
 import { formatRedactedValue } from "../../../config/read/redacted-text";
@@ -11,14 +11,16 @@ import { AwsError, retryUntilConsistent } from "../../../operations/aws-error";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
-import { loadEnvironment, loadEnvironmentFromText } from "../../lib/environment";
+import { type LoadedEnvironment, loadEnvironment, loadEnvironmentFromText } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
+import { readProjectName } from "../../lib/project";
 import { confirmByEnvironmentName } from "../../lib/prompt";
 import { cleanUpOnSignal } from "../../lib/run-command";
 import { formatJson, printNotice, showProgressLine, withProgress } from "../../lib/terminal";
 import { verifyStackFileValuesInAws } from "../init/lookups";
 import { formatYamlValue, replaceUnverifiedValues } from "../init/unverified-values";
 import { requirePulumiCli } from "../up/pulumi";
+import { applyStackFileEdits } from "../upgrade/stack-edits";
 import { S3StateBackend } from "./backend";
 import { inspectStateBackend } from "./backend-status";
 import { describeExternalBoundaries } from "./boundaries";
@@ -31,6 +33,7 @@ import {
   type ManagedIamPolicy,
   toIamPolicyJson,
 } from "./iam-documents";
+import { ISSUER_KEY_PATH, IssuerDistribution } from "./issuer";
 import { StackFileText } from "./stack-text";
 import type { BootstrapStep } from "./step";
 
@@ -69,18 +72,21 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   const backend = new S3StateBackend(config);
   const survey = await withProgress(inspectStateBackend(loaded, backend, file));
   const { stateKey, configKey } = survey;
+  const issuer = new IssuerDistribution(config);
+  const issuerSteps = await withProgress(issuer.plan());
+  if (issuerSteps.warning !== undefined) printNotice(issuerSteps.warning);
   const iamSteps: BootstrapStep[] = [];
   if (!options.skipIam) {
     showProgressLine("Deriving the IAM policies from the program");
     const renderPolicies = await createManagedPolicyRenderer(loaded, backend.bucket.Bucket);
-    const listPolicies = () => renderPolicies(stateKey.arn, configKey.arn);
+    const listPolicies = () => renderPolicies(stateKey.arn, configKey.arn, issuer.url);
     const findDefault = async () => [await findCallerPrincipalArn(config.account, caller)];
     if (options.print) {
-      const isFinal = stateKey.arn !== undefined && configKey.arn !== undefined;
+      const isFinal = stateKey.arn !== undefined && configKey.arn !== undefined && issuerSteps.first.length === 0;
       printNotice(
         isFinal
           ? "Nothing was changed."
-          : "The keys' ids are placeholders. Run bootstrap with --skip-iam, then print again.",
+          : "Some IDs are placeholders. Run bootstrap with --skip-iam, then print again.",
       );
       printDocuments(
         config,
@@ -95,15 +101,19 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   if (!survey.hasStack) await requirePulumiCli();
   const edits = [
     ...[...values].map(([key, value]) => `${key}: ${formatYamlValue(value)}`),
+    ...(issuer.isNew ? [ISSUER_KEY_PATH.join(".")] : []),
     ...(file.secrets.secretsprovider === undefined ? ["secretsprovider"] : []),
   ];
-  const save = async () => file.save(text, survey.secretsProvider);
+  const save = async () =>
+    file.save(issuer.isNew ? writeIssuerUrl(file.name, loaded, text, issuer.url) : text, survey.secretsProvider);
   const steps = [
-    // Writing the stack file is the first step, so that the file names its `secretsprovider` before the Pulumi stack is
+    ...issuerSteps.first,
+    // The stack file is written at this point, so that the file names its `secretsprovider` before the Pulumi stack is
     // created. Pulumi saves the provider only after it has created the stack, and would otherwise ask for a passphrase.
     ...(edits.length > 0 ? [{ text: `Write into ${file.name}`, details: edits, run: save }] : []),
     ...survey.steps,
     ...iamSteps,
+    ...issuerSteps.last,
   ];
   if (config.account.permissionsBoundaryArn === undefined) {
     printNotice(
@@ -124,6 +134,16 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   const summary = steps.length > 0 ? `Done. Commit any change of ${file.name}.` : "Nothing to change.";
   process.stdout.write(`${summary}\nBackend: ${backend.url}\nNext: ${next}\n`);
   return ExitCode.passed;
+}
+
+/** Returns the stack file's text with the URL of the issuer's new distribution. */
+function writeIssuerUrl(name: string, { stackFile }: LoadedEnvironment, text: string, url: string): string {
+  const edited = applyStackFileEdits(text, [{ path: ISSUER_KEY_PATH, value: url }], stackFile, readProjectName()).text;
+  if (loadEnvironmentFromText(name, stackFile.environment, edited).config.access.serviceAccountIssuer === url)
+    return edited;
+  throw new ExpectedError(`${name}: ${ISSUER_KEY_PATH.join(".")} cannot be edited`, {
+    next: `set it to ${url} yourself`,
+  });
 }
 
 /** Validates that each value of `--trust` is the ARN of an IAM user or role, and returns them without duplicates. */

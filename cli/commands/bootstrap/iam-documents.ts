@@ -2,6 +2,7 @@
 import type { StackConfig } from "../../../config/schema/schema";
 import { listDeployRoleArns } from "../../../model/arns";
 import { buildArn, buildBucketArn, getAccountRootArn } from "../../../model/names";
+import { PLACEHOLDER_ISSUER_URL } from "../../../model/token-issuer";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { buildDeployIamPolicies } from "../deploy-role/deploy-role";
 
@@ -89,11 +90,12 @@ export interface ManagedIamPolicy {
 
 /**
  * A function that returns the managed IAM policies for the given KMS keys. A key whose ARN is undefined appears as a
- * placeholder.
+ * placeholder. So does the OIDC issuer of a new CloudFront distribution, unless its URL is given.
  */
 export type ManagedPolicyRenderer = (
   stateKeyArn: string | undefined,
   configKeyArn: string | undefined,
+  issuerUrl?: string,
 ) => readonly ManagedIamPolicy[];
 
 /**
@@ -127,8 +129,13 @@ export async function createManagedPolicyRenderer(
       .filter((policy) => namedBoundaryArns.includes(policy.arn)),
     ...policies.map((policy) => ({ ...policy, arn: toPolicyArn(policy.name), isBoundary: false })),
   ] satisfies ManagedIamPolicy[]);
-  return (state = stateKeyArn, secrets = configKeyArn) =>
-    JSON.parse(text.replaceAll(stateKeyArn, state).replaceAll(configKeyArn, secrets)) as ManagedIamPolicy[];
+  return (state = stateKeyArn, secrets = configKeyArn, issuer = PLACEHOLDER_ISSUER_URL) =>
+    JSON.parse(
+      text
+        .replaceAll(stateKeyArn, state)
+        .replaceAll(configKeyArn, secrets)
+        .replaceAll(new URL(PLACEHOLDER_ISSUER_URL).host, new URL(issuer).host),
+    ) as ManagedIamPolicy[];
 }
 
 /**

@@ -7,6 +7,7 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { ENVIRONMENT_TAG, listHomeAndBackupRegions } from "../../../model/deploy-role/grant";
 import { getClusterTags } from "../../../model/names";
 import { type ExportedState, getResourceNameFromUrn, type StateResource } from "../../../model/state";
+import { hasCloudFrontIssuer } from "../../../model/token-issuer";
 import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
 import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import { exportPulumiStackState } from "../../../operations/state";
@@ -107,6 +108,7 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
   );
   const lines = [
     `the state bucket ${Bucket} and its two KMS keys`,
+    ...(hasCloudFrontIssuer(config) ? ["the OIDC issuer's CloudFront distribution, if it gets requests"] : []),
     ...(await withProgress(Promise.all(lookups))).flat(),
     ...resources.flatMap(describeRetained),
   ];

@@ -25,8 +25,8 @@ type ResourceNames = readonly (string | undefined)[];
 /**
  * Checks that the account's S3 Block Public Access settings allow the public OIDC issuer bucket, if the plan has one.
  */
-export async function checkS3BlockPublicAccess({ account, disabledParts }: Plan): Promise<DoctorResults> {
-  if (disabledParts.includes("irsa")) return toDoctorResults("pass", "no bucket is public");
+export async function checkS3BlockPublicAccess({ account, storage }: Plan): Promise<DoctorResults> {
+  if (!storage.buckets.some(({ isPublic }) => isPublic)) return toDoctorResults("pass", "no bucket is public");
   const found = await createRetryingAwsClient(S3Control, account)
     .getPublicAccessBlock({ AccountId: account.id })
     .catch(ignoreMissingResource);
@@ -35,7 +35,7 @@ export async function checkS3BlockPublicAccess({ account, disabledParts }: Plan)
     return toDoctorResults("pass", "the account allows the public OIDC issuer bucket");
   return toDoctorResults(
     "fail",
-    "the account's S3 Block Public Access rejects the OIDC issuer bucket, whose two files must be public; turn off BlockPublicPolicy and RestrictPublicBuckets with aws s3control put-public-access-block, or in the organization's S3 policy",
+    "the account's S3 Block Public Access rejects the public OIDC issuer bucket; before the first up, set access.serviceAccountIssuer to cloudfront or your own URL, and run bootstrap. For a deployed environment, turn off BlockPublicPolicy and RestrictPublicBuckets with aws s3control put-public-access-block, or in the organization's S3 policy",
   );
 }
 

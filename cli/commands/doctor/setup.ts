@@ -14,6 +14,7 @@ import { createUnfinishedBootstrapError } from "../bootstrap/backend";
 import type { StateBackendStatus } from "../bootstrap/backend-status";
 import { planIamSteps } from "../bootstrap/iam";
 import type { ManagedPolicyRenderer } from "../bootstrap/iam-documents";
+import { IssuerDistribution } from "../bootstrap/issuer";
 import type { BootstrapStep } from "../bootstrap/step";
 import { describeUntestedPulumiVersion, requirePulumiCli } from "../up/pulumi";
 import { createNoMfaDeviceError, listTotpMfaDeviceSerials, requireCallerCanAssumeRoles } from "../up/role-session";
@@ -64,6 +65,14 @@ export async function checkDeployRoleIsCurrent(
     findDefault: async () => [],
   });
   return reportPendingBootstrapSteps(config, steps, "its policies are current");
+}
+
+/** Checks that the OIDC issuer's CloudFront distribution is deployed, and is this environment's. */
+export async function checkIssuerDistribution(config: StackConfig): Promise<DoctorResults> {
+  const issuer = new IssuerDistribution(config);
+  const { first, last, warning } = await issuer.plan();
+  if (warning !== undefined) return toDoctorResults("warn", warning);
+  return reportPendingBootstrapSteps(config, [...first, ...last], issuer.url);
 }
 
 /**

@@ -6,7 +6,9 @@
 import { formatNestedConfigKeyPath } from "../../../config/read/redacted-text";
 import { isObject } from "../../../config/read/schema-walk";
 import { isClusterSpecificSecret } from "../../../config/read/standby-secrets";
+import { NEW_CLOUDFRONT_ISSUER } from "../../../config/schema/issuer-schema";
 import { getPhysicalName } from "../../../model/names";
+import { hasCloudFrontIssuer } from "../../../model/token-issuer";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { isInProductionStack } from "../../../policy/stack/environment";
 import { describeMissingBackupReplication } from "../../lib/standby-copies";
@@ -40,6 +42,7 @@ export function deriveStandbySettings(draft: StandbySettingsDraft): readonly str
   deriveStandbyRegistries(draft);
   deriveAccount(draft);
   deriveBackups(draft);
+  deriveIssuer(draft);
   deriveStandbyNetwork(draft);
   deriveStandbyNodeAmis(draft);
   deriveStandbyBastion(draft);
@@ -104,6 +107,13 @@ function deriveAccount(draft: StandbySettingsDraft): void {
   for (const key of ["access.talos", "access.clientVpn.samlProviderArn", "network.workloadBuckets"]) {
     draft.rewrite(key, move);
   }
+}
+
+function deriveIssuer(draft: StandbySettingsDraft): void {
+  const key = "access.serviceAccountIssuer";
+  if (hasCloudFrontIssuer(draft.primary)) draft.set(key, NEW_CLOUDFRONT_ISSUER);
+  else if (draft.get(key) !== undefined)
+    draft.require(key, "each cluster needs its own URL", `https://oidc.example.com/${draft.target.environment}`);
 }
 
 function deriveBackups(draft: StandbySettingsDraft): void {

@@ -1,6 +1,7 @@
 /** The templates of the files that the `init` command creates in a team's project. */
 import { NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB } from "../../../config/schema/backups-schema";
 import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
+import { hasCloudFront, NEW_CLOUDFRONT_ISSUER } from "../../../config/schema/issuer-schema";
 import { getArnPartition, listRegionZones } from "../../../config/schema/regions";
 import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
 import { NEWEST_REQUIREMENTS_VERSION } from "../../../config/schema/requirements";
@@ -140,6 +141,13 @@ function renderStackFile(values: EnvironmentTemplateValues): string {
   const ownImage = `
     # Before bootstrap, create an AMI of the official schematic: ${formatCliCommand("ami", environment, "--pin")}
     schematic: ${OFFICIAL_TALOS_SCHEMATIC_ID}`;
+  const issuer = hasCloudFront(region)
+    ? `
+    # Where AWS gets the keys that verify pods' tokens. bootstrap writes the URL here.
+    serviceAccountIssuer: ${NEW_CLOUDFRONT_ISSUER}`
+    : `
+    # With S3 Block Public Access, set this before bootstrap: ${formatDocsPath("docs/guides/oidc-issuer.md")}
+    # serviceAccountIssuer: https://oidc.example.com/${environment}`;
   const imageSources = `
   palisade:applications:
     # Images from other sources are rejected. This one is for the example in index.ts.
@@ -163,7 +171,7 @@ config:
     vpcCidr: ${vpcCidr}${values.vpc === undefined ? ranges + network : ""}
     # Private endpoints that only your pods would call: events, sns.
     workloadEndpoints: []
-  palisade:access:
+  palisade:access:${issuer}
     # Users reach the cluster through AWS Session Manager; no port is open to the internet.
     bastion:
       instanceType: ${bastionType} ${UNVERIFIED_VALUE_YAML_COMMENT}

@@ -18,6 +18,8 @@ import type { Plan } from "../../../model/plan";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { abbreviateList } from "../../../operations/health-readings";
 import type { KeyRotationReport, SecretReencryptionResult } from "../../../operations/reconcile/key-rotation";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { findServedIssuerProblem, ISSUER_REPAIR_ADVICE } from "../../../operations/token-issuer";
 import { formatCliCommand } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -75,6 +77,8 @@ export async function runRotateCommand(environment: string, options: RotateOptio
   const { problems, report } = await withProgress(checkCluster(source, keys, options, now));
   if (problems.length > 0) return reportRejectedStackFileEdit(source, problems);
   const stage = options.renew || options.revert ? undefined : parseKeyRotation(keys.rotation).stage;
+  const unpublished = stage === "issue" ? await withProgress(checkNewKeyIsServed(source)) : [];
+  if (unpublished.length > 0) return reportRejectedStackFileEdit(source, unpublished);
   const signers = stage && report && chooseTrustedBackupSigningKeys(config, report, now);
   const step = signers ? prepareStackEdit(source, [edit, { path: ["backups", "signers"], value: signers }]) : keysStep;
   if ("problems" in step) return reportRejectedStackFileEdit(source, step.problems);
@@ -135,6 +139,15 @@ async function checkCluster(
   if (!clusterExists || reason !== undefined) return { problems: [reason ?? "the cluster does not exist yet"] };
   const report = await sendRotationRequest<KeyRotationReport>(plan, { request: "inspect-keys" });
   return { problems: listRotationBlockers(config, report, options, now), report };
+}
+
+/** Checks that the issuer's URL serves the new key, because AWS would otherwise reject every token that it signs. */
+async function checkNewKeyIsServed({ config, plan }: StackFileWithText): Promise<readonly string[]> {
+  if (config.access.serviceAccountIssuer === undefined || plan.disabledParts.includes("irsa")) return [];
+  const problem = await findServedIssuerProblem(config).catch((error: unknown) =>
+    printNotice(`The OIDC issuer's keys are not checked: ${formatErrorMessage(error)}`),
+  );
+  return problem === undefined ? [] : [`${problem}. ${ISSUER_REPAIR_ADVICE}`];
 }
 
 /**

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import type { LoadedEnvironment } from "../../../cli/lib/environment";
 import { ADD_ON_WORKLOADS } from "../../../model/add-ons/catalog";
 import type { ClusterStatus } from "../../../model/control-plane/cluster-target";
-import { getTokenIssuerUrl } from "../../../model/storage";
+import { getTokenIssuerUrl } from "../../../model/token-issuer";
 import { renderBundle } from "../../../pki/bundle-yaml";
 import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { AwsApi, type Call, nest, type Reply, reject } from "../../rigs/aws-api/aws-api";

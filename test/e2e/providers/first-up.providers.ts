@@ -20,6 +20,7 @@ import { startLabStack } from "./lab-stack";
 import { GATEWAY_TAINT } from "./namespace-escapes";
 
 const SETTINGS = {
+  access: { serviceAccountIssuer: "https://d111111abcdef8.cloudfront.net" },
   controlPlane: { count: Number(process.env["PALISADE_CONTROL_PLANES"] ?? 1) },
   protection: { deletionProtection: false, disposable: true },
   network: { workloadBuckets: ["shop-uploads"], destinations: DESTINATIONS },

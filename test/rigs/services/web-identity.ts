@@ -18,11 +18,24 @@ export function findTokenProblem(resources: readonly CloudResource[], roleArn: s
 
   const download = (url: string) => {
     const { host, pathname } = new URL(url);
-    const file = find(
-      "BucketObjectv2",
-      ({ inputs }) => host.startsWith(`${inputs["bucket"]}.`) && pathname === `/${inputs["key"]}`,
-    );
-    return JSON.parse(String(file?.inputs["content"] ?? "{}"));
+    // SIMULATED: a distribution has the environment's issuer bucket as its origin, and signs its requests.
+    const isCloudFront = host.endsWith(".cloudfront.net");
+    const isOrigin = ({ inputs: { bucket } }: CloudResource) =>
+      isCloudFront ? String(bucket).includes("-issuer-") : host.startsWith(`${bucket}.`);
+    const file = find("BucketObjectv2", (object) => isOrigin(object) && pathname === `/${object.inputs["key"]}`);
+    const policy = find("BucketPolicy", isOrigin);
+    if (file === undefined || policy === undefined) return {};
+    const signed = {
+      "aws:PrincipalIsAWSService": "true",
+      "aws:SourceArn": `arn:aws:cloudfront::${roleArn.split(":")[4]}:distribution/EDFDVBD6EXAMPLE`,
+    };
+    const decision = simulateSinglePolicy(JSON.parse(String(policy.inputs["policy"])), {
+      principal: isCloudFront ? "cloudfront.amazonaws.com" : "*",
+      action: "s3:GetObject",
+      resource: `arn:aws:s3:::${file.inputs["bucket"]}${pathname}`,
+      context: { "aws:SecureTransport": "true", ...(isCloudFront && signed) },
+    });
+    return decision === "allowed" ? JSON.parse(String(file.inputs["content"])) : {};
   };
   const { keys = [] } = download(download(`${iss}/.well-known/openid-configuration`).jwks_uri ?? iss);
   const key = keys.find((one: { kid: string }) => one.kid === kid);

@@ -1,0 +1,13 @@
+/** Stops a deployment whose OIDC issuer has no URL yet, because the issuer can't be changed afterwards. */
+import { NEW_CLOUDFRONT_ISSUER } from "../../config/schema/issuer-schema";
+import type { Plan } from "../../model/plan";
+import { PLACEHOLDER_ISSUER_URL } from "../../model/token-issuer";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { PalisadeError } from "../palisade-error";
+
+export function rejectPlaceholderIssuer({ environment, machines }: Plan): void {
+  if (machines.cluster.issuer !== PLACEHOLDER_ISSUER_URL) return;
+  throw new PalisadeError(
+    `palisade:access.serviceAccountIssuer: has no URL yet, got "${NEW_CLOUDFRONT_ISSUER}"; run ${formatCliCommand("bootstrap", environment)}, or see ${formatDocsPath("docs/guides/oidc-issuer.md")}`,
+  );
+}
