@@ -100,7 +100,7 @@ export class Enforcement {
     const action = `${service}:${name}`;
     const exemptions = buildPolicyDocument(allowActions("GlobalServices", GLOBAL_ACTIONS, "*"));
     if (simulateSinglePolicy(exemptions, { action }) === "allowed") return [];
-    return [`${action} in ${call.region} with an explicit deny in a service control policy`];
+    return [`${action} with an explicit deny in a service control policy (${call.region})`];
   }
 
   async #checkRole(call: AwsCall, role: string): Promise<readonly string[]> {

@@ -5,7 +5,10 @@ import sys
 import threading
 
 from moto.autoscaling.responses import AutoScalingResponse
+from moto.awslambda.models import LambdaFunction
 from moto.core.responses import ActionResult
+from moto.ec2.models.elastic_block_store import Volume
+from moto.elbv2.responses import ELBV2Response
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from moto.route53 import models as route53
 from moto.server import ThreadedMotoServer
@@ -20,6 +23,58 @@ AutoScalingResponse.describe_instance_refreshes = lambda _: ActionResult({"Insta
 # moto takes an unsigned request for /.well-known/openid-configuration as one for Cognito. Here it is the one with
 # which diagnose reads the token issuer's bucket.
 DomainDispatcherApplication.get_service_from_unsigned_path = staticmethod(lambda _: (None, None))
+
+
+def after(owner, *names):
+    """Calls the decorated function after each named method, with the instance, the result and the arguments."""
+
+    def wrap(method, then):
+        def wrapped(self, *args, **keywords):
+            result = method(self, *args, **keywords)
+            then(self, result, *args, **keywords)
+            return result
+
+        return wrapped
+
+    def decorate(then):
+        for name in names:
+            setattr(owner, name, wrap(getattr(owner, name), then))
+
+    return decorate
+
+
+# moto forgets the following settings, so the AWS provider would send them again in every run.
+@after(AutoScalingResponse, "create_auto_scaling_group", "update_auto_scaling_group")
+def keep_group_settings(self, _):
+    group = self.autoscaling_backend.autoscaling_groups[self._get_param("AutoScalingGroupName")]
+    group.service_linked_role_arn = self._get_param("ServiceLinkedRoleARN", group.service_linked_role_arn)
+    if (warmup := self._get_param("DefaultInstanceWarmup")) is not None:
+        group.default_instance_warmup = warmup
+
+
+@after(ELBV2Response, "set_security_groups")
+def keep_private_link_setting(self, _):
+    balancer = self.elbv2_backend.load_balancers[self._get_param("LoadBalancerArn")]
+    if setting := self._get_param("EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic"):
+        balancer.enforce_security_group_inbound_rules_on_private_link_traffic = setting
+
+
+@after(LambdaFunction, "__init__")
+def keep_logging(self, _, account_id, spec, *args, **keywords):
+    self.logging_config = spec.get("LoggingConfig")
+
+
+@after(LambdaFunction, "get_configuration")
+def report_logging(self, configuration, *args, **keywords):
+    if self.logging_config:
+        configuration["LoggingConfig"] = self.logging_config
+
+
+@after(Volume, "__init__")
+def set_baseline_throughput(self, *args, **keywords):
+    if self.volume_type == "gp3":
+        self.throughput = self.throughput or 125
+
 
 # moto's backends are not thread-safe: parallel deletions fail with "dictionary changed size during iteration".
 dispatch = DomainDispatcherApplication.__call__

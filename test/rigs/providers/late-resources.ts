@@ -3,6 +3,7 @@
  * two as pending meanwhile. An alias exists at once, but does not yet affect authorization.
  */
 import type { Plan } from "../../../model/plan";
+import { parseEtcdMemberGuardRequest } from "../../../operations/reconcile/request";
 import { decodeOperation, readTags } from "../../iam/operation";
 import { type AwsCall, askMoto, type Moto, type Observer, type Reply } from "../drills/moto";
 
@@ -37,7 +38,10 @@ export class LateResources {
       if (tags["palisade:role"] === "bastion") this.#start("the bastion", tags["palisade:environment"] ?? "");
     }
     const [, name = "", environment = ""] = /\/(palisade-([^/]+)-reconcile)\/invocations/.exec(call.url) ?? [];
-    const unusable = this.#functions.has(name) ? this.#start("reconcile", environment) : [];
+    if (!this.#functions.has(name)) return undefined;
+    // The function answers the creation of a member guard without a call to AWS.
+    if (parseEtcdMemberGuardRequest(JSON.parse(String(call.body)))?.tf.action === "create") return undefined;
+    const unusable = this.#start("reconcile", environment);
     if (unusable.length === 0) return undefined;
     const errorMessage = `not usable yet: ${unusable.join(", ")}`;
     return { headers: { "x-amz-function-error": "Unhandled" }, text: JSON.stringify({ errorMessage }) };

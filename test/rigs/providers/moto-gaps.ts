@@ -40,12 +40,16 @@ const RESPONSE_CORRECTIONS: readonly Correction[] = [
   [/^ec2:DescribeInstances$/, /<association\/>/g, ""],
   // moto keeps an interface attached to a terminated instance, and refuses to detach it.
   [/^ec2:DescribeNetworkInterfaces$/, /<attachment>.*?<\/attachment>/g, ""],
+  // moto lists a launch template's own tags among those for its instances.
+  [/^ec2:DescribeLaunchTemplateVersions$/, /<item><resourceType>launch-template<.*?<\/tagSet><\/item>/g, ""],
+  // moto gives every lifecycle hook the same made-up queue and role.
+  [/^autoscaling:DescribeLifecycleHooks$/, /<NotificationTargetARN>.*?<\/RoleARN>/g, ""],
 ];
 
 export class MotoGaps {
   private readonly account: string;
   private readonly alarms = new Map<string, Alarm>();
-  private readonly bucketPolicies = new Map<string, string>();
+  private readonly bucketDocuments = new Map<string, string>();
   private readonly dashboards = new Map<string, Fields>();
   private deletedAttachment: string | undefined;
   private snapshotPolicy: Fields = {};
@@ -63,10 +67,12 @@ export class MotoGaps {
     if (call.action === "s3:PUT" && /^\/[^/?]+$/.test(call.url)) return createTaggedBucket(call, endpoint);
     if (call.action === "ec2:DescribeImages") return describeImage(call);
     if (/^ec2:(?:Delete|Describe)TransitGatewayVpcAttachment/.test(call.action)) return this.answerAttachment(call);
-    if (call.action.startsWith("monitoring:")) return this.answerCloudWatch(call);
+    if (call.action === "monitoring:POST") return this.answerCloudWatch(call);
     if (call.action.startsWith("guardduty:") && call.url.startsWith("/tags/")) return { status: 204, text: "" };
     if (call.action.startsWith("dlm:")) return this.answerDlm(call);
-    return call.action.startsWith("s3:") && /\?policy=?$/.test(call.url) ? this.answerBucketPolicy(call) : undefined;
+    return call.action.startsWith("s3:") && /\?(?:policy|replication)=?$/.test(call.url)
+      ? this.answerBucketDocument(call)
+      : undefined;
   }
 
   /** moto fails to delete an attachment, and the provider waits to see it as deleted. An environment has one. */
@@ -79,12 +85,17 @@ export class MotoGaps {
     };
   }
 
-  /** moto would enforce the policies without their conditions, so "deny unless TLS" would deny everything. */
-  private answerBucketPolicy({ method, url, body }: AwsCall): Reply | undefined {
-    if (method === "PUT") this.bucketPolicies.set(url, String(body));
-    if (method === "DELETE") this.bucketPolicies.delete(url);
+  /**
+   * Keeps a bucket's policy or replication rules. moto would enforce a policy without its conditions, so "deny unless
+   * TLS" would deny everything. It also forgets which encrypted objects a rule replicates.
+   */
+  private answerBucketDocument({ method, url, body }: AwsCall): Reply | undefined {
+    // The SDKs differ in a slash after the bucket, and in a final "=".
+    const key = url.replace(/[/=]/g, "");
+    if (method === "PUT") this.bucketDocuments.set(key, String(body));
+    if (method === "DELETE") this.bucketDocuments.delete(key);
     if (method !== "GET") return { status: 204, text: "" };
-    const text = this.bucketPolicies.get(url);
+    const text = this.bucketDocuments.get(key);
     return text === undefined ? undefined : { text };
   }
 
