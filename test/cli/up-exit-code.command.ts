@@ -5,6 +5,7 @@ import { runUpCommand } from "../../cli/commands/up/up";
 import { loadEnvironment } from "../../cli/lib/environment";
 import { PALISADE_ROOT, PROJECT_FOLDER } from "../../cli/lib/root";
 import { listDeployRoleArns } from "../../model/arns";
+import { startSpareRelay } from "../../operations/access/spare-relay";
 import { AwsApi, nest, reject } from "../rigs/aws-api/aws-api";
 import { FIXED_SUPPORT_DATE, LATER_DAYS } from "../support/setup/support-date";
 
@@ -14,6 +15,7 @@ jest.mock("../../cli/lib/root", () => ({
 }));
 // Compiling the pack takes long, and the script doesn't load it.
 jest.mock("../../cli/commands/policy/policy-pack", () => ({ preparePolicyPack: () => 0 }));
+jest.mock("../../operations/access/spare-relay", () => ({ startSpareRelay: jest.fn() }));
 
 const PULUMI = `#!/bin/sh
 [ "$1" = version ] && echo v3.259.0 && exit
@@ -90,6 +92,14 @@ describe("with an empty state, in a region that a service control policy denies"
     process.env["PALISADE_SKIP_ACCOUNT_CHECK"] = "true";
     expect(await runUpCommand("staging", [], { yes: true })).toBe(7);
   });
+});
+
+it("has a spare relay while Pulumi runs", async () => {
+  const stop = jest.fn();
+  jest.mocked(startSpareRelay).mockResolvedValueOnce(stop);
+  Object.assign(process.env, { CODE: "255", EVENTS: "" });
+  await runUpCommand("staging", [], { yes: true });
+  expect(stop).toHaveBeenCalledTimes(1);
 });
 
 describe("after the end of support", () => {

@@ -34,7 +34,8 @@ const DELETION_PROTECTION_PROPERTY =
 
 /** Runs `pulumi destroy` as the deploy role, lists what still costs money, and returns the exit code. */
 export async function runDestroyCommand(environment: string, options: DestroyOptions): Promise<number> {
-  const { config } = loadEnvironmentLeniently({ environment });
+  const loaded = loadEnvironmentLeniently({ environment });
+  const { config } = loaded;
   if (!config.protection.disposable)
     return reportObstacles([`${environment} is protected: protection.disposable is not true`]);
   rejectConflictingBackend(config);
@@ -81,7 +82,7 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
       return reportObstacles(["the stack has changed; try again"]);
     const flags = [options.previewOnly ? "--preview-only" : "--yes", ...(options.runProgram ? ["--run-program"] : [])];
     const command = ["pulumi", "destroy", "--stack", environment, ...flags] as const;
-    const code = await runAsDeployRole({ command, session, region, variables: backend.variables });
+    const code = await runAsDeployRole({ command, session, cluster: loaded, region, variables: backend.variables });
     if (options.previewOnly) return code;
     // The state is read again, because after Ctrl-C Pulumi 3.259 can exit with 0 and report that the resources have
     // been deleted.

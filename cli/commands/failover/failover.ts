@@ -23,12 +23,13 @@ import { requireSnapshotAddOns } from "../../../operations/volumes/binding";
 import { copySourceVolumesAndSnapshots } from "../../../operations/volumes/copies";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
-import { ExpectedError } from "../../lib/exit";
+import { ExitCode, ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
 import { printNotice, withProgress } from "../../lib/terminal";
 import { StackFileText } from "../bootstrap/stack-text";
 import { confirmAndRunProcedure, createDeduplicatingLog, type IncidentOptions } from "../incidents/procedure";
+import { reportAddOns } from "../up/outcome";
 import { requirePulumiCli } from "../up/pulumi";
 import {
   assumeDeployRole,
@@ -110,7 +111,11 @@ export async function runFailoverCommand(environment: string, options: FailoverO
     const restoration = primary && (await readDataToRestore(config, primary, caller, options));
     if (restoration?.volumes.restores.length) requireSnapshotAddOns(loaded.plan);
     const procedure = planFailover(effects, restoration, options);
-    return await asDeployRole(() => confirmAndRunProcedure("failover", config, procedure, options));
+    const code = await asDeployRole(() => confirmAndRunProcedure("failover", config, procedure, options));
+    // The add-ons are checked last, so that a sensor doesn't delay the DNS records.
+    const hasDeployed = procedure.steps.length > 0 && (code === ExitCode.passed || options.ignoreUnready);
+    if (hasDeployed) await asDeployRole(() => reportAddOns(loaded));
+    return code;
   } finally {
     await close();
   }

@@ -4,7 +4,6 @@
 
 import type { StateResource } from "../../../model/state";
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
-import { findFirstFailedOrPendingResult } from "../../../operations/diagnose/finding";
 import { UNPROBED_POD_MIN_READY_SECONDS } from "../../../operations/kubernetes/add-ons";
 import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
 import { formatCliCommand } from "../../../policy/spelling";
@@ -53,7 +52,11 @@ export async function reportUpOutcome(
     : undefined;
   saveFailedRun(environment, run && isPreview ? { ...run, isHarmless: true } : run);
   if (session !== undefined) setProcessCredentials(await session.renew().catch(() => session.first));
-  if (run === undefined) return await reportAddOns(loaded);
+  if (run === undefined) {
+    if (await reportAddOns(loaded))
+      printNotice(`${formatCliCommand("shell", environment)} (for kubectl, verify and pulumi)`, "Next: ");
+    return;
+  }
   const { results, needsStateRecovery } = await runDiagnosis(loaded, run);
   process.stderr.write(`${renderDiagnosis(results)}\n`);
   printNotice(`For a bug report: ${formatCliCommand("diagnose", environment, "--out")} diagnosis.json`);
@@ -64,23 +67,28 @@ export async function reportUpOutcome(
   await reportFailedOptionalParts(environment, errors, before, new S3StateBackend(loaded.config));
 }
 
-async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {
+/**
+ * Gives the add-ons a short time to start, and prints a warning for each that isn't ready, with its pod's events and
+ * log. Returns whether all are ready.
+ */
+export async function reportAddOns(loaded: LoadedEnvironment): Promise<boolean> {
   const { environment } = loaded.config;
   printNotice(`Checking the add-ons, for at most ${ADD_ON_TIMEOUT_SECONDS} s`);
   const results = (await withProgress(awaitAddOns({ ...loaded, cleanUpOnSignal }, ADD_ON_TIMEOUT_SECONDS))).map(
     sanitizeCheckResult,
   );
-  const problem = findFirstFailedOrPendingResult(results) ?? results.find(({ status }) => status !== "pass");
-  if (problem === undefined) {
+  const problems = results.filter(({ status }) => status !== "pass");
+  if (problems.length === 0) {
     printNotice("The add-ons are ready.");
-    printNotice(`${formatCliCommand("shell", environment)} (for kubectl, verify and pulumi)`, "Next: ");
-    return;
+    return true;
   }
-  const title = problem.status === "unknown" ? "The add-ons were not checked" : "An add-on is not ready";
+  const title = problems[0]?.status === "unknown" ? "The add-ons were not checked" : "An add-on is not ready";
   // This annotation shows the warning in the summary of the GitHub Actions run, although the job succeeds.
   if (process.env["GITHUB_ACTIONS"] === "true") process.stderr.write(`::warning::${title} in ${environment}\n`);
-  process.stderr.write(
-    `\n${renderProblemDetails("Warning", { ...problem, summary: `${title}: ${problem.summary}` })}\n\n`,
+  const warnings = problems.map((problem) =>
+    renderProblemDetails("Warning", { ...problem, summary: `${title}: ${problem.summary}` }),
   );
-  printNotice(`Pulumi has succeeded. To check again: ${formatCliCommand("diagnose", environment)}`);
+  process.stderr.write(`\n${warnings.join("\n\n")}\n\n`);
+  printNotice(`This doesn't fail the deployment. To check again: ${formatCliCommand("diagnose", environment)}`);
+  return false;
 }

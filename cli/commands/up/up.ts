@@ -130,6 +130,7 @@ export async function runUpCommand(
       ...(continuesOnError ? [] : buildArgsToDisableContinueOnError(pulumiArgs)),
     ],
     session,
+    cluster: loaded,
     region: config.account.region,
     // Pulumi offers `--event-log` only if `PULUMI_DEBUG_COMMANDS` is set.
     variables: {

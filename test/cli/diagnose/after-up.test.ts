@@ -100,3 +100,12 @@ test.each([
   expect(printed).toContain(warning);
   expect(printed).toMatch(/npm run diagnose -- \w+ $/);
 });
+
+test("one add-on's warning doesn't hide another's error", async () => {
+  const evidence = [{ title: "Log of falco", lines: ["Error: no driver"] }];
+  jest.mocked(awaitAddOns).mockResolvedValueOnce([
+    { check: "add-ons", status: "fail", summary: "log-forwarder" },
+    { check: "add-ons", status: "pending", summary: "falco", evidence },
+  ]);
+  expect(await end(0, [UPDATE])).toMatch(/not ready: log-forwarder .*not ready: falco .*Error: no driver/);
+});

@@ -1,0 +1,35 @@
+/** How `failover` ends if a sensor crashes. Its sign-in, its steps and the cluster are mocks. */
+import { runFailoverCommand } from "../../cli/commands/failover/failover";
+import { confirmAndRunProcedure } from "../../cli/commands/incidents/procedure";
+
+jest.mock("../../cli/lib/environment", () => ({
+  loadEnvironment: () => ({ config: { environment: "standby", account: {}, standby: { stage: "active" } } }),
+}));
+jest.mock("../../cli/commands/bootstrap/stack-text");
+jest.mock("../../cli/commands/incidents/procedure");
+jest.mock("../../cli/commands/up/pulumi");
+jest.mock("../../cli/commands/up/role-session");
+jest.mock("../../operations/aws-identity", () => ({
+  requireCallerInAccount: async () => ({}),
+  isCallerDeployRole: () => false,
+}));
+jest.mock("../../operations/failover/failover", () => ({
+  isFailoverUnfinished: async () => false,
+  planFailover: () => ({ steps: [{}] }),
+}));
+jest.mock("../../operations/diagnose/diagnose", () => ({
+  awaitAddOns: async () => [{ status: "fail", summary: "falco", evidence: [{ title: "Log", lines: ["no driver"] }] }],
+}));
+
+afterEach(() => jest.restoreAllMocks());
+
+test.each([
+  ["warns with its error after a success", 0, {}, true],
+  ["warns after going on without a workload", 1, { ignoreUnready: true }, true],
+  ["adds nothing after it has stopped", 1, {}, false],
+] as const)("%s, and keeps the exit code", async (_, code, options, warns) => {
+  jest.mocked(confirmAndRunProcedure).mockResolvedValue(code);
+  const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+  expect(await runFailoverCommand("standby", options)).toBe(code);
+  expect(/not ready: falco.*no driver/s.test(write.mock.calls.join())).toBe(warns);
+});
