@@ -23,7 +23,6 @@ import { createMachineConfigsAndSecrets, type Machines, type MachinesArgs } from
 import { createNodesOnceClusterStatusKnown } from "./nodes/nodes";
 import { createTokenIssuer } from "./nodes/token-issuer";
 import { policyFacts } from "./policy-facts";
-import { startCallerCheck } from "./run/caller-check";
 import type { ClusterWatch } from "./run/cluster-watch";
 import { addDefaultEnvironmentArgs } from "./run/preparation";
 import { Backups } from "./storage/backups";
@@ -128,9 +127,8 @@ export class Environment extends Component {
     // Pulumi registers children only after their parent. So if the check rejects an upgrade, none of the environment's
     // resources change.
     const dependsOn = whenResolved(args.watch, (): pulumi.Resource[] => []);
-    // `deploy()` passes a watch, and has started the check of the caller too. That check includes the wait for the watch.
-    const callerCheck = givenArgs.watch === undefined ? startCallerCheck(args.watch, false) : undefined;
-    super("palisade:index:Environment", name, pulumi.mergeOptions(opts, callerCheck?.options ?? { dependsOn }));
+    // The check of the caller starts after that check, so its options include the wait.
+    super("palisade:index:Environment", name, pulumi.mergeOptions(opts, args.callerCheck?.options ?? { dependsOn }));
     const { plan, functionCode, watch } = args;
     const child = { parent: this };
 

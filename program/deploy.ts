@@ -163,7 +163,7 @@ async function createCluster(): Promise<Cluster> {
   pulumi.runtime.registerStackTransformation(limitS3ObjectTags(provider, plan.tags));
 
   const watch = await startClusterWatch(plan, { provider }, deployed, secrets.secretsBundle !== undefined);
-  const callerCheck = startCallerCheck(watch, true);
+  const callerCheck = startCallerCheck(async () => deployed, true);
   const environment = new Environment(
     "environment",
     {

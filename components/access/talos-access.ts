@@ -40,7 +40,8 @@ export class TalosAccess extends Component {
       },
       this.child({ protect: access.protect }),
     );
-    const { publicKey } = kms.getPublicKeyOutput({ keyId: key.arn }, { parent: this });
+    // The ARN is resolved first, because the SDK logs a stack trace for an argument that fails, as in a rejected run.
+    const publicKey = key.arn.apply((keyId) => kms.getPublicKeyOutput({ keyId }, { parent: this }).publicKey);
     const caCertificates = pulumi.unsecret(bundle.apply(extractCaPublicData));
     const variables = {
       SIGNER_ARN: key.arn,

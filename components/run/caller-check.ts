@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { loadConfig, pulumiConfigSource } from "../../config/load";
 import { listDeployRoleArns } from "../../model/arns";
+import type { DeployedEnvironment } from "../../model/change/deployed";
 import { type AwsResourceIdentity, identifyAwsResource, listNewResources } from "../../model/deploy-role/creations";
 import { createClient } from "../../operations/aws-client";
 import { toAwsError } from "../../operations/aws-error";
@@ -9,7 +10,7 @@ import { isCallerDeployRole, requireCallerInAccount } from "../../operations/aws
 import { findRoleProblems, type RoleProblem, SKIP_ROLE_CHECK_VARIABLE } from "../../operations/role-check";
 import { formatErrorMessage } from "../../operations/step-error";
 import { formatCliCommand } from "../../policy/spelling";
-import { type ClusterWatch, throwIfDeploymentRejected } from "./cluster-watch";
+import { throwIfDeploymentRejected } from "./cluster-watch";
 
 /** The provider reads a new secret version back, which the secrets' policies allow only the deploy roles. */
 const SECRET_VERSION = "aws:secretsmanager/secretVersion:SecretVersion";
@@ -29,7 +30,7 @@ export interface CallerCheck {
  * creates its own provider may assume the deploy role there.
  */
 export function startCallerCheck(
-  watch: ClusterWatch | Promise<ClusterWatch>,
+  getDeployed: () => Promise<DeployedEnvironment | undefined>,
   hasDefaultCredentials: boolean,
 ): CallerCheck | undefined {
   if (process.env["PULUMI_NODEJS_MONITOR"] === undefined || process.env[SKIP_ROLE_CHECK_VARIABLE] === "true")
@@ -39,7 +40,7 @@ export function startCallerCheck(
     if (opts.id === undefined) planned.push(...identifyAwsResource(type, props));
     return undefined;
   };
-  const passed = Promise.resolve(watch).then(async ({ deployed }) => {
+  const passed = getDeployed().then(async (deployed) => {
     const problems = await findCallerProblems(planned, deployed?.awsResources ?? [], hasDefaultCredentials).catch(
       (error: unknown) => [
         { isCertain: false, message: `The caller's permissions are not checked: ${formatErrorMessage(error)}` },

@@ -12,6 +12,7 @@ import { getLambdaBundlePath } from "../../operations/bundle-file";
 import { isChartIntact } from "../../operations/downloads";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
+import { type CallerCheck, startCallerCheck } from "./caller-check";
 import { ClusterWatch, SKIP_CLUSTER_CHECK_ENV_VAR, throwIfDeploymentRejected } from "./cluster-watch";
 import { checkClusterAccess, downloadHelmCharts, getCliEntryPath, waitForKubernetesApi } from "./commands";
 import {
@@ -107,7 +108,10 @@ interface PartialEnvironmentArgs {
 export function addDefaultEnvironmentArgs<Args extends PartialEnvironmentArgs>(
   args: Args,
   getInvokeOptions: () => pulumi.InvokeOptions,
-): Args & Required<Pick<PartialEnvironmentArgs, "functionCode" | "watch">> {
+): Args &
+  Required<Pick<PartialEnvironmentArgs, "functionCode" | "watch">> & {
+    readonly callerCheck?: CallerCheck | undefined;
+  } {
   const { plan } = args;
   const config = new pulumi.Config("palisade");
   return {
@@ -119,12 +123,20 @@ export function addDefaultEnvironmentArgs<Args extends PartialEnvironmentArgs>(
     commands: getCliEntryPath(),
     ...args,
     functionCode: args.functionCode ?? new pulumi.asset.FileAsset(getLambdaBundlePath()),
-    watch:
-      args.watch ??
-      failIfProcessExitsBeforeDone(async () => {
-        if (plan.standby?.stage === "waiting") throw createPulumiRunError(STANDBY_NEEDS_DEPLOY);
-        const deployed = await prepareDeployment(plan);
-        return await startClusterWatch(plan, getInvokeOptions(), deployed, args.imported !== undefined);
-      }),
+    ...(args.watch === undefined ? startChecks(args, getInvokeOptions) : { watch: args.watch }),
   };
+}
+
+/** Starts the checks that `deploy()` would have run. */
+function startChecks(
+  { plan, imported }: PartialEnvironmentArgs,
+  getInvokeOptions: () => pulumi.InvokeOptions,
+): { readonly watch: Promise<ClusterWatch>; readonly callerCheck: CallerCheck | undefined } {
+  let deployed: DeployedEnvironment | undefined;
+  const watch = failIfProcessExitsBeforeDone(async () => {
+    if (plan.standby?.stage === "waiting") throw createPulumiRunError(STANDBY_NEEDS_DEPLOY);
+    deployed = await prepareDeployment(plan);
+    return await startClusterWatch(plan, getInvokeOptions(), deployed, imported !== undefined);
+  });
+  return { watch, callerCheck: startCallerCheck(() => watch.then(() => deployed), false) };
 }

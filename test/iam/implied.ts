@@ -44,7 +44,9 @@ export function listImplied(
     operation,
     name === "AddRoleToInstanceProfile" ? /^RoleName$/ : /IamInstanceProfile\.Name$/,
   );
-  const uses = KEY_USE[`${service}:${name}`] ?? [];
+  // A function that doesn't exist has no tags, and no variables to decrypt.
+  const isMissing = name === "GetFunction" && Object.keys(state.get(resource).tags).length === 0;
+  const uses = isMissing ? [] : (KEY_USE[`${service}:${name}`] ?? []);
   const key = uses.length === 0 ? undefined : findKey(operation, resource, plan);
   return [
     ...roles.map((role) => pass(role, name === "CreateFlowLogs" ? "vpc-flow-logs" : service)),
