@@ -18,7 +18,8 @@ type WildcardsByService = Readonly<Record<string, readonly string[]>>;
 
 /**
  * The wildcards for statements on all resources of a region. EC2 and Auto Scaling don't get `Describe*`, which returns
- * the user data of instances, Spot requests and launch configurations, and the keys of VPN connections.
+ * the user data of instances, Spot requests and launch configurations, and the keys of VPN connections. Neither does
+ * Elastic Load Balancing, whose listener rules can compare a header with a secret.
  */
 const REGIONAL_WILDCARDS: WildcardsByService = {
   autoscaling: [
@@ -40,7 +41,7 @@ const REGIONAL_WILDCARDS: WildcardsByService = {
     "DescribeVolume*",
     "DescribeVpc*s",
   ],
-  elasticloadbalancing: ["Describe*"],
+  elasticloadbalancing: ["DescribeCapacity*", "DescribeListener*", "DescribeLoadBalancer*", "DescribeTarget*"],
 };
 
 /** The wildcards for statements on named resources. None matches a read of secrets, log events or objects. */
