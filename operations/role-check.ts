@@ -62,7 +62,7 @@ export async function findRoleProblems(
   } catch (error) {
     const isOutdated = isAwsErrorOfKind(error, "denied", "missing") && !error.isDeniedByScp;
     const reason = isOutdated
-      ? `it can't read all of its policies and boundaries; ${bootstrap}`
+      ? `it can't read all of its policies and boundaries; ${bootstrap}. If this warning stays, let the role and its boundary allow iam:Get* and iam:List* on them`
       : formatErrorMessage(error);
     problems.push({ isCertain: false, message: `The permissions of ${role} are not checked: ${reason}` });
   }

@@ -6,7 +6,7 @@
 import { z } from "zod";
 import type { StackConfig } from "../../config/schema/schema";
 import { listDeployRoleArns } from "../arns";
-import { buildPermissionsBoundary, type NamedIamPolicy } from "../deploy-role/boundary";
+import { buildPermissionsBoundary } from "../deploy-role/boundary";
 import { omitOptionalReads } from "../deploy-role/optional-reads";
 import { buildPodPermissionsBoundary } from "../deploy-role/pod-boundary";
 import { AWS_DATA_SOURCE_TYPES, buildDeployRolePolicies } from "../deploy-role/policies";
@@ -70,17 +70,41 @@ export function listBootstrapIamStatements(config: StackConfig, types: readonly 
   ];
 }
 
-function listStatements(holder: string, document: NamedIamPolicy["document"]): readonly IamStatementSummary[] {
+/** The parts of an IAM policy statement that the comparisons read. */
+interface ComparedStatement {
+  readonly Sid?: string;
+  readonly Effect: string;
+  readonly Action?: string | readonly string[];
+  readonly Resource?: unknown;
+  readonly Condition?: unknown;
+}
+
+/** Returns whether a deploy role's statements are the `wanted` ones, except that they may lack the optional reads. */
+export function lacksOnlyOptionalReads(
+  current: readonly ComparedStatement[],
+  wanted: readonly ComparedStatement[],
+): boolean {
+  const summarize = (Statement: readonly ComparedStatement[]) => listStatements("role", { Statement });
+  return (
+    listUncoveredStatements(summarize(omitOptionalReads(wanted)), summarize(current)).length === 0 &&
+    listUncoveredStatements(summarize(current), summarize(wanted)).length === 0
+  );
+}
+
+function listStatements(
+  holder: string,
+  document: { readonly Statement: readonly ComparedStatement[] },
+): readonly IamStatementSummary[] {
   return document.Statement.map(({ Effect, Action, Resource, Condition }) => ({
     scope: computeJsonDigest([holder, Effect, Condition]),
-    ...describeCondition([holder, Effect], Condition),
+    ...describeCondition([holder, Effect], Condition ?? {}),
     isDenial: Effect === "Deny",
     actions: [Action ?? "*"].flat(),
-    resources: [Resource ?? "*"].flat(),
+    resources: [Resource ?? "*"].flat().map(String),
   }));
 }
 
-function describeCondition(owner: unknown, condition: object = {}): Pick<IamStatementSummary, "shape" | "values"> {
+function describeCondition(owner: unknown, condition: object): Pick<IamStatementSummary, "shape" | "values"> {
   const entries = Object.entries(condition).flatMap(([operator, keys]: [string, object]) =>
     Object.entries(keys).map(([key, value]: [string, unknown]) => ({
       name: `${operator} ${key}`,

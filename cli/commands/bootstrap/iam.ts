@@ -99,7 +99,7 @@ export async function findCallerPrincipalArn(
  */
 async function planManagedPolicySteps(
   iam: IAM,
-  { name, arn: PolicyArn, document }: ManagedIamPolicy,
+  { name, arn: PolicyArn, document, isBoundary }: ManagedIamPolicy,
   render: () => string,
 ): Promise<readonly BootstrapStep[]> {
   const VersionId = (await iam.getPolicy({ PolicyArn }).catch(ignoreMissingResource))?.Policy?.DefaultVersionId;
@@ -124,7 +124,11 @@ async function planManagedPolicySteps(
       }
       await iam.createPolicyVersion({ PolicyArn, PolicyDocument: render(), SetAsDefault: true });
     },
-  ).map((step) => ({ ...step, mayRemovePermissions: true }));
+  ).map((step) => ({
+    ...step,
+    mayRemovePermissions: true,
+    ...(!isBoundary && { rolePolicy: { current, wanted: document } }),
+  }));
 }
 
 /** Summarizes which allowed actions a new version of an IAM policy adds and removes. */

@@ -1,3 +1,5 @@
+import type { IamPolicyJson } from "./iam-documents";
+
 /**
  * A change that `bootstrap` has to apply. Progress is not recorded anywhere: each run compares the account with what
  * the environment needs.
@@ -11,6 +13,8 @@ export interface BootstrapStep {
   readonly isOptional?: boolean;
   /** True if the step changes or deletes an existing IAM policy, and so may take permissions away. */
   readonly mayRemovePermissions?: boolean;
+  /** The current and the new document, if the step updates a managed policy of the deploy role. */
+  readonly rolePolicy?: { readonly current: IamPolicyJson; readonly wanted: IamPolicyJson };
   /** Applies the change. It may be called again after it has failed. */
   readonly run: () => Promise<unknown>;
 }

@@ -4,7 +4,6 @@
  */
 
 import { escapeControlCharacters } from "../../../config/read/visible-text";
-import { hasCloudFrontIssuer } from "../../../model/token-issuer";
 import { type CallerIdentity, requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand } from "../../../policy/spelling";
@@ -21,13 +20,7 @@ import { listAccountChecks } from "./account-checks";
 import { checkPermissionsBoundaries } from "./boundaries";
 import { checkExistingVpcInAws } from "./network";
 import { collectDoctorResults, type DoctorResult, type DoctorResults, toDoctorResults } from "./result";
-import {
-  checkCallerIdentity,
-  checkDeployRoleIsCurrent,
-  checkIssuerDistribution,
-  checkLocalTools,
-  reportPendingBootstrapSteps,
-} from "./setup";
+import { checkCallerIdentity, checkDeployRoleIsCurrent, checkLocalTools, reportPendingBootstrapSteps } from "./setup";
 
 /** Runs the `doctor` command, and returns its exit code. */
 export async function runDoctorCommand(environment: string, json: boolean): Promise<number> {
@@ -74,7 +67,6 @@ export async function runDoctorCommand(environment: string, json: boolean): Prom
     backend: runWithCredentials(async () =>
       reportPendingBootstrapSteps(config, (await getBackendStatus()).steps, backend.url),
     ),
-    ...(hasCloudFrontIssuer(config) && { "OIDC issuer": runWithCredentials(() => checkIssuerDistribution(config)) }),
     "deploy role": runWithCredentials(async () =>
       checkDeployRoleIsCurrent(config, await getBackendStatus(), await getPolicies()),
     ),

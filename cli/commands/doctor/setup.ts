@@ -4,6 +4,7 @@
  */
 import { IAM } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../../config/schema/schema";
+import { lacksOnlyOptionalReads } from "../../../model/change/permissions";
 import type { Plan } from "../../../model/plan";
 import { listNonBastionAccessMethods } from "../../../operations/access/routes";
 import { listMissingTunnelTools } from "../../../operations/access/session";
@@ -14,7 +15,6 @@ import { createUnfinishedBootstrapError } from "../bootstrap/backend";
 import type { StateBackendStatus } from "../bootstrap/backend-status";
 import { planIamSteps } from "../bootstrap/iam";
 import type { ManagedPolicyRenderer } from "../bootstrap/iam-documents";
-import { IssuerDistribution } from "../bootstrap/issuer";
 import type { BootstrapStep } from "../bootstrap/step";
 import { describeUntestedPulumiVersion, requirePulumiCli } from "../up/pulumi";
 import { createNoMfaDeviceError, listTotpMfaDeviceSerials, requireCallerCanAssumeRoles } from "../up/role-session";
@@ -64,15 +64,13 @@ export async function checkDeployRoleIsCurrent(
     named: [],
     findDefault: async () => [],
   });
-  return reportPendingBootstrapSteps(config, steps, "its policies are current");
-}
-
-/** Checks that the OIDC issuer's CloudFront distribution is deployed, and is this environment's. */
-export async function checkIssuerDistribution(config: StackConfig): Promise<DoctorResults> {
-  const issuer = new IssuerDistribution(config);
-  const { first, last, warning } = await issuer.plan();
-  if (warning !== undefined) return toDoctorResults("warn", warning);
-  return reportPendingBootstrapSteps(config, [...first, ...last], issuer.url);
+  // The policies are compared together, because statements move between them when one gets too long.
+  const collect = (side: "current" | "wanted") => steps.flatMap(({ rolePolicy }) => rolePolicy?.[side].Statement ?? []);
+  const others = steps.filter(({ rolePolicy }) => rolePolicy === undefined);
+  if (others.length === steps.length || !lacksOnlyOptionalReads(collect("current"), collect("wanted")))
+    return reportPendingBootstrapSteps(config, steps, "its policies are current");
+  const reads = { text: "Let the role read metadata and its own policies", isOptional: true };
+  return reportPendingBootstrapSteps(config, [...others, reads], "its policies allow the deployment");
 }
 
 /**
@@ -81,7 +79,7 @@ export async function checkIssuerDistribution(config: StackConfig): Promise<Doct
  */
 export function reportPendingBootstrapSteps(
   { environment }: StackConfig,
-  steps: readonly BootstrapStep[],
+  steps: readonly Pick<BootstrapStep, "text" | "isOptional">[],
   passMessage: string,
 ): DoctorResults {
   const warnings = steps.flatMap(({ text, isOptional }) =>

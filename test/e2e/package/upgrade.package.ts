@@ -102,6 +102,7 @@ describe("from the tarball", () => {
     expectEnd(await enter("npx palisade preview dev"), 0, NPMRC_WARNING, NEW_CLUSTER_VERSIONS.kubernetes);
     appendFileSync(join(account.project, ".npmrc"), "yes=false\n");
     expectNodesKeptWithoutBootstrap(await enter(COMMENT));
+    expect((await enter("npx palisade doctor dev")).output).toMatch(/pass +deploy role +its policies allow/);
   });
 
   it("up replaces no node, keeps the gateway's load balancer, and updates Cilium in place", async () => {
