@@ -111,3 +111,16 @@ export function parseCheckpoint(bytes: Uint8Array, key: string): ExportedState["
     throw Object.assign(new Error(`${summary}; ${next}`), { summary, next });
   }
 }
+
+/**
+ * The environment variable that lists stack file keys, separated by commas, whose changes the run accepts although it
+ * would normally reject them. It is for cases where the Pulumi state no longer matches AWS, such as after a manual
+ * repair.
+ */
+export const FORCE_ACCEPT_CHANGES_ENV_VAR = "PALISADE_ACCEPT_CHANGES";
+
+export function readAcceptedKeys(): readonly string[] {
+  return (process.env[FORCE_ACCEPT_CHANGES_ENV_VAR] ?? "")
+    .split(",")
+    .map((key) => key.trim().replace(/^palisade:/, ""));
+}

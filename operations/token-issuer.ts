@@ -13,25 +13,44 @@ import { fetchWithProxyAndCa } from "./fetch";
 
 export const ISSUER_REPAIR_ADVICE = `Let the URL serve the bucket without a cache: ${formatDocsPath("docs/guides/oidc-issuer.md")}`;
 
+interface IssuerResponse {
+  readonly url: string;
+  readonly status: number;
+  /** The parsed body of a successful response, or undefined if it isn't JSON. */
+  readonly json: unknown;
+}
+
+/** Requests one of the issuer's files without credentials, as STS does. Rejects if this machine can't connect. */
+export async function requestIssuerFile(config: StackConfig, path: string): Promise<IssuerResponse> {
+  const url = `${getTokenIssuerUrl(config)}/${path}`;
+  const response = await fetchWithProxyAndCa(url, { signal: AbortSignal.timeout(10_000) }).catch(() => {
+    throw new ExpectedError(`${url} cannot be reached from here`, { next: "check that it answers on the internet" });
+  });
+  const json: unknown = await response
+    .text()
+    .then(JSON.parse)
+    .catch(() => undefined);
+  return { url, status: response.status, json: response.ok ? json : undefined };
+}
+
+export interface ServedIssuerProblem {
+  readonly message: string;
+  /** False if the response may be that of a company's proxy, which STS doesn't get. */
+  readonly isCertain: boolean;
+}
+
 /**
- * Reads the issuer's files without credentials, as STS does, and describes the first that differs from the bucket's.
- * Rejects with `ExpectedError` if the bucket can't be read, or if this machine can't connect to the URL.
+ * Describes the first of the issuer's files that its URL doesn't serve as the bucket has it. Rejects with
+ * `ExpectedError` if the bucket can't be read, or if this machine can't connect to the URL.
  */
-export async function findServedIssuerProblem(config: StackConfig): Promise<string | undefined> {
+export async function findServedIssuerProblem(config: StackConfig): Promise<ServedIssuerProblem | undefined> {
   const s3 = createClient(S3, config.account, { explain: toAwsError });
   for (const Key of Object.values(OIDC_ISSUER_FILE_PATHS)) {
     const { Body } = await s3.getObject({ Bucket: getBucketName(config, "issuer"), Key });
     const stored: unknown = JSON.parse((await Body?.transformToString()) ?? "{}");
-    const url = `${getTokenIssuerUrl(config)}/${Key}`;
-    const response = await fetchWithProxyAndCa(url, { signal: AbortSignal.timeout(10_000) }).catch(() => {
-      throw new ExpectedError(`${url} cannot be reached from here`, { next: "check that it answers on the internet" });
-    });
-    const served: unknown = await response
-      .text()
-      .then(JSON.parse)
-      .catch(() => undefined);
-    if (!response.ok) return `${url} answers with the status ${response.status}`;
-    if (!isDeepStrictEqual(served, stored)) return `${url} differs from the file in the issuer's bucket`;
+    const { url, status, json } = await requestIssuerFile(config, Key);
+    if (json === undefined) return { message: `${url} doesn't return the file (status ${status})`, isCertain: false };
+    if (!isDeepStrictEqual(json, stored)) return { message: `${url} differs from the bucket's file`, isCertain: true };
   }
   return undefined;
 }

@@ -13,15 +13,13 @@ import {
 import { type DeployedEnvironment, readDeployedEnvironment } from "../../model/change/deployed";
 import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import type { Plan } from "../../model/plan";
-import { exportPulumiStackState, StateExportError } from "../../operations/state";
+import {
+  exportPulumiStackState,
+  FORCE_ACCEPT_CHANGES_ENV_VAR,
+  readAcceptedKeys,
+  StateExportError,
+} from "../../operations/state";
 import { formatDocsPath } from "../../policy/spelling";
-
-/**
- * The environment variable that lists stack file keys, separated by commas, whose changes the run accepts although it
- * would normally reject them. It is for cases where the Pulumi state no longer matches AWS, such as after a manual
- * repair.
- */
-export const FORCE_ACCEPT_CHANGES_ENV_VAR = "PALISADE_ACCEPT_CHANGES";
 
 /**
  * Exports the stack's state and returns what it records as deployed. Secrets stay encrypted. Returns undefined, with a
@@ -97,10 +95,4 @@ export function listEmptyPulumiStateErrors(): readonly string[] {
   return [
     `palisade:account.stateBucket: the environment's cluster exists, but the stack's state is empty; restore the value, or copy the state with pulumi stack export and import. If it is lost, see ${formatDocsPath("docs/runbooks/lost-region.md")}`,
   ];
-}
-
-function readAcceptedKeys(): readonly string[] {
-  return (process.env[FORCE_ACCEPT_CHANGES_ENV_VAR] ?? "")
-    .split(",")
-    .map((key) => key.trim().replace(/^palisade:/, ""));
 }

@@ -35,7 +35,7 @@ export async function diagnoseOidcIssuer({ config, plan }: DiagnosisContext): Pr
       (problem): DiagnosisFindings =>
         problem === undefined
           ? [{ status: "pass", summary: "its URL serves the current keys" }]
-          : warn(`${problem}, so pods may be unable to assume roles`, ISSUER_REPAIR_ADVICE),
+          : warn(`${problem.message}, so pods may be unable to assume roles`, ISSUER_REPAIR_ADVICE),
       (error: unknown) => ignoreMissingResource(error) ?? reportMissingResource("the discovery document", plan),
     );
   }

@@ -52,7 +52,7 @@ function checkResource(
   if (kind === "s3/accountPublicAccessBlock") {
     // If any bucket has a public bucket policy, only two of the account's four Block Public Access settings are
     // required: those that block public ACLs. The other two block public bucket policies, so they would also block the
-    // documents of the cluster's OIDC issuer, which must be public.
+    // documents of the cluster's OIDC issuer, if its bucket serves them.
     const hasPublicBucket = stack.ofType(S3_BUCKET).some((bucket) => hasPublicPolicy(stack, bucket));
     return [checkBlocksAreOn(resource, hasPublicBucket ? ACL_BLOCKS : S3_BLOCKS)];
   }

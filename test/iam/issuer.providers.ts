@@ -1,6 +1,7 @@
 /** The CloudFront distribution that `bootstrap` creates, on moto. No distribution serves a request here. */
 import { CloudFront } from "@aws-sdk/client-cloudfront";
 import { IssuerDistribution } from "../../cli/commands/bootstrap/issuer";
+import { checkOidcIssuer } from "../../cli/commands/doctor/issuer";
 import { getIssuerBucketHost } from "../../model/token-issuer";
 import { awsVariables, nest } from "../rigs/aws-api/aws-api";
 import { type Moto, startMoto } from "../rigs/drills/moto";
@@ -61,6 +62,16 @@ it("names the alternatives if CloudFront is denied, and continues afterwards", a
 it("rejects the distribution of another environment", async () => {
   const { url } = await bootstrap("original");
   await expect(bootstrap("copy", url)).rejects.toThrow(/origin palisade-copy-issuer-.*write cloudfront/);
+});
+
+it("lets the first up start only with the distribution's URL in the stack file", async () => {
+  const { url } = await bootstrap("staging");
+  const check = (serviceAccountIssuer: string) =>
+    checkOidcIssuer({ ...config, access: { ...config.access, serviceAccountIssuer } });
+  expect(await check(url)).toEqual([{ status: "pass", message: url }]);
+  expect(await check("cloudfront")).toEqual([{ status: "fail", message: expect.stringContaining("bootstrap") }]);
+  denied = /./;
+  expect(await check(url)).toMatchObject([{ status: "warn" }]);
 });
 
 it.each(["https://oidc.example.com/prod", "https://d111111abcdef8.cloudfront.net"])(

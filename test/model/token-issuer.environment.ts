@@ -1,3 +1,4 @@
+import { rejectChangedIssuer } from "../../cli/commands/bootstrap/issuer";
 import { listUndeployableChanges } from "../../components/run/deployed-state";
 import { rejectPlaceholderIssuer } from "../../components/run/placeholder-issuer";
 import { readDeployedEnvironment } from "../../model/change/deployed";
@@ -45,7 +46,10 @@ it.each([
   [URL, undefined],
 ])("keeps the deployed issuer %s, and rejects %s", async (deployed, planned) => {
   const [before, after] = [await record(withIssuer(deployed)), await record(withIssuer(planned))];
-  const { configuration } = readDeployedEnvironment(before.state.deployment.resources);
+  const { resources } = before.state.deployment;
+  expect(() => rejectChangedIssuer(resources, before.loaded.plan.machines.cluster.issuer)).not.toThrow();
+  expect(() => rejectChangedIssuer(resources, after.loaded.plan.machines.cluster.issuer)).toThrow(/can't change/);
+  const { configuration } = readDeployedEnvironment(resources);
   expect(listUndeployableChanges(configuration, before.loaded.plan)).toEqual([]);
   expect(listUndeployableChanges(configuration, after.loaded.plan)).toEqual([
     expect.stringMatching(/serviceAccountIssuer.*invalidates every service account token/),

@@ -96,7 +96,7 @@ test("the revert of issue keeps the new keys, and leads only forward", async () 
 test.each([
   ["serves both keys", "1-issue", async () => new Response('{"keys":["old","new"]}')],
   ["serves an old copy", "1-accept", async () => new Response('{"keys":["old"]}')],
-  ["is denied the bucket", "1-accept", async () => new Response("", { status: 403 })],
+  ["is blocked by a proxy", "1-issue", async () => new Response("", { status: 403 })],
   ["can't be reached from here", "1-issue", () => Promise.reject(new Error("ENOTFOUND"))],
 ])("if the issuer's URL %s, the stack file ends at %s", async (_, stage, respond) => {
   [stored, cluster] = ["1-accept", {}];

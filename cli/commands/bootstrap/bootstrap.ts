@@ -33,7 +33,7 @@ import {
   type ManagedIamPolicy,
   toIamPolicyJson,
 } from "./iam-documents";
-import { ISSUER_KEY_PATH, IssuerDistribution } from "./issuer";
+import { ISSUER_KEY_PATH, IssuerDistribution, rejectChangedIssuer } from "./issuer";
 import { StackFileText } from "./stack-text";
 import type { BootstrapStep } from "./step";
 
@@ -75,6 +75,9 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   const issuer = new IssuerDistribution(config);
   const issuerSteps = await withProgress(issuer.plan());
   if (issuerSteps.warning !== undefined) printNotice(issuerSteps.warning);
+  // If the administrator can't read the state, `up` still rejects the change.
+  const state = await withProgress(backend.readState()).catch(() => undefined);
+  rejectChangedIssuer(state?.resources ?? [], issuer.url);
   const iamSteps: BootstrapStep[] = [];
   if (!options.skipIam) {
     showProgressLine("Deriving the IAM policies from the program");

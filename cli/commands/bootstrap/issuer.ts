@@ -14,9 +14,16 @@ import {
 import { listEnvironmentsInFolder, readStackFile } from "../../../config/read/stack-file";
 import { NEW_CLOUDFRONT_ISSUER } from "../../../config/schema/issuer-schema";
 import type { StackConfig } from "../../../config/schema/schema";
+import { type DeployedResource, readDeployedEnvironment } from "../../../model/change/deployed";
 import { getBaseTags, getPhysicalName } from "../../../model/names";
-import { getIssuerBucketHost, getTokenIssuerUrl, hasCloudFrontIssuer } from "../../../model/token-issuer";
+import {
+  getIssuerBucketHost,
+  getTokenIssuerUrl,
+  hasCloudFrontIssuer,
+  toIssuerSetting,
+} from "../../../model/token-issuer";
 import { AwsError, isAwsErrorOfKind } from "../../../operations/aws-error";
+import { readAcceptedKeys } from "../../../operations/state";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { formatDocsPath } from "../../../policy/spelling";
 import { collectPageItems, createRetryingAwsClient } from "../../lib/aws/client";
@@ -146,6 +153,17 @@ export class IssuerDistribution {
       await sleep(10_000);
     }
   }
+}
+
+/** Rejects another issuer for a deployed cluster, before the deploy role loses access to its OIDC provider. */
+export function rejectChangedIssuer(state: readonly DeployedResource[], url: string): void {
+  const { hasCluster, configuration } = readDeployedEnvironment(state);
+  const deployed = configuration.settings[KEY];
+  const planned = toIssuerSetting(url);
+  if (!hasCluster || deployed === undefined || deployed === planned || readAcceptedKeys().includes(KEY)) return;
+  throw new ExpectedError(`${KEY}: can't change in a deployed environment, got ${planned ?? "no value"}`, {
+    next: `${deployed === null ? "remove the key" : `write ${deployed}`}, or create a new environment (${GUIDE})`,
+  });
 }
 
 /** Rejects a URL that another stack file of the project has too, as after a stack file was copied. */

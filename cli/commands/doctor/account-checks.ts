@@ -5,6 +5,7 @@ import { checkGuardDuty, checkNameCollisions, checkS3BlockPublicAccess } from ".
 import { checkDnsConflicts } from "./dns";
 import { checkEc2Settings } from "./ec2-settings";
 import { checkInstanceAmis, checkInstanceTypeOfferings } from "./instances";
+import { checkOidcIssuer } from "./issuer";
 import { checkNewAccountLimits } from "./new-account";
 import { checkServiceQuotas } from "./quotas";
 import { checkReferencedAwsResources } from "./references";
@@ -29,6 +30,7 @@ export function listAccountChecks(
       "unknown names": () => checkUnknownRegionsAndInstanceTypes(config),
     }),
     "public access": () => checkS3BlockPublicAccess(plan),
+    ...(config.access.serviceAccountIssuer !== undefined && { "OIDC issuer": () => checkOidcIssuer(config) }),
     "EC2 settings": () => checkEc2Settings(plan, getManaged),
     GuardDuty: () => checkGuardDuty(plan, getManaged),
     names: () => checkNameCollisions(plan, getManaged),

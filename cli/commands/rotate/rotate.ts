@@ -144,10 +144,13 @@ async function checkCluster(
 /** Checks that the issuer's URL serves the new key, because AWS would otherwise reject every token that it signs. */
 async function checkNewKeyIsServed({ config, plan }: StackFileWithText): Promise<readonly string[]> {
   if (config.access.serviceAccountIssuer === undefined || plan.disabledParts.includes("irsa")) return [];
-  const problem = await findServedIssuerProblem(config).catch((error: unknown) =>
-    printNotice(`The OIDC issuer's keys are not checked: ${formatErrorMessage(error)}`),
-  );
-  return problem === undefined ? [] : [`${problem}. ${ISSUER_REPAIR_ADVICE}`];
+  const problem = await findServedIssuerProblem(config).catch((error: unknown) => ({
+    message: formatErrorMessage(error),
+    isCertain: false,
+  }));
+  if (problem?.isCertain) return [`${problem.message}. ${ISSUER_REPAIR_ADVICE}`];
+  if (problem !== undefined) printNotice(`The OIDC issuer's keys are not checked: ${problem.message}`, "Warning: ");
+  return [];
 }
 
 /**

@@ -6,9 +6,7 @@ import { ExpectedError } from "../../lib/exit";
 import { printNotice, showProgressLine, withProgress } from "../../lib/terminal";
 import { renderCheckRow } from "../diagnose/render";
 import { listAccountChecks } from "../doctor/account-checks";
-import { collectDoctorResults, type DoctorResults } from "../doctor/result";
-
-const SKIP_VARIABLE = "PALISADE_SKIP_ACCOUNT_CHECK";
+import { collectDoctorResults, type DoctorResults, SKIP_ACCOUNT_CHECK_VARIABLE } from "../doctor/result";
 
 /**
  * Prints the problems of the account, and throws if one is certain to fail a run with an empty state.
@@ -19,7 +17,7 @@ export async function requireDeployableAccount(
   loaded: LoadedEnvironment,
   role: TemporaryCredentials | undefined,
 ): Promise<void> {
-  if (process.env[SKIP_VARIABLE] === "true") return;
+  if (process.env[SKIP_ACCOUNT_CHECK_VARIABLE] === "true") return;
   showProgressLine("Checking the account");
   const checks = Object.entries(listAccountChecks(loaded, async () => new Set())).map(async ([check, run]) => {
     // A service control policy can exempt either identity, so only the role's access to a region counts.
@@ -46,7 +44,7 @@ export async function requireDeployableAccount(
   throw new ExpectedError(
     `nothing was created: the deployment would fail in this account (${[...failed].join(", ")})`,
     {
-      next: `fix the rows that say fail, or set ${SKIP_VARIABLE}=true to deploy anyway`,
+      next: `fix the rows that say fail, or set ${SKIP_ACCOUNT_CHECK_VARIABLE}=true to deploy anyway`,
     },
   );
 }

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../components/run/deployed-state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/state";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { engineVariables } from "../../rigs/engine/engine-variables";
 import { netChanges } from "../../rigs/engine/operations";

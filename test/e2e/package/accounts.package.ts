@@ -272,6 +272,7 @@ describe("doctor", () => {
     const database = "{ name: orders, subnets: database, ports: [5432], reason: Stores the orders }";
     account.edit("Pulumi.bad.yaml", (text) =>
       `${text}  palisade:encryption:\n    diskKey: tpm\n`
+        .replace(/ +serviceAccountIssuer.*\n/, "")
         .replace("20260914", "20200101")
         .replace("memoryMiB: 512", "memoryMiB: 1024")
         .replace("nat: single", `nat: single\n    destinations: [${database}]`)
@@ -339,10 +340,12 @@ describe("doctor", () => {
     const { results } = JSON.parse((await palisade("doctor dev --json")).stdout) as {
       readonly results: readonly Record<string, string>[];
     };
-    const remote = results.filter(({ check = "" }) => !["tools", "stack file", "identity"].includes(check));
+    const remote = results.filter(
+      ({ check = "" }) => !["tools", "stack file", "identity", "public access"].includes(check),
+    );
     expect(new Set(remote.map(({ check }) => check)).size).toBe(13);
     for (const result of remote) {
-      const status = result["check"] === "EC2 settings" ? "warn" : "unknown";
+      const status = ["EC2 settings", "OIDC issuer"].includes(result["check"] ?? "") ? "warn" : "unknown";
       expect(result).toMatchObject({ status, message: expect.stringContaining("AWS denied") });
     }
   });
