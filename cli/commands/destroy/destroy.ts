@@ -10,6 +10,7 @@ import { type ExportedState, getResourceNameFromUrn, type StateResource } from "
 import { hasCloudFrontIssuer } from "../../../model/token-issuer";
 import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
 import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
+import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
 import { exportPulumiStackState } from "../../../operations/state";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
@@ -82,7 +83,9 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
       return reportObstacles(["the stack has changed; try again"]);
     const flags = [options.previewOnly ? "--preview-only" : "--yes", ...(options.runProgram ? ["--run-program"] : [])];
     const command = ["pulumi", "destroy", "--stack", environment, ...flags] as const;
-    const code = await runAsDeployRole({ command, session, cluster: loaded, region, variables: backend.variables });
+    // With --run-program, the program would check the permissions to create what the state lacks.
+    const variables = { ...backend.variables, [SKIP_ROLE_CHECK_VARIABLE]: "true" };
+    const code = await runAsDeployRole({ command, session, cluster: loaded, region, variables });
     if (options.previewOnly) return code;
     // The state is read again, because after Ctrl-C Pulumi 3.259 can exit with 0 and report that the resources have
     // been deleted.

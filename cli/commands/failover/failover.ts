@@ -19,6 +19,7 @@ import {
   planFailover,
 } from "../../../operations/failover/failover";
 import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
+import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
 import { requireSnapshotAddOns } from "../../../operations/volumes/binding";
 import { copySourceVolumesAndSnapshots } from "../../../operations/volumes/copies";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
@@ -90,7 +91,12 @@ export async function runFailoverCommand(environment: string, options: FailoverO
     ...loaded,
     cluster,
     deploy: (next, { adopts } = { adopts: false }) =>
-      withCredentials(undefined, () => deployStage(environment, next, adopts)),
+      withCredentials(undefined, () =>
+        deployStage(environment, next, {
+          ...(adopts && ADOPTION_VARIABLES),
+          ...(options.ignoreUnready && { [SKIP_ROLE_CHECK_VARIABLE]: "true" }),
+        }),
+      ),
     copy: (sources) =>
       withCredentials(undefined, () =>
         copySourceVolumesAndSnapshots(config, sources, omitUndefined({ region: primary?.region }), report),
@@ -154,14 +160,14 @@ function checkBackupOptions(config: StackConfig, options: FailoverOptions): read
 }
 
 /**
- * Writes `stage` to `standby.stage` in the standby's stack file, and runs `up`. If `adopts` is true, `up` takes over
- * Kubernetes objects that already exist, instead of rejecting them.
+ * Writes `stage` to `standby.stage` in the standby's stack file, and runs `up` with the additional environment
+ * variables.
  */
-async function deployStage(environment: string, stage: StandbyStage, adopts: boolean): Promise<void> {
+async function deployStage(environment: string, stage: StandbyStage, variables: NodeJS.ProcessEnv): Promise<void> {
   await writeStage(environment, stage);
   const code = await runUpCommand(environment, [], {
     yes: true,
-    asStep: adopts ? { variables: ADOPTION_VARIABLES } : {},
+    asStep: { variables },
   });
   if (code !== 0) throw new PulumiUpFailedError(`up has exited with ${code}`);
 }
