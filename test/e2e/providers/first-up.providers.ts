@@ -125,6 +125,10 @@ it("gives the first pod its IAM role", async () => {
   expect(env).toContainEqual({ name: "AWS_ROLE_ARN", value: expect.stringMatching(/-pod-uploads$/) });
 });
 
+it("keeps pods from the source ports whose replies the network ACLs drop", async () => {
+  expect(await succeed(exec("client", "cat", "/proc/sys/net/ipv4/ip_local_reserved_ports"))).toContain("50000-50001");
+});
+
 it("has a ready pod for every add-on that the lab can build", async () => {
   type Workload = { metadata: { name: string }; status: { readyReplicas?: number; numberReady?: number } };
   const items: Workload[] = (await get("deployments,daemonsets", "--all-namespaces")).items;
