@@ -9,11 +9,16 @@ export async function recordAwsResources(): Promise<readonly RecordedResource[]>
   // The environments are recorded one after the other, because a recording uses the SDK's global state.
   const resources: RecordedResource[] = [];
   for (const name of TEST_ENVIRONMENT_NAMES) resources.push(...(await getRedactedResources(name)));
-  // Neither environment creates the account's GuardDuty detector.
+  // Neither environment creates the account's GuardDuty detector, or a metric filter.
   const guarded = await recordStackFile(
-    changeStackFileSection(readStackFile(PALISADE_ROOT, "staging"), "logs", { threatDetection: "own" }),
+    changeStackFileSection(readStackFile(PALISADE_ROOT, "staging"), "logs", {
+      threatDetection: "own",
+      trail: { mode: "own", signInAlarms: true },
+    }),
   );
-  resources.push(...guarded.deployment.deployment.resources.filter(({ type }) => type.startsWith("aws:guardduty/")));
+  resources.push(
+    ...guarded.deployment.deployment.resources.filter(({ type }) => /:(?:Detector|LogMetricFilter)$/.test(type)),
+  );
   // Neither environment creates a weighted DNS record.
   const shared = await recordStackFile(
     changeStackFileSection(readStackFile(PALISADE_ROOT, "prod"), "applications", { dnsRecord: "shared" }),
