@@ -76,7 +76,10 @@ export class Audit {
       return [];
     const sent = listAuthorizations(operation, "", this.state);
     if (operation.name === "CreateKey") learnKey(this.state, operation, sent);
-    return [...sent, ...listImplied(operation, sent[0]?.resource ?? "", this.deployment.plan, this.state)]
+    const resource = sent[0]?.resource ?? "";
+    // Lambda decrypts nothing for a function that doesn't exist. All of Palisade's functions have tags.
+    const isAbsent = operation.name === "GetFunction" && Object.keys(this.state.get(resource).tags).length === 0;
+    return [...sent, ...(isAbsent ? [] : listImplied(operation, resource, this.deployment.plan, this.state))]
       .map((one) => ({ ...one, decision: this.decide(role, one, operation.region) }))
       .filter(({ decision }) => decision !== "allowed");
   }

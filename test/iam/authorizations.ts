@@ -164,6 +164,8 @@ function findResources(
       const ofCiphertext = Buffer.from(get("CiphertextBlob"), "base64").toString("latin1", 0, 36);
       return [state.resolveKey(region, get("KeyId") || get("TargetKeyId") || get("AliasName") || ofCiphertext)];
     }
+    case "servicequotas:quota":
+      return [format(get("ServiceCode"), get("QuotaCode"))];
     case "kms:alias":
       return [format(get("AliasName").replace("alias/", ""))];
     case "servicequotas:quota":
