@@ -253,7 +253,9 @@ it("upgrade finds the AMI of the next release and replaces the record, and docto
   await ec2.createTags({ Resources: [snapshot], Tags: [{ Key: "palisade:environment", Value: "staging" }] });
   expect(await examine()).toEqual([]);
   writeFileSync(file, readFileSync(file, "utf8").replaceAll("v1.14.2", "v1.14.3"));
-  expect(await examine()).toEqual([{ status: "fail", message: expect.stringContaining('set it to "v1.14.2"') }]);
+  expect(await examine()).toEqual([
+    { status: "fail", mayDeploy: true, message: expect.stringContaining('set it to "v1.14.2"') },
+  ]);
 });
 
 it("leads from the official AMI to a release that has no official AMI yet", async () => {
