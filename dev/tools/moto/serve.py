@@ -8,6 +8,7 @@ from moto.autoscaling.responses import AutoScalingResponse
 from moto.awslambda.models import LambdaFunction
 from moto.core.responses import ActionResult
 from moto.ec2.models.elastic_block_store import Volume
+from moto.ec2.responses.instances import InstanceResponse
 from moto.elbv2.responses import ELBV2Response
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from moto.route53 import models as route53
@@ -57,6 +58,12 @@ def keep_private_link_setting(self, _):
     balancer = self.elbv2_backend.load_balancers[self._get_param("LoadBalancerArn")]
     if setting := self._get_param("EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic"):
         balancer.enforce_security_group_inbound_rules_on_private_link_traffic = setting
+
+
+@after(InstanceResponse, "run_instances")
+def keep_termination_protection(self, response):
+    for instance in response.result.instances:
+        instance.disable_api_termination = self._get_param("DisableApiTermination", False)
 
 
 @after(LambdaFunction, "__init__")
