@@ -2,6 +2,7 @@
  * Each unmet precondition stops the installed command before it creates anything, and names its cure. The engine is real,
  * AWS is a hardened account on moto, and the providers are mocks. The transcript goes to .palisade/preconditions.txt.
  */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
 import { GuardDuty } from "@aws-sdk/client-guardduty";
@@ -111,6 +112,19 @@ it.each([UP, "npx palisade shell dev -- pulumi up --yes --skip-preview"])("a sta
     await enter(line),
     "route53:ChangeResourceRecordSets for *.apps.example.com; run npx palisade bootstrap dev",
   );
+});
+
+it("the role is also checked for a program that creates Environment itself", async () => {
+  const program = account.read("index.ts");
+  const released = join(__dirname, "../released/2c7d39eb-environment-component/index.ts.txt");
+  account.edit("index.ts", () => readFileSync(released, "utf8"));
+  const preview = () => enter("npx palisade shell dev -- pulumi preview");
+  const current = await preview();
+  await addGateway();
+  const stale = await preview();
+  account.edit("index.ts", () => program);
+  expectEnd(current, 0, "aws:ec2:Instance");
+  expectStop(stale, "route53:ChangeResourceRecordSets");
 });
 
 it("plain pulumi up stops for an administrator", async () => {
