@@ -168,8 +168,6 @@ function findResources(
       return [format(get("ServiceCode"), get("QuotaCode"))];
     case "kms:alias":
       return [format(get("AliasName").replace("alias/", ""))];
-    case "servicequotas:quota":
-      return [format(get("ServiceCode"), get("QuotaCode"))];
     case "s3:object":
       return parameters.getAll("Key").map((key) => format(get("Bucket"), key));
     case "logs:log-stream":
