@@ -151,6 +151,7 @@ export function learnFromExchange(state: AccountState, call: AwsCall, response: 
   const sent = listAuthorizations(operation, correctArns(String(response)), state);
   learnKey(state, operation, sent);
   learn(state, operation, sent, String(response));
+  state.learnAlias(operation);
   if (operation.name === "PutBucketPolicy")
     state.get(sent[0]?.resource ?? "").policy = JSON.parse(String(call.body)) as SimulatedPolicyDocument;
 }
@@ -164,7 +165,6 @@ function learnKey(state: AccountState, { service, parameters }: Operation, sent:
 
 function learn(state: AccountState, operation: Operation, sent: readonly Authorization[], response: string): void {
   state.learnAssociations(operation, response);
-  state.learnAlias(operation);
   for (const { action, resource, context } of sent) {
     const known = state.get(resource);
     const boundary = operation.parameters.get("PermissionsBoundary");
