@@ -5,7 +5,7 @@ import { stringify } from "yaml";
 import { FALCO_ADD_ON } from "../../../model/add-ons/falco";
 import { PROBE } from "./add-on-images";
 
-export const FALCO_ERROR = "Error: this stand-in for Falco never starts";
+export const FALCO_ERROR = "Error: this mock of Falco never starts";
 
 /** Writes the chart below `parent`, and returns its folder. The name, label and probe are as in Falco's chart. */
 export function writeCrashingFalcoChart(parent: string): string {
