@@ -10,6 +10,7 @@ import { FALCO_ERROR } from "../../rigs/lab/crashing-falco";
 import { getOrCreateLabCa } from "../../rigs/lab/lab-ca";
 import { KUBERNETES } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
+import { findTokenProblem } from "../../rigs/services/web-identity";
 import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { readTestStackFile } from "../../support/stack/test-environments";
@@ -123,6 +124,11 @@ it("answers the allowed pod on another node, and no other", async () => {
 it("gives the first pod its IAM role", async () => {
   const { env } = (await getPod("web")).spec.containers[0];
   expect(env).toContainEqual({ name: "AWS_ROLE_ARN", value: expect.stringMatching(/-pod-uploads$/) });
+  const printed = await succeed(exec("web", "sh", "-c", 'echo "$AWS_ROLE_ARN"; cat "$AWS_WEB_IDENTITY_TOKEN_FILE"'));
+  const [role = "", token = ""] = printed.split("\n");
+  const { resources } = site.stack.cloud();
+  expect(findTokenProblem(resources, role, token)).toBeUndefined();
+  expect(findTokenProblem(resources, role.replace(/uploads$/, "volumes"), token)).toContain("does not trust");
 });
 
 it("keeps pods from the source ports whose replies the network ACLs drop", async () => {
