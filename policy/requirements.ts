@@ -275,6 +275,12 @@ export const REQUIREMENTS = {
     enforcedBy: "commands",
     rejects: "an upgrade that removes a Kubernetes API in use",
   },
+  expiringTokens: {
+    since: "0.6.0",
+    guide: "rbac.md#tokens-of-service-accounts",
+    enforcedBy: "admission",
+    rejects: "new service account tokens without an expiry",
+  },
 } as const satisfies Record<string, Requirement>;
 
 export type RequirementName = keyof typeof REQUIREMENTS;

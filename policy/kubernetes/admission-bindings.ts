@@ -50,6 +50,7 @@ const REQUIRED_ADMISSION_POLICIES: readonly (readonly [
   ["services-have-a-bounded-number-of-ports", "boundedServices"],
   ["routes-have-a-bounded-size", "boundedRoutes", "Gateway applications"],
   ["ephemeral-volumes-are-not-retained", "disposableEphemeralVolumes", "StorageClass scratch"],
+  ["service-account-tokens-expire", "expiringTokens"],
 ];
 
 export const admissionPoliciesEnforcedPolicy = defineStackPolicy({
@@ -101,9 +102,11 @@ function checkAdmission(stack: StackView): readonly CheckResult[] {
   });
 }
 
+/** Returns whether a binding exempts nothing, or only kube-system. */
 function exemptsOnlySystem({ body }: KubernetesObject): boolean {
   const defaults = { matchPolicy: "Equivalent", objectSelector: {} };
   const matchResources = getAtPath(body, "spec", "matchResources");
+  if (matchResources === undefined) return true;
   const expected = { ...defaults, namespaceSelector: { matchExpressions: [OUTSIDE_SYSTEM] } };
   return isObjectValue(matchResources) && isDeepStrictEqual({ ...defaults, ...matchResources }, expected);
 }

@@ -540,6 +540,41 @@ spec:
             - kube-system
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: service-account-tokens-expire
+  labels:
+    app.kubernetes.io/managed-by: palisade
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        resources:
+          - secrets
+        operations:
+          - CREATE
+          - UPDATE
+  validations:
+    - expression: object.?type.orValue('') != 'kubernetes.io/service-account-token' || (oldObject != null && object.metadata.?annotations[?'kubernetes.io/service-account.name'].orValue('') == oldObject.metadata.?annotations[?'kubernetes.io/service-account.name'].orValue(''))
+      message: a Secret must not have the type kubernetes.io/service-account-token, whose token never expires; use a projected token in a pod, or kubectl create token
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: service-account-tokens-expire
+  labels:
+    app.kubernetes.io/managed-by: palisade
+spec:
+  policyName: service-account-tokens-expire
+  validationActions:
+    - Warn
+    - Audit
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
   name: default-accounts-have-no-token

@@ -61,12 +61,14 @@ const OF_0_5 = [
   "ephemeral-volumes-are-not-retained",
   "routes-have-a-bounded-size",
 ];
+const OF_0_6 = ["service-account-tokens-expire"];
 
 test.each([
-  ["0.2.0", ["only-the-gateway-uses-its-issuer", ...OF_0_4, ...OF_0_5]],
-  ["0.3.0", [...OF_0_4, ...OF_0_5]],
-  ["0.4.0", OF_0_5],
-  ["0.5.0", []],
+  ["0.2.0", ["only-the-gateway-uses-its-issuer", ...OF_0_4, ...OF_0_5, ...OF_0_6]],
+  ["0.3.0", [...OF_0_4, ...OF_0_5, ...OF_0_6]],
+  ["0.4.0", [...OF_0_5, ...OF_0_6]],
+  ["0.5.0", OF_0_6],
+  ["0.6.0", []],
 ] as const)("with the pin %s, only newer admission policies warn", (version, newer) => {
   const actions = listObjects(version)
     .filter(({ kind }) => kind === "ValidatingAdmissionPolicyBinding")
