@@ -26,6 +26,7 @@ import { planIgnoredTags } from "../model/aws-provider";
 import { selectPodBoundary } from "../model/deploy-role/pod-boundary";
 import { buildServiceAccountTrustPolicy } from "../model/iam/pod-identity";
 import { supportsMutatingAdmissionPolicies } from "../model/kubernetes/admission";
+import { getPodRolePrefix } from "../model/kubernetes/pod-role";
 import { buildRoleArn } from "../model/names";
 import { omitUndefined } from "../model/optional-properties";
 import { buildPlan, planProblems } from "../model/plan";
@@ -218,7 +219,7 @@ async function createCluster(): Promise<Cluster> {
     applications: {
       surroundings: buildClusterContextForNamespaces(config, plan.network),
       region: plan.account.region,
-      rolePrefix: `${plan.prefix}-pod-`,
+      rolePrefix: getPodRolePrefix(config),
       roleArn: (name) => buildRoleArn(config, name),
       tags: plan.tags,
       trust: (namespace, serviceAccount) => {
@@ -230,6 +231,8 @@ async function createCluster(): Promise<Cluster> {
         );
       },
       addsRoles: supportsMutatingAdmissionPolicies(config),
+      repositories: config.gitOps.repositories,
+      unretainedServiceAccounts: deployed?.unretainedServiceAccounts ?? [],
       endpoints: plan.endpoints,
       buckets: trackBucketsCreatedByProgram(provider, plan.account.region),
       deployPermissions: config.account.deployPermissions,

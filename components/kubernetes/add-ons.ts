@@ -75,8 +75,8 @@ export class AddOns extends Component {
 }
 
 /**
- * Creates a Pulumi resource for each Kubernetes object. An object depends on its Namespace, and a DaemonSet on the
- * ConfigMaps, if those come earlier in the list.
+ * Creates a Pulumi resource for each Kubernetes object. An object depends on its Namespace, and a DaemonSet or a
+ * Kustomization on the ConfigMaps, if those come earlier in the list.
  */
 export function createKubernetesObjects(
   prefix: string,
@@ -94,12 +94,12 @@ export function createKubernetesObjects(
       dependsOn: [
         ...after,
         ...(namespaceResource === undefined ? [] : [namespaceResource]),
-        ...(object.kind === "DaemonSet" ? configMaps : []),
+        ...(object.kind === "DaemonSet" || object.kind === "Kustomization" ? configMaps : []),
       ],
     });
     if (object.kind === "Namespace") namespaces.set(name, resource);
-    // DaemonSets wait for ConfigMaps, because a pod that starts before its ConfigMap has changed keeps the old
-    // settings.
+    // What starts pods waits for ConfigMaps, because a pod that starts before its ConfigMap has changed keeps the old
+    // settings, or gets no IAM role.
     if (object.kind === "ConfigMap") configMaps.push(resource);
     return resource;
   });

@@ -29,5 +29,12 @@ export interface ApplicationClusterContext {
      * these settings.
      */
     readonly addsRoles: boolean;
+    /** The namespaces of `gitOps.repositories`, each with the names of its `PodRole`s by service account. */
+    readonly repositories?: readonly {
+      readonly namespace: string;
+      readonly podRoles?: Readonly<Record<string, string>> | undefined;
+    }[];
+    /** The deployed service accounts of `PodRole`s that Pulumi would delete, each as "namespace/name". */
+    readonly unretainedServiceAccounts?: readonly string[];
   };
 }

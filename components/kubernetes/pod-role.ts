@@ -6,10 +6,11 @@ import {
   findPodRoleWarnings,
   suggestStackFileYamlForPodRole,
 } from "../../model/iam/pod-role-problems";
-import { AWS_ROLE_CONFIG_MAP_LABEL } from "../../model/kubernetes/admission";
 import { buildPodAwsIdentity, type PodAwsIdentity } from "../../model/kubernetes/aws-identity";
 import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
+import { buildPodRoleConfigMap } from "../../model/kubernetes/pod-role";
 import { omitUndefined } from "../../model/optional-properties";
+import { formatDocsPath } from "../../policy/spelling";
 import { Component, tagged } from "../component";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { PalisadeError } from "../palisade-error";
@@ -22,15 +23,33 @@ export interface PodRoleArgs {
   readonly cluster: ApplicationClusterContext;
   /** The namespace of the pods. It must already exist, so list the component that creates it in `dependsOn`. */
   readonly namespace: string;
-  /** Name of the service account that the component creates. Pods set it as `serviceAccountName`. */
+  /** Name of the service account. Pods set it as `serviceAccountName`. */
   readonly serviceAccount: string;
+  /**
+   * Whether the component creates the service account. Set it to `false` if a chart, Flux or Kubernetes does. The
+   * account then needs no annotation, and may be created before or after the role.
+   * @default `true`
+   */
+  readonly createServiceAccount?: boolean;
+  /**
+   * Whether the account that the component creates gives its pods a token for the Kubernetes API. Controllers need it.
+   * The token for AWS is a separate one.
+   * @default `false`
+   */
+  readonly automountServiceAccountToken?: boolean;
+  /**
+   * Leaves the account in the cluster when the component no longer creates it. Deploy this once before you set
+   * `createServiceAccount` to `false`, so that running pods keep their account.
+   * @default `false`
+   */
+  readonly retainServiceAccount?: boolean;
   /** The role's IAM policy document, as an object or as JSON. */
   readonly policy: pulumi.Input<string> | pulumi.Input<object>;
 }
 
 /**
- * An IAM role for the pods of one service account (IRSA), and that service account. `name` becomes part of the role's
- * name. The pods also need an `allow` for `"aws"`, and the stack file must permit what the policy asks for.
+ * An IAM role for the pods of one service account (IRSA), and by default that service account. `name` becomes part of
+ * the role's name. The pods also need an `allow` for `"aws"`, and the stack file must permit what the policy asks for.
  *
  * @example
  * ```ts
@@ -70,6 +89,7 @@ export class PodRole extends Component {
         { next: `use a name of at most ${IAM_LIMITS.roleName - rolePrefix.length}` },
       );
     }
+    validateServiceAccount(name, args);
     const validatePolicy = (resolvedPolicy: string | object, isSecret: boolean): string => {
       const text = toText(resolvedPolicy);
       const problems = findPodRoleProblems(text, isSecret, cluster.applications);
@@ -106,36 +126,88 @@ export class PodRole extends Component {
     );
     this.roleArn = roleArn(roleName);
     this.identity = buildPodAwsIdentity(this.roleArn, region);
-    const metadata = { name: serviceAccount, namespace, labels: MANAGED_BY_PALISADE_LABEL };
     const kubernetesOptions = this.child({ ...cluster.kubernetes });
-    const roleSettings = {
+    // For an account in a repository's `podRoles`, the ConfigMap is created with the namespace.
+    const needsConfigMap = addsRoles && !findRepositoryRoles(args)?.has(serviceAccount);
+    const configMap = buildPodRoleConfigMap(`aws-role-${serviceAccount}`, namespace, {
+      serviceAccount,
+      roleArn: this.roleArn,
+      region,
+    });
+    const settings = createKubernetesObjects(name, needsConfigMap ? [configMap] : [], kubernetesOptions);
+    const account = {
       apiVersion: "v1",
-      kind: "ConfigMap",
-      metadata: {
-        ...metadata,
-        name: `aws-role-${serviceAccount}`,
-        labels: { ...MANAGED_BY_PALISADE_LABEL, ...AWS_ROLE_CONFIG_MAP_LABEL },
-      },
-      data: { serviceAccount, roleArn: this.roleArn, region },
+      kind: "ServiceAccount",
+      metadata: { name: serviceAccount, namespace, labels: MANAGED_BY_PALISADE_LABEL },
+      automountServiceAccountToken: args.automountServiceAccountToken ?? false,
     };
-    const settings = createKubernetesObjects(name, addsRoles ? [roleSettings] : [], kubernetesOptions);
-    // The service account's API token isn't mounted, because pods get a separate token for AWS. Only programs that call
-    // the Kubernetes API need the API token.
-    const account = { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false };
     // The service account is created after the ConfigMap that names its IAM role, because a pod gets its IAM role from
     // that ConfigMap only at admission. Kubernetes admits waiting pods as soon as their service account exists, so with
     // the opposite order they could start without the role.
-    createKubernetesObjects(name, [account], pulumi.mergeOptions(kubernetesOptions, { dependsOn: [...settings] }));
+    const accountOptions = pulumi.mergeOptions(kubernetesOptions, {
+      dependsOn: [...settings],
+      ...(args.retainServiceAccount && { retainOnDelete: true }),
+    });
+    if (args.createServiceAccount !== false) createKubernetesObjects(name, [account], accountOptions);
     const warnings = document.apply(async (resolvedPolicy) => {
       const messages = findPodRoleWarnings(
         toText(resolvedPolicy),
         await pulumi.isSecret(document),
         cluster.applications,
       );
-      return reportWarnings(messages.map((warning) => `PodRole ${name}: ${warning}`));
+      return reportWarnings([...messages, ...warnOfFlux(name, args)].map((warning) => `PodRole ${name}: ${warning}`));
     });
     this.registerOutputs({ roleArn: this.roleArn, warnings: pulumi.unsecret(warnings) });
   }
+}
+
+/** Returns the `podRoles` of the namespace's entry in `gitOps.repositories`, or undefined if it has no entry. */
+function findRepositoryRoles({ cluster, namespace }: PodRoleArgs): ReadonlyMap<string, string> | undefined {
+  const repository = cluster.applications.repositories?.find((entry) => entry.namespace === namespace);
+  return repository && new Map(Object.entries(repository.podRoles ?? {}));
+}
+
+/** Fails if the arguments for the service account contradict each other, the stack file or what is deployed. */
+function validateServiceAccount(name: string, args: PodRoleArgs): void {
+  const { cluster, namespace, serviceAccount } = args;
+  const listedRole = findRepositoryRoles(args)?.get(serviceAccount);
+  if (listedRole !== undefined && listedRole !== name) {
+    throw new PalisadeError(
+      `PodRole ${name}: podRoles of ${namespace} in palisade:gitOps.repositories gives ${serviceAccount} the role ${listedRole}`,
+      { next: `write ${serviceAccount}: ${name} there` },
+    );
+  }
+  if (args.createServiceAccount !== false) return;
+  if (args.automountServiceAccountToken !== undefined) {
+    throw new PalisadeError(
+      `PodRole ${name}: automountServiceAccountToken has no effect without createServiceAccount`,
+      {
+        next: "remove it, and set it in the chart or manifest that has the account",
+      },
+    );
+  }
+  if (cluster.applications.unretainedServiceAccounts?.includes(`${namespace}/${serviceAccount}`)) {
+    throw new PalisadeError(
+      `PodRole ${name}: createServiceAccount: false would delete the deployed service account ${namespace}/${serviceAccount}, which invalidates the tokens of its pods`,
+      {
+        next: `first deploy with retainServiceAccount: true instead; see ${formatDocsPath("docs/guides/pod-roles.md")}`,
+      },
+    );
+  }
+}
+
+/**
+ * Warns if Flux can start the account's pods before the API server knows their role. `deploy()` has declared the
+ * Kustomization before the program declares a `PodRole`, so only the stack file can make it wait.
+ */
+function warnOfFlux(name: string, args: PodRoleArgs): readonly string[] {
+  const { cluster, namespace, serviceAccount, createServiceAccount = true } = args;
+  const roles = findRepositoryRoles(args);
+  if (createServiceAccount || !cluster.applications.addsRoles || roles === undefined || roles.has(serviceAccount))
+    return [];
+  return [
+    `in a new cluster or a failover, Flux can start the pods of ${serviceAccount} before they have this role; add this to the entry of ${namespace} in palisade:gitOps.repositories:\n  podRoles: { ${serviceAccount}: ${name} }`,
+  ];
 }
 
 function toText(policy: string | object): string {

@@ -83,6 +83,20 @@ function checkVariables(variables: Readonly<Record<string, string>>): readonly V
   });
 }
 
+function checkPodRoles(roles: Readonly<Record<string, string>>): readonly ValidationFault[] {
+  return Object.entries(roles).flatMap(([account, role]) => {
+    const faults = [
+      account.split(".").every((label) => DNS_LABEL_PATTERN.test(label))
+        ? checkReservedKeyName(account)
+        : { wrong: "must have the name of a service account", fix: "use lower-case letters, digits, dashes and dots" },
+      /^[\w+=,.@-]+$/.test(role)
+        ? undefined
+        : { wrong: "must be the name of a PodRole", fix: "write the first argument of new PodRole(), and not an ARN" },
+    ];
+    return faults.flatMap((fault) => (fault === undefined ? [] : { ...fault, at: [account] }));
+  });
+}
+
 /** Defines a stack file key whose value is the name of a Kubernetes object in the GitOps repository's namespace. */
 function defineObjectNameKey(meaning: string, example: string) {
   const fix = "use up to 63 lower-case letters, digits and dashes; the object must be in the repository's namespace";
@@ -330,6 +344,13 @@ const repositorySchema = z.strictObject({
   }),
   groups: defineStackFileKey(useFieldDefaultsWhenOmitted(namespaceGroupsSchema), {
     meaning: "Groups of the identity provider in `access.singleSignOn` that view or edit this namespace and no other.",
+  }),
+  podRoles: defineStackFileKey(withCustomValidation(z.record(z.string(), z.string()), checkPodRoles).optional(), {
+    meaning:
+      "The name of the program's `PodRole` for each service account that the repository creates. Flux starts only once the API server can give the pods these roles.",
+    absent: "in a new cluster or a failover, pods can start without their role",
+    example: { web: "shop-web" },
+    onChange: [defineAccessChangeEffect("changes which IAM roles new pods get")],
   }),
   wait: defineBooleanStackFileKey(true, {
     meaning: "Whether the Kustomization is Ready only when everything that it applied is healthy.",

@@ -62,6 +62,8 @@ export interface DeployedEnvironment {
   readonly isEmpty: boolean;
   /** The DNS records that Pulumi would delete although a standby may have overwritten them. */
   readonly unretainedDnsRecords?: readonly UnretainedDnsRecord[];
+  /** The service accounts that `PodRole`s have created without `retainOnDelete`, each as "namespace/name". */
+  readonly unretainedServiceAccounts?: readonly string[];
   /** The environment's AWS resources. */
   readonly awsResources?: readonly AwsResourceIdentity[];
   /**
@@ -151,6 +153,11 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
     cloudController: readString(getAtDottedPath(controller?.inputs, "values.image"), "tag"),
     isEmpty: own.length === 0,
     unretainedDnsRecords: listUnretainedDnsRecords(own),
+    unretainedServiceAccounts: live
+      .filter(
+        ({ urn, retainOnDelete }) => urn.includes(":PodRole$kubernetes:core/v1:ServiceAccount::") && !retainOnDelete,
+      )
+      .map(({ inputs }) => ["namespace", "name"].map((key) => getAtDottedPath(inputs, `metadata.${key}`)).join("/")),
     awsResources: own.flatMap(({ urn, inputs }) => identifyAwsResource(getResourceTypeFromUrn(urn), inputs)),
     hasCluster: own.some(({ urn }) => /\$kubernetes:[^$]+::/.test(urn)) || instances.some(lacksClusterTag),
     configuration: { settings, controlPlane: nodes, loadBalancers, stores },

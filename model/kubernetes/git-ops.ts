@@ -4,6 +4,8 @@ import { GIT_OPS_REVISION_FIELD_NAMES, type GitOpsRepository, isOciUrl } from ".
 import type { StackConfig } from "../../config/schema/schema";
 import { getStandbyStage } from "../../config/schema/standby-schema";
 import { FLUX_SERVICE_ACCOUNT } from "../add-ons/flux-names";
+import { buildRoleArn } from "../names";
+import { supportsMutatingAdmissionPolicies } from "./admission";
 import type { NamespacePlanningInputs } from "./allowed-traffic";
 import { FLUX_HELM_RESOURCES_BY_RBAC_ROLE, MANAGED_FLUX_SOURCE_NAME } from "./helm-admission";
 import { buildNamespaceObjects } from "./namespace";
@@ -14,6 +16,7 @@ import {
   type KubernetesObjectGroup,
   MANAGED_BY_PALISADE_LABEL,
 } from "./object";
+import { buildPodRoleConfigMap, getPodRolePrefix } from "./pod-role";
 
 /**
  * Plans the Kubernetes objects for each repository in `gitOps`: its namespace, Flux's permissions there, and its Flux
@@ -30,9 +33,28 @@ export function planRepositoryNamespaces(
     objects: [
       ...buildNamespaceObjects({ ...repository, name: repository.namespace }, context),
       ...planFluxPermissions(repository, gitOps.helmController),
+      ...planPodRoleConfigMaps(config, repository),
       ...planFluxObjects(repository, getStandbyStage(config) === "waiting"),
     ],
   }));
+}
+
+/**
+ * Plans the ConfigMaps that give pods the roles in `podRoles`. Their names differ from those that `PodRole` uses, so
+ * that adding an entry creates the new ConfigMap before the old one is deleted.
+ */
+function planPodRoleConfigMaps(
+  config: StackConfig,
+  { namespace, podRoles = {} }: GitOpsRepository,
+): readonly KubernetesObject[] {
+  if (!supportsMutatingAdmissionPolicies(config)) return [];
+  return Object.entries(podRoles).map(([serviceAccount, role]) =>
+    buildPodRoleConfigMap(`pod-role-${serviceAccount}`, namespace, {
+      serviceAccount,
+      roleArn: buildRoleArn(config, `${getPodRolePrefix(config)}${role}`),
+      region: config.account.region,
+    }),
+  );
 }
 
 /**

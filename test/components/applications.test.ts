@@ -4,13 +4,17 @@ import * as s3 from "@pulumi/aws/s3";
 import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
+import { createKubernetesObjects } from "../../components/kubernetes/add-ons";
 import type { ApplicationClusterContext } from "../../components/kubernetes/application-home";
 import { ApplicationNamespace } from "../../components/kubernetes/application-namespace";
-import { PodRole } from "../../components/kubernetes/pod-role";
+import { PodRole, type PodRoleArgs } from "../../components/kubernetes/pod-role";
 import { trackBucketsCreatedByProgram } from "../../components/storage/team-buckets";
 import { listGateways } from "../../config/schema/gateways";
+import { gitOpsSchema } from "../../config/schema/git-ops-schema";
+import { readDeployedEnvironment } from "../../model/change/deployed";
 import { selectPodBoundary } from "../../model/deploy-role/pod-boundary";
 import { buildServiceAccountTrustPolicy } from "../../model/iam/pod-identity";
+import { planRepositoryNamespaces } from "../../model/kubernetes/git-ops";
 import { planVpcEndpoints } from "../../model/network/endpoints";
 import { ProgramRecording } from "../support/components/recording";
 import { createStackConfig } from "../support/model/stack-config";
@@ -168,6 +172,63 @@ it("makes a role for one service account, and tells the API server of it", async
 
 it("leaves the role to the pods' manifests where the API server can't add it", async () => {
   expect((await build(false)).all("kubernetes:core/v1:ConfigMap")).toEqual([]);
+});
+
+describe("the service account of a PodRole", () => {
+  const ACCOUNT = "kubernetes:core/v1:ServiceAccount";
+  const create = (
+    args: Partial<PodRoleArgs>,
+    settings: Partial<ApplicationClusterContext["applications"]> = {},
+  ): Promise<ProgramRecording> =>
+    ProgramRecording.of(() => {
+      const base = home(true);
+      const cluster = { ...base, applications: { ...base.applications, ...settings } };
+      new PodRole("uploads", { cluster, namespace: "shop", serviceAccount: "web", policy: POLICY, ...args });
+    });
+  const readWarnings = (made: ProgramRecording): unknown =>
+    made.one("palisade:kubernetes:PodRole", "uploads").outputs["warnings"];
+
+  it("has an API token only on request", async () => {
+    expect((await create({})).inputs(ACCOUNT, "uploads-web")["automountServiceAccountToken"]).toBe(false);
+    const made = await create({ automountServiceAccountToken: true });
+    expect(made.inputs(ACCOUNT, "uploads-web")["automountServiceAccountToken"]).toBe(true);
+  });
+
+  it("can be left to a chart, which then decides about the token", async () => {
+    const made = await create({ createServiceAccount: false });
+    expect(made.all(ACCOUNT)).toEqual([]);
+    expect(made.names("kubernetes:core/v1:ConfigMap")).toEqual(["uploads-aws-role-web"]);
+    await expect(create({ createServiceAccount: false, automountServiceAccountToken: true })).rejects.toThrow(
+      "has no effect",
+    );
+  });
+
+  it("is handed over only after it was deployed as retained", async () => {
+    const handOverAfter = async (args: Partial<PodRoleArgs>): Promise<ProgramRecording> => {
+      const { unretainedServiceAccounts = [] } = readDeployedEnvironment((await create(args)).all(ACCOUNT));
+      return await create({ createServiceAccount: false }, { unretainedServiceAccounts });
+    };
+    await expect(handOverAfter({})).rejects.toThrow("would delete the deployed service account shop/web");
+    expect((await handOverAfter({ retainServiceAccount: true })).all(ACCOUNT)).toEqual([]);
+  });
+
+  it("is named in the stack file if Flux creates it", async () => {
+    const createWith = (podRoles: Record<string, string>): Promise<ProgramRecording> =>
+      create({ createServiceAccount: false }, { repositories: [{ namespace: "shop", podRoles }] });
+    expect(readWarnings(await createWith({}))).toEqual([expect.stringContaining("podRoles: { web: uploads }")]);
+    const listed = await createWith({ web: "uploads" });
+    expect(readWarnings(listed)).toBeUndefined();
+    expect(listed.all("kubernetes:core/v1:ConfigMap")).toEqual([]);
+    await expect(createWith({ web: "other" })).rejects.toThrow("gives web the role other");
+  });
+
+  it("has its role before Flux starts", async () => {
+    const repositories = [{ namespace: "shop", url: "https://git.example.com/shop", podRoles: { web: "uploads" } }];
+    const [group] = planRepositoryNamespaces({ ...config, gitOps: gitOpsSchema.parse({ repositories }) }, {});
+    const made = await ProgramRecording.of(() => void createKubernetesObjects("shop", group?.objects ?? [], {}));
+    const kustomization = made.one("kubernetes:kustomize.toolkit.fluxcd.io/v1:Kustomization", "shop-applications");
+    expect(kustomization.dependencies).toContain(made.one("kubernetes:core/v1:ConfigMap", "shop-pod-role-web").urn);
+  });
 });
 
 describe("a PodRole with a boundary", () => {

@@ -39,6 +39,19 @@ test("a repository's entry sets wait, allow and quota", () => {
   });
 });
 
+test("a repository's podRoles become ConfigMaps that come before its Kustomization", () => {
+  const objects = planRepository({ podRoles: { web: "shop-web" } });
+  expect(objects["ConfigMap/pod-role-web"]).toMatchObject({
+    metadata: { namespace: "shop", labels: { "palisade/aws-role": "true" } },
+    data: { serviceAccount: "web", roleArn: expect.stringMatching(/:role\/palisade-\w+-pod-shop-web$/) },
+  });
+  expect(Object.keys(objects).at(-1)).toBe("Kustomization/applications");
+  expect(() => planRepository({ podRoles: { web: "arn:aws:iam::111122223333:role/web" } })).toThrow(
+    /name of a PodRole/,
+  );
+  expect(() => planRepository({ podRoles: { Web: "web" } })).toThrow(/name of a service account/);
+});
+
 test("a repository's entry sets its Pod Security level and its groups", () => {
   expect(planRepository({ podSecurity: "baseline", groups: { edit: ["shop-team"] } })).toMatchObject({
     "Namespace/shop": { metadata: { labels: { "pod-security.kubernetes.io/enforce": "baseline" } } },
