@@ -5,8 +5,9 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse } from "yaml";
+import { getAtPath, toResourceProperties } from "./stack/value";
 import { matchesStarPattern } from "./stack/wildcard";
+import { readYamlValue } from "./yaml-reader";
 
 /**
  * Returns the suppressions that the project's standbys inherit from their primaries, including the primary of a
@@ -46,10 +47,11 @@ function readPrimaries(project: string): ReadonlyMap<string, string> {
     if (environment === undefined) continue;
     try {
       const text = readFileSync(join(project, name), "utf8");
-      const primary: unknown = text.includes("palisade:standby") && parse(text).config["palisade:standby"].of;
+      if (!text.includes("palisade:standby")) continue;
+      const primary = getAtPath(toResourceProperties(readYamlValue(text).value), "config", "palisade:standby", "of");
       if (typeof primary === "string") primaries.set(environment, primary);
     } catch {
-      // A stack file that can't be read or parsed is skipped.
+      // A stack file that can't be read is skipped.
     }
   }
   return primaries;

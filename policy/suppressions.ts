@@ -5,7 +5,6 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
 import { defineStackPolicy, fail, type PolicyMetadata, type StackScopedPolicy, toPolicyResults } from "./definition";
 import { validatePublicAccessSuppression } from "./exposure/declared-public";
@@ -13,6 +12,7 @@ import { computeDigest } from "./kubernetes/helm-digest";
 import { DEFAULT_REQUIREMENTS_PIN } from "./requirements";
 import { noRulesAddedOutsidePulumiPolicy } from "./stack/additions";
 import { listInheritedSuppressions } from "./standby-suppressions";
+import { listEntries, normalizeLineEnds, readYaml, toPlainValue, type YamlNode } from "./yaml-reader";
 
 /** The path of the suppressions file, relative to the folder of the stack files. Messages use this path too. */
 export const SUPPRESSIONS_FILE = "policy/suppressions.yaml";
@@ -193,39 +193,39 @@ export function parseSuppressions(
   today: string,
   deployed?: readonly FindingInDeployedStack[],
 ): Suppressions {
-  const lines = new LineCounter();
   // A NUL character indicates a UTF-16 file, which has one as every second character when it is read as UTF-8.
   if (text.includes("\0")) return rejectFile(1, "is not UTF-8 text: save it as UTF-8");
-  const plain = text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
-  const document = parseDocument(plain, { lineCounter: lines, schema: "core" });
-  const [error] = document.errors;
-  if (error !== undefined) {
-    const emptyList = /^suppressions: *\[ *\]/m.exec(plain);
-    if (emptyList !== null && /^ *- /m.test(plain)) {
-      const emptyListLine = lines.linePos(emptyList.index).line;
-      return rejectFile(emptyListLine, "has entries below an empty list: remove the [] after suppressions:");
-    }
-    return rejectFile(lines.linePos(error.pos[0]).line, "is not YAML");
+  const read = readYaml(text, { scalars: "yaml-1.2", isSingleDocument: true });
+  if (read.problems.length > 0) {
+    const lines = normalizeLineEnds(text).split("\n");
+    const emptyList = lines.findIndex((line) => /^\ufeff?suppressions: *\[ *\]/.test(line));
+    if (emptyList >= 0 && lines.some((line) => /^ *- /.test(line)))
+      return rejectFile(emptyList + 1, "has entries below an empty list: remove the [] after suppressions:");
+    return {
+      entries: [],
+      problems: read.problems.map(({ line, message, fix }) => ({ line, message: `${message}: ${fix}` })),
+    };
   }
-  if (isEmptyNode(document.contents)) return NO_SUPPRESSIONS;
-  const list = isMap(document.contents) ? document.contents.get("suppressions", true) : undefined;
-  const onlyKey = isMap(document.contents) && document.contents.items.length === 1;
+  const [root] = read.documents;
+  if (root === undefined || isEmptyNode(root)) return NO_SUPPRESSIONS;
+  const list = listEntries(root).get("suppressions");
+  const onlyKey = listEntries(root).size === 1;
   // `suppressions:` has no value when every entry is commented out.
   if (onlyKey && isEmptyNode(list)) return NO_SUPPRESSIONS;
-  if (!onlyKey || !isSeq(list)) return rejectFile(1, 'must be a list under the one key "suppressions"');
+  if (!onlyKey || list?.is !== "list") return rejectFile(1, 'must be a list under the one key "suppressions"');
   const entries: Suppression[] = [];
   const charts: ChartSuppression[] = [];
   const problems: SuppressionProblem[] = [];
   for (const item of list.items) {
-    const line = lines.linePos((item as { range?: readonly number[] }).range?.[0] ?? 0).line;
-    const given = (item as { toJSON?: () => unknown }).toJSON?.();
-    if (isMap(item) && item.has("findings")) {
+    const { line } = item;
+    const given = toPlainValue(item);
+    if (listEntries(item).has("findings")) {
       const chart = parseChartSuppression(given, line, today);
       if ("urn" in chart) charts.push(chart);
       else problems.push(...chart.map((message) => ({ line, message })));
       continue;
     }
-    const isDeclaration = isMap(item) && item.has("public");
+    const isDeclaration = listEntries(item).has("public");
     const parsed = (isDeclaration ? publicDeclarationSchema : suppressionSchema).safeParse(given);
     const entryProblems = parsed.success
       ? findEntryProblems(parsed.data, [...policies, noRulesAddedOutsidePulumiPolicy], today)
@@ -292,8 +292,8 @@ function warnOfExpiry({ id, line, expires, deployed }: Suppression, today: strin
   ];
 }
 
-function isEmptyNode(node: unknown): boolean {
-  return node === null || (isScalar(node) && node.value === null);
+function isEmptyNode(node: YamlNode | undefined): boolean {
+  return node?.is === "scalar" && node.value === null;
 }
 
 function rejectFile(line: number, message: string): Suppressions {

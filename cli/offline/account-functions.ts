@@ -2,8 +2,8 @@
  * Mocks the provider functions that most programs call, and whose results can be computed without access to AWS. In an
  * offline preview, these mocks replace the provider plugins that would run the functions.
  */
-import { parseAllDocuments } from "yaml";
 import type { PropertyMap, PropertyValue } from "../../model/state";
+import { formatYamlProblem, readYaml, toPlainValue } from "../../policy/yaml-reader";
 
 interface MockAccount {
   readonly partition: string;
@@ -49,12 +49,12 @@ export const MOCK_PROVIDER_FUNCTIONS: Readonly<
   },
   // `yaml.ConfigFile` and `yaml.ConfigGroup` call this function. The mock parses YAML 1.1, in which `yes` is true,
   // because Kubernetes reads that version.
-  "kubernetes:yaml:decode": ({ text }) => ({
-    result: parseAllDocuments(String(text), { version: "1.1" }).flatMap((document) => {
-      if (document.errors.length > 0) throw new Error(`a manifest is not valid YAML (${document.errors[0]?.code})`);
-      return document.toJSON() ?? [];
-    }),
-  }),
+  "kubernetes:yaml:decode": ({ text }) => {
+    const { documents, problems } = readYaml(String(text), { scalars: "yaml-1.1" });
+    if (problems[0] !== undefined) throw new Error(formatYamlProblem("a manifest", problems[0]));
+    // JSON turns YAML 1.1's dates into text.
+    return { result: documents.flatMap((document) => JSON.parse(JSON.stringify(toPlainValue(document))) ?? []) };
+  },
 };
 
 function listBlocks(value: PropertyValue | undefined): readonly PropertyMap[] {

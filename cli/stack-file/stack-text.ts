@@ -4,9 +4,9 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse } from "yaml";
 import type { StackConfig } from "../../config/schema/schema";
 import { locateBackend } from "../../model/backend";
+import { readYamlValue } from "../../policy/yaml-reader";
 import { createUnfinishedBootstrapError } from "../backend/backend";
 import { ExpectedError } from "../lib/exit";
 import { writeOutputFile } from "../lib/output-files";
@@ -41,7 +41,7 @@ export class StackFileText {
     this.name = `Pulumi.${environment}.yaml`;
     this.#path = path ?? join(PROJECT_FOLDER, this.name);
     this.text = readFileSync(this.#path, "utf8");
-    this.secrets = parse(this.text) as StackFileText["secrets"];
+    this.secrets = readYamlValue(this.text).value as StackFileText["secrets"];
   }
 
   /**

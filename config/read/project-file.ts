@@ -1,13 +1,13 @@
 /** Reads `Pulumi.yaml` as the Pulumi CLI does (`LoadProject` in its Go SDK), for commands that run without the CLI. */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { parse, YAMLError } from "yaml";
+import { readYamlValue } from "../../policy/yaml-reader";
 import { ConfigError, type Problem } from "../error";
 import { readFileText } from "./file-text";
 import { CONFIG_NAMESPACE } from "./namespace";
 import { formatRedactedName, formatRedactedValue } from "./redacted-text";
 import { isObject } from "./schema-walk";
-import { normalizeLineEnds, readStackYaml, toYamlSyntaxProblems } from "./stack-yaml";
+import { readStackYaml, toConfigProblems } from "./stack-yaml";
 
 export const PROJECT_FILE_NAME = "Pulumi.yaml";
 
@@ -144,26 +144,10 @@ export function checkStackConfigDir(directory: string, { stackConfigDir }: Pulum
  * Parses the YAML of `Pulumi.yaml`. It is more lenient than the parser of stack files, because most of this file
  * concerns only the Pulumi CLI.
  */
-function parseRoot(rawText: string): Readonly<Record<string, unknown>> {
-  const text = normalizeLineEnds(rawText);
-  try {
-    const root: unknown = parse(text, { merge: true, logLevel: "error", prettyErrors: false });
-    return isObject(root) ? root : {};
-  } catch (error) {
-    const position = (offset: number): string => `${PROJECT_FILE_NAME}:${text.slice(0, offset).split("\n").length}`;
-    throw new ConfigError(
-      PROJECT_FILE_NAME,
-      error instanceof YAMLError
-        ? toYamlSyntaxProblems([error], { position })
-        : [
-            {
-              path: PROJECT_FILE_NAME,
-              message: "has YAML aliases that cannot be followed",
-              fix: "write the values out",
-            },
-          ],
-    );
-  }
+function parseRoot(text: string): Readonly<Record<string, unknown>> {
+  const { value, problems } = readYamlValue(text);
+  if (problems.length > 0) throw new ConfigError(PROJECT_FILE_NAME, toConfigProblems(PROJECT_FILE_NAME, problems));
+  return isObject(value) ? value : {};
 }
 
 /** Finds the parts of one setting that the Pulumi CLI may read differently than Palisade does. */

@@ -154,12 +154,12 @@ it.each<[string, string | Buffer, RegExp]>([
   ["a Markdown fence", `\`\`\`yaml\n${FILE}\`\`\`\n`, /\(a\.yaml:1\): has a Markdown code fence/],
   ["no-break spaces", FILE.replace("  sysctls", "\u00a0 sysctls"), /\(a\.yaml:3\): has a no-break space/],
   ["tabs", "machine:\n\tsysctls: {}\n", /\(a\.yaml:2\): .*; indent with spaces/],
-  ["a missing ---", "machine: {}\nmachine: {}\n", /\(a\.yaml:2\): has the key machine twice/],
+  ["a missing ---", "machine: {}\nmachine: {}\n", /\(a\.yaml:2\): .*a key given twice.*put ---/],
   ["a template", "machine:\n  type: {{ role }}\n", /\(a\.yaml:2\): .*template/],
   ["a template's loop", "{{- if .a }}\nmachine:\n  env: {}\n{{- end }}\n", /\(a\.yaml:1\): is a template, not YAML/],
   ["an old field", "machine: {time: {servers: [a]}}", /remove it: in Talos 1\.14 it is TimeSyncConfig, which Palisade/],
   ["a JSON patch", "- op: remove\n  path: /machine/sysctls\n", /JSON patch .*; write it as a strategic merge patch/],
-  ["an alias of itself", "machine: &a {pods: [*a]}\n", /nested deeper/],
+  ["an alias of itself", "machine: &a {pods: [*a]}\n", /alias within its own anchor/],
   ["too much text", "#\n".repeat(140_000), /larger than 256 KiB/],
 ])("names the cause for a file with %s", (_, contents, message) => {
   expect(listProblems(useFile(contents))).toEqual([expect.stringMatching(message)]);

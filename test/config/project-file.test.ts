@@ -103,8 +103,8 @@ it.each([
   ["config: stacks", "Pulumi.yaml: stackConfigDir: makes Pulumi read another Pulumi.dev.yaml"],
   ["<<: {stackConfigDir: stacks}", "Pulumi.yaml: stackConfigDir: makes Pulumi read another Pulumi.dev.yaml"],
   ["runtime: {name: yaml}", "Pulumi.yaml: runtime: makes Pulumi run another program"],
-  ["main: [", "Pulumi.yaml:3: is not valid YAML"],
-  ["main: *nothing", "Pulumi.yaml: has YAML aliases that cannot be followed"],
+  ["main: [", "Pulumi.yaml:3:1: is not valid YAML"],
+  ["main: *nothing", "Pulumi.yaml:2:7: has an alias without an anchor"],
 ])("rejects %j", (text, start) => {
   const files = { "Pulumi.yaml": `name: palisade\n${text}\n`, "stacks/Pulumi.dev.yaml": "config: {}\n" };
   expect(listProblems(files).map((problem) => problem.slice(0, start.length))).toEqual([start]);

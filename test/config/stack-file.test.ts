@@ -83,7 +83,7 @@ test.each([
   ],
   [
     "config:\n  a: 1\n  a: 2\n",
-    ["Pulumi.dev.yaml:3:3: is not valid YAML (a key given twice); correct the line or the one above it"],
+    ["Pulumi.dev.yaml:3:3: is not valid YAML (a key given twice); keep one, or put --- between two documents"],
   ],
   [
     'config: "a\n',
@@ -91,7 +91,10 @@ test.each([
       "Pulumi.dev.yaml:2:1: is not valid YAML (a missing quote, colon or bracket); correct the line or the one above it",
     ],
   ],
-  ["config:\n  a: *nothing\n", ["Pulumi.dev.yaml: has YAML aliases that cannot be followed; write the values out"]],
+  [
+    "config:\n  a: *nothing\n",
+    ["Pulumi.dev.yaml:2:6: has an alias without an anchor; define it above, or put * in quotes"],
+  ],
   ["", ["Pulumi.dev.yaml: must be a map with the key config; write the settings below config:"]],
   [
     "confg:\n  a: 1\n",

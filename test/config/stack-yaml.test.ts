@@ -62,8 +62,8 @@ describe("YAML features beyond maps, lists and values", () => {
     ],
     ["{5: c}", "palisade:tags: has a key that is not text, got 5; write a plain name, or put it in quotes"],
     ["{? {pass: hunter2} : c}", "palisade:tags: has a key that is not text; write a plain name, or put it in quotes"],
-    ["&x [*x]", "f.yaml: has YAML aliases that cannot be followed; write the values out"],
-    ["{x: &x {y: *x}}", "f.yaml: has YAML aliases that cannot be followed; write the values out"],
+    ["&x [*x]", "f.yaml:2:22: has an alias within its own anchor; write the values out"],
+    ["{x: &x {y: *x}}", "f.yaml:2:29: has an alias within its own anchor; write the values out"],
     [`${"[".repeat(40)}${"]".repeat(40)}`, "palisade:tags"],
   ])("%s is rejected", (text, expected) => {
     expect(settings(text)).toEqual([expect.stringContaining(expected)]);
@@ -95,7 +95,7 @@ describe("YAML features beyond maps, lists and values", () => {
       (_, level) => `  a${level + 1}: &a${level + 1} [${`*a${level},`.repeat(9)}]\n`,
     );
     expect(listProblemMessages(`config:\n  a0: &a0 [x]\n${bomb.join("")}`)).toEqual([
-      "f.yaml: has YAML aliases that cannot be followed; write the values out",
+      "f.yaml:6:32: has aliases that repeat more than 10000 values; use fewer of them",
     ]);
   });
 });

@@ -136,7 +136,7 @@ export function describeMachineConfigPolicy(rule: StackScopedPolicy, coverage: P
       expect(getPolicyReport(rule, createMachineConfigsResource({ a: SECRET, b: "machine:\n  type: [\n" }))).toEqual(
         toUndecidedReport(
           "machine-configs: a is not known, so it cannot be evaluated",
-          "machine-configs: b cannot be read as YAML",
+          "machine-configs: b cannot be read as YAML in line 3",
         ),
       );
     });

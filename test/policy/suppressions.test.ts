@@ -136,7 +136,7 @@ it.each([
   ["suppressions: []\n  - id: CMP-06\n", ["has entries below an empty list: remove the [] after suppressions:"]],
   ["suppressions: []\n- id: CMP-06\n", ["has entries below an empty list: remove the [] after suppressions:"]],
   [Buffer.from("\ufeffsuppressions: []", "utf16le").toString(), ["is not UTF-8 text: save it as UTF-8"]],
-  ["suppressions: [\n", ["is not YAML"]],
+  ["suppressions: [\n", [expect.stringMatching(/^is not valid YAML /)]],
   ["- a\n", ['must be a list under the one key "suppressions"']],
   ["suppressions: {}\n", ['must be a list under the one key "suppressions"']],
   ["suppressions: []\nmore: 1\n", ['must be a list under the one key "suppressions"']],
@@ -145,6 +145,15 @@ it.each([
 ])("reads the file %j", (text, expected) => {
   expect(read(text).problems.map(({ message }) => message)).toEqual(expected);
   expect(read(text).entries).toEqual([]);
+});
+
+it("follows aliases and merge keys", () => {
+  const first = `- &first { ${JSON.stringify({ ...VALID, owner: undefined }).slice(1, -1)}, owner: &team platform }`;
+  const { entries } = read(`suppressions:\n${first}\n- { <<: *first, owner: *team, expires: 2027-01-01 }\n`);
+  expect(entries.map(({ line, owner, expires }) => [line, owner, expires])).toEqual([
+    [2, "platform", "2027-01-31"],
+    [3, "platform", "2027-01-01"],
+  ]);
 });
 
 it("takes the day in UTC", () => {

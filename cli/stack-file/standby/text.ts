@@ -2,7 +2,7 @@
 import { type Document, isMap, isNode, isScalar, isSeq, type Node, parseDocument, visit, type YAMLMap } from "yaml";
 import { qualifyConfigKey } from "../../../config/read/project-file";
 import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
-import { normalizeLineEnds } from "../../../config/read/stack-yaml";
+import { normalizeLineEnds } from "../../../policy/yaml-reader";
 import { isSameJsonValue } from "../stack-edits";
 import { UNVERIFIED_VALUE_YAML_COMMENT } from "../unverified-values";
 

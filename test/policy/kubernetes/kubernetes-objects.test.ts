@@ -75,7 +75,7 @@ describe("kubernetes-objects", () => {
   test.each<[string, string, FixtureProperties, string]>([
     ["files", "yaml/v2:ConfigFile", { file: "a.yaml" }, "its objects are not in the stack, so they"],
     ["an unknown text", "yaml/v2:ConfigGroup", { yaml: UNKNOWN_STRING }, "yaml is not known"],
-    ["a text that is no YAML", "yaml/v2:ConfigGroup", { yaml: "a: [" }, "yaml cannot be read as YAML"],
+    ["a text that is no YAML", "yaml/v2:ConfigGroup", { yaml: "a: [" }, "yaml cannot be read as YAML in line 1"],
     ["a text that is no object", "yaml/v2:ConfigGroup", { yaml: "a: b" }, "yaml.0 is no Kubernetes object"],
     ["unknown elements", "core/v1:PodList", { items: UNKNOWN_STRING }, "the object is not known"],
     [

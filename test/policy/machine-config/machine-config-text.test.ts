@@ -41,8 +41,8 @@ describe("machine-config-text", () => {
   });
 
   test.each([
-    ["broken YAML", "version: v1alpha1\nmachine:\n  type: [\n", "cannot be read as YAML"],
-    ["broken JSON", '{"machine": {', "cannot be read as YAML"],
+    ["broken YAML", "version: v1alpha1\nmachine:\n  type: [\n", "cannot be read as YAML in line 4"],
+    ["broken JSON", '{"machine": {', "cannot be read as YAML in line 1"],
     [
       "another's document",
       `${CONFIG}---\napiVersion: v1\nkind: Secret\n`,

@@ -61,7 +61,7 @@ describe("connection-logs of Session Manager", () => {
 
   test("cannot be evaluated if the document is not known or not readable", () => {
     expect(session(UNKNOWN_STRING)).toEqual(toUndecidedReport("shell: content is not known"));
-    expect(session("{")).toEqual(toUndecidedReport("shell: content cannot be read as YAML"));
+    expect(session("{")).toEqual(toUndecidedReport("shell: content cannot be read as YAML in line 1"));
   });
 
   test("ignore other documents", () => {

@@ -23,11 +23,11 @@ describe("yaml-documents", () => {
   });
 
   test.each([
-    ["a: [", "cannot be read as YAML"],
-    [`a: ${"[".repeat(100_000)}`, "cannot be read as YAML"],
+    ["a: 1\n---\nb: [", "cannot be read as YAML in line 3"],
+    [`a: ${"[".repeat(100_000)}`, "cannot be read as YAML in line 1"],
     [
       `a: &a [x]\n${Array.from({ length: 9 }, (_, i) => `b${i}: &b${i} [${`*${i === 0 ? "a" : `b${i - 1}`}, `.repeat(9)}]`).join("\n")}`,
-      "cannot be read as YAML",
+      "cannot be read as YAML in line 4",
     ],
     [`a: ${"x".repeat(1024 * 1024)}`, "is longer than is read"],
   ])("rejects %.40j: %s", (text, problem) => {
