@@ -11,7 +11,7 @@ import {
   POD_SECURITY_ADMISSION_CONFIG,
   SCHEDULER_CONFIGURATION,
 } from "./api-server";
-import { AUDIT_POLICY } from "./audit-policy";
+import { buildAuditPolicy } from "./audit-policy";
 import { createTalosDocument } from "./document";
 import {
   buildKubeletConfiguration,
@@ -128,7 +128,7 @@ export function buildControlPlaneDocuments(cluster: ClusterWideMachineSettings):
       name: "PodSecurity",
       configuration: POD_SECURITY_ADMISSION_CONFIG,
     }),
-    createTalosDocument("KubeAuditPolicyConfig", { configuration: AUDIT_POLICY }),
+    createTalosDocument("KubeAuditPolicyConfig", { configuration: buildAuditPolicy(cluster) }),
     buildAuthenticationDocument(cluster),
     createTalosDocument("KubeAuthorizerConfig", { name: "node", type: "Node" }),
     createTalosDocument("KubeAuthorizerConfig", { name: "rbac", type: "RBAC" }),

@@ -53,6 +53,8 @@ export interface ClusterWideMachineSettings extends RegistrySettings {
   readonly keys?: KeyRotationSettings;
   /** The OIDC settings for single sign-on. If they are undefined, users authenticate with client certificates. */
   readonly singleSignOn?: StackConfig["access"]["singleSignOn"];
+  /** True if the audit log has the content of users' writes, from `logs.auditWrites`. */
+  readonly auditWrites?: true;
   /** The components whose metrics the scraper reads, from `applications.scraper.components`. */
   readonly scrapedComponents?: readonly MetricsScrapeTarget[];
   /** The host firewall documents for each node role, generated from the entire port matrix. */
@@ -167,6 +169,7 @@ function planCluster(config: StackConfig): Omit<ClusterWideMachineSettings, "con
     ...omitUndefined({
       keys: Object.keys(config.keys ?? {}).length === 0 ? undefined : config.keys,
       singleSignOn: config.access.singleSignOn,
+      auditWrites: config.logs.auditWrites || undefined,
       scrapedComponents: config.applications.scraper?.components,
     }),
   };

@@ -13,7 +13,7 @@ import {
   POD_SECURITY_ADMISSION_CONFIG,
   SCHEDULER_CONFIGURATION,
 } from "./api-server";
-import { AUDIT_POLICY } from "./audit-policy";
+import { buildAuditPolicy } from "./audit-policy";
 import { buildHostDnsSettings, HARDENED_SYSCTLS } from "./host";
 import {
   buildKubeletConfiguration,
@@ -162,7 +162,7 @@ function buildControlPlaneSectionForTalos113(
         { type: "RBAC", name: "rbac" },
       ],
       admissionControl: [{ name: "PodSecurity", configuration: POD_SECURITY_ADMISSION_CONFIG }],
-      auditPolicy: AUDIT_POLICY,
+      auditPolicy: buildAuditPolicy(cluster),
     },
     controllerManager: {
       image: getKubernetesComponentImage("kube-controller-manager", cluster),

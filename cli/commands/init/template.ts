@@ -221,7 +221,9 @@ function renderTalosAccess({ arn, identityCenterRequiresMfa }: FirstAdministrato
   return lines.length === 0 ? "" : ["\n    talos:", ...lines].join("\n      ");
 }
 
-const TRAIL = `
+const AUDIT_KEYS = `
+    # The audit log has the content of what people write to Kubernetes, but never that of a Secret.
+    auditWrites: true
     # Alarms for the root user and for sign-ins without MFA read this trail, which records all regions.
     trail: { mode: own, signInAlarms: true }`;
 
@@ -258,7 +260,7 @@ function buildTrialVariant({ region, alarmEmail }: EnvironmentTemplateValues): T
       min: 1
       max: 3
       volume: { sizeGiB: 30, iops: 3000, throughputMiBps: 125 }
-  palisade:logs:${TRAIL}
+  palisade:logs:${AUDIT_KEYS}
     retentionDays: 30${alarmEmail === undefined ? "" : `\n    alarmEmails: ${formatYamlValue([alarmEmail])}`}
   palisade:protection:
     # Allows one control plane node and one zone. For a permanent cluster use init --production.
@@ -289,7 +291,7 @@ function buildProductionVariant({ region, alarmEmail }: EnvironmentTemplateValue
   palisade:encryption:
     # Encrypts pod traffic between nodes.
     wireGuard: true
-  palisade:logs:${TRAIL}
+  palisade:logs:${AUDIT_KEYS}
     retentionDays: 400
     # Each address has to confirm a message from AWS.
     alarmEmails: ${alarmEmail === undefined ? `[${PLACEHOLDER_ALARM_EMAIL}] ${UNVERIFIED_VALUE_YAML_COMMENT}` : formatYamlValue([alarmEmail])}

@@ -1,7 +1,7 @@
 /** What Palisade hands to Kubernetes' own programs, before the code that reads it there. */
 import { stringify } from "yaml";
 import { POD_SECURITY_ADMISSION_CONFIG } from "../../../model/machine/api-server";
-import { AUDIT_POLICY } from "../../../model/machine/audit-policy";
+import { AUDIT_POLICY, buildAuditPolicy } from "../../../model/machine/audit-policy";
 import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import { readMachineConfigField } from "../../../model/machine/hardening";
 import { HARDENED_SYSCTLS } from "../../../model/machine/host";
@@ -67,6 +67,22 @@ describe.each(CONTRACTS)("with the modules of Talos %s", (contract) => {
       AUDITED.map(([name, , level]) => [name, level]),
     );
     for (const { omitStages } of levels) expect(omitStages).toEqual(["RequestReceived"]);
+  });
+
+  it("the audit policy of logs.auditWrites is loaded, strictly, and logs no credentials", () => {
+    const write = { verb: "patch", group: "apps", resource: "deployments", namespace: "shop", name: "x" };
+    const credentials = AUDITED.filter(([name]) => /secret|token/.test(name));
+    const { error, levels } = ask(contract, {
+      op: "audit-policy",
+      policy: stringify(buildAuditPolicy({ auditWrites: true })),
+      requests: [{ ...USER, ...write }, { ...KUBELET, ...write }, ...credentials.map(([, request]) => request)],
+    });
+    expect(error).toBeNull();
+    expect(levels.map(({ level }) => level)).toEqual([
+      "Request",
+      "Metadata",
+      ...credentials.map(([, , level]) => level),
+    ]);
   });
 
   it("Pod Security has its defaults, and exempts kube-system alone", () => {
