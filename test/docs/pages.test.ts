@@ -133,8 +133,9 @@ describe.each(PAGES)("%s", (page) => {
   });
 });
 
-it("links each page from the README or the list of runbooks", () => {
-  const index = readPage("README.md") + readPage("docs/runbooks/README.md").replaceAll("](", "](docs/runbooks/");
+it("links each page from the README, the changelog or the list of runbooks", () => {
+  const runbooks = readPage("docs/runbooks/README.md").replaceAll("](", "](docs/runbooks/");
+  const index = readPage("README.md") + readPage("CHANGELOG.md") + runbooks;
   expect(DOCS.filter((page) => !index.includes(`](${page}`))).toEqual([]);
 });
 
@@ -153,7 +154,7 @@ it("shows users' commands as the package has them", () => {
   expect(calls).toEqual([]);
 });
 
-it.each(["docs/guides/getting-started.md", "docs/guides/removal.md", "docs/design/testing.md"])(
+it.each(["docs/guides/getting-started.md", "docs/guides/removal.md", "docs/guides/first-account.md"])(
   "%s uses only variables that an earlier block sets",
   (page) => {
     const set = new Set<string>();
