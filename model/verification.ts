@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { StackConfig } from "../config/schema/schema";
-import { getRecommendedPin } from "../policy/requirements";
+import { getRecommendedPin, REQUIREMENTS_VERSIONS } from "../policy/requirements";
 import { isHelmRelease, planDefaultParts } from "./add-ons/plan";
 import type { KubernetesObject } from "./kubernetes/object";
 import { planNetwork } from "./network/network";
@@ -10,6 +10,16 @@ import { planNetwork } from "./network/network";
 /** Returns the planned admission policies, validating and mutating, and their bindings. */
 export function listPlannedAdmissionObjects(config: StackConfig): readonly KubernetesObject[] {
   return listPlannedObjects(config).filter(({ kind }) => /AdmissionPolicy(?:Binding)?$/.test(kind));
+}
+
+/** Returns the names of the admission policies that only warn because their requirement is newer than the pin. */
+export function listDeferredAdmissionPolicies(config: StackConfig): readonly string[] {
+  const listWarning = (version = config.requirements.version): readonly string[] =>
+    listPlannedObjects({ ...config, requirements: { version } })
+      .filter(isWarningBinding)
+      .map(({ metadata }) => metadata.name);
+  const neverEnforced = listWarning(REQUIREMENTS_VERSIONS.at(-1));
+  return listWarning().filter((name) => !neverEnforced.includes(name));
 }
 
 /**

@@ -1,9 +1,15 @@
-/** Compares the admission policies and bindings of a live cluster with the plan. */
+/** Compares the admission policies and bindings of a live cluster with the plan, and finds tokens that predate them. */
 
 import { groupByKey } from "../../model/grouping";
+import { TOKEN_SECRET_TYPE } from "../../model/kubernetes/admission";
 import type { KubernetesObject } from "../../model/kubernetes/object";
-import { describeEnforcement, listPlannedAdmissionObjects } from "../../model/verification";
-import { formatCliCommand } from "../../policy/spelling";
+import {
+  describeEnforcement,
+  listDeferredAdmissionPolicies,
+  listPlannedAdmissionObjects,
+} from "../../model/verification";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { listKubernetesObjects } from "../kubernetes/api";
 import {
   ACCEPTED_LABEL_TEXT,
   failOrWarn,
@@ -28,18 +34,24 @@ const DEFAULT_FIELD =
 /**
  * Checks that each planned admission policy and binding exists and has the planned spec. A label accepts a changed
  * spec, because the plan doesn't know a program's transforms. The outcome also names the pin, and what isn't enforced
- * under it.
+ * under it. A policy that is newer than the pin may be missing, as it is between an upgrade of Palisade and `up`.
  */
 export async function verifyAdmissionMatchesPlan({ api, config }: VerifyContext): Promise<VerifyCheckOutcome> {
   const planned = listPlannedAdmissionObjects(config);
-  const found: Record<"missing" | "changed" | "accepted", string[]> = { missing: [], changed: [], accepted: [] };
+  const deferred = listDeferredAdmissionPolicies(config);
+  const found: Record<"missing" | "not deployed" | "changed" | "accepted", string[]> = {
+    missing: [],
+    "not deployed": [],
+    changed: [],
+    accepted: [],
+  };
   for (const [path, objects] of groupByKey(planned, getCollectionPath)) {
     const existing = await listObjectsOfOptionalKind<LiveObject>(api, path);
     for (const object of objects) {
       const subject = `${object.kind.endsWith("Binding") ? "binding" : "policy"} ${object.metadata.name}`;
       const live = existing.find(({ metadata }) => metadata.name === object.metadata.name);
       if (live === undefined) {
-        found.missing.push(subject);
+        found[deferred.includes(object.metadata.name) ? "not deployed" : "missing"].push(subject);
         continue;
       }
       const fields = listChangedFields(object["spec"], live.spec);
@@ -56,13 +68,29 @@ export async function verifyAdmissionMatchesPlan({ api, config }: VerifyContext)
     found.changed.length === 0
       ? repair
       : `delete any that was edited by hand, and ${repair}; if your program changes one, label it ${ACCEPTED_LABEL_TEXT}`;
-  const notes = [...describeFound("accepted"), ...describeEnforcement(config)];
+  const notes = [...describeFound("not deployed"), ...describeFound("accepted"), ...describeEnforcement(config)];
   return joinOutcomes([
     problems.length === 0
-      ? [true, `${planned.length} policies and bindings`]
+      ? [true, `${planned.length - found["not deployed"].length} policies and bindings`]
       : failOrWarn(config, [...problems, advice].join("; ")),
     [true, notes.join("; ")],
   ]);
+}
+
+/**
+ * Returns a warning that names the Secrets with a service account token that never expires, or nothing if there is
+ * none. They fail no check, because the pin rejects only new ones.
+ */
+export async function warnOfTokensWithoutExpiry({
+  api,
+}: Pick<VerifyContext, "api">): Promise<readonly VerifyCheckOutcome[]> {
+  const secrets = await listKubernetesObjects<{ readonly metadata: Readonly<Record<"namespace" | "name", string>> }>(
+    api,
+    `/api/v1/secrets?fieldSelector=${encodeURIComponent(`type=${TOKEN_SECRET_TYPE}`)}`,
+  );
+  const names = secrets.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).join(", ");
+  const page = formatDocsPath("docs/runbooks/offboarding.md#tokens-without-an-expiry");
+  return names === "" ? [] : [[true, `warning: the tokens in the Secrets ${names} never expire (${page})`]];
 }
 
 /** Returns the API path of an object's collection, such as that of "validatingadmissionpolicies". */

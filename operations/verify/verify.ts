@@ -13,8 +13,9 @@ import { type InspectionFinding, inspectClusterCertificates } from "../certifica
 import { ExpectedError } from "../expected-error";
 import { deleteKubernetesObject, type KubernetesApiConnection } from "../kubernetes/api";
 import type { RunningEnvironment } from "../running-environment";
-import { verifyAdmissionMatchesPlan } from "./admission";
+import { verifyAdmissionMatchesPlan, warnOfTokensWithoutExpiry } from "./admission";
 import {
+  joinOutcomes,
   postKubernetesObject,
   toUnknownOutcome,
   type VerifyCheckOutcome,
@@ -136,9 +137,13 @@ function runVerifyChecks(
       "clocks and etcd healthy",
       summarizeInspection("health", () => "clocks in sync, members vote"),
     ),
-    toResultRow("K8S-22", "admission as planned", verifyAdmissionMatchesPlan(context)),
+    toResultRow("K8S-22", "admission as planned", verifyAdmission(context)),
     ...(sensors.length === 0 ? [] : [toResultRow("MON-08", "sensors run", verifySensorsRun(context, sensors))]),
   ]);
+}
+
+async function verifyAdmission(context: VerifyContext): Promise<VerifyCheckOutcome> {
+  return joinOutcomes([await verifyAdmissionMatchesPlan(context), ...(await warnOfTokensWithoutExpiry(context))]);
 }
 
 async function toResultRow(id: string, check: string, outcome: Promise<VerifyCheckOutcome>): Promise<VerifyResultRow> {

@@ -136,15 +136,18 @@ describe("the comparison of admission with the plan", () => {
     }
   }
 
-  test.each(["0.2.0", "0.4.0", "0.5.0"] as const)("passes for the plan of the pin %s, and names it", async (pin) => {
-    const config: StackConfig = { ...pinTo(pin), kubernetes: { ...prod.kubernetes, version: "1.36.2" } };
-    deploy(config);
-    expect(mockStored.map(({ kind }) => kind)).toContain("MutatingAdmissionPolicy");
-    expect(await verify(config)).toEqual([
-      true,
-      expect.stringMatching(new RegExp(`^${mockStored.length} policies and bindings; pin ${pin}`)),
-    ]);
-  });
+  test.each(["0.2.0", "0.4.0", "0.5.0", "0.6.0"] as const)(
+    "passes for the plan of the pin %s, and names it",
+    async (pin) => {
+      const config: StackConfig = { ...pinTo(pin), kubernetes: { ...prod.kubernetes, version: "1.36.2" } };
+      deploy(config);
+      expect(mockStored.map(({ kind }) => kind)).toContain("MutatingAdmissionPolicy");
+      expect(await verify(config)).toEqual([
+        true,
+        expect.stringMatching(new RegExp(`^${mockStored.length} policies and bindings; pin ${pin}`)),
+      ]);
+    },
+  );
 
   const outsideSystem = { key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kube-system"] };
   const selectObjects = (matchLabels: object): object => ({
@@ -175,6 +178,19 @@ describe("the comparison of admission with the plan", () => {
     await expectProblem(() => {
       for (const kind of kinds) mockStored.splice(mockStored.indexOf(find(kind)), 1);
     }, `missing: ${subjects}; run `);
+  });
+
+  test.each([
+    ["0.5.0", true, "not deployed"],
+    ["0.6.0", false, "missing"],
+  ] as const)("requires a policy of 0.6.0 only from that pin: %s", async (pin, hasPassed, title) => {
+    const name = "service-account-tokens-expire";
+    deploy(pinTo(pin));
+    mockStored = mockStored.filter(({ metadata }) => metadata.name !== name);
+    expect(await verify(pinTo(pin))).toEqual([
+      hasPassed,
+      expect.stringContaining(`${title}: policy ${name}, binding ${name};`),
+    ]);
   });
 
   test("finds that the API server has no admission policies", async () => {

@@ -16,6 +16,14 @@ export interface ApiAnswer {
   readonly status: number;
   readonly message: string;
   readonly warnings: readonly string[];
+  readonly text: string;
+}
+
+export interface ApiServerOptions {
+  /** Flags of kube-apiserver, which override the rig's own. */
+  readonly flags?: Readonly<Record<string, unknown>>;
+  /** Further users, by their bearer tokens. */
+  readonly users?: Readonly<Record<string, AdmissionUser>>;
 }
 
 /** Of the oldest minor version that a stack file may name. */
@@ -51,13 +59,16 @@ export class BareApiServer {
   private port = 0;
 
   /** Call `stop` afterwards, also if this rejects. */
-  async start(program: string): Promise<void> {
+  async start(program: string, { flags: extraFlags, users }: ApiServerOptions = {}): Promise<void> {
     const file = (name: string): string => join(this.folder, name);
     const [client, peer, secure] = await findFreePorts(3);
     this.port = secure ?? 0;
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     writeFileSync(file("key.pem"), privateKey.export({ type: "sec1", format: "pem" }));
-    writeFileSync(file("tokens.csv"), `${this.token},admin,admin,system:masters\n`);
+    const tokens = Object.entries({ ...users, [this.token]: ADMINISTRATOR }).map(
+      ([token, { username, groups }]) => `${token},${username},${username},"${groups.join()}"\n`,
+    );
+    writeFileSync(file("tokens.csv"), tokens.join(""));
     const subject = ["-subj", "/O=system:masters/CN=admin"];
     execFileSync("openssl", ["req", "-x509", "-key", file("key.pem"), "-out", file("client.crt"), ...subject]);
     const log = openSync(file("log"), "a");
@@ -90,6 +101,7 @@ export class BareApiServer {
       "service-account-issuer": "https://issuer.invalid",
       "service-account-key-file": file("key.pem"),
       "service-account-signing-key-file": file("key.pem"),
+      ...extraFlags,
     });
     const isReady = async (): Promise<boolean> => {
       if (!existsSync(file("apiserver.key"))) return false;
@@ -129,6 +141,7 @@ export class BareApiServer {
       `--kubeconfig=${file}`,
       "--secure-port=0",
       "--leader-elect=false",
+      `--service-account-private-key-file=${this.folder}/key.pem`,
       `--flex-volume-plugin-dir=${this.folder}/flex`,
     ];
     this.children.unshift(spawn(builtProgram("kube-controller-manager"), args, { stdio: "ignore" }));
@@ -136,11 +149,15 @@ export class BareApiServer {
   }
 
   send(method: string, path: string, body?: object, user: AdmissionUser = ADMINISTRATOR): Promise<ApiAnswer> {
+    return this.sendWithToken(this.token, method, path, body, user);
+  }
+
+  /** Sends a request as the holder of a bearer token, who impersonates `user` if that is given. */
+  sendWithToken(token: string, method: string, path: string, body?: object, user?: AdmissionUser): Promise<ApiAnswer> {
     const headers = {
-      authorization: `Bearer ${this.token}`,
+      authorization: `Bearer ${token}`,
       "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json",
-      "impersonate-user": user.username,
-      "impersonate-group": [...user.groups],
+      ...(user && { "impersonate-user": user.username, "impersonate-group": [...user.groups] }),
     };
     return new Promise((resolve, reject) => {
       request({ host: "127.0.0.1", port: this.port, method, path, headers, agent: this.agent }, (response) => {
@@ -150,7 +167,7 @@ export class BareApiServer {
           const { statusCode: status = 0, headersDistinct } = response;
           const text = Buffer.concat(parts).toString();
           const message = status >= 400 && text.startsWith("{") ? String(JSON.parse(text).message) : "";
-          resolve({ status, message, warnings: headersDistinct["warning"] ?? [] });
+          resolve({ status, message, warnings: headersDistinct["warning"] ?? [], text });
         });
       })
         .on("error", reject)
