@@ -43,6 +43,7 @@ export * from "./monitoring/functions";
 export * from "./monitoring/logs";
 export * from "./monitoring/node-agents";
 export * from "./monitoring/trail";
+export * from "./needs/needs-policy";
 export * from "./network/endpoints";
 export * from "./network/existing-vpc";
 export * from "./network/interfaces";

@@ -6,14 +6,16 @@ import { describeNetworkAssumptions } from "../../policy/assumptions";
 import { formatCliCommand } from "../../policy/spelling";
 import { countPolicyOutcomes, formatPolicyOutcomeCounts } from "../evaluate/evaluation";
 import { describePolicyAndCostCoverageGaps } from "../evaluate/not-evaluated";
+import { listReportedNeeds, UNMET_NEEDS_TITLE } from "../lib/render/needs";
 import { listSuppressionProposals } from "../lib/render/proposed-suppressions";
 import { type BaselineDifference, formatResourceChangeCounts } from "./baseline";
 import { joinWithinCommentLimit } from "./comment-size";
 import { formatTruncatedList, type MarkupEscaper } from "./effect-text";
 import { splitExternalAddressesFromFlowText } from "./flow-text";
 import { DELETED_NOTE, type EnvironmentOutcome, MISSING_BASE_NOTES } from "./outcome";
-import type { GateReport } from "./report";
+import type { GateReport, ReportedFinding } from "./report";
 import { describeFindings, type SummarySection, summarizeGateReport } from "./summary";
+import { listNewFindings } from "./text";
 
 /**
  * The maximum number of lines that a section has in the visible part of the pull request comment. Further lines go into
@@ -27,6 +29,8 @@ const MAX_SUMMARY_LINES = 10;
 const MAX_DETAIL_LINES = 40;
 /** The maximum number of characters for the proposed suppressions, because GitHub limits the size of a comment. */
 const MAX_PROPOSAL_CHARACTERS = 20_000;
+/** The maximum number of characters for each list of unmet needs. */
+const MAX_NEEDS_CHARACTERS = 10_000;
 
 const MARKDOWN_FORMATTER: MarkupEscaper = { code, text };
 
@@ -36,6 +40,8 @@ export function renderPullRequestComment(
   passed: boolean,
 ): string {
   const { remarks, sections, allClear } = summarizeGateReport(report, difference, MARKDOWN_FORMATTER);
+  const fresh = listNewFindings(report, difference);
+  const freshMessages = new Set(fresh.map(({ message }) => message));
   const overflow = sections.map(({ title, lines }) => ({
     title: `${title}, continued`,
     lines: lines.slice(MAX_SUMMARY_LINES),
@@ -52,10 +58,16 @@ export function renderPullRequestComment(
     renderHeading(report.stack, `${passed ? "passed" : "**failed**"}${remarks}`, report.commit),
     "",
     ...sections.flatMap((section) => renderSection(section, MAX_SUMMARY_LINES)),
+    ...renderNeeds(UNMET_NEEDS_TITLE, fresh, report.stack),
     ...(passed ? [] : renderProposedSuppressions(report)),
     ...(allClear === "" ? [] : [allClear, ""]),
     `<details><summary>${formatPolicyOutcomeCounts(countPolicyOutcomes(report)).join(", ")}. Resources: ${resources}</summary>`,
     "",
+    ...renderNeeds(
+      "Known unmet needs",
+      report.findings.filter(({ message }) => !freshMessages.has(message)),
+      report.stack,
+    ),
     ...details.flatMap((section) => renderSection(section, MAX_DETAIL_LINES)),
     "</details>",
   ].join("\n")}\n`;
@@ -97,6 +109,26 @@ function renderSection({ title, lines, isInline }: SummarySection, most: number)
   if (isInline) return [`**${title}:** ${lines.join("; ")}`, ""];
   const rest = lines.length > most ? [`and ${lines.length - most} more`] : [];
   return [`**${title}**`, ...[...lines.slice(0, most), ...rest].map((line) => `- ${line}`), ""];
+}
+
+/** Renders unmet needs. Their lines are indented code blocks, which no text in them can end. */
+function renderNeeds(title: string, findings: readonly ReportedFinding[], stack: string): readonly string[] {
+  const needs = listReportedNeeds(findings);
+  const shown: string[] = [];
+  let characters = 0;
+  for (const { description, fixes } of needs) {
+    const block = [
+      `${text(description)}.`,
+      ...fixes.flatMap(({ instruction, lines }) => [text(instruction), "", ...lines.map((line) => `    ${line}`), ""]),
+      ...(fixes.length === 0 ? [""] : []),
+    ].join("\n");
+    characters += block.length;
+    if (characters > MAX_NEEDS_CHARACTERS) break;
+    shown.push(block);
+  }
+  const rest = needs.length - shown.length;
+  const more = `And ${rest} more, which ${code(formatCliCommand("preview", stack, "--full"))} prints.`;
+  return needs.length === 0 ? [] : [`**${title}**`, "", ...shown, ...(rest > 0 ? [more, ""] : [])];
 }
 
 /** Renders the entries that would accept failing Helm charts and overrides of add-ons, as collapsed blocks. */

@@ -135,11 +135,15 @@ function toReportingDescriptor(name: string, report: GateReport): ReportingDescr
 
 function toSarifResult(finding: ReportedFinding, { file, line }: FindingSourceLocation): Result {
   const prefix = finding.outcome === "fail" ? "" : "could not be decided: ";
+  // The further lines of a message are code to paste.
+  const [description, ...lines] = finding.message.split("\n");
   return {
     ruleId: finding.policy,
     level: finding.level === "advisory" ? "note" : SEVERITIES[finding.severity].level,
     message: {
-      text: `${getResourceNameFromUrn(finding.urn)}: ${prefix}${finding.message}. ${finding.remediation}`,
+      text: [`${getResourceNameFromUrn(finding.urn)}: ${prefix}${description}. ${finding.remediation}`, ...lines].join(
+        "\n",
+      ),
     },
     locations: [
       {

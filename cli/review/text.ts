@@ -5,11 +5,12 @@ import { getResourceNameFromUrn } from "../../model/state";
 import type { StackEvaluation } from "../evaluate/evaluation";
 import { formatEvaluationSummary, renderPolicyEvaluation } from "../lib/render/evaluation";
 import { formatCountWithNoun } from "../lib/render/findings";
+import { renderUnmetNeeds } from "../lib/render/needs";
 import { renderProposedSuppressions } from "../lib/render/proposed-suppressions";
 import { formatHeading, OUTPUT_COLUMNS, terminalColors, wrapText } from "../lib/terminal";
 import { type BaselineDifference, formatResourceChangeCounts } from "./baseline";
 import type { MarkupEscaper } from "./effect-text";
-import type { GateReport } from "./report";
+import type { GateReport, ReportedFinding } from "./report";
 import { summarizeResourceChanges } from "./resource-changes";
 import { type GateSummary, summarizeGateReport } from "./summary";
 
@@ -57,7 +58,18 @@ export function renderChangeSummary(
   );
   const headline = terminalColors.bold(color(result)) + first.slice(result.length);
   const proposals = passed ? [] : renderProposedSuppressions(report).flatMap((block) => ["", block]);
-  return `${[headline, ...rest, ...renderSummary(summary), ...proposals].join("\n")}\n`;
+  const needs = renderUnmetNeeds(listNewFindings(report, difference)).flatMap((block) => ["", block]);
+  return `${[headline, ...rest, ...renderSummary(summary), ...needs, ...proposals].join("\n")}\n`;
+}
+
+/** Returns the findings that the baseline lacks, at any level. Without a baseline, these are all. */
+export function listNewFindings(
+  report: GateReport,
+  difference: BaselineDifference | undefined,
+): readonly ReportedFinding[] {
+  return difference === undefined
+    ? report.findings
+    : [...difference.fresh, ...difference.worsened, ...difference.advice];
 }
 
 function renderSummary({ sections, allClear }: GateSummary): readonly string[] {

@@ -105,7 +105,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "The running cluster enforces its controls, and its audit log arrives",
     "Teams' objects in the stack stay off control plane nodes, and use only their own destinations and host names",
     "Palisade's admission policies are enforced",
-    "The cluster admits the stack's Kubernetes objects, and the pods that they create",
+    "The cluster admits the stack's Kubernetes objects and their pods, and has what they need",
   ]),
   createChecklistGroup("MON", "Monitoring", [
     "Flow logs record all traffic of each VPC",

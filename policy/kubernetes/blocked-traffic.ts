@@ -16,18 +16,17 @@ import {
 import { buildNetworkModel } from "../reachability/port-matrix-comparison";
 import { NO_REACHABLE_TRAFFIC, portRangeToTraffic } from "../reachability/traffic";
 import { getOrCompute, type StackView } from "../stack/stack";
-import { getAtPath, UNKNOWN } from "../stack/value";
-import { indexByNamespace, isKind, type KubernetesObject } from "./kubernetes-objects";
+import { getAtPath } from "../stack/value";
+import { isKind, type KubernetesObject } from "./kubernetes-objects";
 import {
   CILIUM_POLICY_KINDS,
-  deniesFlow,
   isPodSelection,
   listAllowedFlows,
-  mayAllowFlow,
   NETWORK_POLICY_KIND,
   type NetworkPolicyFlow,
 } from "./network-policies";
 import { evaluateObjects, listObjectsOfKind } from "./object-evaluation";
+import { PodNetwork } from "./pod-network";
 
 export const namespaceAllowRulesNotBlockedPolicy = defineStackPolicy({
   id: "INF-20",
@@ -37,11 +36,11 @@ export const namespaceAllowRulesNotBlockedPolicy = defineStackPolicy({
   severity: "medium",
   remediation: "Open the hop that the message names, or remove the entry from allow.",
   evaluate: (stack) => {
-    const policiesIn = indexByNamespace(listObjectsOfKind(stack, NETWORK_POLICY_KIND, ...CILIUM_POLICY_KINDS));
+    const network = new PodNetwork(listObjectsOfKind(stack, NETWORK_POLICY_KIND, ...CILIUM_POLICY_KINDS));
     const traced = new Map<string, string | undefined>();
     const findBlocker = (flow: NetworkPolicyFlow): string | undefined => {
       const { peer, port, protocol, destination } = flow;
-      const blockingPolicy = findBlockingPolicy(flow, policiesIn);
+      const blockingPolicy = findBlockingPolicy(flow, network);
       if (blockingPolicy !== undefined) return blockingPolicy;
       if (isPodSelection(peer) || peer === "kube-apiserver") return undefined;
       const key = `${describePeer(peer)} ${port} ${protocol} ${destination}`;
@@ -78,22 +77,9 @@ function describePeer(peer: NetworkPolicyFlow["peer"]): string {
 }
 
 /** Describes the network policy that blocks a flow at either end, or returns undefined if none is sure to block it. */
-function findBlockingPolicy(
-  flow: NetworkPolicyFlow,
-  policiesIn: ReturnType<typeof indexByNamespace>,
-): string | undefined {
-  const listPolicies = ({ own }: NetworkPolicyFlow): readonly KubernetesObject[] => [
-    ...policiesIn(own.namespace),
-    ...policiesIn(undefined),
-  ];
-  const findDenial = (side: NetworkPolicyFlow): string | undefined => {
-    const denial = listPolicies(side).find((policy) => deniesFlow(policy, side));
-    return denial === undefined
-      ? undefined
-      : `the ${side.direction}Deny rules of ${denial.kind} ${String(denial.name)}`;
-  };
+function findBlockingPolicy(flow: NetworkPolicyFlow, network: PodNetwork): string | undefined {
   const { own, peer, direction, port } = flow;
-  if (!isPodSelection(peer) || peer.namespace === own.namespace) return findDenial(flow);
+  if (!isPodSelection(peer) || peer.namespace === own.namespace) return network.describeDenial(flow);
   const other = { ...flow, own: peer, peer: own, direction: direction === "egress" ? "ingress" : "egress" } as const;
   // The namespace at the other end of the connection counts as blocking it only if both of these are true:
   //
@@ -101,11 +87,13 @@ function findBlockingPolicy(
   //   network policies from elsewhere.
   // - No network policy in the stack could allow the connection there.
   const isClosed =
-    policiesIn(peer.namespace).some((policy) => isPalisadeNetworkPolicy(policy, /^default-deny$/)) &&
-    ![...listPolicies(other), ...policiesIn(UNKNOWN)].some((policy) => mayAllowFlow(policy, other));
+    network
+      .listPolicies(peer)
+      .some((policy) => policy.namespace === peer.namespace && isPalisadeNetworkPolicy(policy, /^default-deny$/)) &&
+    !network.mayAllow(other);
   const entry = `{ ${direction === "egress" ? "from" : "to"}: { namespace: "${own.namespace}", podLabels: {} }, ports: [${port}] }`;
   const missing = `the default deny of ${peer.namespace}: add ${entry} to its allow`;
-  return findDenial(flow) ?? findDenial(other) ?? (isClosed ? missing : undefined);
+  return network.describeDenial(flow) ?? network.describeDenial(other) ?? (isClosed ? missing : undefined);
 }
 
 /**

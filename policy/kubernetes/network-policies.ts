@@ -7,6 +7,8 @@ import {
   containsUnknownOrSecret,
   getAtPath,
   isObjectValue,
+  isUnknownOrSecret,
+  listNestedStrings,
   type ResourceValue,
   toListKeepingUnknownAsElement,
 } from "../stack/value";
@@ -14,10 +16,14 @@ import { isKind, type KubernetesObject } from "./kubernetes-objects";
 
 export type TrafficDirection = "ingress" | "egress";
 
-/** The set of all pods in a namespace that have the given labels. The pods may have other labels too. */
+/** The set of all pods in a namespace that have the given labels. */
 export interface PodSelection {
   readonly namespace: string;
   readonly labels: Readonly<Record<string, ResourceValue>>;
+  /** True if `labels` are those of a pod template. Otherwise the pods may have any other label too. */
+  readonly hasNoOtherLabels?: boolean;
+  /** All labels of the namespace, if they are known. */
+  readonly namespaceLabels?: PodSelection["labels"] | undefined;
 }
 
 /** One port that a network policy opens between the pods that it selects and one peer. */
@@ -38,9 +44,14 @@ export interface NetworkPolicyFlow {
   readonly protocol: string;
 }
 
-/** A flow whose peer may also be a node: "host" is the pod's own node, and "remote-node" is any other. */
-type FlowWithNodePeer = Omit<NetworkPolicyFlow, "peer"> & {
-  readonly peer: NetworkPolicyFlow["peer"] | "host" | "remote-node";
+/**
+ * A flow that network policies are asked about. Its peer may also be the pod's own node ("host"), any other node
+ * ("remote-node"), the gateway ("ingress") or AWS' services ("aws").
+ */
+export type QueriedFlow = Omit<NetworkPolicyFlow, "peer"> & {
+  readonly peer: NetworkPolicyFlow["peer"] | "host" | "remote-node" | "ingress" | "aws";
+  /** The names that the called container gives the port, if they are known. */
+  readonly portNames?: readonly string[] | undefined;
 };
 
 export const NETWORK_POLICY_KIND = "networking.k8s.io/NetworkPolicy";
@@ -50,16 +61,24 @@ const PEER_FIELDS = { ingress: "from", egress: "to" } as const;
 const NAMESPACE_NAME = "kubernetes.io/metadata.name";
 const NAMESPACE_KEY =
   /^io\.(?:kubernetes\.pod\.namespace|cilium\.k8s\.namespace\.labels\.kubernetes\.io\/metadata\.name)$/;
+const CILIUM_NAMESPACE_LABEL_PREFIX = "io.cilium.k8s.namespace.labels.";
 
-export function isPodSelection(peer: FlowWithNodePeer["peer"]): peer is PodSelection {
+/** Returns whether controllers or Cilium add a label to pods, so that their template lacks it. */
+export function isAddedLabel(key: string): boolean {
+  return /^(?:(?:apps|batch|statefulset|topology)\.kubernetes\.io\/|io\.cilium\.|controller-|job-name$|pod-template-)/.test(
+    key,
+  );
+}
+
+export function isPodSelection(peer: QueriedFlow["peer"]): peer is PodSelection {
   return typeof peer === "object" && "namespace" in peer;
 }
 
-function listSpecs({ body }: KubernetesObject): readonly ResourceValue[] {
+export function listSpecs({ body }: KubernetesObject): readonly ResourceValue[] {
   return [...toListKeepingUnknownAsElement(body["spec"]), ...toListKeepingUnknownAsElement(body["specs"])];
 }
 
-function readLabels(selector: ResourceValue | undefined): PodSelection["labels"] {
+export function readLabels(selector: ResourceValue | undefined): PodSelection["labels"] {
   const labels = getAtPath(selector, "matchLabels");
   return isObjectValue(labels) ? labels : {};
 }
@@ -105,12 +124,13 @@ export function listAllowedFlows(policy: KubernetesObject): readonly NetworkPoli
 
 /**
  * Returns whether a label selector matches a set of pods. Returns undefined if that depends on an unknown value, or on
- * a label that `read` doesn't return and that the pods may or may not have.
+ * a label that the pods may or may not have. `read` returns undefined for such a label, and null for a missing one.
  */
 function matchSelector(
   selector: ResourceValue | undefined,
   read: (key: string) => ResourceValue | undefined,
 ): boolean | undefined {
+  if (isUnknownOrSecret(getAtPath(selector, "matchLabels"))) return undefined;
   const matches = [
     ...Object.entries(readLabels(selector)).map(
       ([key, value]): ResourceValue => ({ key, operator: "In", values: [value] }),
@@ -120,11 +140,21 @@ function matchSelector(
     const value = read(String(getAtPath(condition, "key")));
     if (value === undefined || containsUnknownOrSecret(condition, 2)) return undefined;
     const operator = getAtPath(condition, "operator");
-    if (operator === "Exists" || operator === "DoesNotExist") return operator === "Exists";
+    if (operator === "Exists" || operator === "DoesNotExist") return (value !== null) === (operator === "Exists");
     return toListKeepingUnknownAsElement(getAtPath(condition, "values")).includes(value) === (operator === "In");
   });
   if (matches.includes(false)) return false;
   return matches.includes(undefined) ? undefined : true;
+}
+
+function readPodLabel({ labels, hasNoOtherLabels }: PodSelection, key: string): ResourceValue | undefined {
+  if (Object.hasOwn(labels, key)) return labels[key];
+  return hasNoOtherLabels && !isAddedLabel(key) ? null : undefined;
+}
+
+function readNamespaceLabel({ namespace, namespaceLabels }: PodSelection, key: string): ResourceValue | undefined {
+  if (key === NAMESPACE_NAME) return namespace;
+  return namespaceLabels && (getAtPath(namespaceLabels, key) ?? null);
 }
 
 /**
@@ -141,24 +171,27 @@ function matchEndpoints(
   if (isLocal && policy.namespace !== pods.namespace) return false;
   return matchSelector(selector, (prefixedKey) => {
     const key = prefixedKey.replace(/^(?:k8s|any):/, "");
-    return NAMESPACE_KEY.test(key) ? pods.namespace : pods.labels[key];
+    if (NAMESPACE_KEY.test(key)) return pods.namespace;
+    return key.startsWith(CILIUM_NAMESPACE_LABEL_PREFIX)
+      ? readNamespaceLabel(pods, key.slice(CILIUM_NAMESPACE_LABEL_PREFIX.length))
+      : readPodLabel(pods, key);
   });
 }
 
 /**
  * Returns whether a rule's port entries include the flow's port. An empty list means every port. The result is
- * undefined if it depends on an unknown entry, or on a named port, whose number is defined only in the pod.
+ * undefined if it depends on an unknown entry, or on a named port while the flow has no `portNames`.
  */
 function matchPort(
   entries: readonly ResourceValue[],
-  { port, protocol }: FlowWithNodePeer,
+  { port, protocol, portNames }: Omit<QueriedFlow, "peer">,
   defaultProtocol: string,
 ): boolean | undefined {
   const matches = entries.map((entry) => {
     if (containsUnknownOrSecret(entry, 1)) return undefined;
     if (![protocol, "ANY"].includes(String(getAtPath(entry, "protocol") ?? defaultProtocol))) return false;
     const first = Number(getAtPath(entry, "port") ?? 0);
-    if (Number.isNaN(first)) return undefined;
+    if (Number.isNaN(first)) return portNames?.includes(String(getAtPath(entry, "port")));
     return first === 0 || (first <= port && port <= Number(getAtPath(entry, "endPort") ?? first));
   });
   if (entries.length === 0 || matches.includes(true)) return true;
@@ -166,11 +199,11 @@ function matchPort(
 }
 
 /** Returns whether a rule of a Cilium policy matches the flow's peer and port, or undefined if that is not known. */
-function matchCiliumRule(rule: ResourceValue, flow: FlowWithNodePeer, policy: KubernetesObject): boolean | undefined {
+function matchCiliumRule(rule: ResourceValue, flow: QueriedFlow, policy: KubernetesObject): boolean | undefined {
   const { peer } = flow;
   const list = (kind: string): readonly ResourceValue[] =>
     toListKeepingUnknownAsElement(getAtPath(rule, `${PEER_FIELDS[flow.direction]}${kind}`));
-  const isInside = isPodSelection(peer) || (typeof peer === "string" && peer !== "world");
+  const isInside = isPodSelection(peer) || (typeof peer === "string" && peer !== "world" && peer !== "aws");
   const entities: readonly ResourceValue[] = [
     "all",
     isInside ? "cluster" : "world",
@@ -196,7 +229,7 @@ function matchCiliumRule(rule: ResourceValue, flow: FlowWithNodePeer, policy: Ku
  * Returns whether a deny rule of a Cilium policy is certain to block the flow. `policy` must be cluster-wide, or in the
  * namespace of the pods in `flow.own`.
  */
-export function deniesFlow(policy: KubernetesObject, flow: FlowWithNodePeer): boolean {
+export function deniesFlow(policy: KubernetesObject, flow: QueriedFlow): boolean {
   return listSpecs(policy).some((spec) =>
     toListKeepingUnknownAsElement(getAtPath(spec, `${flow.direction}Deny`)).some(
       (rule) =>
@@ -205,35 +238,108 @@ export function deniesFlow(policy: KubernetesObject, flow: FlowWithNodePeer): bo
   );
 }
 
-/**
- * Returns whether a network policy may allow a flow between two sets of pods in different namespaces. The result is
- * false only if the policy certainly allows the flow for none of those pods.
- */
-export function mayAllowFlow(
-  policy: KubernetesObject,
-  flow: Omit<NetworkPolicyFlow, "peer"> & { readonly peer: PodSelection },
-): boolean {
-  const { direction, own, peer } = flow;
-  const maySelect = (selector: ResourceValue | undefined, { labels }: PodSelection): boolean =>
-    matchSelector(selector, (key) => labels[key]) !== false;
-  const mayBePeer = (entry: ResourceValue): boolean => {
-    const namespaces = getAtPath(entry, "namespaceSelector");
-    if (namespaces === undefined || !maySelect(getAtPath(entry, "podSelector"), peer)) return false;
-    return maySelect(namespaces, { ...peer, labels: { [NAMESPACE_NAME]: peer.namespace } });
-  };
-  return listSpecs(policy).some((spec) =>
-    toListKeepingUnknownAsElement(getAtPath(spec, direction)).some((rule) => {
-      if (containsUnknownOrSecret(rule, 2)) return true;
-      if (!isKind(policy, NETWORK_POLICY_KIND)) {
-        const selects = matchEndpoints(getAtPath(spec, "endpointSelector"), own, policy);
-        return selects !== false && matchCiliumRule(rule, flow, policy) !== false;
-      }
-      const peers = toListKeepingUnknownAsElement(getAtPath(rule, PEER_FIELDS[direction]));
+/** Returns whether a spec of a policy applies to the pods, or undefined if that is not known. */
+function matchOwnPods(policy: KubernetesObject, spec: ResourceValue, pods: PodSelection): boolean | undefined {
+  return isKind(policy, NETWORK_POLICY_KIND)
+    ? matchSelector(getAtPath(spec, "podSelector"), (key) => readPodLabel(pods, key))
+    : matchEndpoints(getAtPath(spec, "endpointSelector"), pods, policy);
+}
+
+/** Returns whether a policy is certain to put the pods under a default deny in one direction. */
+export function isolatesPods(policy: KubernetesObject, pods: PodSelection, direction: TrafficDirection): boolean {
+  return listSpecs(policy).some((spec) => {
+    if (matchOwnPods(policy, spec, pods) !== true) return false;
+    const has = (field: string): boolean => toListKeepingUnknownAsElement(getAtPath(spec, field)).length > 0;
+    if (!isKind(policy, NETWORK_POLICY_KIND)) {
       return (
-        maySelect(getAtPath(spec, "podSelector"), own) &&
-        (peers.length === 0 || peers.some(mayBePeer)) &&
-        matchPort(toListKeepingUnknownAsElement(getAtPath(rule, "ports")), flow, "TCP") !== false
+        (getAtPath(spec, "enableDefaultDeny", direction) ?? true) === true && [direction, `${direction}Deny`].some(has)
       );
-    }),
+    }
+    if (!has("policyTypes")) return direction === "ingress" || has(direction);
+    return listNestedStrings(getAtPath(spec, "policyTypes")).some((type) => type.toLowerCase() === direction);
+  });
+}
+
+/** Returns the rules of a policy that may allow a flow's port for its own pods, whatever the peer is. */
+function listRulesForPort(policy: KubernetesObject, flow: Omit<QueriedFlow, "peer">): readonly ResourceValue[] {
+  const isKubernetes = isKind(policy, NETWORK_POLICY_KIND);
+  const hasPort = (rule: ResourceValue): boolean | undefined =>
+    isKubernetes
+      ? matchPort(toListKeepingUnknownAsElement(getAtPath(rule, "ports")), flow, "TCP")
+      : matchPort(listCiliumPorts(rule), flow, "ANY");
+  return listSpecs(policy)
+    .filter((spec) => matchOwnPods(policy, spec, flow.own) !== false)
+    .flatMap((spec) => toListKeepingUnknownAsElement(getAtPath(spec, flow.direction)))
+    .filter((rule) => hasPort(rule) !== false);
+}
+
+/**
+ * Returns whether a network policy may allow a flow. The result is false only if the policy certainly allows the flow
+ * for none of the pods. `policy` must be cluster-wide, or may be in the namespace of the pods in `flow.own`.
+ */
+export function mayAllowFlow(policy: KubernetesObject, flow: QueriedFlow): boolean {
+  return listRulesForPort(policy, flow).some((rule) => {
+    if (containsUnknownOrSecret(rule, 2)) return true;
+    if (!isKind(policy, NETWORK_POLICY_KIND)) return mayBeCiliumPeer(rule, flow, policy);
+    const peers = toListKeepingUnknownAsElement(getAtPath(rule, PEER_FIELDS[flow.direction]));
+    return peers.length === 0 || peers.some((entry) => mayBeKubernetesPeer(entry, flow, policy));
+  });
+}
+
+/**
+ * Returns whether an entry of a NetworkPolicy's `from` or `to` may select a flow's peer. In Cilium, an `ipBlock` never
+ * selects pods or nodes, and so not the API server either.
+ */
+function mayBeKubernetesPeer(entry: ResourceValue, { own, peer }: QueriedFlow, policy: KubernetesObject): boolean {
+  if (getAtPath(entry, "ipBlock") !== undefined) {
+    return peer === "aws" && getAtPath(policy.body, "metadata", "annotations", "palisade/destination") === undefined;
+  }
+  if (!isPodSelection(peer)) return false;
+  const namespaces = getAtPath(entry, "namespaceSelector") ?? undefined;
+  const isInNamespace =
+    namespaces === undefined
+      ? peer.namespace === own.namespace
+      : matchSelector(namespaces, (key) => readNamespaceLabel(peer, key)) !== false;
+  return isInNamespace && matchSelector(getAtPath(entry, "podSelector"), (key) => readPodLabel(peer, key)) !== false;
+}
+
+function mayBeCiliumPeer(rule: ResourceValue, flow: QueriedFlow, policy: KubernetesObject): boolean {
+  const { peer } = flow;
+  const has = (field: string): boolean => getAtPath(rule, field) !== undefined;
+  if (matchCiliumRule(rule, flow, policy) !== false || has("toServices")) return true;
+  // The API server has the address, and so also the identity, of a control plane node.
+  if (peer === "kube-apiserver") return matchCiliumRule(rule, { ...flow, peer: "remote-node" }, policy) !== false;
+  const isAwsName = (name: string): boolean => /^\*+$|(?:amazonaws\.com|\.aws)\.?$/.test(name);
+  return (
+    peer === "aws" &&
+    (has("toCIDR") || has("toCIDRSet") || listNestedStrings(getAtPath(rule, "toFQDNs")).some(isAwsName))
   );
+}
+
+/**
+ * Returns whether a policy may let anybody call a port of some pods, apart from those pods themselves and the gateway.
+ * The gateway is admitted to every pod of a namespace, but calls only the backends of routes.
+ */
+export function mayAdmitOthers(policy: KubernetesObject, flow: Omit<QueriedFlow, "peer" | "direction">): boolean {
+  const isOnlyOwn = (selector: ResourceValue | undefined): boolean =>
+    Object.keys(readLabels(selector)).length > 0 &&
+    matchSelector(selector, (key) => readPodLabel(flow.own, key)) === true;
+  return listRulesForPort(policy, { ...flow, direction: "ingress" }).some((rule) => {
+    if (!isKind(policy, NETWORK_POLICY_KIND))
+      return listNestedStrings(getAtPath(rule, "fromEntities")).join() !== "ingress";
+    const peers = toListKeepingUnknownAsElement(getAtPath(rule, "from"));
+    return (
+      peers.length === 0 ||
+      peers.some((entry) => getAtPath(entry, "namespaceSelector") || !isOnlyOwn(getAtPath(entry, "podSelector")))
+    );
+  });
+}
+
+/** Returns the port numbers that a policy's rules name in one direction. */
+export function listNamedPortNumbers(policy: KubernetesObject, direction: TrafficDirection): readonly number[] {
+  return listSpecs(policy)
+    .flatMap((spec) => toListKeepingUnknownAsElement(getAtPath(spec, direction)))
+    .flatMap((rule) => [...toListKeepingUnknownAsElement(getAtPath(rule, "ports")), ...listCiliumPorts(rule)])
+    .map((entry) => Number(String(getAtPath(entry, "port"))))
+    .filter((port) => port > 0);
 }

@@ -3,6 +3,7 @@ import { getApiGroup, type KubernetesObject, type KubernetesObjectName } from ".
 import { appendToMapList } from "../stack/stack";
 import { getAtPath } from "../stack/value";
 import type { ClusterFacts } from "./facts";
+import type { SettingValue } from "./namespace-settings";
 
 /** Lines that meet a need, and where they go. */
 export interface NeedFix {
@@ -22,6 +23,8 @@ export interface UnmetNeed {
   readonly message: string;
   /** All of these are needed. The list is empty if no lines can meet the need, and the message then says what to do. */
   readonly fixes: readonly NeedFix[];
+  /** Plain JSON that tells the need from the object's others, and stays the same if the message is reworded. */
+  readonly identity?: SettingValue;
 }
 
 /** The objects whose needs are checked, and what the cluster provides. Kinds are written as "apps/Deployment". */

@@ -2,8 +2,10 @@
 import type { KubernetesObject } from "../kubernetes/kubernetes-objects";
 import type { ClusterFacts } from "./facts";
 import { createNeedsContext, type NeedFinder, type UnmetNeed } from "./need";
+import { REFERENCE_FINDERS } from "./references/finders";
+import { findBlockedTraffic } from "./traffic";
 
-const FINDERS: readonly NeedFinder[] = [];
+const FINDERS: readonly NeedFinder[] = [findBlockedTraffic, ...REFERENCE_FINDERS];
 
 /**
  * Returns the needs of `subjects` that nothing meets.

@@ -15,6 +15,8 @@ import {
   isNamespace,
   type KubernetesObject,
 } from "../../../policy/kubernetes/kubernetes-objects";
+import { type ClusterFacts, readClusterFacts } from "../../../policy/needs/facts";
+import { outlineNeighbors } from "../../../policy/needs/neighbors";
 import {
   getAtPath,
   isObjectValue,
@@ -74,11 +76,9 @@ export async function exportAdmissionRules(
   const { deployment } = await recordProgramResourcesOffline(stackFile, "recorded", source.keys).finally(
     clearProgressLine,
   );
-  const rules = selectNamespaceAdmissionRules(
-    config,
-    collectKubernetesObjects(getStackViewForPolicies(deployment)).objects,
-    namespace,
-  );
+  const stack = getStackViewForPolicies(deployment);
+  const { objects } = collectKubernetesObjects(stack);
+  const rules = selectNamespaceAdmissionRules(config, objects, namespace, readClusterFacts(stack, objects));
   const text = `${JSON.stringify(rules, (_, value: ResourceValue) => (isUnknownOrSecret(value) ? UNKNOWN_VALUE_MARKER : value), 2)}\n`;
   if (out === undefined) process.stdout.write(text);
   else writeOutputFile("--out", out, text);
@@ -86,12 +86,14 @@ export async function exportAdmissionRules(
 
 /**
  * Selects what applies to one namespace from a stack's Kubernetes objects: admission policies, limits, quotas and
- * Flux's permissions. Throws ExpectedError if the stack has no such namespace.
+ * Flux's permissions. With `facts`, it adds what can meet the needs of the namespace's objects. Throws ExpectedError if
+ * the stack has no such namespace.
  */
 export function selectNamespaceAdmissionRules(
   config: StackConfig,
   all: readonly KubernetesObject[],
   namespace: string,
+  facts?: ClusterFacts,
 ): NamespaceAdmissionRules {
   const objects = all.filter(({ partial }) => !partial);
   const namespaces = objects.filter(isNamespace);
@@ -135,6 +137,7 @@ export function selectNamespaceAdmissionRules(
     namespace,
     ...(repository && { flux: { ...findFluxPermissions(objects, namespace), ...omitUndefined({ variables }) } }),
     objects: [...selected].map(toExportedObject),
+    ...(facts && { facts, neighbors: outlineNeighbors(objects, namespace, facts) }),
   };
 }
 

@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import { tryOrUndefined } from "../../../pki/attempt";
+import { clusterFactsSchema } from "../../../policy/needs/facts";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { formatFileNameOrStdin, readFileOrStandardInput } from "../../lib/input-text";
@@ -11,6 +12,7 @@ import { formatFileNameOrStdin, readFileOrStandardInput } from "../../lib/input-
 export const ADMISSION_RULES_FORMAT_VERSION = 1;
 
 const namesSchema = z.array(z.string()).readonly();
+const objectsSchema = z.array(z.record(z.string(), z.unknown())).readonly();
 
 const admissionRulesSchema = z.object({
   admissionRulesVersion: z.literal(ADMISSION_RULES_FORMAT_VERSION),
@@ -32,7 +34,11 @@ const admissionRulesSchema = z.object({
       variables: z.record(z.string(), z.string()).optional(),
     })
     .optional(),
-  objects: z.array(z.record(z.string(), z.unknown())).readonly(),
+  objects: objectsSchema,
+  /** What the cluster provides. Files of releases up to 0.5.0 lack it, so needs can't be checked with them. */
+  facts: clusterFactsSchema.optional(),
+  /** The outlines of the stack's objects that can meet a need. They take no part in admission. */
+  neighbors: objectsSchema.optional(),
 });
 
 export type NamespaceAdmissionRules = z.infer<typeof admissionRulesSchema>;

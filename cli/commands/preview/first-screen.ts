@@ -29,6 +29,7 @@ import {
   groupIdenticalFindings,
   sortFindingsBySeverity,
 } from "../../lib/render/findings";
+import { isAboutNeeds, renderUnmetNeeds } from "../../lib/render/needs";
 import { describePoliciesNewerThanPinnedVersion } from "../../lib/render/pin";
 import { renderProposedSuppressions } from "../../lib/render/proposed-suppressions";
 import { OUTPUT_COLUMNS, terminalColors, wrapText } from "../../lib/terminal";
@@ -53,6 +54,8 @@ const TITLE_COLUMN_WIDTH = 11;
  * longer.
  */
 const MAX_FAILURE_LINES = 14;
+/** The maximum number of unmet needs in the summary. They may make it longer than 40 lines, until they are met. */
+const MAX_NEEDS = 20;
 
 export function renderPreviewSummary(screen: PreviewSummaryInput): string {
   const { plan, source, evaluation, cost, folder } = screen;
@@ -96,6 +99,7 @@ export function renderPreviewSummary(screen: PreviewSummaryInput): string {
     ...renderFailures(evaluation),
     "",
     ...rows.filter((row) => row.length > 1).flatMap(renderRow),
+    ...renderUnmetNeeds(evaluation.findings, MAX_NEEDS).flatMap((block) => ["", block]),
     ...renderProposedSuppressions(evaluation).flatMap((block) => ["", block]),
     "",
     ...wrapText(`Add --full for everything else. Files: ${folder}`, OUTPUT_COLUMNS).map(terminalColors.dim),
@@ -303,7 +307,10 @@ const OPTIONAL_HARDENING_POLICIES = [
 
 function listAdvice({ rules, findings }: StackEvaluation): readonly string[] {
   const shown = rules.filter(
-    (policyResult) => hasAdvisoryFindings(policyResult) && !OPTIONAL_HARDENING_POLICIES.includes(policyResult.policy),
+    (policyResult) =>
+      hasAdvisoryFindings(policyResult) &&
+      !isAboutNeeds(policyResult) &&
+      !OPTIONAL_HARDENING_POLICIES.includes(policyResult.policy),
   );
   return shown.map(({ policy, pack, outcome }) => {
     const open = findings.filter((finding) => finding.policy === policy && finding.suppression === undefined);

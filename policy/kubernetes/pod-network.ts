@@ -1,0 +1,67 @@
+/** Answers what all network policies of a cluster together do with a flow. */
+import { appendToMapList } from "../stack/stack";
+import { getAtPath, UNKNOWN } from "../stack/value";
+import { indexByNamespace, type KubernetesObject } from "./kubernetes-objects";
+import {
+  deniesFlow,
+  isAddedLabel,
+  isolatesPods,
+  mayAllowFlow,
+  type PodSelection,
+  type QueriedFlow,
+  readLabels,
+} from "./network-policies";
+
+export class PodNetwork {
+  private readonly inNamespace: ReturnType<typeof indexByNamespace>;
+  /**
+   * The namespaced policies, each under one label that its pods must have. Without this index, a namespace with an
+   * entry of `allow` for each workload would take quadratic time.
+   */
+  private readonly byLabel = new Map<string, KubernetesObject[]>();
+
+  constructor(policies: readonly KubernetesObject[]) {
+    this.inNamespace = indexByNamespace(policies);
+    for (const policy of policies) {
+      const labels = Object.entries(readLabels(getAtPath(policy.body, "spec", "podSelector")));
+      const label = labels.findLast(([key, value]) => typeof value === "string" && !isAddedLabel(key));
+      appendToMapList(this.byLabel, toKey(String(policy.namespace), label), policy);
+    }
+  }
+
+  /** Returns the policies that may apply to the pods: the cluster-wide ones, and those of their namespace. */
+  listPolicies({ namespace, labels, hasNoOtherLabels }: PodSelection): readonly KubernetesObject[] {
+    const own = hasNoOtherLabels
+      ? [undefined, ...Object.entries(labels)].flatMap((label) => this.byLabel.get(toKey(namespace, label)) ?? [])
+      : this.inNamespace(namespace);
+    return [...own, ...this.inNamespace(undefined)];
+  }
+
+  /** Describes the deny rules that are certain to block a flow at its own end, if there are any. */
+  describeDenial(flow: QueriedFlow): string | undefined {
+    const denial = this.listPolicies(flow.own).find((policy) => deniesFlow(policy, flow));
+    return denial && `the ${flow.direction}Deny rules of ${denial.kind} ${String(denial.name)}`;
+  }
+
+  /** Returns whether some policy passes a test. Policies whose namespace is not known yet may be in any. */
+  hasPolicy(pods: PodSelection, test: (policy: KubernetesObject) => boolean): boolean {
+    return this.listPolicies(pods).some(test) || this.inNamespace(UNKNOWN).some(test);
+  }
+
+  mayAllow(flow: QueriedFlow): boolean {
+    return this.hasPolicy(flow.own, (policy) => mayAllowFlow(policy, flow));
+  }
+
+  isIsolated({ own, direction }: Pick<QueriedFlow, "own" | "direction">): boolean {
+    return this.listPolicies(own).some((policy) => isolatesPods(policy, own, direction));
+  }
+
+  /** Returns whether a default deny is certain to drop a flow at its own end, because no policy allows it. */
+  dropsByDefault(flow: QueriedFlow): boolean {
+    return this.isIsolated(flow) && !this.mayAllow(flow);
+  }
+}
+
+function toKey(namespace: string, label: readonly [string, unknown] | undefined): string {
+  return label === undefined ? namespace : `${namespace} ${label[0]}=${String(label[1])}`;
+}

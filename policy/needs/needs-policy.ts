@@ -1,0 +1,59 @@
+/** Reports the unmet needs of a stack's own objects, including those of rendered Helm charts. */
+import { type CheckResult, defineStackPolicy, fail, PASS } from "../definition";
+import { collectKubernetesObjects, type KubernetesObject } from "../kubernetes/kubernetes-objects";
+import { offerObjectChoice } from "../kubernetes/object-choices";
+import { evaluateObjects } from "../kubernetes/object-evaluation";
+import { formatDocsPath } from "../spelling";
+import { isResourceAddedByUserCode } from "../stack/origin";
+import { appendToMapList } from "../stack/stack";
+import { getAtPath, toResourceProperties } from "../stack/value";
+import { readClusterFacts } from "./facts";
+import { formatNeedFixes, type UnmetNeed } from "./need";
+import { findUnmetNeeds } from "./needs";
+
+export const objectsHaveWhatTheyNeedPolicy = defineStackPolicy({
+  id: "K8S-25",
+  name: "objects-must-have-what-they-need",
+  // Below this pin, the policy only warns even if a project's file of enforcement levels makes all policies mandatory.
+  since: "0.6.0",
+  level: "advisory",
+  statement: "The stack allows the traffic that its objects imply, and has what they refer to",
+  severity: "medium",
+  remediation: `Review each change before you make it: nothing opens by itself (${formatDocsPath("docs/guides/network-policies.md#implied-traffic")}).`,
+  evaluate: (stack) => {
+    const { objects } = collectKubernetesObjects(stack);
+    const subjects = new Set(
+      objects.filter(
+        ({ resource, body }) =>
+          isResourceAddedByUserCode(stack, resource) &&
+          getAtPath(body, "metadata", "labels", "app.kubernetes.io/managed-by") !== "palisade",
+      ),
+    );
+    if (subjects.size === 0) return [];
+    const needs = new Map<KubernetesObject, UnmetNeed[]>();
+    for (const need of findUnmetNeeds([...subjects], objects, readClusterFacts(stack, objects))) {
+      appendToMapList(needs, need.object, need);
+    }
+    return evaluateObjects(stack, (object) => [
+      ...(subjects.has(object) ? [PASS] : []),
+      ...(needs.get(object) ?? []).map(toCheckResult),
+    ]);
+  },
+});
+
+/**
+ * Returns a failed check. Its message is a line that describes the need, followed by the lines of its fixes. The fixes are part of
+ * the message, because Pulumi's engine shows nothing else of a finding.
+ */
+function toCheckResult({ object, message, fixes, identity = message }: UnmetNeed): CheckResult {
+  // An object whose name is generated is known by its resource.
+  const name =
+    typeof object.name === "string" && object.name !== object.resource.urn ? object.name : object.resource.name;
+  const place =
+    typeof object.namespace === "string" && !object.namespace.startsWith("urn:") ? `${object.namespace}/` : "";
+  const lines = [`${object.kind} ${place}${name} ${message}`, ...formatNeedFixes(fixes)].map((line) =>
+    line.replaceAll(/[\r\n]/g, " "),
+  );
+  const check = offerObjectChoice(object, fail(lines[0] ?? ""), "need", toResourceProperties({ identity }));
+  return { ...check, message: lines.join("\n") };
+}
