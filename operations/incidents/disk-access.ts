@@ -60,7 +60,7 @@ export async function describeUuidsThatUnlockOldDisks(
   const describe = async (node: NodeIdentifiers): Promise<string> =>
     `  ${node.id}  ${(await readMachineUuids(deployed, node)).join(" or ") || "UNKNOWN"}`;
   return [
-    `Keep these machine UUIDs, which open the old disks (${formatDocsPath("docs/runbooks/README.md")}):`,
+    `Keep these machine UUIDs, which open the old disks (${formatDocsPath("docs/runbooks/kept-disk.md")}):`,
     ...(await Promise.all(nodes.map(describe))),
   ];
 }

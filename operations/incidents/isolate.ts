@@ -102,7 +102,7 @@ async function planDiskAccess(
   const uuid = recorded || (await readMachineUuids(deployed, node)).join(" or ");
   return {
     uuid,
-    note: `The machine UUID that opens its disk is ${uuid || "UNKNOWN"} (${formatDocsPath("docs/runbooks/README.md#open-a-kept-disk")}).`,
+    note: `The machine UUID that opens its disk is ${uuid || "UNKNOWN"} (${formatDocsPath("docs/runbooks/kept-disk.md")}).`,
   };
 }
 

@@ -14,7 +14,6 @@ export const PAGES: readonly string[] = [
   "CONTRIBUTING.md",
   "SECURITY.md",
   "dev/README.md",
-  "dev/bench/README.md",
   "test/rigs/README.md",
   ...DOCS,
 ];

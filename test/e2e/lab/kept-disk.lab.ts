@@ -51,7 +51,8 @@ test("the documented commands unlock STATE and EPHEMERAL, and only with the righ
     });
   }
   const [, commands = ""] =
-    /```sh\n([^`]*cryptsetup[^`]*)```/.exec(readFileSync(join(PALISADE_ROOT, "docs/runbooks/README.md"), "utf8")) ?? [];
+    /```sh\n([^`]*cryptsetup[^`]*)```/.exec(readFileSync(join(PALISADE_ROOT, "docs/runbooks/kept-disk.md"), "utf8")) ??
+    [];
   // Mapping and mounting would need privileges.
   const script = commands
     .replaceAll("--readonly", "--test-passphrase")

@@ -8,7 +8,7 @@ const read = (path: string) => readFileSync(join(PALISADE_ROOT, path), "utf8");
 
 it.each(DRILLS)("%s runs in CI, is documented, and finds its runbook's commands", (name) => {
   expect(read(".ci/long")).toContain(`test:drill --silent -- ${name}`);
-  expect(read("docs/runbooks/README.md")).toContain(`| \`${name}\``);
+  expect(read("docs/design/measurements.md")).toContain(`| \`${name}\``);
   const calls = read(`test/rigs/drills/scenarios/${name}.ts`).matchAll(/follow\("([^"]+)", \[?"([^"]+)"/g);
   for (const [, runbook = "", text = ""] of calls) expect(() => findCommand(runbook, text)).not.toThrow();
 });
