@@ -168,6 +168,7 @@ export interface Plan {
     readonly pins?: StackConfig["pins"];
     readonly nodeAgents?: StackConfig["applications"]["nodeAgents"];
     readonly requirements: RequirementsVersion;
+    readonly advice?: readonly string[];
   };
 }
 
@@ -319,6 +320,7 @@ function planPolicyInputs(config: StackConfig, disabledParts: readonly OptionalP
     deployRole: describeDeployRoleForPolicyPack(config),
     nodeImages: summarizeNodeAmis(config),
     requirements: config.requirements.version,
+    ...omitUndefined({ advice: config.requirements.advice }),
     ...omitUndefined({ pins: config.pins, confirmRemoval: config.protection.confirmRemoval }),
     ...omitUndefined({ scraper: config.applications.scraper, nodeAgents: config.applications.nodeAgents }),
   };

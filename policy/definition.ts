@@ -3,7 +3,7 @@
  * and gives each resource that it evaluates one of three outcomes: pass, fail or undecided.
  */
 import type { RequirementsVersion } from "./requirements";
-import type { PropertyPath, ResourceView, StackView } from "./stack/stack";
+import { appendToMapList, type PropertyPath, type ResourceView, type StackView } from "./stack/stack";
 import { getAtPath, isUnknownOrSecret, type MaybeUnknown, type ResourceValue, UNKNOWN } from "./stack/value";
 
 /**
@@ -26,6 +26,43 @@ export interface PolicyResult {
    * Helm value. A suppression names this digest, so that it stops matching when the content changes.
    */
   readonly digest?: string | undefined;
+  /** What a lasting suppression must list in order to accept the result. Without it, only a dated one can. */
+  readonly choices?: readonly Choice[] | undefined;
+  /** Set if the policy's `adviceName` applies to this result. */
+  readonly isAdvisable?: boolean | undefined;
+}
+
+/**
+ * One thing that a resource does against a policy, and that a team may want. The ID in a lasting suppression is computed
+ * from it, and never from a message. It must be the same offline, in a first preview and in a deployed stack.
+ */
+export interface Choice {
+  /** The path of the property without list indexes, or a fixed name. */
+  readonly field: string | typeof UNKNOWN;
+  /**
+   * What the field grants, if that can grow while the finding stays. It must not include a property that may hold a
+   * secret, such as an argument or a variable's value, because the policy SDK doesn't show which values are secrets.
+   */
+  readonly grant?: ResourceValue | undefined;
+  /** A further part of the grant. The IDs of Helm charts leave it out, because they were released without it. */
+  readonly target?: ResourceValue | undefined;
+  /** The text that follows the ID, for the reviewer. */
+  readonly description: string;
+  /** The Kubernetes object that has the field. */
+  readonly object?: {
+    readonly apiVersion: string;
+    readonly kind: string;
+    readonly namespace: string | typeof UNKNOWN | undefined;
+    readonly name: string | typeof UNKNOWN;
+    readonly resource: ResourceView;
+    readonly field: string;
+  };
+}
+
+/** A choice as a policy states it. Its description is the check's message followed by `detail`, unless it is given. */
+export interface ChoiceArgs extends Omit<Choice, "description" | "object"> {
+  readonly description?: string;
+  readonly detail?: string | undefined;
 }
 
 /**
@@ -90,6 +127,8 @@ export interface PolicyMetadata {
    * stack had anything to evaluate.
    */
   readonly appliesToEveryStack?: true;
+  /** The value of `requirements.advice` that makes the policy's advisable results advice. */
+  readonly adviceName?: "secret-variables" | "short-log-retention";
   /**
    * Returns the property changes that would make a resource pass. Only safe changes may be returned: the property has
    * just one right value, and setting it loses no data and replaces no resource. The changes are applied only at the
@@ -200,14 +239,22 @@ export type CheckResult = Omit<PolicyResult, "urn">;
  * check. If there is none, it returns a single pass.
  */
 export function toPolicyResults(urn: string, checks: readonly CheckResult[]): readonly PolicyResult[] {
-  const messages = new Set<string>();
-  const findings = checks.filter(({ outcome, message }) => {
-    if (outcome === "pass" || messages.has(message)) return false;
-    messages.add(message);
-    return true;
+  const byMessage = new Map<string, CheckResult[]>();
+  for (const check of checks) if (check.outcome !== "pass") appendToMapList(byMessage, check.message, check);
+  if (byMessage.size === 0) return [{ urn, outcome: "pass", message: "" }];
+  return [...byMessage].map(([message, same]) => {
+    const { outcome, digest } = same[0] ?? PASS;
+    // Checks with the same message are one result, which can be accepted only if each of them can.
+    const hasChoices = same.every(({ choices = [] }) => choices.length > 0);
+    return {
+      urn,
+      outcome,
+      message,
+      ...(digest && { digest }),
+      ...(hasChoices && { choices: same.flatMap(({ choices = [] }) => choices) }),
+      ...(same.every(({ isAdvisable }) => isAdvisable) && { isAdvisable: true }),
+    };
   });
-  if (findings.length === 0) return [{ urn, outcome: "pass", message: "" }];
-  return findings.map(({ outcome, message, digest }) => ({ urn, outcome, message, ...(digest && { digest }) }));
 }
 
 /**
@@ -262,6 +309,43 @@ export function checkProperty(
   if (isUnknownOrSecret(value)) return undecided(`${keys.join(".")} is not known`);
   return isValid(value) ? PASS : fail(`${keys.join(".")} must ${requirement}`);
 }
+
+/** Lets a lasting suppression accept a failed check. Other checks are returned unchanged. */
+export function offerChoices(check: CheckResult, ...choices: readonly ChoiceArgs[]): CheckResult {
+  return check.outcome === "fail" ? attachChoices(check, choices) : check;
+}
+
+/**
+ * Lets a lasting suppression accept a check. Call it for an undecided one only if no later run can decide it, as with a
+ * resource outside the stack.
+ */
+export function attachChoices(check: CheckResult, choices: readonly ChoiceArgs[]): CheckResult {
+  const described = choices.map(({ detail, description = check.message, ...choice }) => ({
+    ...choice,
+    description: detail === undefined ? description : `${description} (${detail})`,
+  }));
+  return { ...check, choices: described };
+}
+
+/** Returns a property path as the `field` of a choice. */
+export function toChoiceField(path: PropertyPath): string {
+  return path.filter((key) => typeof key === "string").join(".");
+}
+
+/**
+ * Checks a property like `checkProperty`, and offers its value as a choice. The property must be a number, a boolean or
+ * a fixed word. An unset one equals `false`, 0 and "", which providers fill in.
+ */
+export const checkChosenProperty: typeof checkProperty = (resource, path, isValid, requirement) => {
+  const keys = typeof path === "string" ? [path] : path;
+  const grant = getAtPath(resource.props, ...keys) || null;
+  const detail = typeof grant === "number" || typeof grant === "string" ? `is ${grant}` : undefined;
+  return offerChoices(checkProperty(resource, path, isValid, requirement), {
+    field: toChoiceField(keys),
+    grant,
+    detail,
+  });
+};
 
 /** Returns whether a value is `true` or "true", because some properties store a boolean as a string. */
 export const isTrueValue = (value: ResourceValue | undefined): boolean => value === true || value === "true";

@@ -1,4 +1,5 @@
 /** Converts Palisade's policy definitions to the CrossGuard policies that `--policy-pack policy` runs in the engine. */
+
 import type {
   Policies,
   ReportViolation,
@@ -6,9 +7,17 @@ import type {
   ResourceValidationArgs,
   StackValidationArgs,
 } from "@pulumi/policy";
+import { isAdvice, mayBeAdvice } from "./acceptance/advice";
+import { listLastingSuppressions } from "./acceptance/lasting-suppressions";
 import { describeNetworkAssumptions, listNetworkAssumptions } from "./assumptions";
 import { describeTypesWithoutPolicies, findTypesWithoutPolicies } from "./coverage";
-import { evaluateSafely, type PolicyDefinition, type PolicyMetadata, type PolicyResult } from "./definition";
+import {
+  evaluateSafely,
+  type PolicyDefinition,
+  type PolicyMetadata,
+  type PolicyResult,
+  type ResourceScopedPolicy,
+} from "./definition";
 import { listLegacyDigestWarnings, upgradeChartDigestsInSuppressions } from "./kubernetes/earlier-digests";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels, isWarnOnlyBecauseNewerThanPin } from "./levels";
 import { findRemediationChanges, writePropertyChanges } from "./remediation";
@@ -20,7 +29,7 @@ import { memoizePerStack, type ResourceView, type StackView, toCanonicalType } f
 import { mergeInputsAndOutputs } from "./stack/stated-values";
 import { omitComputedOutputs, toResourceProperties } from "./stack/value";
 import { findStackFileAdvice } from "./stack-file-advice";
-import { findChartSuppression, findSuppression } from "./suppression-matching";
+import { findSuppression } from "./suppression-matching";
 import { createSuppressionsFilePolicy, NO_SUPPRESSIONS, type Suppressions } from "./suppressions";
 
 /**
@@ -75,53 +84,68 @@ export function toCrossGuardPolicies(
       tags: [definition.id, ...definition.references],
       ...(definition.remediate === undefined ? {} : { remediateResource: createRemediation(definition, suppressions) }),
     };
-    if (definition.scope === "stack") {
-      return {
-        ...metadata,
-        validateStack: ({ resources }: StackValidationArgs, reportViolation: ReportViolation) => {
-          let stack: StackView | undefined;
-          const results = evaluateSafely(resources[0]?.urn ?? "", () => {
-            stack = getStackView(definition, resources);
-            return definition.evaluate(stack);
-          });
-          const send =
-            stack !== undefined && isDeferredInStack(definition, stack)
-              ? createWarningReporter(definition, notify)
-              : reportViolation;
-          reportViolations(definition, results, currentSuppressions, send, stack);
-        },
-      };
-    }
+    const validateStack = ({ resources }: StackValidationArgs, reportViolation: ReportViolation): void => {
+      let stack: StackView | undefined;
+      const results = evaluateSafely(resources[0]?.urn ?? "", () => {
+        stack = getStackView(definition, resources);
+        return definition.scope === "stack"
+          ? definition.evaluate(stack)
+          : listPostponedResults(definition, stack, inputs);
+      });
+      const send =
+        stack !== undefined && isDeferredInStack(definition, stack)
+          ? createWarningReporter(definition, `enforced from requirements.version ${definition.since}`, notify)
+          : reportViolation;
+      const advise = createWarningReporter(definition, "advice", notify);
+      for (const result of results) {
+        const report = stack !== undefined && isAdvice(definition, result, stack) ? advise : send;
+        reportViolations(definition, [result], currentSuppressions, report, stack);
+      }
+    };
+    if (definition.scope === "stack") return { ...metadata, validateStack };
     const { types } = definition;
     return {
       ...metadata,
+      ...(definition.adviceName !== undefined && { validateStack }),
       validateResource: (args: ResourceValidationArgs, reportViolation: ReportViolation) => {
         inputs.set(args.urn, args.props);
         if (types !== undefined && !types.includes(toCanonicalType(args.type)))
           args.notApplicable(`looks at ${types.join(", ")} only`);
-        reportViolations(
-          definition,
-          evaluateSafely(args.urn, () => definition.evaluate(toResourceView(args, {}))),
-          suppressions,
-          reportViolation,
-        );
+        const results = evaluateSafely(args.urn, () => definition.evaluate(toResourceView(args, {})));
+        const decided = results.filter((result) => !mayBeAdvice(result));
+        reportViolations(definition, decided, suppressions, reportViolation);
       },
     };
   });
 }
 
 /**
- * Returns a reporter that prints a policy's violations as warnings instead of failing the run. It is used for a policy
- * that is newer than the stack file's `requirements.version`.
+ * Returns the results of a resource policy that `requirements.advice` can make advice. They are reported with the whole
+ * stack, because only that shows the stack file's settings.
+ */
+function listPostponedResults(
+  definition: ResourceScopedPolicy,
+  stack: StackView,
+  inputs: InputsByUrn,
+): readonly PolicyResult[] {
+  return (definition.types === undefined ? stack.resources : stack.ofType(...definition.types))
+    .flatMap((resource) => {
+      const given = inputs.get(resource.urn);
+      return definition.evaluate(given === undefined ? resource : { ...resource, props: toResourceProperties(given) });
+    })
+    .filter(mayBeAdvice);
+}
+
+/**
+ * Returns a reporter that prints a policy's violations as warnings instead of failing the run. `note` says why they
+ * don't fail it.
  */
 function createWarningReporter(
-  { id, name, since }: PolicyDefinition,
+  { id, name }: PolicyDefinition,
+  note: string,
   notify: (notice: string) => void,
 ): ReportViolation {
-  return (message, urn = "") =>
-    notify(
-      `warning: ${id} ${name} (enforced from requirements.version ${since}): ${urn.split("::").at(-1)}: ${message}`,
-    );
+  return (message, urn = "") => notify(`warning: ${id} ${name} (${note}): ${urn.split("::").at(-1)}: ${message}`);
 }
 
 /**
@@ -170,10 +194,11 @@ function reportViolations(
   reportViolation: ReportViolation,
   stack?: StackView,
 ): void {
-  for (const { urn, outcome, message, digest } of results) {
+  for (const result of results) {
+    const { urn, outcome, message, digest } = result;
     const finding = { id, policy, urn, digest, severity, message: outcome === "fail" ? message : undefined };
     if (findSuppression(suppressions, finding, stack) !== undefined) continue;
-    if (findChartSuppression(suppressions, { policy, urn, outcome, message }, stack) !== undefined) continue;
+    if (listLastingSuppressions(suppressions, { name: policy, severity }, result, stack).length > 0) continue;
     // CrossGuard has one remediation text for all resources of a policy, so the advice for this resource goes into the
     // message.
     const advice = findStackFileAdvice(policy, urn);

@@ -3,6 +3,7 @@
  * or updated. A policy names the properties to set. All other properties stay unchanged, including unknown values,
  * secrets and files.
  */
+import { listLastingSuppressions } from "./acceptance/lasting-suppressions";
 import { evaluateSafely, type PolicyDefinition, type RemediationPropertyChange } from "./definition";
 import { type ResourceView, StackView } from "./stack/stack";
 import { getAtPath, isObjectValue, isUnknownOrSecret, type ResourceValue } from "./stack/value";
@@ -33,11 +34,15 @@ export function findRemediationChanges(
   });
   if (changes.length === 0 || containsAssetArchive(resource.props)) return [];
   const { id, name: policy } = definition;
+  const stack = new StackView([resource]);
   const results = evaluateSafely(resource.urn, () =>
-    definition.scope === "stack" ? definition.evaluate(new StackView([resource])) : definition.evaluate(resource),
+    definition.scope === "stack" ? definition.evaluate(stack) : definition.evaluate(resource),
   );
   const hasOpenFinding = results.some(
-    ({ urn, outcome }) => outcome !== "pass" && findSuppression(suppressions, { id, policy, urn }) === undefined,
+    (result) =>
+      result.outcome !== "pass" &&
+      findSuppression(suppressions, { id, policy, urn: result.urn }) === undefined &&
+      listLastingSuppressions(suppressions, definition, result, stack).length === 0,
   );
   return hasOpenFinding ? changes : [];
 }

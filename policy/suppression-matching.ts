@@ -1,22 +1,14 @@
 /**
- * Matches suppressions with findings, and warns of suppressions that accept nothing. Those only cause a warning, because
- * an upgrade that relaxes a policy must not fail the gate.
+ * Matches dated suppressions with findings, and warns of those that accept nothing. That is only a warning, because an
+ * upgrade that relaxes a policy must not fail the gate.
  */
-import type { PolicyMetadata, PolicyResult } from "./definition";
-import { explainWhyCannotBeDeclaredPublic } from "./exposure/declared-public";
-import { identifyChartFindings } from "./kubernetes/chart-findings";
+import type { PolicyMetadata } from "./definition";
 import { type FindingIdentity, findEquivalentFindingOfOldRelease } from "./kubernetes/earlier-chart-findings";
 import { formatDocsPath } from "./spelling";
 import { noRulesAddedOutsidePulumiPolicy } from "./stack/additions";
 import type { StackView } from "./stack/stack";
 import { matchesStarPattern } from "./stack/wildcard";
-import {
-  type ChartSuppression,
-  parseFindingId,
-  SUPPRESSIONS_FILE,
-  type Suppression,
-  type Suppressions,
-} from "./suppressions";
+import { SUPPRESSIONS_FILE, type Suppression, type Suppressions } from "./suppressions";
 
 /** The fields of a finding that are compared with suppressions. */
 interface SuppressibleFinding extends FindingIdentity {
@@ -41,44 +33,12 @@ export function findSuppression(
   stack?: StackView,
 ): Suppression | undefined {
   if (finding.severity === "critical") return undefined;
-  const entry = listMatchingEntries(suppressions, finding).find(
-    (candidate) => isInForce(candidate, finding) && findPublicEntryObstacle(candidate, finding, stack) === undefined,
-  );
+  const entry = listMatchingEntries(suppressions, finding).find((candidate) => isInForce(candidate, finding));
   if (entry !== undefined || stack === undefined) return entry;
   const earlier = findEquivalentFindingOfOldRelease(stack, finding);
   return earlier === undefined
     ? undefined
     : listMatchingEntries(suppressions, earlier).find((candidate) => isInForce(candidate, finding));
-}
-
-/** Returns the suppressions of the chart with this URN. */
-export function listChartSuppressions({ charts = [] }: Suppressions, urn: string): readonly ChartSuppression[] {
-  return charts.filter((entry) => matchesStarPattern(entry.urn, urn));
-}
-
-/** Returns whether a chart's suppression lists the finding with this ID. */
-export function isFindingListed({ findings }: ChartSuppression, id: string): boolean {
-  return findings.some((line) => parseFindingId(line) === id);
-}
-
-/**
- * Returns the chart's suppression that accepts a policy's result, if any. An undecided result is never accepted,
- * because nobody has reviewed the value that it will have.
- *
- * Each result is matched by itself. The answer therefore doesn't depend on the order in which the Pulumi engine runs
- * the policies, on their levels, or on a finding that an upgrade has removed.
- */
-export function findChartSuppression(
-  suppressions: Suppressions,
-  result: PolicyResult & { readonly policy: string },
-  stack: StackView | undefined,
-): ChartSuppression | undefined {
-  if (suppressions.charts === undefined || stack === undefined || result.outcome !== "fail") return undefined;
-  const identified = identifyChartFindings(stack, result);
-  if (identified === undefined) return undefined;
-  return listChartSuppressions(suppressions, identified.chart.urn).find((entry) =>
-    identified.findings.every(({ id }) => isFindingListed(entry, id)),
-  );
 }
 
 /**
@@ -92,21 +52,6 @@ function isInForce({ deployed }: Suppression, finding: SuppressibleFinding): boo
     if (policy === undefined) return true;
     return policy === finding.policy && (finding.message ?? message) === message;
   });
-}
-
-/**
- * Returns the reason why a suppression with `public: true`, which declares a resource as public on purpose, is not
- * allowed for the finding's resource. Returns undefined if it is allowed, for any other suppression, and without
- * `stack`.
- */
-function findPublicEntryObstacle(
-  entry: Suppression,
-  { policy, urn }: SuppressibleFinding,
-  stack: StackView | undefined,
-): string | undefined {
-  return entry.public === true && stack !== undefined
-    ? explainWhyCannotBeDeclaredPublic(stack, policy, urn)
-    : undefined;
 }
 
 function listMatchingEntries({ entries }: Suppressions, finding: SuppressibleFinding): readonly Suppression[] {
@@ -151,7 +96,6 @@ export function isWrittenForStack(entry: Pick<Suppression, "urn" | "inherited">,
  * Returns warnings about suppressions that:
  * - match no finding, or only critical ones
  * - accept a Helm chart without naming its digest
- * - have `public: true` for a resource that is not allowed to be public
  *
  * `findings` must have the findings of all policies. The offline preview and commands such as `gate` give these
  * warnings. The policy pack doesn't, because the Pulumi engine evaluates each policy separately.
@@ -173,11 +117,8 @@ export function listSuppressionWarnings(
     if (chartEntriesWithoutDigest.has(entry)) {
       return `${location}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (${formatDocsPath("docs/guides/add-ons.md#accept-by-digest")})`;
     }
-    const matched = findings.filter((finding) => listMatchingEntries(suppressions, finding).includes(entry));
-    const [obstacle] = matched.flatMap((finding) => findPublicEntryObstacle(entry, finding, stack) ?? []);
-    if (obstacle !== undefined)
-      return `${location}: the resource cannot be declared public, because ${obstacle}; change that, or replace public with expires`;
     if (!stale.includes(entry)) return [];
+    const matched = findings.filter((finding) => listMatchingEntries(suppressions, finding).includes(entry));
     const critical = matched.find(({ severity }) => severity === "critical");
     return critical === undefined
       ? `${location}: ${entry.policy ?? entry.id} finds nothing that this entry accepts; remove it`

@@ -1,7 +1,7 @@
 /**
  * Reads suppressions, which accept a policy finding, usually until an expiry date (checklist item CMP-04). A malformed
- * or expired suppression is a finding itself. The suppression of a rendered Helm chart has no expiry date, because it
- * lists each finding that it accepts.
+ * or expired suppression is a finding itself. A lasting suppression has no expiry date, because it lists each
+ * finding that it accepts.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ import { listEntries, normalizeLineEnds, readYaml, toPlainValue, type YamlNode }
 /** The path of the suppressions file, relative to the folder of the stack files. Messages use this path too. */
 export const SUPPRESSIONS_FILE = "policy/suppressions.yaml";
 
-/** A valid entry of the suppressions file. */
+/** A valid entry with an expiry date. */
 export interface Suppression {
   readonly id: PolicyMetadata["id"];
   /** The name of the suppressed policy. Undefined means every policy of the checklist item `id`. */
@@ -36,9 +36,7 @@ export interface Suppression {
    * the last day on which the suppression applies, except to the findings in `deployed`.
    */
   readonly created: string;
-  readonly expires?: string | undefined;
-  /** Declares that the resource is meant to be public permanently. It takes the place of `expires`. */
-  readonly public?: true | undefined;
+  readonly expires: string;
   /** The line of the entry in the file, counted from 1. */
   readonly line: number;
   /** Set on the copy of an entry that a standby stack inherits from its primary. */
@@ -50,13 +48,15 @@ export interface Suppression {
   readonly deployed?: readonly FindingInDeployedStack[];
 }
 
-/** A valid entry that accepts the listed findings of a rendered Helm chart. `urn` matches the Helm resource. */
-export interface ChartSuppression
+/** A valid entry without an expiry date. `urn` matches a resource of the team, which may be a chart or a manifest. */
+export interface LastingSuppression
   extends Pick<Suppression, "urn" | "reason" | "owner" | "created" | "line" | "inherited"> {
   /** The digest of the IDs in `findings`. */
-  readonly digest: string;
+  readonly digest?: string | undefined;
   /** The accepted findings, each as its ID followed by a description. */
   readonly findings: readonly string[];
+  /** Set for an entry with `public: true`, which lists no findings, and accepts all those of this policy. */
+  readonly policy?: string | undefined;
 }
 
 /**
@@ -84,7 +84,7 @@ export interface SuppressionProblem {
 /** The contents of the suppressions file: its valid entries, and the errors of the others. */
 export interface Suppressions {
   readonly entries: readonly Suppression[];
-  readonly charts?: readonly ChartSuppression[];
+  readonly lasting?: readonly LastingSuppression[];
   readonly problems: readonly SuppressionProblem[];
   /** Warnings about entries that expire soon, or that have expired and still suppress the deployed findings. */
   readonly expiryWarnings?: readonly string[];
@@ -126,15 +126,17 @@ const publicDeclarationSchema = suppressionSchema.extend({
   expires: z.custom<undefined>(() => false, "must be left out with public").optional(),
 });
 
-const chartSuppressionSchema = suppressionSchema.pick({ urn: true, reason: true, owner: true, created: true }).extend({
-  digest: digestSchema,
-  findings: z.custom<readonly string[]>(
-    (lines) =>
-      Array.isArray(lines) && lines.every((line: unknown) => typeof line === "string" && /^[0-9a-f]{16} /.test(line)),
-    "must be the list that the preview prints",
-  ),
-  expires: z.custom<undefined>(() => false, "must be left out with findings").optional(),
-});
+const lastingSuppressionSchema = suppressionSchema
+  .pick({ urn: true, reason: true, owner: true, created: true })
+  .extend({
+    digest: digestSchema,
+    findings: z.custom<readonly string[]>(
+      (lines) =>
+        Array.isArray(lines) && lines.every((line: unknown) => typeof line === "string" && /^[0-9a-f]{16} /.test(line)),
+      "must be the list that the preview prints",
+    ),
+    expires: z.custom<undefined>(() => false, "must be left out with findings").optional(),
+  });
 
 /**
  * Returns whether a URN pattern contains a complete resource name or a complete type. A "*" with only a few letters
@@ -167,12 +169,12 @@ export function readProjectSuppressions(
  * the stack files.
  */
 export function addInheritedSuppressions(suppressions: Suppressions, project: string): Suppressions {
-  const { entries, charts } = suppressions;
-  if (entries.length === 0 && charts === undefined) return suppressions;
+  const { entries, lasting } = suppressions;
+  if (entries.length === 0 && lasting === undefined) return suppressions;
   return {
     ...suppressions,
     entries: [...entries, ...listInheritedSuppressions(entries, project)],
-    ...(charts && { charts: [...charts, ...listInheritedSuppressions(charts, project)] }),
+    ...(lasting && { lasting: [...lasting, ...listInheritedSuppressions(lasting, project)] }),
   };
 }
 
@@ -214,21 +216,23 @@ export function parseSuppressions(
   if (onlyKey && isEmptyNode(list)) return NO_SUPPRESSIONS;
   if (!onlyKey || list?.is !== "list") return rejectFile(1, 'must be a list under the one key "suppressions"');
   const entries: Suppression[] = [];
-  const charts: ChartSuppression[] = [];
+  const lasting: LastingSuppression[] = [];
   const problems: SuppressionProblem[] = [];
   for (const item of list.items) {
     const { line } = item;
     const given = toPlainValue(item);
-    if (listEntries(item).has("findings")) {
-      const chart = parseChartSuppression(given, line, today);
-      if ("urn" in chart) charts.push(chart);
-      else problems.push(...chart.map((message) => ({ line, message })));
+    const keys = listEntries(item);
+    if (keys.has("findings") || keys.has("public")) {
+      const entry = keys.has("findings")
+        ? parseLastingSuppression(given, line, today)
+        : parsePublicDeclaration(given, line, today, policies);
+      if ("urn" in entry) lasting.push(entry);
+      else problems.push(...entry.map((message) => ({ line, message })));
       continue;
     }
-    const isDeclaration = listEntries(item).has("public");
-    const parsed = (isDeclaration ? publicDeclarationSchema : suppressionSchema).safeParse(given);
+    const parsed = suppressionSchema.safeParse(given);
     const entryProblems = parsed.success
-      ? findEntryProblems(parsed.data, [...policies, noRulesAddedOutsidePulumiPolicy], today)
+      ? [...findEntryProblems(parsed.data, policies, today), ...findExpiryProblems(parsed.data)]
       : listSchemaProblems(parsed.error, given);
     const { id, expires } = parsed.data ?? {};
     const hasExpired = expires !== undefined && expires < today;
@@ -249,18 +253,18 @@ export function parseSuppressions(
   return {
     entries,
     problems,
-    ...(charts.length > 0 && { charts }),
+    ...(lasting.length > 0 && { lasting }),
     ...(expiryWarnings.length > 0 && { expiryWarnings }),
   };
 }
 
 /** Parses an entry that has `findings`. Returns its problems if it isn't valid. */
-function parseChartSuppression(given: unknown, line: number, today: string): ChartSuppression | readonly string[] {
-  const parsed = chartSuppressionSchema.safeParse(given);
+function parseLastingSuppression(given: unknown, line: number, today: string): LastingSuppression | readonly string[] {
+  const parsed = lastingSuppressionSchema.safeParse(given);
   if (!parsed.success) return listSchemaProblems(parsed.error, given);
   const { urn, digest, findings, reason, owner, created } = parsed.data;
   const problems = [
-    ...(digest === computeChartSuppressionDigest(findings)
+    ...(digest === computeFindingsDigest(findings)
       ? []
       : [`digest: must cover the listed findings, got ${digest}; paste the entry that the preview prints`]),
     ...findCreationProblems(created, today),
@@ -268,19 +272,35 @@ function parseChartSuppression(given: unknown, line: number, today: string): Cha
   return problems.length > 0 ? problems : { urn, digest, findings, reason, owner, created, line };
 }
 
-/** Returns the ID with which a line of `ChartSuppression.findings` begins. */
+/** Parses an entry that has `public`. Returns its problems if it isn't valid. */
+function parsePublicDeclaration(
+  given: unknown,
+  line: number,
+  today: string,
+  policies: readonly PolicyMetadata[],
+): LastingSuppression | readonly string[] {
+  const parsed = publicDeclarationSchema.safeParse(given);
+  if (!parsed.success) return listSchemaProblems(parsed.error, given);
+  const { policy, urn, digest, reason, owner, created } = parsed.data;
+  const problems = [
+    ...findEntryProblems(parsed.data, policies, today),
+    ...validatePublicAccessSuppression(policy, urn),
+  ];
+  return problems.length > 0 ? problems : { urn, policy, digest, findings: [], reason, owner, created, line };
+}
+
+/** Returns the ID with which a line of `LastingSuppression.findings` begins. */
 export function parseFindingId(line: string): string {
   return line.slice(0, line.indexOf(" "));
 }
 
-/** Returns the digest of a chart's suppression. It covers the IDs of the findings, but not their order or wording. */
-export function computeChartSuppressionDigest(findings: readonly string[]): string {
+/** Returns the digest of a lasting suppression. It covers the IDs of the findings, but not their order or wording. */
+export function computeFindingsDigest(findings: readonly string[]): string {
   return computeDigest(findings.map(parseFindingId).sort());
 }
 
 /** Returns a warning if a suppression expires within `EXPIRY_WARNING_DAYS`, or has expired. */
 function warnOfExpiry({ id, line, expires, deployed }: Suppression, today: string): readonly string[] {
-  if (expires === undefined) return [];
   const daysLeft = (toDayNumber(expires) ?? 0) - (toDayNumber(today) ?? 0);
   if (daysLeft > EXPIRY_WARNING_DAYS) return [];
   const expiryText =
@@ -318,15 +338,15 @@ function describeSchemaIssue({ code, path, message }: z.core.$ZodIssue, given: u
 }
 
 /**
- * Returns the problems of a suppression that the schema can't detect, such as an unknown policy or an expiry date that
- * is too far away. Whether it has expired is checked elsewhere.
+ * Returns the problems of a suppression that the schema can't detect, such as an unknown policy. Its expiry date is
+ * checked elsewhere.
  */
 function findEntryProblems(
   item: z.infer<typeof suppressionSchema | typeof publicDeclarationSchema>,
   policies: readonly PolicyMetadata[],
   today: string,
 ): readonly string[] {
-  const namedPolicies = policies.filter(
+  const namedPolicies = [...policies, noRulesAddedOutsidePulumiPolicy].filter(
     ({ id, name }) => id === item.id && (item.policy === undefined || item.policy === name),
   );
   const problems: string[] = [];
@@ -341,9 +361,7 @@ function findEntryProblems(
       severity === "critical" && (since === DEFAULT_REQUIREMENTS_PIN || namedPolicies.length === 1),
   );
   if (namesCriticalPolicy) problems.push(`id: ${item.id} is critical and cannot be suppressed`);
-  const kindProblems =
-    "public" in item ? validatePublicAccessSuppression(item.policy, item.urn) : findExpiryProblems(item);
-  return [...problems, ...findCreationProblems(item.created, today), ...kindProblems];
+  return [...problems, ...findCreationProblems(item.created, today)];
 }
 
 function findCreationProblems(created: string, today: string): readonly string[] {
@@ -389,13 +407,13 @@ export function createSuppressionsFilePolicy(suppressions: Suppressions): StackS
     name: "suppressions-must-be-current",
     since: "0.2.0",
     statement:
-      "Every suppression has a reason and an owner, and expires unless it declares an entry point public or lists a chart's findings",
+      "Every suppression has a reason and an owner, and expires unless it lists its findings or declares an entry point public",
     severity: "high",
     remediation: `Correct the entry in ${SUPPRESSIONS_FILE}: id, urn, reason, owner, created and expires, at most ${MAX_SUPPRESSION_DAYS} days; remove what is fixed.`,
     evaluate: ({ resources }) => {
       const stack = resources.find(({ type }) => type === "pulumi:pulumi:Stack") ?? resources[0];
-      const { entries, charts = [], problems } = suppressions;
-      if (stack === undefined || entries.length + charts.length + problems.length === 0) return [];
+      const { entries, lasting = [], problems } = suppressions;
+      if (stack === undefined || entries.length + lasting.length + problems.length === 0) return [];
       return toPolicyResults(
         stack.urn,
         problems.map(({ line, message }) => fail(`${SUPPRESSIONS_FILE}:${line}: ${message}`)),

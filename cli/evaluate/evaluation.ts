@@ -44,24 +44,29 @@ export interface FindingSuppression {
   readonly reason: string;
   readonly owner: string;
   /**
-   * The last day on which the suppression applies, as "YYYY-MM-DD" in UTC. It is missing for a suppression that
-   * declares a resource public on purpose or lists a chart's findings, because these don't expire.
+   * The last day on which the suppression applies, as "YYYY-MM-DD" in UTC. It is missing for a lasting suppression.
    */
   readonly expires?: string;
-  /** The digest of the suppression, if it lists the findings of a Helm chart. */
+  /** The digest of the findings that a lasting suppression lists. One with `public: true` has none. */
+  readonly digest?: string;
+  /** The same as `digest`, if the suppression is for a Helm chart. */
   readonly chartDigest?: string;
 }
 
-/** The entry for the suppressions file that would accept the findings of a rendered Helm chart. */
-export interface ProposedChartSuppression {
-  /** The name of the Helm resource. */
+/** The lasting entry for the suppressions file that would accept the findings of a resource. */
+export interface ProposedSuppression {
+  /** The Pulumi name of the resource. */
   readonly name: string;
   readonly urn: string;
   readonly digest: string;
   readonly findings: readonly string[];
-  /** The chart's present entry, which has ended: its line, and those of `findings` that it doesn't list. */
-  readonly replaces?: { readonly line: number; readonly newFindings: readonly string[] };
-  /** The policies of the chart's other blocking findings, which such an entry can't accept. */
+  /** The resource's present entry, which has ended: its line, and the findings that only one of the two lists. */
+  readonly replaces?: {
+    readonly line: number;
+    readonly newFindings: readonly string[];
+    readonly formerFindings: readonly string[];
+  };
+  /** The policies of the resource's other blocking findings, which such an entry can't accept. */
   readonly remainingPolicies: readonly string[];
 }
 
@@ -87,6 +92,8 @@ export interface PolicySummary {
    * count it as lowered, whatever its outcome.
    */
   readonly lowered?: true;
+  /** Set if `level` is "advisory" only because `requirements.advice` covers all open findings of a mandatory policy. */
+  readonly advised?: true;
   /**
    * The requirements version that added the policy. It is set if the policy only warns because the stack's
    * `requirements.version` is older. Summaries then count the policy as deferred, whatever its outcome.
@@ -132,8 +139,10 @@ export interface StackEvaluation {
   readonly assumptions: readonly AssumptionAboutExternalNetwork[];
   /** Warnings about the stack file, the program and the suppressions, as plain text. They never fail the evaluation. */
   readonly warnings: readonly string[];
-  /** An entry for each rendered Helm chart whose findings fail the stack. It is missing if there is none. */
-  readonly proposedSuppressions?: readonly ProposedChartSuppression[];
+  /** An entry for each resource of the team whose findings fail the stack. It is missing if there is none. */
+  readonly proposedSuppressions?: readonly ProposedSuppression[];
+  /** The entries that would accept the advisory findings of the team's resources. */
+  readonly proposedAdviceSuppressions?: readonly ProposedSuppression[];
 }
 
 /**

@@ -2,7 +2,11 @@
  * Evaluates a recorded or exported stack with the policies of the pack, without Pulumi's engine, providers or the
  * network.
  */
+
 import { escapeControlCharacters } from "../../config/read/visible-text";
+import { isAdvice } from "../../policy/acceptance/advice";
+import { identifyResult, isHelmResource } from "../../policy/acceptance/finding-ids";
+import { listLastingSuppressions } from "../../policy/acceptance/lasting-suppressions";
 import { listNetworkAssumptions } from "../../policy/assumptions";
 import { POLICIES } from "../../policy/catalog";
 import {
@@ -24,23 +28,39 @@ import { findRemediationChanges } from "../../policy/remediation";
 import { isRequirementEnforced, REQUIREMENTS, type RequirementsVersion } from "../../policy/requirements";
 import { readRequirementsPin } from "../../policy/stack/environment";
 import { buildStackView } from "../../policy/stack/existing-vpc";
-import type { ResourceView, StackView } from "../../policy/stack/stack";
+import { getOrCompute, type ResourceView, type StackView } from "../../policy/stack/stack";
 import { isObjectValue, type ResourceProperties, type ResourceValue } from "../../policy/stack/value";
 import { findStackFileAdvice } from "../../policy/stack-file-advice";
-import { findChartSuppression, findSuppression } from "../../policy/suppression-matching";
-import { createSuppressionsFilePolicy, NO_SUPPRESSIONS, type Suppressions } from "../../policy/suppressions";
+import { findSuppression } from "../../policy/suppression-matching";
+import {
+  createSuppressionsFilePolicy,
+  type LastingSuppression,
+  NO_SUPPRESSIONS,
+  type Suppression,
+  type Suppressions,
+} from "../../policy/suppressions";
 import type { PricedResource } from "../lib/cost/cost";
 import { readSupportDate } from "../lib/support-date";
-import { listUnusedChartSuppressionWarnings, proposeChartSuppressions } from "./chart-suppressions";
 import {
   type EvaluationFinding,
+  type FindingSuppression,
   hasAdvisoryFindings,
   listBlockingFindings,
   type PolicySummary,
   type StackEvaluation,
 } from "./evaluation";
+import {
+  type FindingWithResult,
+  listLastingSuppressionWarnings,
+  proposeLastingSuppressions,
+} from "./lasting-suppressions";
 import { findPolicyAndCostCoverageGaps } from "./not-evaluated";
-import { toResourceViewWithInputs, toResourceViewWithOutputs, type UntypedStateResource } from "./state-view";
+import {
+  hideTeamSecrets,
+  toResourceViewWithInputs,
+  toResourceViewWithOutputs,
+  type UntypedStateResource,
+} from "./state-view";
 import { evaluateSupport } from "./support";
 import { collectStackWarnings } from "./warnings";
 
@@ -81,6 +101,10 @@ export function evaluatePoliciesOnState(
   };
   const evaluated = definitions.map((definition) => evaluateOnePolicy(definition, context));
   const allFindings = evaluated.flatMap(({ findings }) => findings);
+  const withResults = evaluated.flatMap(({ findings, sources }) =>
+    sources.flatMap((source, index) => (findings[index] === undefined ? [] : { ...source, finding: findings[index] })),
+  );
+  const proposals = proposeLastingSuppressions(stack, suppressions, withResults, createSecretCheck(state));
   if (suppressions !== NO_SUPPRESSIONS)
     evaluated.push(evaluateOnePolicy(createSuppressionsFilePolicy(suppressions), context));
   const evaluation = combineResults(
@@ -92,11 +116,29 @@ export function evaluatePoliciesOnState(
       ...evaluated.flatMap(({ warnings }) => warnings),
       ...collectStackWarnings(stack, currentSuppressions, allFindings),
       ...listLegacyDigestWarnings(suppressions, stack).map(escapeControlCharacters),
-      ...listUnusedChartSuppressionWarnings(stack, suppressions, allFindings),
+      ...listLastingSuppressionWarnings(stack, suppressions, withResults, proposals.proposedSuppressions),
     ],
   );
-  const proposedSuppressions = proposeChartSuppressions(stack, suppressions, allFindings);
-  return proposedSuppressions.length === 0 ? evaluation : { ...evaluation, proposedSuppressions };
+  return { ...evaluation, ...proposals };
+}
+
+/**
+ * Returns a function that tells whether a finding's ID is the same with the team's secrets hidden. If it isn't, the ID
+ * must not be printed, because a short secret could be guessed from it.
+ */
+function createSecretCheck(state: PulumiStateForPolicies): (definition: PolicyDefinition, id: string) => boolean {
+  const cache = new Map<PolicyDefinition, ReadonlySet<string>>();
+  let hidden: PulumiStateForPolicies | undefined;
+  return (definition, id) => {
+    hidden ??= hideTeamSecrets(state);
+    if (hidden === state) return true;
+    const { inputs, stack } = getCachedViews(hidden);
+    const listIds = (result: PolicyResult) =>
+      identifyResult(definition, result, stack)?.findings.map((one) => one.id) ?? [];
+    return getOrCompute(cache, definition, () => new Set(runPolicy(definition, inputs, stack).flatMap(listIds))).has(
+      id,
+    );
+  };
 }
 
 /** The resources and settings with which each policy is evaluated. */
@@ -114,10 +156,11 @@ function evaluateOnePolicy(definition: PolicyDefinition, context: EvaluationCont
   const level = getEnforcementLevel(levels, definition);
   const policyResults = level === "disabled" ? [] : runPolicy(definition, inputs, stack);
   const support = level === "disabled" ? { results: [], warnings: [] } : evaluateSupport(definition.name, stack, now);
+  const judged = toFindings(definition, level, policyResults, suppressions, stack);
   const findings = [
-    ...toFindings(definition, level, policyResults, suppressions, stack),
+    ...judged.map(({ finding }) => finding),
     ...toFindings(definition, level, support.results, suppressions, stack).map(
-      (finding): EvaluationFinding => ({ ...finding, endOfSupport: true }),
+      ({ finding }): EvaluationFinding => ({ ...finding, endOfSupport: true }),
     ),
   ];
   const remedied =
@@ -127,6 +170,7 @@ function evaluateOnePolicy(definition: PolicyDefinition, context: EvaluationCont
   const evaluation: EvaluatedPolicy = {
     appliesToEveryStack: definition.appliesToEveryStack === true,
     findings,
+    sources: judged,
     result: remedied.length === 0 ? result : { ...result, remedied },
     warnings: support.warnings,
   };
@@ -216,6 +260,8 @@ function remediateResource(
 interface EvaluatedPolicy {
   readonly appliesToEveryStack: boolean;
   readonly findings: readonly EvaluationFinding[];
+  /** What `findings` were made from, in the same order. Those about an end of support come last, and have no source. */
+  readonly sources: readonly Omit<FindingWithResult, "finding">[];
   readonly result: PolicySummary;
   readonly warnings: readonly string[];
 }
@@ -324,11 +370,15 @@ function summarizePolicy(
   const count = (outcome: keyof typeof OUTCOME_RANK) => outcomes.filter((candidate) => candidate === outcome).length;
   const worst = outcomes.toSorted((a, b) => OUTCOME_RANK[b] - OUTCOME_RANK[a])[0];
   const overallOutcome = isAssumed && (worst ?? "pass") === "pass" ? "assumed" : (worst ?? "not-applicable");
+  const open = findings.filter(({ suppression }) => suppression === undefined);
+  const isAdvised =
+    toFindingLevel(level) === "mandatory" && open.length > 0 && open.every((one) => one.level === "advisory");
   return {
     id: definition.id,
     policy: definition.name,
     statement: definition.statement,
-    level: toFindingLevel(level),
+    level: isAdvised ? "advisory" : toFindingLevel(level),
+    ...(isAdvised && { advised: true }),
     outcome: level === "disabled" ? level : overallOutcome,
     ...(level === "advisory" && isEnforcementLevelLowered(definition, level) ? { lowered: true } : {}),
     checked: outcomes.length,
@@ -351,35 +401,43 @@ function toFindingLevel(level: PolicyEnforcementLevel): PolicySummary["level"] {
  * Converts the failed and undecided results of a policy to findings, each with its advice and its suppression, if any.
  */
 function toFindings(
-  { id, name: policy, severity, remediation: general }: PolicyDefinition,
+  definition: PolicyDefinition,
   level: PolicyEnforcementLevel,
   policyResults: readonly PolicyResult[],
   suppressions: Suppressions,
   stack: StackView,
-): readonly EvaluationFinding[] {
-  return policyResults.flatMap(({ urn, outcome, message, digest }): readonly EvaluationFinding[] => {
+): readonly FindingWithResult[] {
+  const { id, name: policy, severity, remediation: general } = definition;
+  return policyResults.flatMap((result): readonly FindingWithResult[] => {
+    const { urn, outcome, message, digest } = result;
     if (outcome === "pass") return [];
-    const suppression = findSuppression(suppressions, { id, policy, urn, digest, severity }, stack);
-    const remediation = findStackFileAdvice(policy, urn) ?? general;
-    const finding = {
+    const lasting = listLastingSuppressions(suppressions, definition, result, stack);
+    const entry = findSuppression(suppressions, { id, policy, urn, digest, severity }, stack) ?? lasting[0];
+    const finding: EvaluationFinding = {
       id,
       policy,
       severity,
-      level: toFindingLevel(level),
+      level: isAdvice(definition, result, stack) ? "advisory" : toFindingLevel(level),
       outcome,
       urn,
       message,
-      remediation,
+      remediation: findStackFileAdvice(policy, urn) ?? general,
       ...(digest && { digest }),
+      ...(entry && { suppression: describeSuppression(entry, () => identifyResult(definition, result, stack)?.urn) }),
     };
-    if (suppression !== undefined) {
-      const { reason, owner, expires } = suppression;
-      return [{ ...finding, suppression: { reason, owner, ...(expires && { expires }) } }];
-    }
-    const chart = findChartSuppression(suppressions, finding, stack);
-    if (chart === undefined) return [finding];
-    return [{ ...finding, suppression: { reason: chart.reason, owner: chart.owner, chartDigest: chart.digest } }];
+    return [{ finding, definition, result, lasting }];
   });
+}
+
+/** Returns what reports say of a suppression. `findUrn` returns the URN that a lasting one matches. */
+function describeSuppression(
+  entry: Suppression | LastingSuppression,
+  findUrn: () => string | undefined,
+): FindingSuppression {
+  const { reason, owner, digest } = entry;
+  if ("expires" in entry) return { reason, owner, expires: entry.expires };
+  if (digest === undefined) return { reason, owner };
+  return { reason, owner, digest, ...(isHelmResource(findUrn() ?? "") && { chartDigest: digest }) };
 }
 
 /** Returns a copy of a resource's properties with the changes applied. */

@@ -1,8 +1,11 @@
 /** Converts the resources of a Pulumi state file to the `ResourceView` objects that policies evaluate. */
-import { type StateResource as ExportedResource, readProviderUrn } from "../../model/state";
+
+import { type StateResource as ExportedResource, type PropertyMap, readProviderUrn } from "../../model/state";
+import { isPalisadeResource } from "../../policy/acceptance/ownership";
 import { type ResourceView, toCanonicalType } from "../../policy/stack/stack";
 import { mergeInputsAndOutputs } from "../../policy/stack/stated-values";
 import { type ResourceProperties, toResourceProperties } from "../../policy/stack/value";
+import { redactSecretProperties } from "../offline/secret-marks";
 
 /** A resource of a state file. Its inputs and outputs are untyped, because policies accept any values. */
 export interface UntypedStateResource extends Omit<ExportedResource, "inputs" | "outputs"> {
@@ -29,6 +32,23 @@ export function toResourceViewWithOutputs(resource: UntypedStateResource): Resou
     toResourceProperties(resource.outputs),
   );
   return toResourceView(resource, resource.id === undefined ? props : { ...props, id: resource.id });
+}
+
+/**
+ * Returns the state with the secrets of the team's resources redacted, or the same state if they have none. Helm charts
+ * keep theirs, so that they can still be rendered.
+ */
+export function hideTeamSecrets<
+  State extends { readonly deployment: { readonly resources: readonly UntypedStateResource[] } },
+>(state: State): State {
+  const redact = (properties: UntypedStateResource["inputs"]) => redactSecretProperties(properties as PropertyMap);
+  const resources = state.deployment.resources.map((resource) => {
+    if (isPalisadeResource(resource.urn) || resource.urn.includes("kubernetes:helm.sh/")) return resource;
+    const inputs = redact(resource.inputs);
+    return inputs === resource.inputs ? resource : { ...resource, inputs, outputs: redact(resource.outputs) };
+  });
+  const isSame = resources.every((resource, index) => resource === state.deployment.resources[index]);
+  return isSame ? state : { ...state, deployment: { resources } };
 }
 
 function toResourceView(resource: UntypedStateResource, props: ResourceProperties): ResourceView {

@@ -1,4 +1,4 @@
-/** Declares `requirements.version`. Its values, and the effects of changing it, come from `policy/requirements.ts`. */
+/** Declares `requirements`. The values of `version`, and its effects, come from `policy/requirements.ts`. */
 import { z } from "zod";
 import {
   DEFAULT_REQUIREMENTS_PIN,
@@ -11,7 +11,13 @@ import {
   type RequirementSubject,
   type RequirementsVersion,
 } from "../../policy/requirements";
-import { type ChangeCondition, isSettingEmpty, type SettingsByKeyPath, type SettingValue } from "./change-conditions";
+import {
+  type ChangeCondition,
+  IF_LIST_ELEMENT_ADDED,
+  isSettingEmpty,
+  type SettingsByKeyPath,
+  type SettingValue,
+} from "./change-conditions";
 import {
   defineProtectionLossEffect,
   defineStackFileKeyChangeEffect,
@@ -62,6 +68,9 @@ const IF_PIN_LOWERED: ChangeCondition = {
   isMet: ({ before, after }) => !isEnforcedUnderRequirementsPin(String(before), String(after)),
 };
 
+/** The values of `requirements.advice`. Each is the `adviceName` of a policy. */
+export const ADVICE_NAMES = ["secret-variables", "short-log-retention"] as const;
+
 export const requirementsSchema = z.strictObject({
   version: defineStackFileKey(pinSchema.default(DEFAULT_REQUIREMENTS_PIN), {
     meaning:
@@ -73,6 +82,16 @@ export const requirementsSchema = z.strictObject({
       defineProtectionLossEffect("only warns of the newer policies", IF_PIN_LOWERED),
       ...defineRequirementEffects("lowered"),
       MAY_REPLACE_WORKERS,
+    ],
+  }),
+  advice: defineStackFileKey(z.array(z.enum(ADVICE_NAMES)).optional(), {
+    meaning:
+      "Findings that are [only advice](../guides/policies.md#advice) for your own resources: Secrets in environment variables, and log groups that are kept for less than a year.",
+    limits: ADVICE_NAMES.map((name) => `\`${name}\``).join(", "),
+    absent: "they fail",
+    example: [...ADVICE_NAMES],
+    onChange: [
+      defineProtectionLossEffect("makes more findings about your own resources advice", IF_LIST_ELEMENT_ADDED),
     ],
   }),
 });

@@ -1,8 +1,7 @@
 /**
- * Decides which resources a suppression may declare as intentionally public with `public: true`. Unlike other
- * suppressions, such a suppression needs no expiry date. Only entry points whose purpose is to serve the internet
- * qualify, such as CDNs, and load balancers with their security groups. A database, bucket, snapshot or instance never
- * qualifies, because it stores data itself.
+ * Checks what a public entry point leads to, and which resources a suppression with `public: true` may name. That form
+ * lists no findings, so it is limited to entry points whose purpose is to serve the internet, such as CDNs, and load
+ * balancers with their security groups.
  */
 import { listSecurityGroupRules, STANDALONE_RULE_TYPES } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES } from "../stack/aws-types";
@@ -36,7 +35,7 @@ export const PUBLIC_ENTRY_POINT_TYPES: Readonly<Record<string, readonly string[]
   "security-groups-must-not-admit-the-internet": SECURITY_GROUP_PARTS,
 };
 
-const USE_EXPIRES_ADVICE = "replace public with expires";
+const USE_PRINTED_ENTRY_ADVICE = "remove the entry, and paste the one that the preview prints";
 
 /**
  * Validates the policy name and URN of a suppression with `public: true`, and returns the errors. It makes only the
@@ -60,13 +59,13 @@ export function validatePublicAccessSuppression(policy: string | undefined, urn:
     return [...problems, `urn: ${name[0]} is Palisade's own, so only the stack file can make it public`];
   if (types === undefined || types.includes(type)) return problems;
   return [
-    `urn: only an entry point, such as a load balancer or a CDN, can be declared public, got ${type}; ${USE_EXPIRES_ADVICE}`,
+    `urn: only an entry point, such as a load balancer or a CDN, can be declared public, got ${type}; ${USE_PRINTED_ENTRY_ADVICE}`,
   ];
 }
 
 /** Returns the reason why a resource of this stack cannot be declared public, or undefined if it can. */
 export function explainWhyCannotBeDeclaredPublic(stack: StackView, policy: string, urn: string): string | undefined {
-  const resource = stack.resources.find((candidate) => candidate.urn === urn);
+  const resource = stack.find(urn);
   // The suppression's URN pattern has been validated before, but the URN of the resource that it matched is validated
   // here too. A "*" in place of the project can also match across the separator "::", so the pattern can match a
   // different resource than the one it seems to name.
@@ -76,6 +75,12 @@ export function explainWhyCannotBeDeclaredPublic(stack: StackView, policy: strin
     return isUsedOnlyByLoadBalancers(stack, resource)
       ? undefined
       : "its security group is not used by load balancers alone";
+  return explainWhyMustNotBePublic(stack, resource);
+}
+
+/** Returns how a public resource would expose the cluster itself, or undefined if it wouldn't. */
+export function explainWhyMustNotBePublic(stack: StackView, resource: ResourceView): string | undefined {
+  if (SECURITY_GROUP_PARTS.includes(resource.type)) return undefined;
   if (getAtPath(resource.props, "metadata", "namespace") === "kube-system") return "it is in kube-system";
   const link = findLinkToControlPlane(stack, resource);
   return link === undefined ? undefined : `${link.name} leads to the control plane`;
@@ -85,10 +90,15 @@ export function explainWhyCannotBeDeclaredPublic(stack: StackView, policy: strin
 function isUsedOnlyByLoadBalancers(stack: StackView, part: ResourceView): boolean {
   const group = listSecurityGroupRules(stack).find(({ resource }) => resource === part)?.group;
   if (group === undefined) return false;
-  const users = listAwsResources(stack).filter(
-    (candidate) => !SECURITY_GROUP_PARTS.includes(candidate.resource.type) && refersTo(candidate, group),
-  );
-  return users.length > 0 && users.every(({ resource }) => LOAD_BALANCERS.includes(resource.type));
+  const users = listSecurityGroupUsers(stack, group);
+  return users.length > 0 && users.every(({ type }) => LOAD_BALANCERS.includes(type));
+}
+
+/** Returns the resources that refer to a security group, apart from other groups and rules. */
+export function listSecurityGroupUsers(stack: StackView, group: ResourceView): readonly ResourceView[] {
+  return listAwsResources(stack)
+    .filter((candidate) => !SECURITY_GROUP_PARTS.includes(candidate.resource.type) && refersTo(candidate, group))
+    .map(({ resource }) => resource);
 }
 
 const CONTROL_PLANE_PARTS = /\$palisade:aws:(?:ApiLoadBalancer|ControlPlane)\$/;

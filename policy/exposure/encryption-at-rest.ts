@@ -5,7 +5,7 @@
 
 import {
   type CheckResult,
-  checkProperty,
+  checkChosenProperty,
   defineStackPolicy,
   isTrueValue,
   PASS,
@@ -105,7 +105,7 @@ function evaluateStorageClasses(stack: StackView): readonly PolicyResult[] {
       toPolicyResults(resource.urn, [
         isEbsEncryptedByDefault(stack, resource)
           ? PASS
-          : checkProperty({ props: body }, ["parameters", "encrypted"], isTrueValue, 'be "true"'),
+          : checkChosenProperty({ props: body }, ["parameters", "encrypted"], isTrueValue, 'be "true"'),
       ]),
     );
 }
@@ -119,7 +119,7 @@ function checkCacheCluster(cluster: ResourceView): CheckResult {
   if (isPropertySet(cluster, "replicationGroupId") === true) return PASS;
   const requirement =
     "be memcached: this type cannot encrypt Redis or Valkey at rest; use an elasticache.ReplicationGroup";
-  return checkProperty(cluster, "engine", (engine) => engine === "memcached", requirement);
+  return checkChosenProperty(cluster, "engine", (engine) => engine === "memcached", requirement);
 }
 
 function checkResource(

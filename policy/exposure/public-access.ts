@@ -7,6 +7,7 @@ import {
   type CheckResult,
   defineStackPolicy,
   fail,
+  offerChoices,
   PASS,
   type PolicyResult,
   requireThat,
@@ -14,13 +15,15 @@ import {
   undecided,
 } from "../definition";
 import { allowsAnyCaller, parseIamStatements } from "../identity/iam";
+import { listStatementChoices } from "../identity/statement-choices";
 import { collectKubernetesObjects, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { isInternetFacingService, noPublicDatabaseServicesPolicy } from "../kubernetes/kubernetes-traffic";
+import { offerObjectChoice } from "../kubernetes/object-choices";
 import { formatDocsPath } from "../spelling";
 import { isS3PublicAccessBlockedInAccount } from "../stack/account-defaults";
 import { isFromStackFile } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
-import { getAtPath, isUnknownOrSecret } from "../stack/value";
+import { getAtPath, isUnknownOrSecret, type ResourceValue, toListKeepingUnknownAsElement } from "../stack/value";
 import {
   type AwsResourceWithSettings,
   checkSettingIsPresent,
@@ -91,7 +94,7 @@ export const noPublicResourcesPolicy = defineStackPolicy({
   statement: "No setting, default or resource policy makes an AWS resource or a Kubernetes Service public",
   severity: "high",
   references: ["AWS FSBP RDS.1", "AWS FSBP RDS.2", "AWS FSBP Redshift.1", "AWS FSBP EKS.1", "AWS FSBP ECS.2"],
-  remediation: `Make the resource private. If it is meant to be public, declare that in policy/suppressions.yaml (${formatDocsPath("docs/guides/policies.md#declare-a-resource-public")}).`,
+  remediation: `Make the resource private. If it is meant to be public, paste the entry that the preview prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}).`,
   evaluate: (stack) => [...evaluateKubernetesLoadBalancers(stack), ...evaluateAwsResources(stack, checkResource)],
 });
 
@@ -109,10 +112,27 @@ function evaluateKubernetesLoadBalancers(stack: StackView): readonly PolicyResul
       const { urn } = object.resource;
       if (isKind(object, "/Service") && isUnknownOrSecret(getAtPath(object.body, "spec", "type")))
         return toPolicyResults(urn, [undecided("spec.type is not known")]);
-      return hasPublicLoadBalancer(object)
-        ? toPolicyResults(urn, [fail("creates a load balancer that is open to the internet")])
-        : [];
+      if (!hasPublicLoadBalancer(object)) return [];
+      const check = fail("creates a load balancer that is open to the internet");
+      // Palisade's own pods are in kube-system.
+      const isChoice = object.namespace !== "kube-system";
+      return toPolicyResults(urn, [
+        isChoice ? offerObjectChoice(object, check, "spec", describeExposure(object)) : check,
+      ]);
     });
+}
+
+/** Returns the ports and clients of a Service, or the hosts of an Ingress. */
+function describeExposure({ body }: KubernetesObject): ResourceValue {
+  const list = (name: string): readonly ResourceValue[] => toListKeepingUnknownAsElement(getAtPath(body, "spec", name));
+  return {
+    ports: list("ports").map((port) => ({
+      port: getAtPath(port, "port") ?? null,
+      protocol: getAtPath(port, "protocol") ?? "TCP",
+    })),
+    clients: list("loadBalancerSourceRanges"),
+    hosts: list("rules").map((rule) => getAtPath(rule, "host") ?? "*"),
+  };
 }
 
 function hasPublicLoadBalancer(object: KubernetesObject): boolean {
@@ -129,7 +149,8 @@ function checkResource(stack: StackView, awsResource: AwsResourceWithSettings): 
   if (kind === "lb/loadBalancer" && isFromStackFile(resource.urn)) return [PASS];
   // A Gateway Load Balancer passes because it cannot be internet-facing.
   if (resource.props["loadBalancerType"] === "gateway") return [PASS];
-  if (ALWAYS_PUBLIC_TYPES.has(kind)) return [fail("has an endpoint on the internet")];
+  if (ALWAYS_PUBLIC_TYPES.has(kind))
+    return [offerChoices(fail("has an endpoint on the internet"), { field: "endpoint" })];
   const [name, value] = PUBLIC_BY_DEFAULT_TYPES[kind] ?? [];
   const isAclIgnored = kind.startsWith("s3/") && isS3PublicAccessBlockedInAccount(stack, "ignorePublicAcls");
   return [
@@ -183,12 +204,12 @@ function checkResourcePolicies({ type, props }: ResourceView): readonly CheckRes
       const isIncomplete = getAtPath(document, "Statement") !== undefined;
       return isIncomplete ? [undecided(`${name} is not known`)] : checkNetworkPolicy(name, String(document));
     }
-    return [
-      requireThat(
-        !statements.some(allowsAnyCaller),
-        `${name} allows every principal (*) without a condition on the caller`,
-      ),
-    ];
+    const open = statements.filter(allowsAnyCaller);
+    const check = requireThat(
+      open.length === 0,
+      `${name} allows every principal (*) without a condition on the caller`,
+    );
+    return [offerChoices(check, ...open.flatMap((statement) => listStatementChoices(statement, "*", statements)))];
   });
 }
 

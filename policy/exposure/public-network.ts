@@ -4,17 +4,21 @@
  */
 
 import {
+  attachChoices,
   type CheckResult,
   defineStackPolicy,
   fail,
+  offerChoices,
   PASS,
   requireThat,
+  toChoiceField,
   toPolicyResults,
   undecided,
 } from "../definition";
 import { type CidrBlock, isPrivateBlock } from "../network/cidr-block";
 import { listNetworkInterfaces } from "../network/interfaces";
 import { indexRouteTables } from "../network/routes";
+import { offerRuleChoice } from "../network/rule-choices";
 import {
   listSecurityGroupRules,
   type ParsedSecurityGroupRule,
@@ -66,12 +70,18 @@ export const resourcesInPrivateSubnetsPolicy = defineStackPolicy({
 });
 
 function checkSubnets(stack: StackView, resource: ResourceView, path: PropertyPath): CheckResult {
-  const { resources, external, unknown } = stack.refer(resource, path, SUBNET);
+  const { resources, external, externalIds, unknown } = stack.refer(resource, path, SUBNET);
   const routes = resources.map((subnet) => indexRouteTables(stack).leadsToInternet(subnet));
   const open = resources.filter((_, index) => routes[index] === true).map(({ name }) => name);
-  if (open.length > 0) return fail(`${path.join(".")} has public subnets: ${open.sort().join(", ")}`);
-  return external || unknown || routes.includes(undefined)
-    ? undecided(`the stack does not show the routes of every subnet in ${path.join(".")}`)
+  if (open.length > 0)
+    return offerChoices(fail(`${path.join(".")} has public subnets: ${open.sort().join(", ")}`), {
+      field: toChoiceField(path),
+      grant: open,
+    });
+  const check = undecided(`the stack does not show the routes of every subnet in ${path.join(".")}`);
+  if (unknown || routes.includes(undefined)) return check;
+  return external
+    ? attachChoices(check, [{ field: toChoiceField(path), grant: externalIds, detail: externalIds.join(", ") }])
     : PASS;
 }
 
@@ -100,7 +110,7 @@ export const noInternetIngressPolicy = defineStackPolicy({
   statement: "Only the security groups of the cluster's load balancers allow ingress from the internet",
   severity: "high",
   references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],
-  remediation: `Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, declare that in policy/suppressions.yaml (${formatDocsPath("docs/guides/policies.md#declare-a-resource-public")}).`,
+  remediation: `Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, paste the entry that the preview prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}).`,
   evaluate: (stack) => {
     // The security groups of Palisade's own network interfaces pass here, because checklist item INF-08 compares their
     // rules with the port matrix.
@@ -115,7 +125,7 @@ export const noInternetIngressPolicy = defineStackPolicy({
         const isCovered = (rule.group !== undefined && inMatrix.has(rule.group)) || isReportedElsewhere(rule);
         return toPolicyResults(
           rule.resource.urn,
-          isCovered ? [PASS] : rule.peers.map((peer) => checkSource(stack, peer)),
+          isCovered ? [PASS] : rule.peers.map((peer) => offerRuleChoice(stack, rule, peer, checkSource(stack, peer))),
         );
       });
   },

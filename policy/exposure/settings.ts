@@ -1,5 +1,5 @@
 /** Finds the settings of AWS resources by their names, so that one policy can cover every service. */
-import { type CheckResult, fail, PASS, toPolicyResults, undecided } from "../definition";
+import { type CheckResult, fail, offerChoices, PASS, toPolicyResults, undecided } from "../definition";
 import { memoizePerStack, type PropertyPath, type ResourceView, type StackView } from "../stack/stack";
 import { isUnknownOrSecret, type ResourceValue } from "../stack/value";
 
@@ -67,7 +67,11 @@ export function checkUnsafeSettings(
     const unsafe = table.find(([names]) => names.test(name))?.[1];
     if (unsafe === undefined) return [];
     if (isUnknownOrSecret(value)) return [undecided(`${path.join(".")} is not known`)];
-    return [unsafe.test(String(value)) ? fail(`the value of ${path.join(".")} ${effect}`) : PASS];
+    if (!unsafe.test(String(value))) return [PASS];
+    // Only an ACL has unsafe values that grant more than others. For the rest, the choice must equal that of an unset
+    // setting, because a deployed resource shows the default as a value.
+    const grant = /-read|Users$/.test(String(value)) ? value : null;
+    return [offerChoices(fail(`the value of ${path.join(".")} ${effect}`), { field: name, grant })];
   });
 }
 
@@ -79,7 +83,9 @@ export function checkSettingIsPresent(
 ): CheckResult {
   if (settings.some((setting) => setting.name === name)) return PASS;
   const block = settings.find((setting) => isUnknownOrSecret(setting.value) && name.startsWith(`${setting.name}.`));
-  return block === undefined ? fail(message) : undecided(`${block.path.join(".")} is not known`);
+  return block === undefined
+    ? offerChoices(fail(message), { field: name })
+    : undecided(`${block.path.join(".")} is not known`);
 }
 
 /** Checks every AWS resource of the stack. A resource for which `check` returns no checks gets no result. */

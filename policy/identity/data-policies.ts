@@ -2,18 +2,21 @@
  * Checks that the resource policies of buckets, secrets, KMS keys, topics and queues admit no other AWS account, and
  * that the cluster's buckets and secrets require TLS.
  */
+
 import { findBackupBuckets, listAuditBuckets } from "../backups/buckets";
 import {
   type CheckResult,
   defineStackPolicy,
   evaluateEachResource,
   fail,
+  offerChoices,
   PASS,
   type PolicyResult,
   requireThat,
   toPolicyResults,
   undecided,
 } from "../definition";
+import { formatDocsPath } from "../spelling";
 import { isS3PublicAccessBlockedInAccount } from "../stack/account-defaults";
 import { getStackAccountIds, parseAccountId } from "../stack/accounts";
 import { KMS_KEY_TYPES, S3_BUCKET, SECRETS_MANAGER_SECRET, SNS_TOPIC, SQS_QUEUE } from "../stack/aws-types";
@@ -31,6 +34,7 @@ import {
   readResourcePolicyStatements,
   statementAppliesToSecret,
 } from "./iam";
+import { listStatementChoices } from "./statement-choices";
 
 export const dataStoresTlsOnlyNoCrossAccountPolicy = defineStackPolicy({
   id: "ACC-12",
@@ -39,8 +43,7 @@ export const dataStoresTlsOnlyNoCrossAccountPolicy = defineStackPolicy({
   statement: "The cluster's buckets and secrets require TLS, and no store, key, topic or queue admits other accounts",
   severity: "high",
   references: ["AWS FSBP S3.5", "AWS FSBP S3.6"],
-  remediation:
-    "Remove statements that allow everybody or another account. The cluster's stores also need two Deny statements: one where aws:SecureTransport is false, one where aws:PrincipalAccount is not the environment's account.",
+  remediation: `Remove statements that allow everybody. If another account needs access, such as one of your organization, name its role, add a condition on aws:PrincipalOrgID, and paste the entry that the preview prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}). The cluster's stores admit no other account, and need two Deny statements: one where aws:SecureTransport is false, one where aws:PrincipalAccount is not the environment's account.`,
   evaluate: (stack) => [
     ...evaluateEachResource(stack.ofType(S3_BUCKET, SECRETS_MANAGER_SECRET), (store) => checkStore(stack, store)),
     ...evaluateEachResource(stack.ofType(...KMS_KEY_TYPES, SNS_TOPIC, SQS_QUEUE), (resource) => [
@@ -161,12 +164,13 @@ function checkTeamStore(
     !allowsAnyCaller(statement) ||
     (isBucket &&
       (allowsOnlyOidcDiscovery(statement) || isS3PublicAccessBlockedInAccount(stack, "restrictPublicBuckets")));
+  const open = statements.filter((statement) => !isHarmless(statement));
   return [
-    requireThat(
-      statements.every(isHarmless),
-      "its policy allows every principal (*) without a condition on the caller",
+    offerChoices(
+      requireThat(open.length === 0, "its policy allows every principal (*) without a condition on the caller"),
+      ...open.flatMap((statement) => listStatementChoices(statement, "*", statements)),
     ),
-    checkAccounts(stack, statements.flatMap(listAllowedCallers)),
+    checkAllowedAccounts(stack, statements),
   ];
 }
 
@@ -254,7 +258,17 @@ function listExemptCallers(conditions: readonly ParsedIamCondition[]): readonly 
 function checkNoOtherAccountNamed(stack: StackView, target: ResourceView): CheckResult {
   const statements = readResourcePolicyStatements(stack, target);
   if (statements === "unknown") return UNKNOWN_RESOURCE_POLICY;
-  return checkAccounts(stack, statements === "absent" ? [] : statements.flatMap(listAllowedCallers));
+  return checkAllowedAccounts(stack, statements === "absent" ? [] : statements);
+}
+
+/** Checks that statements allow no other account, and offers what they allow each caller of one as choices. */
+function checkAllowedAccounts(stack: StackView, statements: readonly ParsedIamStatement[]): CheckResult {
+  const choices = statements.flatMap((statement) =>
+    listAllowedCallers(statement)
+      .filter((caller) => checkAccounts(stack, [caller]).outcome === "fail")
+      .flatMap((caller) => listStatementChoices(statement, caller, statements)),
+  );
+  return offerChoices(checkAccounts(stack, statements.flatMap(listAllowedCallers)), ...choices);
 }
 
 /**

@@ -2,7 +2,8 @@
  * Checks the IAM roles that a team's pods assume. Whoever takes over a pod gets its role, so the role's permissions
  * must name their resources.
  */
-import { type CheckResult, defineStackPolicy, fail, toPolicyResults } from "../definition";
+
+import { type CheckResult, defineStackPolicy, fail, offerChoices, toPolicyResults } from "../definition";
 import { IAM_ROLE, LAMBDA_FUNCTION, LOG_GROUP } from "../stack/aws-types";
 import { readSettingsForPolicies } from "../stack/environment";
 import { isFromStackFile } from "../stack/origin";
@@ -24,6 +25,7 @@ import {
   SENSITIVE_ACTIONS,
   type SensitiveActionGroup,
 } from "./sensitive-actions";
+import { describeBroadStatement } from "./statement-choices";
 
 export const podRolesScopedToResourcesPolicy = defineStackPolicy({
   id: "ACC-04",
@@ -147,14 +149,22 @@ function checkRole(stack: StackView, role: ResourceView): readonly CheckResult[]
       (statement) =>
         statement.effect === "Allow" && !isLimitedByResourceCondition(statement) && !isOverlyBroadStatement(statement),
     )
-    .flatMap((statement) => describeGrants(stack, statement, isDenied));
-  const problems = [
-    ...new Set(grants),
-    ...ofAws
-      .filter((name) => BROAD_AWS_POLICIES.has(name))
-      .map((name) => `what the AWS managed policy ${name} does, on every resource`),
-  ];
-  return problems.map((problem) => fail(`allows ${problem}`));
+    .flatMap((statement) => {
+      const isBroad = (resource: string) =>
+        describeGrants(stack, { ...statement, resources: [resource] }, isDenied).length > 0;
+      return describeGrants(stack, statement, isDenied).map((grant) =>
+        offerChoices(fail(`allows ${grant}`), describeBroadStatement(statement, statement.resources.filter(isBroad))),
+      );
+    });
+  const managed = ofAws
+    .filter((name) => BROAD_AWS_POLICIES.has(name))
+    .map((name) =>
+      offerChoices(fail(`allows what the AWS managed policy ${name} does, on every resource`), {
+        field: "policyArn",
+        grant: name,
+      }),
+    );
+  return [...grants, ...managed];
 }
 
 /** Describes the sensitive permissions that a statement grants too broadly, such as "s3:GetObject on every bucket". */

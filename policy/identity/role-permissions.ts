@@ -1,9 +1,11 @@
 /** Checks that IAM policies are not overly broad, and collects the permissions of a role for other checks. */
+
 import {
   type CheckResult,
   defineResourcePolicy,
   defineStackPolicyPerResource,
   fail,
+  offerChoices,
   requireThat,
   undecided,
 } from "../definition";
@@ -31,6 +33,7 @@ import {
   statementCoversAction,
 } from "./iam";
 import { NAME_MATCHED_ONLY_BY_WILDCARD } from "./sensitive-actions";
+import { describeBroadStatement } from "./statement-choices";
 
 /** The resource types whose `policy` property is an identity-based IAM policy document. */
 const POLICY_DOCUMENT_TYPES = [
@@ -113,7 +116,16 @@ function checkSecretConditions(document: ResourceValue | undefined, path: string
       const problem = actions.includes(READ_SECRET_ACTION)
         ? `${READ_SECRET_ACTION} on every secret, because no condition selects secrets`
         : `${actions.join(", ")} on every KMS key, because no condition selects keys or a service`;
-      return [requireThat(isLimitedByResourceCondition(statement), `${path} allows ${problem}`)];
+      const check = requireThat(isLimitedByResourceCondition(statement), `${path} allows ${problem}`);
+      return [
+        offerChoices(
+          check,
+          describeBroadStatement(
+            statement,
+            statement.resources.filter((arn) => arn.includes("*")),
+          ),
+        ),
+      ];
     });
 }
 

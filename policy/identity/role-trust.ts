@@ -1,18 +1,22 @@
 /**
  * Checks who may act in the AWS account: there are no IAM users, and each role's trust policy names who may assume it.
  */
+
 import {
   type CheckResult,
+  type ChoiceArgs,
   checkProperty,
   defineResourcePolicy,
   defineStackPolicyPerResource,
   fail,
+  offerChoices,
   PASS,
   requireThat,
   undecided,
 } from "../definition";
 import { getStackAccountIds, parseAccountId } from "../stack/accounts";
 import { IAM_ROLE } from "../stack/aws-types";
+import type { ResourceView } from "../stack/stack";
 import { getAtPath, toListKeepingUnknownAsElement } from "../stack/value";
 import {
   appliesToAnyPrincipal,
@@ -23,6 +27,7 @@ import {
   type ParsedIamStatement,
   parseAllowStatements,
 } from "./iam";
+import { listStatementChoices } from "./statement-choices";
 
 const UNKNOWN_TRUST_POLICY = undecided("assumeRolePolicy is not known or not a policy document");
 
@@ -54,7 +59,7 @@ export const noIamUsersPolicy = defineResourcePolicy({
   types: [IAM_ROLE, POLICY_ATTACHMENT_TYPE, ...Object.keys(IAM_USER_RESOURCES)],
   check: (resource) => {
     const what = IAM_USER_RESOURCES[resource.type];
-    if (what !== undefined) return [fail(`is ${what}; use a role instead`)];
+    if (what !== undefined) return [offerChoices(fail(`is ${what}; use a role instead`), ...listUserChoices(resource))];
     if (resource.type === POLICY_ATTACHMENT_TYPE) {
       const isEmpty = (users: ReturnType<typeof getAtPath>) => toListKeepingUnknownAsElement(users).length === 0;
       return [checkProperty(resource, "users", isEmpty, "be empty: attach the policy to a role")];
@@ -66,6 +71,21 @@ export const noIamUsersPolicy = defineResourcePolicy({
     return [requireThat(!hasUser, "assumeRolePolicy names an IAM user; let users sign in through IAM Identity Center")];
   },
 });
+
+/**
+ * Returns the choices of a resource in `IAM_USER_RESOURCES`. A membership has none, because what the group may do
+ * isn't visible here.
+ */
+function listUserChoices({ type, props }: ResourceView): readonly ChoiceArgs[] {
+  if (type.endsWith("Membership")) return [];
+  if (!type.endsWith(":UserPolicy")) return [{ field: "user", grant: props["policyArn"] }];
+  return (parseAllowStatements(props["policy"]) ?? []).flatMap((statement) =>
+    listStatementChoices(statement, "user").map((choice) => ({
+      ...choice,
+      grant: [choice.grant ?? null, statement.resources],
+    })),
+  );
+}
 
 export const roleTrustRestrictsCallersPolicy = defineResourcePolicy({
   id: "ACC-05",
@@ -81,7 +101,13 @@ export const roleTrustRestrictsCallersPolicy = defineResourcePolicy({
 
 function checkStatement(statement: ParsedIamStatement): readonly CheckResult[] {
   if (appliesToAnyPrincipal(statement)) return [fail("assumeRolePolicy lets in everybody; name a service or a role")];
-  return statement.principals.map((principal) => checkPrincipal(statement, principal));
+  return statement.principals.map((principal) => {
+    const check = checkPrincipal(statement, principal);
+    // Too wide a subject is no choice, because a provider such as GitHub issues tokens to everybody.
+    return principal.kind === "Federated"
+      ? check
+      : offerChoices(check, ...listStatementChoices(statement, principal.name));
+  });
 }
 
 function checkPrincipal(statement: ParsedIamStatement, { kind, name }: ParsedIamPrincipal): CheckResult {
@@ -190,7 +216,10 @@ function checkCrossAccountTrust(statement: ParsedIamStatement, ownAccounts: Read
   if (accounts.every((account) => ownAccounts.has(account))) return PASS;
   if (isRestrictedByConditionKey(statement, (key) => key === "sts:externalid" || key === "aws:principalorgid"))
     return PASS;
-  return ownAccounts.size === 0
-    ? undecided("assumeRolePolicy names an account, and it is not known whether that is the stack's own")
-    : fail("assumeRolePolicy allows another account without an external id");
+  if (ownAccounts.size === 0)
+    return undecided("assumeRolePolicy names an account, and it is not known whether that is the stack's own");
+  const choices = statement.principals
+    .filter(({ name }) => !ownAccounts.has(parseAccountId(name) ?? ""))
+    .flatMap(({ name }) => listStatementChoices(statement, name));
+  return offerChoices(fail("assumeRolePolicy allows another account without an external id"), ...choices);
 }

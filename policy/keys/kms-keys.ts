@@ -1,16 +1,20 @@
 /** Policies for KMS keys, and the check that a resource is encrypted with a customer-managed key. */
 
 import {
+  attachChoices,
   type CheckResult,
+  checkChosenProperty,
   checkProperty,
   defineResourcePolicy,
   defineStackPolicyPerResource,
   fail,
   isNotTrueValue,
   isTrueValue,
+  offerChoices,
   PASS,
   type RemediationPropertyChange,
   requireThat,
+  toChoiceField,
   undecided,
 } from "../definition";
 import { allowsAnyCaller, readResourcePolicyStatements } from "../identity/iam";
@@ -51,15 +55,20 @@ export function checkCustomerManagedKey(
   label: string,
 ): CheckResult {
   const value = getResourcePropertyValue(location);
-  if (isAwsManagedKey(value))
-    return fail(
+  const field = toChoiceField(location.path);
+  if (isAwsManagedKey(value)) {
+    const message =
       value === undefined || value === ""
         ? `${label} must be a customer-managed key: without it AWS's own key is used`
-        : `${label} must be a customer-managed key, not AWS's own`,
-    );
-  return stack.refer(location.on, location.path, ...KMS_KEY_TYPES, KMS_KEY_ALIAS).resources.length > 0
-    ? PASS
-    : undecided(`${label} names a key outside the stack, whose owner is not known`);
+        : `${label} must be a customer-managed key, not AWS's own`;
+    return offerChoices(fail(message), { field });
+  }
+  if (stack.refer(location.on, location.path, ...KMS_KEY_TYPES, KMS_KEY_ALIAS).resources.length > 0) return PASS;
+  const check = undecided(`${label} names a key outside the stack, whose owner is not known`);
+  if (typeof value !== "string") return check;
+  // A key's ID is unique, and some services return the ARN of a key that was given by its ID.
+  const grant = value.replace(/^arn:.*:key\//, "");
+  return attachChoices(check, [{ field, grant, detail: grant }]);
 }
 
 /** The required waiting period before a key is deleted. It is the longest that KMS accepts, and the default. */
@@ -79,7 +88,7 @@ export const kmsKeyRotationAndDeletionWindowPolicy = defineResourcePolicy({
   check: (key) => [
     // The rotation of a replica key isn't checked, because it rotates with its primary key.
     ...(key.type === KMS_KEY ? checkRotation(key) : []),
-    checkProperty(
+    checkChosenProperty(
       key,
       "deletionWindowInDays",
       (days) => days === undefined || Number(days) >= DELETION_DAYS,
@@ -105,8 +114,8 @@ function checkRotation(key: ResourceView): readonly CheckResult[] {
     return [checkProperty(key, "enableKeyRotation", isNotTrueValue, "be left out: KMS cannot rotate such a key")];
   const isYearly = (days: ResourceValue | undefined) => days === undefined || Number(days) <= ROTATION_DAYS;
   return [
-    checkProperty(key, "enableKeyRotation", isTrueValue, "be true"),
-    checkProperty(key, "rotationPeriodInDays", isYearly, `be ${ROTATION_DAYS} or less`),
+    checkChosenProperty(key, "enableKeyRotation", isTrueValue, "be true"),
+    checkChosenProperty(key, "rotationPeriodInDays", isYearly, `be ${ROTATION_DAYS} or less`),
   ];
 }
 
@@ -149,7 +158,10 @@ function checkKeyPolicy(stack: StackView, key: ResourceView): CheckResult {
   const statements = readResourcePolicyStatements(stack, key);
   if (statements === "unknown") return undecided("its policy is not known or not a policy document");
   if (statements === "absent")
-    return fail("must have a policy: with the default one, IAM policies can let anybody in the account use the key");
+    return offerChoices(
+      fail("must have a policy: with the default one, IAM policies can let anybody in the account use the key"),
+      { field: "policy" },
+    );
   return requireThat(
     !statements.some(allowsAnyCaller),
     "its policy allows every principal (*) without a condition on the caller",

@@ -7,6 +7,7 @@ import {
   type CheckResult,
   defineStackPolicy,
   fail,
+  offerChoices,
   PASS,
   requireThat,
   toPolicyResults,
@@ -20,6 +21,7 @@ import {
 } from "../machine-config/machine-config";
 import { ENVIRONMENT_COMPONENT_TYPE, readSettingsForPolicies } from "../stack/environment";
 import { getImageRepository, hasImageDigest, isFromAllowedImageSource } from "../stack/image-references";
+import type { StackView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../stack/value";
 import {
   getObjectField,
@@ -29,6 +31,7 @@ import {
   listElementsOrUnknownPlaceholder,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
+import { identifySecret, offerObjectChoice, placeChoices } from "./object-choices";
 import { definePodPolicy, evaluatePodSpecs, listObjectsOfKind } from "./object-evaluation";
 
 export const imagesPinnedAndAllowlistedPolicy = defineStackPolicy({
@@ -49,12 +52,18 @@ export const imagesPinnedAndAllowlistedPolicy = defineStackPolicy({
       imageSources.some((source) => getImageRepository(image).startsWith(source));
     return evaluatePodSpecs(stack, (pod) =>
       listImageFields(pod).flatMap((image) => [
+        // An image without a digest is no choice, because it can change unseen.
         checkFieldIs(
           image,
           "named by digest (@sha256:...)",
           (value) => typeof value === "string" && hasImageDigest(value),
         ),
-        checkFieldIs(image, "from a listed registry", (value) => typeof value !== "string" || isKnown(value)),
+        offerObjectChoice(
+          pod.object,
+          checkFieldIs(image, "from a listed registry", (value) => typeof value !== "string" || isKnown(value)),
+          image.field,
+          getImageRepository(String(image.value)),
+        ),
       ]),
     );
   },
@@ -103,7 +112,7 @@ const LIMIT_RANGE_DEFAULT_FIELDS = { requests: "defaultRequest", limits: "defaul
 const ZERO = /^0+(?:\.0*)?[a-z]*$/i;
 
 function checkResources(
-  { spec, containers }: WorkloadPodSpec,
+  { object, spec, containers }: WorkloadPodSpec,
   ranges: readonly KubernetesObject[],
 ): readonly CheckResult[] {
   const defaults = ranges
@@ -114,7 +123,8 @@ function checkResources(
     .flatMap((container) =>
       REQUIRED_RESOURCES.map(([kind, resource]): CheckResult => {
         const { field, value: own } = getNestedField(container, "resources", kind, resource);
-        if (own !== undefined && ZERO.test(String(own))) return fail(`${field} must be more than 0`);
+        const reject = (wanted: string) => offerObjectChoice(object, fail(`${field} must be ${wanted}`), field);
+        if (own !== undefined && ZERO.test(String(own))) return reject("more than 0");
         // A limit also satisfies a required request, because Kubernetes sets a missing request to the limit.
         const candidates = (kind === "requests" ? (["requests", "limits"] as const) : [kind]).flatMap(
           (name): readonly (ResourceValue | undefined)[] => [
@@ -124,7 +134,7 @@ function checkResources(
           ],
         );
         if (candidates.some((value) => value !== undefined && !isUnknownOrSecret(value))) return PASS;
-        return candidates.some(isUnknownOrSecret) ? undecided(`${field} is not known`) : fail(`${field} must be set`);
+        return candidates.some(isUnknownOrSecret) ? undecided(`${field} is not known`) : reject("set");
       }),
     );
 }
@@ -145,14 +155,14 @@ export const readOnlyRootFileSystemPolicy = definePodPolicy({
     containers
       .map((container) => getNestedField(container, "securityContext", "readOnlyRootFilesystem"))
       .filter(({ value }) => value !== undefined || !object.partial)
-      .map((section) => checkFieldIsTrue(section)),
+      .map((section) => offerObjectChoice(object, checkFieldIsTrue(section), section.field)),
 });
 
 /**
  * Rejects Secrets in environment variables, because child processes inherit the variables, and debuggers and crash
  * reports show them. A mounted file is read only by the program that needs it.
  */
-export const noSecretsInEnvVarsPolicy = definePodPolicy({
+export const noSecretsInEnvVarsPolicy = defineStackPolicy({
   id: "K8S-13",
   name: "secrets-must-not-be-in-the-environment",
   since: "0.2.0",
@@ -162,19 +172,33 @@ export const noSecretsInEnvVarsPolicy = definePodPolicy({
     "CIS Kubernetes: Prefer using Secrets as files over Secrets as environment variables",
     "CIS Kubernetes: Consider external secret storage",
   ],
-  remediation: "Mount the Secret as a volume, or let the program read an external store with its own identity.",
-  check: ({ containers }) =>
-    containers.flatMap((container) =>
-      [
-        ...listElementsOrUnknownPlaceholder(getNestedField(container, "env")).map((item) =>
-          getNestedField(item, "valueFrom", "secretKeyRef"),
-        ),
-        ...listElementsOrUnknownPlaceholder(getNestedField(container, "envFrom")).map((item) =>
-          getNestedField(item, "secretRef"),
-        ),
-      ].map((section) => checkFieldIs(section, "absent: mount the Secret as a file", (value) => value === undefined)),
-    ),
+  remediation:
+    "Mount the Secret as a volume, or let the program read an external store with its own identity. With secret-variables in requirements.advice, this is only advice for your own workloads.",
+  stackFileKeys: ["requirements.advice"],
+  adviceName: "secret-variables",
+  evaluate: (stack) => evaluatePodSpecs(stack, (pod) => checkNoSecretVariables(stack, pod)),
 });
+
+function checkNoSecretVariables(stack: StackView, { object, containers }: WorkloadPodSpec): readonly CheckResult[] {
+  const checkAbsent = (section: ValueWithFieldPath, target?: ResourceValue): CheckResult => {
+    const check = checkFieldIs(section, "absent: mount the Secret as a file", (value) => value === undefined);
+    if (check.outcome !== "fail") return check;
+    const offered = placeChoices(object, offerChoices(check, { field: section.field, target }));
+    return { ...offered, isAdvisable: !object.partial };
+  };
+  return containers.flatMap((container) => [
+    ...listElementsOrUnknownPlaceholder(getNestedField(container, "env")).map((item) =>
+      checkAbsent(getNestedField(item, "valueFrom", "secretKeyRef")),
+    ),
+    // The Secret decides which variables `envFrom` sets.
+    ...listElementsOrUnknownPlaceholder(getNestedField(container, "envFrom")).map((item) =>
+      checkAbsent(
+        getNestedField(item, "secretRef"),
+        identifySecret(stack, object, getAtPath(item.value, "secretRef", "name")),
+      ),
+    ),
+  ]);
+}
 
 /**
  * Rejects `--kubelet-insecure-tls`. Metrics servers and monitoring agents send kubelets a token, and anybody on the

@@ -2,7 +2,7 @@
  * Defines the policies for access to the Kubernetes API: cluster administrators, RBAC roles and service account tokens.
  */
 
-import { type CheckResult, defineStackPolicy, fail, PASS, requireThat, undecided } from "../definition";
+import { type CheckResult, defineStackPolicy, fail, offerChoices, PASS, requireThat, undecided } from "../definition";
 import {
   checkFieldIs,
   getNestedField,
@@ -11,7 +11,7 @@ import {
 } from "../machine-config/machine-config";
 import { readSettingsForPolicies } from "../stack/environment";
 import { memoizePerStack, type StackView } from "../stack/stack";
-import { getAtPath, isUnknownOrSecret, toListKeepingUnknownAsElement } from "../stack/value";
+import { getAtPath, isUnknownOrSecret, type ResourceValue, toListKeepingUnknownAsElement } from "../stack/value";
 import {
   findPodSpec,
   getObjectField,
@@ -20,6 +20,7 @@ import {
   listElementsOrUnknownPlaceholder,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
+import { offerObjectChoice, placeChoices } from "./object-choices";
 import {
   defineObjectPolicy,
   evaluateObjects,
@@ -35,6 +36,7 @@ import {
   ROLE_KINDS,
   RoleBindingScope,
 } from "./role-bindings";
+import { identifySubject, placeRoleChoices } from "./role-choices";
 import { checkRolePermissionsInBindingScope } from "./scoped-permissions";
 
 /** The Kubernetes group of the administrators who signed in with a second factor. */
@@ -87,7 +89,7 @@ export const clusterAdminsRequireMfaPolicy = defineStackPolicy({
     evaluateObjects(stack, (object) =>
       checkBinding(object, (grant) => {
         const result = checkAdministrator(stack, grant);
-        return result.outcome === "pass" ? checkNamespaceEditor(stack, grant) : result;
+        return result.outcome === "pass" ? checkNamespaceEditor(stack, grant) : offerAdministratorChoice(grant, result);
       }),
     ),
 });
@@ -148,6 +150,13 @@ function checkAdministrator(stack: StackView, { binding, subject, role }: RoleGr
     ESCALATING_ROLES.test(roleName) ||
     (ESCALATING_BEYOND_TEAMS.includes(roleName) && reachesBeyondTeam(stack, binding));
   return requireThat(!isEscalating, `${subject.field} must not have ${roleName}: the role leads to ${CLUSTER_ADMIN}`);
+}
+
+/** Offers an administrator's role only for a service account, because users and groups belong in the stack file. */
+function offerAdministratorChoice({ binding, subject, role }: RoleGrant, check: CheckResult): CheckResult {
+  if (getAtPath(subject.value, "kind") !== "ServiceAccount") return check;
+  const grant: ResourceValue = { role: role.value ?? null, subject: identifySubject(binding, subject.value) };
+  return offerObjectChoice(binding, check, subject.field, grant);
 }
 
 /**
@@ -233,7 +242,10 @@ const WRITE_VERBS = ["create", "update", "patch", "delete", "deletecollection"];
 
 /** An RBAC permission that allows privilege escalation wherever it is granted. */
 interface DangerousPermission {
-  /** The description of the permission, which follows "must not allow to" in a message. */
+  /**
+   * The description of the permission, which follows "must not allow to" in a message. It is also the permission's name
+   * in the IDs of lasting suppressions, so it must not change. The same goes for those in `DANGEROUS_VERBS`.
+   */
   readonly what: string;
   readonly group: string;
   readonly resources: RegExp;
@@ -314,7 +326,8 @@ export const noRbacEscalationPolicy = defineStackPolicy({
   evaluate: (stack) =>
     evaluateObjectsOrFailIfStackHasNone(stack, (object) => {
       if (!isKind(object, ...ROLE_KINDS)) return [];
-      return checkRole(stack, object, indexBindingsByRole(stack).get(object) ?? []);
+      const checks = checkRole(stack, object, indexBindingsByRole(stack).get(object) ?? []);
+      return checks.map((check) => placeRoleChoices(stack, object, check));
     }),
 });
 
@@ -364,7 +377,11 @@ function checkRule(rule: ValueWithFieldPath, excepted: DangerousPermission | und
   // A wildcard before a subresource counts too, because it grants that subresource, such as "scale", on every resource
   // type.
   const wildcards = parts.filter((section) => listValues(section).some((text) => /^\/?\*(?:\/|$)/.test(text)));
-  if (wildcards.length > 0) return [...hidden, ...wildcards.map(({ field }) => fail(`${field} must have no wildcard`))];
+  if (wildcards.length > 0)
+    return [
+      ...hidden,
+      ...wildcards.map(({ field }) => offerChoices(fail(`${field} must have no wildcard`), { field })),
+    ];
   const permissions = [
     ...DANGEROUS_VERBS.filter(([pattern]) => verbs.some((verb) => pattern.test(verb))).map(([, what]) => what),
     ...DANGEROUS_PERMISSIONS.filter(
@@ -375,7 +392,12 @@ function checkRule(rule: ValueWithFieldPath, excepted: DangerousPermission | und
         (permission.verbs === undefined || permission.verbs.some((verb) => verbs.includes(verb))),
     ).map(({ what }) => what),
   ];
-  return [...hidden, ...permissions.map((what) => fail(`${rule.field} must not allow to ${what}`))];
+  return [
+    ...hidden,
+    ...permissions.map((what) =>
+      offerChoices(fail(`${rule.field} must not allow to ${what}`), { field: rule.field, grant: what }),
+    ),
+  ];
 }
 
 const DEFAULT_ACCOUNT = "default";
@@ -392,18 +414,24 @@ export const boundServiceAccountTokensPolicy = defineObjectPolicy({
     "CIS Kubernetes: Ensure that Service Account Tokens are only mounted where necessary",
   ],
   remediation: "Give the workload its own service account, and a projected token of an hour in place of a Secret.",
-  check: (object) => {
-    const pod = findPodSpec(object);
-    if (pod !== undefined) return [checkPodServiceAccount(pod)];
-    if (isKind(object, "/ServiceAccount")) return [checkDefaultAccountToken(object)];
-    if (isKind(object, "/Secret")) return [checkSecretType(object)];
-    if (!isKind(object, ...ROLE_BINDING_KINDS)) return [];
-    return [
-      PASS,
-      ...listElementsOrUnknownPlaceholder(getObjectField(object, "subjects")).map(checkSubjectIsNotDefaultAccount),
-    ];
-  },
+  check: (object) => checkTokens(object).map((check) => placeChoices(object, check)),
 });
+
+function checkTokens(object: KubernetesObject): readonly CheckResult[] {
+  const pod = findPodSpec(object);
+  if (pod !== undefined) return [checkPodServiceAccount(pod)];
+  if (isKind(object, "/ServiceAccount")) return [checkDefaultAccountToken(object)];
+  if (isKind(object, "/Secret")) return [checkSecretType(object)];
+  if (!isKind(object, ...ROLE_BINDING_KINDS)) return [];
+  return [
+    PASS,
+    ...listElementsOrUnknownPlaceholder(getObjectField(object, "subjects")).map(checkSubjectIsNotDefaultAccount),
+  ];
+}
+
+/** Checks a field like `checkFieldIs`, and offers it as a choice. */
+const checkChosenField: typeof checkFieldIs = (section, wanted, isValid) =>
+  offerChoices(checkFieldIs(section, wanted, isValid), { field: section.field });
 
 /**
  * Checks that a default ServiceAccount doesn't mount its token. Kubernetes creates that account in every namespace, and
@@ -414,11 +442,11 @@ function checkDefaultAccountToken(account: KubernetesObject): CheckResult {
   const isLeftAlone = account.name !== DEFAULT_ACCOUNT || (account.partial && mounts.value === undefined);
   return isLeftAlone
     ? PASS
-    : checkFieldIs(mounts, "false for the default account", (value) => parseTalosBoolean(value) === false);
+    : checkChosenField(mounts, "false for the default account", (value) => parseTalosBoolean(value) === false);
 }
 
 function checkSecretType(secret: KubernetesObject): CheckResult {
-  return checkFieldIs(
+  return checkChosenField(
     getObjectField(secret, "type"),
     `another than ${LEGACY_TOKEN}, which never expires`,
     (type) => type !== LEGACY_TOKEN,
@@ -428,7 +456,7 @@ function checkSecretType(secret: KubernetesObject): CheckResult {
 function checkSubjectIsNotDefaultAccount(subject: ValueWithFieldPath): CheckResult {
   const isAccount = getAtPath(subject.value, "kind") === "ServiceAccount";
   const pattern = isAccount ? /^default$/ : /^system:serviceaccount:.+:default$/;
-  return checkFieldIs(
+  return checkChosenField(
     getNestedField(subject, "name"),
     "no default service account",
     (name) => !pattern.test(String(name)),
@@ -451,6 +479,9 @@ function checkPodServiceAccount({ object, spec }: WorkloadPodSpec): CheckResult 
   if (isUnknownOrSecret(name) && urns.some((urn) => urn.includes("kubernetes:core/v1:ServiceAccount::"))) return PASS;
   const hidden = [accountName, mounts].find(({ value }) => isUnknownOrSecret(value));
   return hidden === undefined
-    ? fail(`${accountName.field} must name an account of the workload's own, or ${mounts.field} must be false`)
+    ? offerChoices(
+        fail(`${accountName.field} must name an account of the workload's own, or ${mounts.field} must be false`),
+        { field: accountName.field },
+      )
     : undecided(`${hidden.field} is not known`);
 }

@@ -37,6 +37,7 @@ import {
   TRAFFIC_DIRECTIONS,
   type TrafficDirection,
 } from "./network-policies";
+import { offerObjectChoice } from "./object-choices";
 import { evaluateObjects, evaluateObjectsOrFailIfStackHasNone, listObjectsOfKind } from "./object-evaluation";
 
 /** The names of databases, caches and queues, by the port on which they listen by default. */
@@ -119,15 +120,19 @@ export const namespacesDenyByDefaultPolicy = defineStackPolicy({
 });
 
 /** Checks that the given network policies deny a namespace's ingress and egress by default. */
-function checkDefaultDeny({ name }: KubernetesObject, policies: readonly KubernetesObject[]): readonly CheckResult[] {
-  if (typeof name !== "string")
+function checkDefaultDeny(namespace: KubernetesObject, policies: readonly KubernetesObject[]): readonly CheckResult[] {
+  if (typeof namespace.name !== "string")
     return [undecided("its name is not known, so its network policies are not known either")];
   const deniedDirections = policies.map(listDefaultDenyDirections);
   return TRAFFIC_DIRECTIONS.map((direction) => {
     if (deniedDirections.some((directions) => directions?.includes(direction))) return PASS;
     return deniedDirections.includes(undefined)
       ? undecided(`it is not known whether a network policy denies ${direction} by default`)
-      : fail(`no network policy denies ${direction} by default for all of its pods`);
+      : offerObjectChoice(
+          namespace,
+          fail(`no network policy denies ${direction} by default for all of its pods`),
+          direction,
+        );
   });
 }
 
@@ -178,8 +183,13 @@ function checkNoAllowAllRule(policy: KubernetesObject): readonly CheckResult[] {
   return listPolicySpecs(policy).flatMap((spec) =>
     TRAFFIC_DIRECTIONS.flatMap((direction) =>
       listElementsOrUnknownPlaceholder(getNestedField(spec, direction)).map((rule) => {
-        if (isAllowAllRule(rule.value, direction, policy))
-          return fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
+        if (isAllowAllRule(rule.value, direction, policy)) {
+          const check = fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
+          // A policy for the whole cluster or for nodes is no choice of a team, because it covers Palisade's pods.
+          if (policy.namespace === undefined) return check;
+          const pods = getAtPath(spec.value, "podSelector") ?? getAtPath(spec.value, "endpointSelector") ?? null;
+          return offerObjectChoice(policy, check, rule.field, { pods, rule: rule.value ?? null });
+        }
         // An unknown value makes the result undecided if it is at most four levels deep in the rule, because the rule
         // might then turn out to allow all traffic. Deeper values, such as a label's value in a `podSelector`, are
         // ignored: a rule that selects pods by label doesn't allow all traffic, whatever the value is.

@@ -2,6 +2,7 @@
  * Defines the policies that require Pod Security labels and a ResourceQuota in each namespace, and that keep the
  * default namespace empty.
  */
+
 import { type CheckResult, defineStackPolicy, fail, PASS, requireThat, undecided } from "../definition";
 import { getAtPath, isObjectValue, isUnknownOrSecret, type ResourceProperties, UNKNOWN } from "../stack/value";
 import {
@@ -15,6 +16,7 @@ import {
   type KubernetesObject,
   NAMESPACE_RESOURCE_TYPE,
 } from "./kubernetes-objects";
+import { offerObjectChoice } from "./object-choices";
 import { defineObjectPolicy, evaluateObjectsOrFailIfStackHasNone, listObjectsOfKind } from "./object-evaluation";
 import { checkBaselinePodSecurity } from "./restricted-workloads";
 
@@ -104,7 +106,7 @@ function checkLabels(object: KubernetesObject, hostWorkload: KubernetesObject | 
     if (isValid || (object.partial && !Object.hasOwn(labels, name))) return PASS;
     return isUnknownOrSecret(labels[name])
       ? undecided(`${field}.${name} is not known`)
-      : fail(`${field}.${name} must be ${wanted}`);
+      : offerObjectChoice(object, fail(`${field}.${name} must be ${wanted}`), name, labels[name]);
   };
   return MODES.flatMap((mode) => {
     const levels = mode === "enforce" ? enforced : auditAndWarnLevels;
@@ -143,7 +145,9 @@ export const namespacesHaveQuotaPolicy = defineStackPolicy({
       if (hard.some((value) => isObjectValue(value) && Object.keys(value).length > 0)) return [PASS];
       const mayHave = hard.some(isUnknownOrSecret) || quotasIn(UNKNOWN).length > 0;
       return [
-        mayHave ? undecided("it is not known which quota it has") : fail("it has no ResourceQuota with spec.hard"),
+        mayHave
+          ? undecided("it is not known which quota it has")
+          : offerObjectChoice(object, fail("it has no ResourceQuota with spec.hard"), "quota"),
       ];
     });
   },
@@ -174,8 +178,10 @@ export const defaultNamespaceEmptyPolicy = defineObjectPolicy({
     const { field } = getObjectField(object, "metadata", "namespace");
     if (namespace === UNKNOWN) return [undecided(`${field} is not known`)];
     const isGuard = isKind(object, ...RESTRICTING_KINDS) || (isKind(object, "/ServiceAccount") && name === "default");
-    return [
-      requireThat(namespace !== DEFAULT_NAMESPACE || isGuard, `${field} must name a namespace other than default`),
-    ];
+    const check = requireThat(
+      namespace !== DEFAULT_NAMESPACE || isGuard,
+      `${field} must name a namespace other than default`,
+    );
+    return [offerObjectChoice(object, check, field)];
   },
 });

@@ -29,6 +29,7 @@ import {
   parseIntegerValue,
   type WorkloadPodSpec,
 } from "./kubernetes-objects";
+import { offerPodSecurityChoice } from "./object-choices";
 import { evaluatePodSpecs } from "./object-evaluation";
 
 export const workloadsRestrictedPolicy = defineStackPolicy({
@@ -58,10 +59,13 @@ export const workloadsRestrictedPolicy = defineStackPolicy({
     const privileged = new Set(objects.filter(isPrivilegedNamespace).map(({ name }) => name));
     const baseline = new Set(objects.filter(isManagedBaselineNamespace).map(({ name }) => name));
     return evaluatePodSpecs(stack, (pod) => {
-      if (baseline.has(pod.object.namespace ?? ""))
-        return checkBaselinePodSecurity(pod, BASELINE_CAPABILITIES_REQUIREMENT);
-      const checks = checkRestrictedPodSecurity(pod);
-      return privileged.has(pod.object.namespace ?? "") ? summarizeFindings(pod, checks) : checks;
+      const isBaseline = baseline.has(pod.object.namespace ?? "");
+      const checks = isBaseline
+        ? checkBaselinePodSecurity(pod, BASELINE_CAPABILITIES_REQUIREMENT)
+        : checkRestrictedPodSecurity(pod);
+      return !isBaseline && privileged.has(pod.object.namespace ?? "")
+        ? summarizeFindings(pod, checks)
+        : checks.map((check) => offerPodSecurityChoice(pod, check));
     });
   },
 });
@@ -101,12 +105,17 @@ function checkPodField(
  * Merges the findings of a pod in a privileged namespace into one. The namespace's label shows that the privileges are
  * intended, so there is one decision to review instead of one for each field.
  */
-function summarizeFindings({ object }: WorkloadPodSpec, checks: readonly PodFieldCheck[]): readonly CheckResult[] {
+function summarizeFindings(pod: WorkloadPodSpec, checks: readonly PodFieldCheck[]): readonly CheckResult[] {
+  const { object } = pod;
   const findings = checks.filter(({ outcome }) => outcome !== "pass");
   if (!findings.some(({ outcome }) => outcome === "fail")) return checks;
   const fieldNames = findings.map(({ field }) => field.split(".").at(-1));
   const fields = [...new Set(fieldNames)].join(", ");
-  return [fail(`${object.field || object.kind} is in a privileged namespace, and needs an exception for ${fields}`)];
+  const summary = fail(
+    `${object.field || object.kind} is in a privileged namespace, and needs an exception for ${fields}`,
+  );
+  // `toPolicyResults` merges these into one result with the choices of all fields.
+  return findings.map((check) => ({ ...summary, choices: offerPodSecurityChoice(pod, check).choices }));
 }
 
 /**

@@ -4,7 +4,7 @@
  * https://kubernetes.io/docs/concepts/security/rbac-good-practices.
  */
 
-import { type CheckResult, fail } from "../definition";
+import { type CheckResult, fail, offerChoices } from "../definition";
 import type { ValueWithFieldPath } from "../machine-config/machine-config";
 import { getAtPath, isObjectValue, type ResourceValue, toListKeepingUnknownAsElement } from "../stack/value";
 import { getObjectField, type KubernetesObject, listElementsOrUnknownPlaceholder } from "./kubernetes-objects";
@@ -16,7 +16,7 @@ const WRITE_VERBS = ["create", ...UPDATE_VERBS];
 interface ScopedPermission {
   /**
    * The description of the permission, such as "read Secrets". In a message, it follows the words "must not allow to".
-   * The IDs in the suppressions of charts cover this text, so it must not change.
+   * It is also the permission's name in the IDs of lasting suppressions, so it must not change.
    */
   readonly what: string;
   /** The narrowest scope of a role binding in which the permission is dangerous. */
@@ -31,7 +31,7 @@ interface ScopedPermission {
   readonly isDangerous?: (name: string) => boolean;
 }
 
-export const SCOPED_PERMISSIONS: readonly ScopedPermission[] = [
+const SCOPED_PERMISSIONS: readonly ScopedPermission[] = [
   {
     what: "create or change workloads",
     from: RoleBindingScope.privileged,
@@ -123,12 +123,15 @@ export function checkRolePermissionsInBindingScope(
   const permissions = SCOPED_PERMISSIONS.filter(({ from }) => from <= scope);
   const checks = listElementsOrUnknownPlaceholder(getObjectField(role, "rules")).flatMap((rule) => {
     const allowed = permissions.filter((permission) => grantsPermission(rule, permission)).map(({ what }) => what);
-    return allowed.length === 0 ? [] : fail(`${rule.field} must not allow to ${allowed.join(" or ")} ${where}`);
+    const describe = (what: string): string => `${rule.field} must not allow to ${what} ${where}`;
+    const choices = allowed.map((what) => ({ field: rule.field, grant: what, description: describe(what) }));
+    return allowed.length === 0 ? [] : offerChoices(fail(describe(allowed.join(" or "))), ...choices);
   });
   if (scope === RoleBindingScope.namespace || !readAggregationSelectors(role).some(maySelectForeignRoles))
     return checks;
   const { field } = getObjectField(role, "aggregationRule");
-  return [...checks, fail(`${field} must match labels of your own, not roles of Kubernetes or an add-on, ${where}`)];
+  const aggregation = fail(`${field} must match labels of your own, not roles of Kubernetes or an add-on, ${where}`);
+  return [...checks, offerChoices(aggregation, { field })];
 }
 
 function describeScope(scope: RoleBindingScope, binding: KubernetesObject): string {

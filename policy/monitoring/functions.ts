@@ -5,12 +5,14 @@
 
 import {
   type CheckResult,
+  checkChosenProperty,
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
   defineStackPolicyPerResource,
   evaluateEachResource,
   fail,
+  offerChoices,
   PASS,
   requireThat,
   undecided,
@@ -49,7 +51,9 @@ export const lambdaRuntimeSupportedAndNotPublicPolicy = defineResourcePolicy({
   check: (resource) => {
     if (resource.type === FUNCTION_URL_TYPE) {
       const isSigned = (type: ResourceValue | undefined) => type === "AWS_IAM";
-      return [checkProperty(resource, "authorizationType", isSigned, "be AWS_IAM: the URL is open to the internet")];
+      return [
+        checkChosenProperty(resource, "authorizationType", isSigned, "be AWS_IAM: the URL is open to the internet"),
+      ];
     }
     // A Lambda function that is packaged as a container image brings its own runtime, so there is none to check.
     if (getAtPath(resource.props, "packageType") === "Image") return [PASS];
@@ -78,7 +82,15 @@ export const lambdaEnvEncryptedAndCallersNamedPolicy = defineStackPolicy({
       const ownAccounts = getStackAccountIds(stack);
       return [
         checkInvokePermission(resource),
-        ...names.map((name) => checkAccountIsOwn(getAtPath(resource.props, name), name, ownAccounts)),
+        ...names.map((name) => {
+          const value = getAtPath(resource.props, name);
+          const grant: ResourceValue = { value: value ?? null, action: getAtPath(resource.props, "action") ?? null };
+          return offerChoices(checkAccountIsOwn(value, name, ownAccounts), {
+            field: name,
+            grant,
+            detail: String(value),
+          });
+        }),
       ];
     }),
   ],
@@ -155,7 +167,11 @@ export const topicsAndQueuesEncryptedPolicy = defineStackPolicyPerResource({
     const isManaged =
       resource.type === SQS_QUEUE && parseBooleanValue(getAtPath(resource.props, "sqsManagedSseEnabled")) !== false;
     const hasKey = isPropertySet(resource, "kmsMasterKeyId") ?? UNKNOWN;
-    return [isManaged ? PASS : requireThat(hasKey, "kmsMasterKeyId must name a key")];
+    return [
+      isManaged
+        ? PASS
+        : offerChoices(requireThat(hasKey, "kmsMasterKeyId must name a key"), { field: "kmsMasterKeyId" }),
+    ];
   },
 });
 

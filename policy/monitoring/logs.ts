@@ -2,6 +2,7 @@
 import { findBucketConfiguration, resolveBucketReference } from "../backups/buckets";
 import {
   type CheckResult,
+  checkChosenProperty,
   checkProperty,
   defineResourcePolicy,
   defineStackPolicyPerResource,
@@ -121,23 +122,25 @@ export const logGroupsKeptLongEnoughPolicy = defineResourcePolicy({
   statement: "Log groups have a retention, in production of a year or more, except for logs.namespaces",
   severity: "medium",
   references: ["AWS FSBP CloudWatch.16"],
-  remediation: "Set retentionInDays: 365 or more in production.",
+  remediation:
+    "Set retentionInDays: 365 or more in production. With short-log-retention in requirements.advice, a shorter one is only advice for your own log groups.",
+  adviceName: "short-log-retention",
   types: [LOG_GROUP],
   check: (group) => {
     const minimumDays = getMinimumRetentionDays(group.urn);
     // A missing retention or 0 keeps events forever, which is rejected because personal data in logs must be deleted
     // eventually.
     const isSet = (days: ResourceValue | undefined) => typeof days === "number" && days > 0;
-    const set = checkProperty(group, "retentionInDays", isSet, "be set: without it events are never deleted");
+    const set = checkChosenProperty(group, "retentionInDays", isSet, "be set: without it events are never deleted");
     if (set.outcome !== "pass") return [set];
-    return [
-      checkProperty(
-        group,
-        "retentionInDays",
-        (days) => Number(days) >= minimumDays,
-        `be ${minimumDays} or more in production`,
-      ),
-    ];
+    const isLongEnough = (days: ResourceValue | undefined) => Number(days) >= minimumDays;
+    const length = checkChosenProperty(
+      group,
+      "retentionInDays",
+      isLongEnough,
+      `be ${minimumDays} or more in production`,
+    );
+    return [{ ...length, isAdvisable: true }];
   },
   // Remediation only lengthens a retention that is too short. It doesn't set a missing one, because that would delete
   // the old events of a log group that has kept them all so far.

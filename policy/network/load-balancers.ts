@@ -5,6 +5,7 @@
 
 import {
   type CheckResult,
+  checkChosenProperty,
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
@@ -204,7 +205,7 @@ export const loadBalancerProtectedPolicy = defineStackPolicy({
       ),
       ...evaluateEachResource(stack.ofType(TARGET_GROUP), (group) => {
         const isNotOff = (across: ResourceValue | undefined) => !/^false$/.test(String(across));
-        return [checkProperty(group, "loadBalancingCrossZoneEnabled", isNotOff, "not be false")];
+        return [checkChosenProperty(group, "loadBalancingCrossZoneEnabled", isNotOff, "not be false")];
       }),
     ];
   },
@@ -224,8 +225,10 @@ function checkBalancerProtection(
   return [
     checkZones(stack, balancer, subnets),
     // Cross-zone balancing is not checked on an Application Load Balancer, where it is always on.
-    isApplicationBalancer ? PASS : checkProperty(balancer, "enableCrossZoneLoadBalancing", isTrueValue, "be true"),
-    deletable ? PASS : checkProperty(balancer, "enableDeletionProtection", isTrueValue, "be true"),
+    isApplicationBalancer
+      ? PASS
+      : checkChosenProperty(balancer, "enableCrossZoneLoadBalancing", isTrueValue, "be true"),
+    deletable ? PASS : checkChosenProperty(balancer, "enableDeletionProtection", isTrueValue, "be true"),
   ];
 }
 

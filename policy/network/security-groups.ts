@@ -11,6 +11,7 @@ import {
   fail,
   PASS,
   type PolicyMetadataArgs,
+  type PolicyResult,
   type RemediationPropertyChange,
   requireThat,
   type StackScopedPolicy,
@@ -35,6 +36,7 @@ import { appendToMapList, memoizePerStack, type ResourceView, type StackView } f
 import { getAtPath, isUnknownOrSecret, type ResourceValue, toListUnlessUnknownOrSecret } from "../stack/value";
 import { blockContains, type CidrBlock, isPrivateBlock } from "./cidr-block";
 import { inferSecurityGroupRole, isWorkerSecurityGroup } from "./interfaces";
+import { offerRuleChoice } from "./rule-choices";
 import {
   listSecurityGroupRules,
   type ParsedSecurityGroupRule,
@@ -52,7 +54,7 @@ export const noAllPortsIngressPolicy = defineStackPolicy({
   references: ["AWS FSBP EC2.13", "AWS FSBP EC2.14", "AWS FSBP EC2.19"],
   remediation: "Replace the rule by one for each port that is needed.",
   evaluate: (stack) =>
-    listRulesOfDirection(stack, "ingress").flatMap((rule) => toPolicyResults(rule.resource.urn, checkIngress(rule))),
+    listRulesOfDirection(stack, "ingress").flatMap((rule) => toPeerResults(stack, rule, checkIngress(rule))),
 });
 
 function listRulesOfDirection(
@@ -60,6 +62,16 @@ function listRulesOfDirection(
   wanted: ParsedSecurityGroupRule["direction"],
 ): readonly ParsedSecurityGroupRule[] {
   return listSecurityGroupRules(stack).filter(({ direction }) => direction === wanted);
+}
+
+/** Converts the checks of a rule, one for each peer, to policy results. */
+function toPeerResults(
+  stack: StackView,
+  rule: ParsedSecurityGroupRule,
+  checks: readonly CheckResult[],
+): readonly PolicyResult[] {
+  const offered = checks.map((check, index) => offerRuleChoice(stack, rule, rule.peers[index], check));
+  return toPolicyResults(rule.resource.urn, offered);
 }
 
 function checkIngress({ ports, peers }: ParsedSecurityGroupRule): readonly CheckResult[] {
@@ -93,7 +105,7 @@ export const noAllPortsEgressPolicy = defineStackPolicy({
   severity: "medium",
   remediation: "Name each port that is needed; to any address a single port at a time, such as 443/tcp.",
   evaluate: (stack) =>
-    listRulesOfDirection(stack, "egress").flatMap((rule) => toPolicyResults(rule.resource.urn, checkEgress(rule))),
+    listRulesOfDirection(stack, "egress").flatMap((rule) => toPeerResults(stack, rule, checkEgress(rule))),
 });
 
 function checkEgress({ ports, peers }: ParsedSecurityGroupRule): readonly CheckResult[] {

@@ -28,6 +28,8 @@ const POLICY_FACT_SCHEMAS = {
   shortName: z.string().optional(),
   /** The stack file's `requirements.version`. */
   requirements: z.enum(REQUIREMENTS_VERSIONS),
+  /** The stack file's `requirements.advice`. */
+  advice: stringListSchema.optional(),
   vpcCidr: z.string(),
   /**
    * The existing VPC from the stack file's `network.vpcId` and `network.subnets`. `provisioningCidrs` are the subnets

@@ -3,12 +3,13 @@
  */
 import {
   type CheckResult,
-  checkProperty,
+  checkChosenProperty,
   defineResourcePolicy,
   defineStackPolicy,
   defineStackPolicyPerResource,
   fail,
   isNotTrueValue,
+  offerChoices,
   PASS,
   requireThat,
   toPolicyResults,
@@ -73,7 +74,8 @@ export const requiredTagsPolicy = defineStackPolicy({
 function checkTags(names: readonly MaybeUnknown<readonly string[]>[]): CheckResult {
   const missing = listMissingRequiredTags(names.flatMap((list) => (list === UNKNOWN ? [] : list)));
   if (missing.length === 0) return PASS;
-  return names.includes(UNKNOWN) ? undecided("tags are not known") : fail(`must have tags for ${missing.join(", ")}`);
+  if (names.includes(UNKNOWN)) return undecided("tags are not known");
+  return offerChoices(fail(`must have tags for ${missing.join(", ")}`), { field: "tags", grant: missing });
 }
 
 /** Returns the required tags, such as "owner", that none of the given tag names provides. */
@@ -137,9 +139,9 @@ export const statefulResourcesProtectedPolicy = defineStackPolicyPerResource({
     if (readAccessAndDeletionSettings(stack)?.disposable === true) return undefined;
     return [
       checkProtectOption(stack, resource),
-      checkProperty(resource, "forceDestroy", isNotTrueValue, "be false: it deletes what the bucket holds"),
+      checkChosenProperty(resource, "forceDestroy", isNotTrueValue, "be false: it deletes what the bucket holds"),
       // A missing `recoveryWindowInDays` passes, because Secrets Manager then keeps a deleted secret for a month.
-      checkProperty(
+      checkChosenProperty(
         resource,
         "recoveryWindowInDays",
         (days) => days !== 0,
@@ -157,7 +159,9 @@ function checkProtectOption(stack: StackView, resource: ResourceView): CheckResu
   const isWritten =
     resource.type === SECRETS_MANAGER_SECRET &&
     stack.referrers(resource, SECRET_VERSION, "secretId").resources.length > 0;
-  return requireThat(resource.protect || isWritten, "must have the resource option protect");
+  return offerChoices(requireThat(resource.protect || isWritten, "must have the resource option protect"), {
+    field: "protect",
+  });
 }
 
 const OPAQUE_TYPE_MESSAGE = "creates or changes resources in a form that no policy can evaluate";

@@ -4,6 +4,7 @@
 
 import {
   type CheckResult,
+  checkChosenProperty,
   checkProperty,
   defineResourcePolicy,
   defineStackPolicy,
@@ -43,7 +44,7 @@ export const imdsV2RequiredPolicy = defineResourcePolicy({
       checkProperty(resource, ["metadataOptions", "httpTokens"], (tokens) => tokens === "required", "be required"),
       // The hop limit must be explicit, because otherwise the AMI or the account sets it, and either may allow 2 or
       // more.
-      checkProperty(resource, ["metadataOptions", "httpPutResponseHopLimit"], (hops) => hops === 1, "be 1"),
+      checkChosenProperty(resource, ["metadataOptions", "httpPutResponseHopLimit"], (hops) => hops === 1, "be 1"),
     ];
   },
   // The region's metadata defaults are not remediated, because they also apply to instances of other stacks, which a
@@ -80,7 +81,12 @@ export const noInPlaceInstanceChangesPolicy = defineResourcePolicy({
     const message = IN_PLACE_CHANGE_TYPES[resource.type];
     if (message !== undefined) return [fail(message)];
     return [
-      checkProperty(resource, "keyName", (name) => !isNonEmptyValue(name), "be left out: nobody signs in to it by SSH"),
+      checkChosenProperty(
+        resource,
+        "keyName",
+        (name) => !isNonEmptyValue(name),
+        "be left out: nobody signs in to it by SSH",
+      ),
     ];
   },
 });
@@ -131,7 +137,7 @@ export const userDataChangeReplacesNodesPolicy = defineStackPolicy({
     ...evaluateEachResource(stack.ofType(EC2_INSTANCE), (instance) => {
       const hasUserData = ["userData", "userDataBase64"].some((name) => getAtPath(instance.props, name) !== undefined);
       const requirement = "be true: a running instance doesn't read changed user data";
-      return [hasUserData ? checkProperty(instance, "userDataReplaceOnChange", isTrueValue, requirement) : PASS];
+      return [hasUserData ? checkChosenProperty(instance, "userDataReplaceOnChange", isTrueValue, requirement) : PASS];
     }),
     ...evaluateEachResource(stack.ofType(AUTO_SCALING_GROUP), (group) => [
       ...listLaunchTemplatePropertyPaths(group).map((path) => checkVersion(stack, group, [...path, "version"])),
@@ -211,7 +217,7 @@ function checkVolume(stack: StackView, resource: ResourceView, path: PropertyPat
   return [
     isEbsEncryptedByDefault(stack, resource)
       ? PASS
-      : checkProperty(resource, [...path, "encrypted"], isTrueValue, "be true"),
+      : checkChosenProperty(resource, [...path, "encrypted"], isTrueValue, "be true"),
     inherited ?? checkCustomerManagedKey(stack, { on: resource, path: key }, key.join(".")),
   ];
 }

@@ -118,6 +118,10 @@ export class StackView {
     }
   }
 
+  find(urn: string | undefined): ResourceView | undefined {
+    return urn === undefined ? undefined : this.byUrn.get(urn);
+  }
+
   ofType(...types: readonly string[]): readonly ResourceView[] {
     const [type, ...others] = types;
     if (type !== undefined && others.length === 0) return this.byType.get(type) ?? NO_RESOURCES;

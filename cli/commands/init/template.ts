@@ -5,6 +5,7 @@ import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../.
 import { hasCloudFront, NEW_CLOUDFRONT_ISSUER } from "../../../config/schema/issuer-schema";
 import { getArnPartition, listRegionZones } from "../../../config/schema/regions";
 import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
+import { ADVICE_NAMES } from "../../../config/schema/requirements";
 import { getPhysicalName } from "../../../model/names";
 import { choosePodOrServiceCidr, POD_AND_SERVICE_CIDR_SETTING_NAMES } from "../../../model/network/vpc-layout";
 import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
@@ -176,6 +177,8 @@ config:
   palisade:requirements:
     # Requirements of later releases only warn until you raise this.
     version: "${NEWEST_REQUIREMENTS_PIN}"
+    # For your own workloads and log groups, these findings are advice instead of failures.
+    advice: ${formatYamlValue([...ADVICE_NAMES])}
   palisade:network:
     # Changing vpcCidr, podCidr or serviceCidr later means rebuilding the cluster. Pods can't reach
     # a network of yours that overlaps one of them. Each node takes a /24 of podCidr.

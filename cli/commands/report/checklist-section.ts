@@ -4,7 +4,7 @@ import { groupByKey } from "../../../model/grouping";
 import { getResourceNameFromUrn } from "../../../model/state";
 import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import { LATEST_CIS_BENCHMARK, listCisControlNumbers, parseCisReference } from "../../../policy/checklist/cis-controls";
-import { formatCountWithNoun, formatTruncatedNameList } from "../../lib/render/findings";
+import { describeSuppressionDuration, formatCountWithNoun, formatTruncatedNameList } from "../../lib/render/findings";
 import type { ReportedFinding } from "../../review/report";
 import { renderRequiredEvidence } from "./evidence-section";
 import type { PolicyResultInComplianceReport, ReportedChecklistGroup, ReportedChecklistItem } from "./items";
@@ -119,9 +119,9 @@ function toFindingGroupKey({ outcome, message, suppression }: ReportedFinding): 
 function renderFindingMessage({ outcome, message, suppression }: ReportedFinding): HtmlContent {
   const text = outcome === "fail" ? message : `could not be decided: ${message}`;
   if (suppression === undefined) return text;
-  const { chartDigest, expires, owner, reason } = suppression;
-  if (chartDigest !== undefined)
-    return html`${text}. Suppressed by ${owner} until the chart has a new finding: ${reason}`;
+  const { digest, expires, owner, reason } = suppression;
+  if (digest !== undefined)
+    return html`${text}. Suppressed by ${owner} ${describeSuppressionDuration(suppression)}: ${reason}`;
   if (expires === undefined) return html`${text}. Declared public by ${owner}: ${reason}`;
   return html`${text}. Suppressed by ${owner} until <time datetime="${expires}">${expires}</time>: ${reason}`;
 }

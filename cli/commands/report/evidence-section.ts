@@ -4,7 +4,7 @@
  */
 import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import type { EvidenceRequirement } from "../../../policy/checklist/evidence";
-import { formatCountWithNoun } from "../../lib/render/findings";
+import { describeSuppressionDuration, formatCountWithNoun } from "../../lib/render/findings";
 import { listDistinctSuppressions, type ReportedChecklistGroup, type ReportedChecklistItem } from "./items";
 import { type EscapedHtml, type HtmlContent, html } from "./markup";
 import { type ReportSection, renderHtmlTable, renderResultBadge } from "./section";
@@ -51,13 +51,13 @@ function renderEvidenceTable(items: readonly ReportedChecklistItem[]): HtmlConte
 
 function renderSuppressionsTable(items: readonly ReportedChecklistItem[]): HtmlContent {
   const rows = items.flatMap(({ id, rules }) =>
-    listDistinctSuppressions(rules.flatMap(({ findings }) => findings)).map(
-      ({ reason, owner, expires, chartDigest }) => [
-        id,
-        `${reason} (${owner})`,
-        expires ?? (chartDigest === undefined ? "permanent: declared public" : "the chart has a new finding"),
-      ],
-    ),
+    listDistinctSuppressions(rules.flatMap(({ findings }) => findings)).map((entry) => [
+      id,
+      `${entry.reason} (${entry.owner})`,
+      (entry.expires ?? entry.digest) === undefined
+        ? "permanent: declared public"
+        : describeSuppressionDuration(entry).replace("until ", ""),
+    ]),
   );
   if (rows.length === 0) return [];
   return renderHtmlTable("checklist", "Suppressed findings", ["Item", "Reason", "Until"], [["", rows]]);

@@ -7,7 +7,7 @@ import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import type { EvidenceRequirement } from "../../../policy/checklist/evidence";
 import type { FindingSuppression } from "../../evaluate/evaluation";
 import { describePolicyAndCostCoverageGaps } from "../../evaluate/not-evaluated";
-import { formatCountWithNoun } from "../../lib/render/findings";
+import { describeSuppressionDuration, formatCountWithNoun } from "../../lib/render/findings";
 import {
   buildChecklistResults,
   listDistinctSuppressions,
@@ -47,8 +47,8 @@ export function buildOscalAssessmentResults({ report, made }: ComplianceReportIn
   const rules = items.flatMap((item) => item.rules);
   const origins = [{ actors: [{ type: "tool", "actor-uuid": id("tool") }] }];
   const risks = rules.flatMap((rule) => listDistinctSuppressions(rule.findings).map((risk) => ({ ...risk, rule })));
-  const riskId = ({ rule, owner, expires, chartDigest, reason }: (typeof risks)[number]) =>
-    id("risk", rule.policy, owner, expires ?? chartDigest ?? "", reason);
+  const riskId = ({ rule, owner, expires, digest, reason }: (typeof risks)[number]) =>
+    id("risk", rule.policy, owner, expires ?? digest ?? "", reason);
   return {
     "assessment-results": {
       uuid: id("results"),
@@ -148,13 +148,13 @@ export function buildOscalAssessmentResults({ report, made }: ComplianceReportIn
   };
 }
 
-function describeRisk(
-  { id, statement }: PolicyResultInComplianceReport,
-  { owner, expires, chartDigest }: FindingSuppression,
-): object {
+function describeRisk({ id, statement }: PolicyResultInComplianceReport, suppression: FindingSuppression): object {
+  const { owner, expires, digest } = suppression;
   if (expires === undefined) {
     const decision =
-      chartDigest === undefined ? "declared the resource public" : "suppressed this until the chart has a new finding";
+      digest === undefined
+        ? "declared the resource public"
+        : `suppressed this ${describeSuppressionDuration(suppression)}`;
     return {
       title: `${id} has a permanent exception`,
       statement: `Not met: ${statement}. ${owner} has ${decision}.`,

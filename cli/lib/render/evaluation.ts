@@ -91,7 +91,7 @@ export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "
     ...remedied,
     ...suppressedBlocks,
     ...findings,
-    ...renderProposedSuppressions(evaluation),
+    ...renderProposedSuppressions(evaluation, selection === "all"),
   ];
   return [...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
 }
@@ -112,7 +112,7 @@ function renderBlock(title: string, texts: readonly string[], wrap = (text: stri
  * listed pack, it has each unsuppressed finding's message.
  */
 function renderAdvice({ id, policy, pack, deferred }: PolicySummary, findings: readonly EvaluationFinding[]): string {
-  const about = findings.filter((finding) => finding.policy === policy);
+  const about = findings.filter((finding) => finding.policy === policy && finding.suppression === undefined);
   return [
     `${terminalColors.bold(id)} ${policy}: ${terminalColors.yellow(deferred === undefined ? "advice" : "warning")}`,
     ...(deferred === undefined && pack === undefined

@@ -86,7 +86,8 @@ export function sortFindingsBySeverity<GroupedFinding extends EvaluationFinding>
 /** Returns how long a suppression applies, such as "until 2027-01-31". */
 export function describeSuppressionDuration(suppression: FindingSuppression | undefined): string {
   if (suppression?.expires !== undefined) return `until ${suppression.expires}`;
-  return suppression?.chartDigest === undefined ? "permanently" : "until the chart has a new finding";
+  if (suppression?.chartDigest !== undefined) return "until the chart has a new finding";
+  return suppression?.digest === undefined ? "permanently" : "until the resource has a new finding";
 }
 
 /** Formats a number with the singular or plural form of a noun, as in "1 finding" and "2 findings". */

@@ -1,14 +1,14 @@
-/**
- * Formats the suppressions that would accept the findings of rendered Helm charts and the overrides of add-ons, so that
- * they can be pasted.
- */
+/** Formats the suppressions that would accept findings, so that they can be pasted. */
+
 import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { isHelmResource } from "../../../policy/acceptance/finding-ids";
 import { addOnValuesReviewedPolicy } from "../../../policy/kubernetes/add-on-values";
+import { formatCliCommand } from "../../../policy/spelling";
 import { formatUtcDay, getLatestExpiryDay, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
 import {
   type EvaluationFinding,
   listBlockingFindings,
-  type ProposedChartSuppression,
+  type ProposedSuppression,
   type StackEvaluation,
 } from "../../evaluate/evaluation";
 import { OUTPUT_COLUMNS, renderBullet, terminalColors, wrapText } from "../terminal";
@@ -17,25 +17,32 @@ import { formatCountWithNoun } from "./findings";
 /** Entries for the suppressions file, with the instructions for them. */
 interface SuppressionProposal {
   readonly description: string;
-  /** The findings that the entry which is to be replaced doesn't list. */
+  /** How the findings differ from those of the entry that is to be replaced. */
   readonly newFindings: readonly string[];
   /** The YAML, indented for the list under `suppressions:`. It isn't wrapped, so that it can be pasted. */
   readonly lines: readonly string[];
 }
 
-type EvaluationWithProposals = Pick<StackEvaluation, "findings" | "proposedSuppressions">;
+type EvaluationWithProposals = Pick<
+  StackEvaluation,
+  "findings" | "proposedSuppressions" | "proposedAdviceSuppressions"
+>;
+
+/** The most lasting entries that are printed, except by `preview --full`. */
+const MAX_ENTRIES = 10;
 
 /** Returns the sentences that say what to do with an entry. If it replaces one, the new findings must follow them. */
-function describeProposedSuppression(proposal: ProposedChartSuppression): string {
-  const { name, findings, replaces, remainingPolicies } = proposal;
+function describeProposedSuppression(proposal: ProposedSuppression): string {
+  const { name, urn, findings, replaces, remainingPolicies } = proposal;
+  const subject = `${isHelmResource(urn) ? "the chart" : "the resource"} ${name}`;
   const remaining =
-    remainingPolicies.length === 0 ? "" : ` It can't accept the chart's findings of ${remainingPolicies.join(", ")}.`;
+    remainingPolicies.length === 0 ? "" : ` It can't accept the findings of ${remainingPolicies.join(", ")}.`;
   if (replaces === undefined) {
     const count = formatCountWithNoun(findings.length, "finding");
-    return `To accept the chart ${name} with ${count}, review them and add this entry to ${SUPPRESSIONS_FILE}, with a reason and an owner.${remaining}`;
+    return `To accept ${subject} with ${count} as a deliberate choice, add this entry to ${SUPPRESSIONS_FILE}, with a reason and an owner.${remaining}`;
   }
   const count = formatCountWithNoun(replaces.newFindings.length, "finding is", "findings are");
-  return `The entry for the chart ${name} (${SUPPRESSIONS_FILE}:${replaces.line}) has ended. After a review, replace it with the one below.${remaining} ${count} new or changed:`;
+  return `The entry for ${subject} (${SUPPRESSIONS_FILE}:${replaces.line}) has ended. After a review, replace it with the one below.${remaining} ${count} new or changed:`;
 }
 
 /** Returns the fields of every entry. `reason` and `owner` are empty, so it is invalid until somebody fills them in. */
@@ -43,9 +50,9 @@ function formatCommonFields(now: Date): readonly string[] {
   return ['    reason: ""', '    owner: ""', `    created: ${formatUtcDay(now)}`];
 }
 
-/** Returns the lines of a chart's entry. */
+/** Returns the lines of a lasting entry. */
 export function formatProposedSuppression(
-  { urn, digest, findings }: ProposedChartSuppression,
+  { urn, digest, findings }: ProposedSuppression,
   now: Date = new Date(),
 ): readonly string[] {
   return [
@@ -83,25 +90,45 @@ function proposeOverrideSuppressions(
   return [{ description, newFindings: [], lines }];
 }
 
-/** Lists the proposals for rendered Helm charts, followed by the one for the stack file's overrides of add-ons. */
+/**
+ * Lists the lasting entries for the team's resources, followed by the proposal for the stack file's overrides of
+ * add-ons. Unless `isComplete` is true, only the first entries are listed, and none for advisory findings.
+ */
 export function listSuppressionProposals(
-  { proposedSuppressions = [], findings }: EvaluationWithProposals,
+  { proposedSuppressions = [], proposedAdviceSuppressions = [], findings }: EvaluationWithProposals,
   now: Date = new Date(),
+  isComplete = false,
 ): readonly SuppressionProposal[] {
-  const charts = proposedSuppressions.map((proposal) => ({
-    description: describeProposedSuppression(proposal),
-    newFindings: proposal.replaces?.newFindings ?? [],
-    lines: formatProposedSuppression(proposal, now),
-  }));
-  return [...charts, ...proposeOverrideSuppressions(findings, now)].map((proposal) => ({
-    ...proposal,
-    lines: proposal.lines.map(escapeControlCharacters),
-  }));
+  const shown = isComplete ? proposedSuppressions : proposedSuppressions.slice(0, MAX_ENTRIES);
+  const more = formatCountWithNoun(proposedSuppressions.length - shown.length, "more entry", "more entries");
+  const lasting = shown.map((proposal, index) => {
+    const { newFindings = [], formerFindings = [] } = proposal.replaces ?? {};
+    const isCut = index === shown.length - 1 && shown.length < proposedSuppressions.length;
+    return {
+      description: describeProposedSuppression(proposal),
+      newFindings: [...newFindings, ...formerFindings.map((finding) => `No longer found: ${finding}`)],
+      lines: [
+        ...formatProposedSuppression(proposal, now),
+        ...(isCut ? [`  # ${formatCliCommand("preview --full")} prints ${more}.`] : []),
+      ],
+    };
+  });
+  const advice = {
+    description: `To accept advice or a warning that doesn't apply, add its entry to ${SUPPRESSIONS_FILE}, with a reason and an owner. Keep the resource's other entries.`,
+    newFindings: [],
+    lines: isComplete ? proposedAdviceSuppressions.flatMap((proposal) => formatProposedSuppression(proposal, now)) : [],
+  };
+  return [...(advice.lines.length > 0 ? [advice] : []), ...lasting, ...proposeOverrideSuppressions(findings, now)].map(
+    (proposal) => ({
+      ...proposal,
+      lines: proposal.lines.map(escapeControlCharacters),
+    }),
+  );
 }
 
 /** Returns a block for the terminal for each proposal. */
-export function renderProposedSuppressions(evaluation: EvaluationWithProposals): readonly string[] {
-  return listSuppressionProposals(evaluation).map(({ description, newFindings, lines }) =>
+export function renderProposedSuppressions(evaluation: EvaluationWithProposals, isComplete = false): readonly string[] {
+  return listSuppressionProposals(evaluation, new Date(), isComplete).map(({ description, newFindings, lines }) =>
     [
       ...wrapText(escapeControlCharacters(description), OUTPUT_COLUMNS).map((line) => terminalColors.yellow(line)),
       ...newFindings.flatMap((finding) => renderBullet(finding)),

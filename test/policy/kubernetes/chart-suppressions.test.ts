@@ -2,11 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  listBlockingFindings,
-  type ProposedChartSuppression,
-  type StackEvaluation,
-} from "../../../cli/evaluate/evaluation";
+import { listBlockingFindings, type ProposedSuppression, type StackEvaluation } from "../../../cli/evaluate/evaluation";
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { renderPolicyEvaluation } from "../../../cli/lib/render/evaluation";
@@ -17,7 +13,6 @@ import { renderPullRequestComment } from "../../../cli/review/markdown";
 import { buildGateReport, type GateReport } from "../../../cli/review/report";
 import { buildSarifLog } from "../../../cli/review/sarif";
 import { POLICIES } from "../../../policy/catalog";
-import { POLICIES_ACCEPTED_WITH_CHART } from "../../../policy/kubernetes/chart-findings";
 import { HELM_CHART_TYPE, HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
 import { toCrossGuardPolicies } from "../../../policy/pack";
 import { addInheritedSuppressions, parseSuppressions, type Suppressions } from "../../../policy/suppressions";
@@ -87,8 +82,8 @@ function evaluate(resources: readonly UntypedStateResource[], text = "", today?:
   return evaluatePoliciesOnState(createState(ROOT, ...resources), POLICIES, parse(text, today));
 }
 
-function propose(resources: readonly UntypedStateResource[], text = ""): ProposedChartSuppression {
-  const [proposal] = evaluate(resources, text).proposedSuppressions ?? [];
+function propose(resources: readonly UntypedStateResource[], text = ""): ProposedSuppression {
+  const proposal = evaluate(resources, text).proposedSuppressions?.find(({ urn }) => urn.includes("helm.sh"));
   if (proposal === undefined) throw new Error("no entry was proposed");
   return proposal;
 }
@@ -164,11 +159,6 @@ test("the IDs stay as they were released, because users' entries list them", () 
   expect(propose([everything]).digest).toBe("sha256:a3d6842bfad20380da7227237aabff8e");
 });
 
-test("only stack policies that aren't critical can be accepted", () => {
-  const eligible = POLICIES.filter(({ scope, severity }) => scope === "stack" && severity !== "critical");
-  expect(eligible.map(({ name }) => name)).toEqual(expect.arrayContaining([...POLICIES_ACCEPTED_WITH_CHART.keys()]));
-});
-
 test.each([
   ["reordered rules", { role: createRole([HARMLESS, WILDCARD, { ...SECRETS, verbs: ["create", "get"] }]) }],
   ["a harmless resource in a rule", { role: createRole([{ ...SECRETS, resources: ["secrets", "events"] }, WILDCARD]) }],
@@ -228,7 +218,6 @@ describe("the limits of an entry", () => {
   it.each([
     ["images-must-be-pinned-and-from-listed-registries", createAgent({}, { image: "nginx:1" }, "web")],
     ["kubelets-must-be-verified", createAgent({}, { args: ["--kubelet-insecure-tls"] }, "web")],
-    ["resources-must-not-be-public", service],
     ["cluster-rights-must-not-be-for-everybody", createBinding([everybody], "view")],
     ["cluster-administrators-must-be-listed", createBinding([{ kind: "User", name: "a" }], "cluster-admin")],
     ["workloads-must-meet-the-restricted-standard", createAgent({ hostIPC: UNKNOWN_STRING }, {}, "web")],
@@ -239,8 +228,12 @@ describe("the limits of an entry", () => {
     expect(listOpen([chart], accept(chart))).toEqual([policy]);
   });
 
-  it("does accept cluster-admin for a service account", () => {
-    const chart = createChart({}, [createBinding([ACCOUNT], "cluster-admin")]);
+  it.each([
+    ["cluster-admin for a service account", createBinding([ACCOUNT], "cluster-admin")],
+    ["a public Service", service],
+  ])("does accept %s, but only if it lists it", (_, object) => {
+    const chart = createChart({}, [object]);
+    expect(listOpen([chart], ENTRY)).toHaveLength(1);
     expect(listOpen([chart], accept(chart))).toEqual([]);
   });
 
@@ -326,7 +319,7 @@ test.each([
 
 test("an entry that accepts nothing gets a warning, unless its chart wasn't rendered", () => {
   expect(evaluate([createHelmResource({ values: { objects: [] } })], ENTRY).warnings).toEqual([
-    "policy/suppressions.yaml:2: no chart has a finding that this entry lists; remove it",
+    "policy/suppressions.yaml:2: the resource has no finding that this entry lists; remove it",
   ]);
   expect(evaluate([createHelmResource({})], ENTRY).warnings).toEqual([]);
 });
@@ -356,6 +349,7 @@ describe("the gate", () => {
     expect(report.findings[0]?.suppression).toEqual({
       reason: "the operator needs these permissions",
       owner: "platform",
+      digest: propose([createChart()]).digest,
       chartDigest: propose([createChart()]).digest,
     });
     expect(renderPolicyEvaluation(report, "all")).toContain(decision);
