@@ -34,9 +34,17 @@ export interface ChartDigests {
   readonly earlierDigest?: string | undefined;
 }
 
+/** The output of `helm template`. */
+interface RenderedManifest {
+  /** All documents but the CRDs. */
+  readonly documents: readonly ResourceValue[];
+  /** The kinds that the CRDs define, as "group/Kind". A part that can't be read is "*". */
+  readonly definedKinds?: readonly string[];
+}
+
 /** The documents that a Helm chart renders, or the reason why it was not rendered. */
 export type ChartRenderResult =
-  | { readonly documents: readonly ResourceValue[]; readonly namespace: string }
+  | (RenderedManifest & { readonly namespace: string })
   | ({ readonly problem: string } & ChartDigests);
 
 const TIMEOUT_SECONDS = 60;
@@ -48,6 +56,15 @@ const EXACT_VERSION = /^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/;
 const LOCAL_PATH = /^[./]|^(?!\w+:\/\/).*\.tgz$/;
 /** Matches a chart reference that has a digest, a versioned archive name or an exact OCI tag. */
 const PINNED_REFERENCE = /@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/;
+/**
+ * The kinds for which charts ask the cluster, in order to choose between these versions and removed ones. Every
+ * supported cluster has them, but `helm template` by itself knows no kinds.
+ */
+const PROBED_APIS = [
+  "policy/v1/PodDisruptionBudget",
+  "autoscaling/v2/HorizontalPodAutoscaler",
+  "networking.k8s.io/v1/Ingress",
+];
 
 /**
  * Renders the local chart of a Helm Release or Chart resource. If that isn't possible, it returns the reason, with
@@ -73,7 +90,7 @@ export function renderLocalChart(resource: ResourceView, stack: StackView): Char
   if (repository === null && existsSync(path)) {
     const rendered =
       findUnsupportedInput(resource) ?? runHelm(resource, { path, namespace, values, kubernetesVersion });
-    if (typeof rendered !== "string") return { documents: rendered, namespace };
+    if (typeof rendered !== "string") return { ...rendered, namespace };
     return { problem: rendered, ...computeChartDigests(hashChartFiles(path)) };
   }
   if (repository === null && LOCAL_PATH.test(chart)) {
@@ -162,7 +179,7 @@ interface TemplateInputs {
 }
 
 /** Runs `helm template`, and returns the rendered documents or the reason for the failure. */
-function runHelm({ type, name, props }: ResourceView, template: TemplateInputs): readonly ResourceValue[] | string {
+function runHelm({ type, name, props }: ResourceView, template: TemplateInputs): RenderedManifest | string {
   const { path, namespace, values, kubernetesVersion } = template;
   const release = typeof props["name"] === "string" && props["name"] !== "" ? props["name"] : name;
   const flags = [
@@ -173,6 +190,7 @@ function runHelm({ type, name, props }: ResourceView, template: TemplateInputs):
     type === HELM_RELEASE_TYPE ? "--skip-tests" : "--no-hooks",
     ...(props["skipCrds"] === true ? [] : ["--include-crds"]),
     ...(kubernetesVersion === undefined ? [] : [`--kube-version=${kubernetesVersion}`]),
+    ...PROBED_APIS.map((api) => `--api-versions=${api}`),
   ];
   const program = process.env["PALISADE_HELM"] || "helm";
   const { error, status, stdout, stderr } = spawnSync(program, ["template", ...flags, "--", release, path], {
@@ -192,19 +210,28 @@ function runHelm({ type, name, props }: ResourceView, template: TemplateInputs):
 }
 
 /**
- * Parses the output of `helm template` into documents, or returns the problem. CRDs are skipped, because their schemas
- * can have megabytes and no policy reads them.
+ * Parses the output of `helm template` into documents, or returns the problem. CRDs are not parsed, because their
+ * schemas can have megabytes and no policy reads them.
  */
-function parseManifest(manifest: string): readonly ResourceValue[] | string {
+function parseManifest(manifest: string): RenderedManifest | string {
   const isCrd = (text: string): boolean => text.match(/^kind:.*/gm)?.join() === "kind: CustomResourceDefinition";
-  const parts = manifest
-    .split(/^(?=---\s)/m)
-    .flatMap((text) => (isCrd(text) ? [] : parseYamlDocuments(text, "parsed")));
+  const texts = manifest.split(/^(?=---\s)/m);
+  const parts = texts.flatMap((text) => (isCrd(text) ? [] : parseYamlDocuments(text, "parsed")));
   const [problem] = parts.flatMap((part) => ("problem" in part ? part.problem : []));
   if (problem !== undefined) return `one of its objects ${problem}`;
-  return parts.flatMap((part) =>
+  const documents = parts.flatMap((part) =>
     ("documents" in part ? part.documents : []).filter(isObjectValue).map(toResourceProperties),
   );
+  const definedKinds = texts
+    .filter(isCrd)
+    .map((text) => `${readCrdField(text, "group")}/${readCrdField(text, "kind")}`);
+  return { documents, definedKinds };
+}
+
+/** Reads `spec.group` or `spec.names.kind` from a CRD's text: the least indented of the nested keys with that name. */
+function readCrdField(text: string, key: "group" | "kind"): string {
+  const lines = [...text.matchAll(new RegExp(`^( +)["']?${key}["']?: *["']?([\\w.-]+)["']? *$`, "gm"))];
+  return lines.sort(([, left = ""], [, right = ""]) => left.length - right.length)[0]?.[2] ?? "*";
 }
 
 /**

@@ -256,6 +256,8 @@ export interface CollectedKubernetesObjects {
   readonly sources: readonly {
     readonly resource: ResourceView;
     readonly unseen: readonly (CheckResult & ChartDigests)[];
+    /** The kinds that the CRDs of a rendered chart define, as "group/Kind". Those CRDs are not among `objects`. */
+    readonly definedKinds: readonly string[];
   }[];
 }
 
@@ -275,14 +277,19 @@ export const collectKubernetesObjects = memoizePerStack((stack): CollectedKubern
   }));
   return {
     objects: read.flatMap(({ found }) => found.filter((item) => "body" in item)),
-    sources: read.map(({ resource, found }) => ({ resource, unseen: found.filter((item) => "outcome" in item) })),
+    sources: read.map(({ resource, found }) => ({
+      resource,
+      unseen: found.filter((item) => "outcome" in item),
+      definedKinds: found.flatMap((item) => ("definedKinds" in item ? item.definedKinds : [])),
+    })),
   };
 });
 
 /** A Kubernetes object, or the undecided result for one that could not be read. */
 type ObjectOrUndecided = KubernetesObject | (CheckResult & ChartDigests);
+type ResourceContent = ObjectOrUndecided | { readonly definedKinds: readonly string[] };
 
-function readResource(stack: StackView, resource: ResourceView, hasChildren: boolean): readonly ObjectOrUndecided[] {
+function readResource(stack: StackView, resource: ResourceView, hasChildren: boolean): readonly ResourceContent[] {
   if (resource.type === HELM_RELEASE_TYPE) return findReviewedChart(resource) ? [] : readChart(stack, resource);
   if (resource.type === HELM_CHART_TYPE && !hasChildren) return readChart(stack, resource);
   if (!GROUP_COMPONENT_TYPES.test(resource.type))
@@ -296,24 +303,25 @@ function readResource(stack: StackView, resource: ResourceView, hasChildren: boo
  */
 const NO_DIGEST = "none";
 
-function readChart(stack: StackView, resource: ResourceView): readonly ObjectOrUndecided[] {
+function readChart(stack: StackView, resource: ResourceView): readonly ResourceContent[] {
   const rendered = renderLocalChart(resource, stack);
   if ("problem" in rendered) {
     const { problem, digest = NO_DIGEST, earlierDigest } = rendered;
     return [{ ...undecided(`the chart was not checked: ${problem} (digest: ${digest})`), digest, earlierDigest }];
   }
-  const { documents, namespace } = rendered;
+  const { documents, definedKinds = [], namespace } = rendered;
   // With `createNamespace`, Helm creates a missing namespace without labels, a quota or a network policy. That
   // namespace is added to the objects, so that the policies check it too.
   const createsNamespace =
     resource.props["createNamespace"] === true &&
     !stack.ofType(NAMESPACE_RESOURCE_TYPE).some(({ props }) => getAtPath(props, "metadata", "name") === namespace);
   const created = createsNamespace ? [{ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }] : [];
-  return [...created, ...documents]
+  const objects = [...created, ...documents]
     .flatMap((document) => parseKubernetesObjectOrList(document, { stack, resource, field: "" }))
     .map((item) =>
       typeof item === "string" ? toObjectOrUndecided("a document", item) : adoptObject(stack, item, namespace),
     );
+  return [...objects, { definedKinds }];
 }
 
 /**
