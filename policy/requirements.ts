@@ -281,6 +281,13 @@ export const REQUIREMENTS = {
     enforcedBy: "admission",
     rejects: "new service account tokens without an expiry",
   },
+  workingRepositories: {
+    since: "0.6.0",
+    guide: "gitops.md#a-stuck-repository",
+    needs: "flux",
+    enforcedBy: "commands",
+    rejects: "stuck Flux objects in status",
+  },
 } as const satisfies Record<string, Requirement>;
 
 export type RequirementName = keyof typeof REQUIREMENTS;
