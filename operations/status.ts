@@ -13,9 +13,11 @@ import { describeNodesByRotationStage, parseKeyRotation } from "../model/control
 import { describeUnreadyNode } from "../model/control-plane/rolling-update";
 import { listAlarmNames } from "../model/monitoring/alarm-names";
 import {
+  FLUX_ALARM,
   GATEWAY_RUNBOOK,
   HEALTH_ALARMS,
   type HealthMetric,
+  hasFlux,
   INSTANCE_REFRESH_RUNBOOK,
 } from "../model/monitoring/health";
 import {
@@ -25,12 +27,13 @@ import {
   listSupportProblems,
 } from "../model/monitoring/support";
 import type { Plan } from "../model/plan";
-import { REQUIREMENTS } from "../policy/requirements";
+import { isRequirementEnforced, REQUIREMENTS } from "../policy/requirements";
 import { formatCliCommand, formatDocsPath } from "../policy/spelling";
 import { createClient, SLOW_CALL_OPTIONS, type TemporaryCredentials } from "./aws-client";
 import { toAwsError } from "./aws-error";
 import { formatBackupAge } from "./backup/source";
 import type { Backup, RestoreTestRecord } from "./backup/store";
+import { buildFluxRows } from "./flux-status";
 import { checkGatewayTargetHealth } from "./gateways";
 import { abbreviateList, computeBasicHealthMetrics } from "./health-readings";
 import type { HealthCheckResult } from "./reconcile/health";
@@ -47,7 +50,8 @@ import type { EbsVolumeOrSnapshot } from "./volumes/sources";
 /** One row of the `status` command's output. */
 export interface StatusRow {
   readonly name: string;
-  readonly state: "ok" | "failed" | "unknown";
+  /** `warning` is a problem that fails only with a newer pin. */
+  readonly state: "ok" | "warning" | "failed" | "unknown";
   readonly detail: string;
   /**
    * The time up to which a restore from the row's region would recover all data. It is set only in rows about etcd
@@ -95,6 +99,7 @@ export async function readStatusRows(
     .catch((error: unknown): Partial<HealthCheckResult> => ({ errors: [formatErrorMessage(error)] }));
   const rows = await Promise.all([
     health.then((result) => buildHealthRows(result, support)),
+    hasFlux(plan) ? health.then((result) => buildFluxRows(result, mustRepositoriesWork(plan))) : [],
     plan.gateways.length === 0 ? [] : describeGateways(plan).catch(reportAsUnknown("gateways")),
     describeBackups(plan, sources, "backup", home),
     ...replicas.map(({ region }) => describeBackups(plan, sources, `backup ${region}`, region)),
@@ -105,6 +110,10 @@ export async function readStatusRows(
     sources.alarms().then((alarms) => describeAlarms(plan, alarms), reportAsUnknown("alarms")),
   ]);
   return rows.flat();
+}
+
+function mustRepositoriesWork({ facts }: Plan): boolean {
+  return isRequirementEnforced("workingRepositories", facts.requirements);
 }
 
 /**
@@ -367,18 +376,22 @@ function describeRestoreTest(record: RestoreTestRecord | undefined): StatusRow {
 function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
   const names = listAlarmNames(plan);
   const failed: string[] = [];
+  const warnings: string[] = [];
   const withoutData: string[] = [];
   for (const name of names) {
     const key = name.slice(plan.prefix.length + 1);
     const alarm = alarms.find(({ AlarmName }) => AlarmName === name);
-    if (alarm === undefined) failed.push(`${key} is missing`);
-    else if (alarm.StateValue === "ALARM") failed.push(`${key} is firing`);
-    else if (!alarm.ActionsEnabled || !alarm.AlarmActions?.length) failed.push(`${key} notifies nobody`);
-    else if (alarm.StateValue !== "OK") withoutData.push(key);
+    const onlyWarns = key === FLUX_ALARM.key && !mustRepositoriesWork(plan);
+    const problems = onlyWarns ? warnings : failed;
+    if (alarm === undefined) problems.push(`${key} is missing`);
+    else if (alarm.StateValue === "ALARM") problems.push(`${key} is firing`);
+    else if (!alarm.ActionsEnabled || !alarm.AlarmActions?.length) problems.push(`${key} notifies nobody`);
+    else if (alarm.StateValue !== "OK" && !onlyWarns) withoutData.push(key);
   }
   if (failed.length === 0 && withoutData.length > 0)
     return markUnknown("alarms", `no data: ${abbreviateList(withoutData)}`);
-  const detail = abbreviateList(failed) || (names.length === 0 ? "turned off" : "none firing");
+  if (failed.length === 0 && warnings.length > 0) return { name: "alarms", state: "warning", detail: warnings.join() };
+  const detail = abbreviateList([...failed, ...warnings]) || (names.length === 0 ? "turned off" : "none firing");
   return { name: "alarms", ...toRowResult(failed.length === 0, detail, formatDocsPath("docs/reference/alarms.md")) };
 }
 

@@ -134,3 +134,11 @@ export function parseNonEmptyValue(value: string): string {
 export function collectRepeatedOption(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value];
 }
+
+/** Returns an argument parser that accepts only values that match `pattern` completely. */
+export function createPatternParser(pattern: string, example: string): (value: string) => string {
+  return (value) => {
+    if (new RegExp(`^${pattern}$`).test(value)) return value;
+    throw new InvalidArgumentError(`Give a value such as ${example}.`);
+  };
+}

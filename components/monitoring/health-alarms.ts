@@ -1,9 +1,9 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
 import {
-  HEALTH_ALARMS,
   HEALTH_METRICS_NAMESPACE,
   type HealthAlarm,
+  listHealthAlarms,
   planGatewayAlarms,
   planVpnCertificateAlarms,
 } from "../../model/monitoring/health";
@@ -13,7 +13,7 @@ import type { WebLoadBalancer } from "../network/web-load-balancer";
 import { buildMissingDataAlarmArgs } from "./missing-data-alarm";
 
 export interface HealthAlarmsArgs {
-  readonly plan: Pick<Plan, "access" | "environment" | "prefix" | "tags">;
+  readonly plan: Pick<Plan, "access" | "environment" | "prefix" | "tags"> & Partial<Pick<Plan, "addOns">>;
   readonly web?: readonly WebLoadBalancer[];
   readonly topicArn: pulumi.Input<string>;
   /**
@@ -68,8 +68,8 @@ export class HealthAlarms extends Component {
         },
         this.child({ dependsOn: [...after] }),
       );
-    for (const alarm of HEALTH_ALARMS) {
-      const { metric, threshold, minutes = 3 } = alarm;
+    for (const alarm of listHealthAlarms(plan)) {
+      const { metric, threshold, minutes = 3, withinMinutes } = alarm;
       createAlarm(alarm, {
         namespace: HEALTH_METRICS_NAMESPACE,
         metricName: metric,
@@ -79,7 +79,8 @@ export class HealthAlarms extends Component {
         period: 60,
         ...(metric === "FailedChecks"
           ? HEARTBEAT_CONDITION
-          : { evaluationPeriods: minutes, treatMissingData: "missing" }),
+          : { evaluationPeriods: withinMinutes ?? minutes, treatMissingData: "missing" }),
+        ...(withinMinutes !== undefined && { datapointsToAlarm: minutes }),
       });
     }
     for (const { kind, metricDimensions: dimensions } of web) {

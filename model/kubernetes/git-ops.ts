@@ -3,11 +3,12 @@
 import { GIT_OPS_REVISION_FIELD_NAMES, type GitOpsRepository, isOciUrl } from "../../config/schema/git-ops-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { getStandbyStage } from "../../config/schema/standby-schema";
-import { FLUX_SERVICE_ACCOUNT } from "../add-ons/flux-names";
+import { FLUX_SERVICE_ACCOUNT, MANAGED_FLUX_SOURCE_NAME } from "../add-ons/flux-names";
 import { buildRoleArn } from "../names";
 import { supportsMutatingAdmissionPolicies } from "./admission";
 import type { NamespacePlanningInputs } from "./allowed-traffic";
-import { FLUX_HELM_RESOURCES_BY_RBAC_ROLE, MANAGED_FLUX_SOURCE_NAME } from "./helm-admission";
+import { planSuspensionPermissions } from "./flux-suspension";
+import { FLUX_HELM_RESOURCES_BY_RBAC_ROLE } from "./helm-admission";
 import { buildNamespaceObjects } from "./namespace";
 import { buildManagingRole, TEAM_RESOURCES_BY_RBAC_ROLE } from "./namespace-groups";
 import {
@@ -27,6 +28,7 @@ export function planRepositoryNamespaces(
   context: NamespacePlanningInputs,
 ): readonly KubernetesObjectGroup[] {
   const { gitOps } = config;
+  const isWaiting = getStandbyStage(config) === "waiting";
   return gitOps.repositories.map((repository) => ({
     name: `repository-${repository.namespace}`,
     after: ["flux", "admission", "pod-isolation", "team-isolation"],
@@ -34,7 +36,9 @@ export function planRepositoryNamespaces(
       ...buildNamespaceObjects({ ...repository, name: repository.namespace }, context),
       ...planFluxPermissions(repository, gitOps.helmController),
       ...planPodRoleConfigMaps(config, repository),
-      ...planFluxObjects(repository, getStandbyStage(config) === "waiting"),
+      // A team must not resume its repository in a standby that waits, whose data isn't restored yet.
+      ...(isWaiting ? [] : planSuspensionPermissions(repository)),
+      ...planFluxObjects(repository, isWaiting),
     ],
   }));
 }

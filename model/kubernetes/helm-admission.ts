@@ -8,12 +8,10 @@
  * - `dependsOn` across namespaces, whose `readyExpr` can read the other release's values
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { FLUX_NAMESPACE, FLUX_SERVICE_ACCOUNT } from "../add-ons/flux-names";
+import { FLUX_NAMESPACE, FLUX_SERVICE_ACCOUNT, MANAGED_FLUX_SOURCE_NAME } from "../add-ons/flux-names";
 import { buildIsAdministratorCel, buildResourceRule, buildValidatingAdmissionPolicy } from "./admission-policy";
+import { IS_TEAM_PATCH_CEL, maySomeTeamSuspend } from "./flux-suspension";
 import type { KubernetesObject } from "./object";
-
-/** The name of the Flux source and of the Kustomization that the stack creates for a repository. */
-export const MANAGED_FLUX_SOURCE_NAME = "applications";
 
 /**
  * The resources that a repository may create when the Helm controller is on, by the name of the Role that grants them.
@@ -111,7 +109,11 @@ export function planHelmAdmissionPolicies(config: StackConfig): readonly Kuberne
       "only-the-stack-sets-a-repository",
       [buildResourceRule(sources.group, ["gitrepositories", "ocirepositories"], ["CREATE", "UPDATE", "DELETE"])],
       {
-        matchConditions,
+        matchConditions: [
+          ...matchConditions,
+          // The policy in flux-suspension.ts decides on those requests.
+          ...(maySomeTeamSuspend(config) ? [{ name: "no-suspension", expression: `!(${IS_TEAM_PATCH_CEL})` }] : []),
+        ],
         validations: [
           {
             expression: `(object == null ? oldObject : object).metadata.name != '${MANAGED_FLUX_SOURCE_NAME}'`,

@@ -40,6 +40,15 @@ export interface KubernetesObjectGroup {
  */
 export const MANAGED_BY_PALISADE_LABEL = { "app.kubernetes.io/managed-by": "palisade" } as const;
 
+/** Returns whether an object has the label that Palisade puts on its own objects. */
+export function isManagedByPalisade({
+  metadata,
+}: {
+  readonly metadata: Pick<KubernetesObject["metadata"], "labels">;
+}): boolean {
+  return Object.entries(MANAGED_BY_PALISADE_LABEL).every(([label, value]) => metadata.labels?.[label] === value);
+}
+
 /**
  * The annotation that names the field manager of a patch. An object with this annotation only adds its fields to an
  * existing object, by server-side apply.

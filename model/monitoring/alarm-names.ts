@@ -1,6 +1,6 @@
 import { planBackupAlarms, planOverdueSnapshotAlarms, planSnapshotFailureAlarms } from "../backups/backup-alarms";
 import type { Plan } from "../plan";
-import { HEALTH_ALARMS, planGatewayAlarms, planVpnCertificateAlarms } from "./health";
+import { listHealthAlarms, planGatewayAlarms, planVpnCertificateAlarms } from "./health";
 
 /** Returns the names of all CloudWatch alarms of the environment. */
 export function listAlarmNames(plan: Plan): readonly string[] {
@@ -15,7 +15,7 @@ export function listAlarmNames(plan: Plan): readonly string[] {
           ...planSnapshotFailureAlarms("", backups.volumes.copies.length > 0),
           ...planOverdueSnapshotAlarms("", plan.environment, backups.volumes),
         ];
-  const health = [...HEALTH_ALARMS, ...plan.gateways.flatMap(({ kind }) => planGatewayAlarms(kind))];
+  const health = [...listHealthAlarms(plan), ...plan.gateways.flatMap(({ kind }) => planGatewayAlarms(kind))];
   const alarms = [
     ...health,
     ...planVpnCertificateAlarms(plan.access),

@@ -8,7 +8,7 @@ import { getArnPartition } from "../../config/schema/regions";
 import { ENVIRONMENT_TAG } from "../deploy-role/grant";
 import type { Plan } from "../plan";
 import { listAlarmNames } from "./alarm-names";
-import { HEALTH_ALARMS } from "./health";
+import { listHealthAlarms } from "./health";
 
 export interface DashboardWidget {
   readonly type: "alarm" | "explorer" | "metric";
@@ -81,7 +81,7 @@ export function planDashboard(plan: Plan): DashboardPlan {
   // Each alarm gets a graph. A graph that has an alarm as its annotation shows that alarm's metric and threshold.
   const graphs = names.map((name): DashboardWidget => {
     const key = name.slice(plan.prefix.length + 1);
-    const metric = HEALTH_ALARMS.find((alarm) => alarm.key === key)?.metric;
+    const metric = listHealthAlarms(plan).find((alarm) => alarm.key === key)?.metric;
     const title = metric === undefined ? key : `${key}: ${metric}`;
     const annotations = { alarms: [toAlarmArn(name)] };
     return { type: "metric", ...GRAPH, properties: { title, region, view: "timeSeries", annotations } };

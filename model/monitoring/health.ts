@@ -5,6 +5,7 @@
 
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { AccessPlan } from "../access";
+import type { AddOnsPlan } from "../add-ons/plan";
 
 /** The CloudWatch namespace of the health metrics. */
 export const HEALTH_METRICS_NAMESPACE = "Palisade";
@@ -32,6 +33,7 @@ export type HealthMetric =
   | "EtcdQuotaPercent"
   | "NodesWithoutAgent"
   | "BrokenAddOns"
+  | "StuckFluxObjects"
   | "FailedChecks";
 
 /** The current value of a health metric, with an explanation for users. */
@@ -52,6 +54,8 @@ export interface HealthAlarm {
   readonly threshold: number;
   /** How many minutes the metric must breach before the alarm fires. The default is three. */
   readonly minutes?: number;
+  /** The longer time within which those minutes may lie, if they needn't be consecutive. */
+  readonly withinMinutes?: number;
   /**
    * If true, the metric is published as 0 in the cluster's first hour, so that the alarm doesn't fire while the first
    * `up` installs the add-ons.
@@ -180,6 +184,30 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     runbook: formatDocsPath("docs/guides/troubleshooting.md#no-health-data"),
   },
 ];
+
+/**
+ * The alarm on Flux's objects. It is separate from `alert-add-ons`, so that a team's mistake can't hide an outage of the
+ * platform. It allows for good minutes, because a failing build looks like any other while Flux retries it.
+ */
+export const FLUX_ALARM: HealthAlarm = {
+  key: "alert-flux",
+  metric: "StuckFluxObjects",
+  threshold: 1,
+  minutes: 15,
+  withinMinutes: 20,
+  sparesNewCluster: true,
+  text: `A Flux source, Kustomization or HelmRelease is stuck, so a team's commits are not deployed, and a failover may not restore its workloads. ${formatCliCommand("status ENV")} names it`,
+  runbook: formatDocsPath("docs/guides/gitops.md#a-stuck-repository"),
+};
+
+export function hasFlux({ addOns }: { readonly addOns?: AddOnsPlan }): boolean {
+  return addOns?.parts.some(({ name }) => name === "flux") === true;
+}
+
+/** Returns an environment's alarms on the health metrics. */
+export function listHealthAlarms(plan: { readonly addOns?: AddOnsPlan }): readonly HealthAlarm[] {
+  return hasFlux(plan) ? [...HEALTH_ALARMS, FLUX_ALARM] : HEALTH_ALARMS;
+}
 
 /** An alarm on the number of days until a certificate in AWS Certificate Manager (ACM) expires. */
 export interface AcmExpiryAlarm extends Pick<HealthAlarm, "key" | "text" | "runbook"> {

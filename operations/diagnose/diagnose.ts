@@ -3,6 +3,7 @@
  * example the network before the nodes. The checks change nothing.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { hasFlux } from "../../model/monitoring/health";
 import { formatCliCommand } from "../../policy/spelling";
 import { isAwsErrorOfKind } from "../aws-error";
 import type { KubernetesApiConnection } from "../kubernetes/api";
@@ -11,6 +12,7 @@ import { diagnoseAddOns } from "./add-ons";
 import { diagnoseCloudTrailErrors } from "./cloudtrail";
 import { DiagnosisContext } from "./context";
 import { type DiagnosisCheckResult, type DiagnosisFindings, findFirstFailedOrPendingResult } from "./finding";
+import { diagnoseFlux } from "./flux";
 import { diagnoseNetwork, diagnoseWorkerGroups } from "./infrastructure";
 import { diagnoseHealthAlarms, diagnoseNodeLogs, diagnoseNotifications, diagnoseOidcIssuer } from "./monitoring";
 import { diagnoseControlPlane, diagnoseNodes } from "./nodes";
@@ -47,6 +49,7 @@ export async function diagnoseEnvironment(
       "API access": async () => (await tunnel.open()).findings,
       nodes: () => withApi(tunnel, (api) => diagnoseNodes(context, api)),
       "add-ons": () => withApi(tunnel, (api) => diagnoseAddOns(context, api)),
+      ...(hasFlux(options.plan) && { Flux: () => withApi(tunnel, (api) => diagnoseFlux(context, api)) }),
       "last up": async () => downgradeIfPreview(symptoms),
       CloudTrail: () => diagnoseCloudTrailErrors(context),
       "OIDC issuer": () => diagnoseOidcIssuer(context),
@@ -151,7 +154,7 @@ function adviseDeniedCheck(environment: string, isDeniedByScp: boolean): string 
  * Runs `work` with a diagnosis context and a tunnel to the Kubernetes API. Closes the tunnel afterwards, or when the
  * process gets a signal such as SIGINT.
  */
-async function withDiagnosisContext<T>(
+export async function withDiagnosisContext<T>(
   options: DiagnosisOptions,
   work: (context: DiagnosisContext, tunnel: SharedKubernetesConnection) => Promise<T>,
 ): Promise<T> {
@@ -167,7 +170,7 @@ async function withDiagnosisContext<T>(
   }
 }
 
-async function withApi(
+export async function withApi(
   tunnel: SharedKubernetesConnection,
   check: (api: KubernetesApiConnection) => Promise<DiagnosisFindings>,
 ): Promise<DiagnosisFindings> {

@@ -2,6 +2,7 @@
  * Defines the findings of the `diagnose` command. Their texts quote consoles, logs and AWS, so the caller must sanitize
  * them before printing.
  */
+import type { NeedFix } from "../../policy/needs/need";
 import { formatCliCommand } from "../../policy/spelling";
 
 /**
@@ -33,6 +34,8 @@ export interface DiagnosisFinding {
   readonly next?: string;
   /** Lines of YAML that the user should add to the stack file. The advice in the field `next` refers to these lines. */
   readonly entry?: readonly string[];
+  /** Lines for the program or the stack file, each with where they go. They quote only names and labels. */
+  readonly fixes?: readonly NeedFix[];
   /** Whether the cause is a limit of the AWS account, or a lack of capacity in AWS. */
   readonly isLimit?: true;
   /** Whether the finding's advice already tells the user to repair the Pulumi state before running `up` again. */

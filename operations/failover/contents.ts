@@ -2,13 +2,13 @@
 
 import { AWS_ROLE_CONFIG_MAP_LABEL } from "../../model/kubernetes/admission";
 import { DEFAULT_DENY_POLICY_NAME } from "../../model/kubernetes/namespace";
+import { isManagedByPalisade } from "../../model/kubernetes/object";
 import { tryOrUndefined } from "../../pki/attempt";
 import type { EtcdDatabase } from "../etcd/database";
 import { convertToJson, isConvertibleToJson } from "../etcd/object-json";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
 import {
   findOmissionReason,
-  isManagedByPalisade,
   isManagedByPulumiOrGitOps,
   type KubernetesManifest,
   PULUMI_OR_GITOPS_OMISSION_REASON,

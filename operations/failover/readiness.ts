@@ -1,18 +1,14 @@
 /** Finds what keeps a cluster from serving its applications, without changing anything. */
 import type { Plan } from "../../model/plan";
 import { checkGatewayTargetHealth } from "../gateways";
-import { isManagedByPalisade } from "../incidents/export-rules";
 import { findCertificateProblem, type KubernetesWorkload, readDesiredAndReadyPodCounts } from "../kubernetes/add-ons";
 import { hasReadyCondition, type ObjectWithConditions } from "../kubernetes/api";
+import { isFluxSource, readFluxStates } from "../kubernetes/flux";
 import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubernetes/objects";
 import { listUnfinishedPods } from "../kubernetes/pods";
 
 interface NamespacedObject {
   readonly metadata: { readonly namespace: string; readonly name: string };
-}
-
-interface FluxObject extends NamespacedObject, ObjectWithConditions {
-  readonly spec: { readonly suspend?: boolean };
 }
 
 interface ArgoApplication extends NamespacedObject {
@@ -25,10 +21,6 @@ interface Event {
 }
 
 const WORKLOAD_KINDS = ["Deployment", "StatefulSet", "DaemonSet"];
-const FLUX_PATHS = {
-  Kustomization: "/apis/kustomize.toolkit.fluxcd.io/v1/kustomizations",
-  HelmRelease: "/apis/helm.toolkit.fluxcd.io/v2/helmreleases",
-};
 
 /**
  * Returns a message for each workload, pod, GitOps object and gateway that is not ready, and for each PVC in `mounted`
@@ -46,16 +38,16 @@ export async function describeUnreadyObjects(
   };
   // Flux's objects are checked before the workloads. Once Flux reports ready, it has created its workloads, so the
   // later checks can't miss them.
-  for (const [kind, path] of Object.entries(FLUX_PATHS)) {
-    for (const object of await cluster.list<FluxObject>(path)) {
-      const { message = "not applied yet" } = object.status?.conditions?.find(({ type }) => type === "Ready") ?? {};
-      const isSuspended = object.spec.suspend;
-      if (!isSuspended && !hasReadyCondition(object)) add(kind, object, `is not ready (${message})`);
-      if (isSuspended && isManagedByPalisade(object)) {
-        add(kind, object, "is suspended, as by a pipeline that deploys the stage waiting");
-      }
-    }
-  }
+  const flux = (await readFluxStates((path) => cluster.find(path), new Date())) ?? [];
+  const unready = flux.filter(({ state }) => state === "progressing" || state === "stuck");
+  // A source is reported only as a likely cause, because one that nothing waits for must not hold up a failover.
+  const waitingNamespaces = new Set(
+    unready.filter((object) => !isFluxSource(object)).map(({ namespace }) => namespace),
+  );
+  for (const object of unready.filter(({ namespace }) => waitingNamespaces.has(namespace)))
+    add(object.kind, { metadata: object }, `is not ready (${object.message})`);
+  for (const object of flux.filter(({ state, isPalisades }) => state === "suspended" && isPalisades))
+    add(object.kind, { metadata: object }, "is suspended, by its team or by a pipeline that deploys the stage waiting");
   for (const application of await cluster.list<ArgoApplication>("/apis/argoproj.io/v1alpha1/applications")) {
     const { status = "not synced yet" } = application.status?.health ?? {};
     if (status !== "Healthy") add("Application", application, `is ${status}`);

@@ -3,7 +3,7 @@
  * should check in them.
  */
 import { AWS_ROLE_CONFIG_MAP_LABEL } from "../../model/kubernetes/admission";
-import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
+import { isManagedByPalisade } from "../../model/kubernetes/object";
 import { isConvertibleToJson, type JsonObject } from "../etcd/object-json";
 
 type Strings = Readonly<Record<string, string>>;
@@ -124,14 +124,6 @@ function explainDanger(object: KubernetesManifest): string | undefined {
   if (kind.endsWith("List") || Object.keys(object).some((key) => key.toLowerCase() === "items"))
     return "kubectl would apply its items as objects of their own";
   return isTooDeep(object) ? `Nested more than ${MAX_DEPTH} levels deep` : undefined;
-}
-
-/**
- * Checks whether an object has the label that Palisade puts on its own objects, such as a namespace's quota and network
- * policies.
- */
-export function isManagedByPalisade({ metadata }: Pick<KubernetesManifest, "metadata">): boolean {
-  return Object.entries(MANAGED_BY_PALISADE_LABEL).every(([label, value]) => metadata.labels?.[label] === value);
 }
 
 /** Checks whether Pulumi, Flux or Argo CD has written the object, according to its field managers. */

@@ -5,6 +5,7 @@
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import {
+  FLUX_ALARM,
   HAS_PERSISTENT_VOLUMES_METRIC,
   HEALTH_ALARMS,
   HEALTH_METRICS_NAMESPACE,
@@ -13,11 +14,17 @@ import {
 } from "../../model/monitoring/health";
 import { omitUndefined } from "../../model/optional-properties";
 import { checkCertificateExpiries } from "../certificates/expiries";
-import { computeBasicHealthMetrics, type HealthMetricReadings, toProblemCountMetric } from "../health-readings";
+import {
+  abbreviateList,
+  computeBasicHealthMetrics,
+  type HealthMetricReadings,
+  toProblemCountMetric,
+} from "../health-readings";
 import { listAddOnOutages } from "../kubernetes/add-ons";
 import { listExpectedAgents, type NodeHealthSummary, summarizeNodeHealth } from "../kubernetes/agents";
-import type { KubernetesApiConnection } from "../kubernetes/api";
+import { findKubernetesObject, type KubernetesApiConnection } from "../kubernetes/api";
 import { listLeaderlessControllers } from "../kubernetes/controllers";
+import { describeStuckFluxObject, type FluxSummary, readFluxStates, summarizeFluxStates } from "../kubernetes/flux";
 import { listKubeletsAwaitingCertificates } from "../kubernetes/waiting-kubelets";
 import type { LogEntry } from "../log";
 import { formatErrorMessage } from "../step-error";
@@ -41,11 +48,16 @@ import type { WorkerHealingReport } from "./worker-healing";
  */
 const JOINING_MILLISECONDS = 10 * 60_000;
 
+/** How long Flux's objects are read. Teams decide how many there are, and healing starts only after the check. */
+const FLUX_MILLISECONDS = 15_000;
+const ALARMS = [...HEALTH_ALARMS, FLUX_ALARM];
+
 /** The result of one health check. A field is absent if its data couldn't be read. */
 export interface HealthCheckResult {
   readonly status?: ClusterStatus;
   readonly nodes?: NodeHealthSummary;
   readonly addOnOutages?: readonly string[];
+  readonly flux?: FluxSummary;
   readonly retainedVolumes?: RetainedVolumeSummary;
   /** The state of the healing of workers. It is present only for a direct request, and if a pool has `autoHeal`. */
   readonly workerHealing?: WorkerHealingReport;
@@ -89,7 +101,7 @@ export async function checkHealth(
   const retained = claimed
     .then(async (all) => server && summarizeRetainedVolumes(await session.kubernetes(server.target.address), all))
     .catch(() => undefined);
-  const [, outdated, nodes, addOnOutages, controllers, certificates, kubelets, quotas, disks, volumes] =
+  const [, outdated, nodes, addOnOutages, controllers, certificates, kubelets, quotas, disks, volumes, fluxCheck] =
     await Promise.all([
       queryApi("identities", (api) => reconcileTokensAndCsrs(session, api)),
       attempt("bootstrap manifests", updateBootstrapManifests(session, observation)),
@@ -101,6 +113,7 @@ export async function checkHealth(
       measure("etcd quota", readQuotaPercent),
       measure("disk", readDiskPercent),
       target.backupFunction === undefined ? undefined : attempt("volumes", claimed),
+      queryApi("Flux", (api) => checkFlux(api, now)),
     ]);
   const retainedVolumes = await retained;
   if (outdated !== undefined) errors.push(`bootstrap manifests: ${outdated.message}; ${outdated.next}`);
@@ -115,6 +128,7 @@ export async function checkHealth(
       DiskUsedPercent: describeDisks(observation.nodes, disks),
       ExpiringCertificates: certificates,
       WaitingKubelets: toProblemCountMetric(kubelets, "no kubelet waits for a certificate"),
+      StuckFluxObjects: fluxCheck?.reading,
     }),
   };
   const metrics: Partial<Record<HealthMetric, number>> = {
@@ -122,7 +136,7 @@ export async function checkHealth(
     FailedChecks: errors.length,
     ...(volumes && { [HAS_PERSISTENT_VOLUMES_METRIC]: Number(volumes.length > 0) }),
   };
-  for (const { metric, sparesNewCluster } of HEALTH_ALARMS) {
+  for (const { metric, sparesNewCluster } of ALARMS) {
     const reading = readings[metric];
     if (reading !== undefined) metrics[metric] = sparesNewCluster && nodes?.isNewCluster ? 0 : reading.value;
   }
@@ -131,7 +145,27 @@ export async function checkHealth(
     ...toClusterStatus(observation, findPersistentControlPlaneError(observation, target.environment)),
     ...omitUndefined({ rotation }),
   };
-  return { status, ...omitUndefined({ nodes, addOnOutages, retainedVolumes }), readings, metrics, errors };
+  const details = omitUndefined({ nodes, addOnOutages, flux: fluxCheck?.summary, retainedVolumes });
+  return { status, ...details, readings, metrics, errors };
+}
+
+/**
+ * Counts Flux's stuck objects, unless Flux isn't installed. The reading is logged, so it has none of Flux's messages. A
+ * failure to read the objects raises Flux's own alarm instead of failing the health check, because a team may cause it.
+ */
+async function checkFlux(
+  api: KubernetesApiConnection,
+  now: Date,
+): Promise<{ readonly summary?: FluxSummary; readonly reading?: HealthMetricReading }> {
+  try {
+    const signal = AbortSignal.timeout(FLUX_MILLISECONDS);
+    const states = await readFluxStates((path) => findKubernetesObject(api, path), now, { signal });
+    if (states === undefined) return {};
+    const stuck = states.filter(({ state }) => state === "stuck").map(describeStuckFluxObject);
+    return { summary: summarizeFluxStates(states), reading: { value: stuck.length, detail: abbreviateList(stuck) } };
+  } catch (error) {
+    return { reading: { value: 1, detail: `Flux's objects could not be read: ${formatErrorMessage(error)}` } };
+  }
 }
 
 /**
@@ -211,7 +245,7 @@ export function toMetricsLogEntry(
     ...metrics,
     missingAgents: nodes?.missingAgents.slice(0, 50),
     addOnOutages,
-    problems: HEALTH_ALARMS.flatMap(({ metric, threshold }) => {
+    problems: ALARMS.flatMap(({ metric, threshold }) => {
       const reading = readings[metric];
       return reading !== undefined && reading.value >= threshold ? `${metric}: ${reading.detail}` : [];
     }),

@@ -3,10 +3,11 @@
  * removed instead of run. Those operators have production's Secrets, so a finalizer could delete the bucket, topic or DNS
  * record that the same object stands for in production.
  */
+
+import { isManagedByPalisade } from "../../model/kubernetes/object";
 import { ExpectedError } from "../expected-error";
 import { isReleaseRecord } from "../failover/contents";
 import { abbreviateList } from "../health-readings";
-import { isManagedByPalisade } from "../incidents/export-rules";
 import { waitFor } from "../incidents/procedure";
 import { type ListedObject, listAllObjects, listObjects } from "../kubernetes/all-objects";
 import { ignoreApiErrorWithStatusCode, type KubernetesObjectClient } from "../kubernetes/objects";

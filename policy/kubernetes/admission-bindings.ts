@@ -39,6 +39,7 @@ const REQUIRED_ADMISSION_POLICIES: readonly (readonly [
   ["helm-releases-stay-in-their-namespace", "always", "Role helm-releases"],
   ["flux-sources-use-their-own-credentials", "always", "Role helm-sources"],
   ["only-the-stack-sets-a-repository", "always", "Role helm-sources"],
+  ["teams-only-suspend-their-repository", "always", "Role palisade-suspend"],
   ["only-the-gateway-uses-its-issuer", "gatewayIssuer", "ClusterIssuer lets-encrypt"],
   ["pods-stay-off-control-plane-nodes", "controlPlanePlacement"],
   ["anti-affinity-stays-in-its-namespace", "ownAntiAffinity"],

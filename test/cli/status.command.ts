@@ -1,13 +1,15 @@
 /** The command with the real SDK, against an AWS mock on loopback. */
 
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadEnvironment } from "../../cli/lib/environment";
 import { toEnvironmentSelection } from "../../cli/lib/options";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { listAlarmNames } from "../../model/monitoring/alarm-names";
 import { BACKUP_FILE_NAMES } from "../../operations/backup/store";
+import { summarizeFluxStates } from "../../operations/kubernetes/flux";
 import type { StatusRow } from "../../operations/status";
 import { signBackupManifest } from "../../pki/backup-signature";
 import { AwsApi, type Call, nest, type Reply, reject } from "../rigs/aws-api/aws-api";
@@ -47,6 +49,8 @@ const HEALTHY = {
   restoreDays: 3,
   /** Changes to the first alarm. */
   alarm: {} as object,
+  /** The state of the alarm alert-flux. */
+  fluxAlarm: "OK",
   environment: "staging",
   /** It drops every connection. */
   lostRegion: "",
@@ -91,6 +95,7 @@ function answer({ service, action, headers, path, body }: Call): Reply {
     const [first, ...others] = (JSON.parse(String(body)).AlarmNames as string[]).map((AlarmName) => ({
       AlarmName,
       ...quiet,
+      ...(AlarmName.endsWith("alert-flux") && { StateValue: aws.fluxAlarm }),
     }));
     return JSON.stringify({ MetricAlarms: [{ ...first, ...aws.alarm }, ...others] });
   }
@@ -215,6 +220,58 @@ test.each([
 test("a message with several lines stays in its row", async () => {
   const readings = { ...READINGS, BrokenAddOns: { value: 1, detail: "cilium:\n  no pod" } };
   expect((await runStatus(changeHealth({ readings }))).stdout).toMatch(/^add-ons +failed +cilium: no pod/m);
+});
+
+describe("with a repository", () => {
+  const folder = mkdtempSync(join(tmpdir(), "palisade-status-"));
+  afterAll(() => rmSync(folder, { recursive: true }));
+  const password = `w${randomBytes(5).toString("hex")}`;
+  const object = { namespace: "blog", name: "applications", isPalisades: true, reason: "", message: "" };
+  const suspended = { ...object, kind: "Kustomization", namespace: "wiki", state: "suspended" } as const;
+  const stuck = {
+    ...object,
+    kind: "GitRepository",
+    state: "stuck",
+    reason: "GitOperationFailed",
+    since: "2027-01-04T09:30:00Z",
+    message: `unable to clone 'https://bot:${password}@git.example.com/blog':\u001b[2J\n authentication required`,
+  } as const;
+
+  function runWithPin(pin: string, change: Partial<typeof HEALTHY>): ReturnType<typeof runCliCommand> {
+    const gitOps = "  palisade:gitOps: { repositories: [{ namespace: blog, url: https://git.example.com/blog }] }";
+    const file = join(folder, "stack.yaml");
+    writeFileSync(file, `${readFileSync(config, "utf8").replace('"0.5.0"', `"${pin}"`)}\n${gitOps}\n`);
+    aws = { ...HEALTHY, ...change };
+    return runCliCommand("status", "staging", "--config", file);
+  }
+
+  const BROKEN = { ...changeHealth({ flux: summarizeFluxStates([stuck, suspended]) }), fluxAlarm: "ALARM" };
+
+  test("a stuck source only warns below the pin 0.6.0", async () => {
+    const { code, stdout } = await runWithPin("0.5.0", BROKEN);
+    expect(code).toBe(0);
+    expect(stdout.match(/^(?:flux|alarms) .*(?:\n .*)*/gm)?.join("\n")).toMatchInlineSnapshot(`
+"flux           warning  0 ready, 1 stuck, 1 suspended (Kustomization
+                        wiki/applications); this fails from
+                        requirements.version 0.6.0; see
+                        docs/guides/gitops.md#a-stuck-repository
+flux           warning  GitRepository blog/applications is stuck since
+                        2027-01-04T09:30:00Z (GitOperationFailed): unable to
+                        clone 'https://git.example.com/blog': authentication
+                        required; check its URL, its revision and the Secret
+                        that it signs in with
+alarms         warning  alert-flux is firing"
+`);
+  });
+
+  test.each<[string, string, number, RegExp, Partial<typeof HEALTHY>]>([
+    ["a stuck source", "0.6.0", 1, /^flux +failed .*^alarms +failed/ms, BROKEN],
+    ["a suspension", "0.6.0", 0, /^flux +ok .*wiki/ms, changeHealth({ flux: summarizeFluxStates([suspended]) })],
+    ["an earlier function", "0.5.0", 0, /^flux +warning +run /m, { fluxAlarm: "INSUFFICIENT_DATA" }],
+  ])("%s with the pin %s exits with %i", async (_, pin, expected, rows, change) => {
+    const { code, stdout } = await runWithPin(pin, change);
+    expect([code, stdout]).toEqual([expected, expect.stringMatching(rows)]);
+  });
 });
 
 test("says that PALISADE_SUPPORT_DATE is set", async () => {

@@ -15,9 +15,12 @@ import { planRepositoryNamespaces } from "../../model/kubernetes/git-ops";
 import { planNetwork } from "../../model/network/network";
 import { createStackConfig } from "../support/model/stack-config";
 
-function planRepository(settings: object): Readonly<Record<string, unknown>> {
+function planRepository(settings: object, sections: object = {}): Readonly<Record<string, unknown>> {
   const repositories = [{ namespace: "shop", url: "https://git.example.com/shop", ...settings }];
-  const groups = planRepositoryNamespaces({ ...createStackConfig(), gitOps: gitOpsSchema.parse({ repositories }) }, {});
+  const groups = planRepositoryNamespaces(
+    { ...createStackConfig(), ...sections, gitOps: gitOpsSchema.parse({ repositories }) },
+    {},
+  );
   return Object.fromEntries(
     groups.flatMap(({ objects }) => objects).map((one) => [`${one.kind}/${one.metadata.name}`, one]),
   );
@@ -58,6 +61,15 @@ test("a repository's entry sets its Pod Security level and its groups", () => {
     "RoleBinding/palisade-edit": { metadata: { namespace: "shop" }, subjects: [{ name: "sso:shop-team" }] },
   });
   expect(() => planRepository({ podSecurity: "privileged" })).toThrow(/podSecurity/);
+});
+
+test("only editors may suspend a repository, and not while a standby waits", () => {
+  const settings = { groups: { view: ["support"], edit: ["shop-team"] } };
+  expect(planRepository(settings)["RoleBinding/palisade-suspend"]).toHaveProperty("subjects", [
+    expect.objectContaining({ name: "sso:shop-team" }),
+  ]);
+  expect(planRepository({ groups: { view: ["support"] } })["Role/palisade-suspend"]).toBeUndefined();
+  expect(planRepository(settings, { standby: { stage: "waiting" } })["Role/palisade-suspend"]).toBeUndefined();
 });
 
 test("a repository that is added with baseline, or lowered to it, loses protection", () => {

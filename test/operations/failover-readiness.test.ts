@@ -33,7 +33,7 @@ function check(changes: object): Promise<readonly string[]> {
   jest
     .mocked(findKubernetesObject)
     .mockImplementation(
-      async (_, path) => Object.entries(answers).find(([end]) => path.replace(/[?&]limit=500$/, "").endsWith(end))?.[1],
+      async (_, path) => Object.entries(answers).find(([end]) => path.replace(/[?&]limit=\d+$/, "").endsWith(end))?.[1],
     );
   jest.mocked(listKubernetesObjectPages).mockImplementation(async function* () {
     yield { items: answers.pods, next: "" };
@@ -48,6 +48,15 @@ function check(changes: object): Promise<readonly string[]> {
 
 test("accepts a cluster that serves, whatever its Jobs, suspended releases and kube-system do", async () => {
   expect(await check({})).toEqual([]);
+});
+
+test("reports a stuck source only if its namespace waits", async () => {
+  const conditions = [{ type: "Ready", status: "False", message: "authentication required" }];
+  const gitrepositories = { items: [{ metadata, spec: {}, status: { conditions } }] };
+  expect(await check({ gitrepositories })).toEqual([]);
+  expect(await check({ gitrepositories, kustomizations: { items: [{ metadata, spec: {} }] } })).toContain(
+    "GitRepository shop/db is not ready (authentication required)",
+  );
 });
 
 test.each<[string, object]>([

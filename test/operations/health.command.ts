@@ -2,10 +2,11 @@ import { planRollingUpdate } from "../../model/control-plane/rolling-update";
 import { HEALTH_ALARMS } from "../../model/monitoring/health";
 import type { CloudOperations } from "../../operations/reconcile/cloud";
 import { KUBELET_SERVING_SIGNER } from "../../operations/reconcile/csr-decision";
-import { checkHealth, type HealthCheckResult } from "../../operations/reconcile/health";
+import { checkHealth, type HealthCheckResult, toMetricsLogEntry } from "../../operations/reconcile/health";
 import { readClusterStatus } from "../../operations/reconcile/reconcile";
 import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { issueTestServerCertificate } from "../support/operations/certificates";
+import { buildCondition, buildFluxObject } from "../support/operations/flux-objects";
 import { Environment } from "./environment";
 
 const GIB = 2 ** 30;
@@ -52,6 +53,27 @@ test("a healthy cluster reports 0 to every alarm", async () => {
   expect((await check()).metrics).toEqual(
     Object.fromEntries(HEALTH_ALARMS.filter(({ key }) => key !== "alert-drain").map(({ metric }) => [metric, 0])),
   );
+});
+
+describe("with Flux", () => {
+  const SOURCES = "/apis/source.toolkit.fluxcd.io/v1/gitrepositories";
+  beforeEach(() => void serve("/apis/kustomize.toolkit.fluxcd.io/v1/kustomizations"));
+
+  test("a stuck source breaches only Flux's metric, and its message is not logged", async () => {
+    expect((await check()).metrics.StuckFluxObjects).toBe(0);
+    serve(SOURCES, buildFluxObject([buildCondition("Ready", "False", "GitOperationFailed", 5, "a team's text")]));
+    const health = await check();
+    expect(health).toMatchObject({ metrics: { StuckFluxObjects: 1 }, flux: { stuck: [{ message: "a team's text" }] } });
+    const logged = JSON.stringify(toMetricsLogEntry("test", health, new Date()));
+    expect(logged).toContain("GitRepository shop/applications is stuck");
+    expect(logged).not.toContain("a team's text");
+    expect(await listBreaches()).toBe("");
+  });
+
+  test("objects that can't be read breach only Flux's metric", async () => {
+    site.kubernetes.statuses.set(`${SOURCES}?limit=50`, 500);
+    expect(await check()).toMatchObject({ metrics: { StuckFluxObjects: 1, FailedChecks: 0 }, errors: [] });
+  });
 });
 
 test("with backups, the check reports whether the cluster has volumes, or that it could not tell", async () => {

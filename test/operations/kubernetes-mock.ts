@@ -40,6 +40,7 @@ export class MockKubernetesApi {
       else if (/^\/apis\/(?:apps|gateway\.networking\.k8s\.io|certificates\.k8s\.io)\//.test(request.url ?? ""))
         response.end(JSON.stringify({ items: [] }));
       else if (/\/(?:certificates|leases|secrets|mutating\w+)\//.test(request.url ?? "")) response.writeHead(404).end();
+      else if (request.url?.includes(".fluxcd.io/")) response.writeHead(404).end();
       else if (request.url === "/readyz") response.writeHead(this.isReady ? 200 : 500).end();
       else if (request.url === "/version") response.end(JSON.stringify({ gitVersion: this.release }));
       else if (request.method === "DELETE") {

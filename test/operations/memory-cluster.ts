@@ -33,7 +33,7 @@ export class MemoryCluster {
   constructor() {
     jest
       .mocked(findKubernetesObject)
-      .mockImplementation(async (_, path) => this.#read(path.replace(/[?&]limit=500$/, "")));
+      .mockImplementation(async (_, path) => this.#read(path.replace(/[?&]limit=\d+$/, "")));
     jest.mocked(sendKubernetesRequest).mockImplementation(async (_, method, path, body) => {
       const [status, answer] = this.#change(method, path, JSON.parse(String(body?.content)));
       return { status, text: JSON.stringify(answer) };

@@ -1,15 +1,23 @@
 /** Declares the arguments, options and help of the `diagnose` command. */
 import type { Command } from "commander";
 import { formatCliCommand } from "../../../policy/spelling";
-import { CONFIG_FILE_OPTION, createOutOption, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
+import {
+  CONFIG_FILE_OPTION,
+  createOutOption,
+  createPatternParser,
+  REQUIRED_ENVIRONMENT_ARGUMENT,
+} from "../../lib/options";
 import { MFA_CODE_OPTION, MFA_DEVICE_OPTION } from "../../session/role-options";
 import type { DiagnoseOptions } from "./diagnose";
+
+const parseNamespace = createPatternParser("[a-z0-9][a-z0-9-]{0,62}", "shop");
 
 export function addDiagnoseCommand(program: Command): void {
   program
     .command("diagnose")
     .description("find the first thing that is wrong with a deployment")
     .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option("-n, --namespace <name>", "show one namespace's dropped connections instead", parseNamespace)
     .addOption(createOutOption("also write a bundle for a bug report, without secrets"))
     .option("--json", "print the results as JSON")
     .option(...CONFIG_FILE_OPTION)
@@ -19,10 +27,12 @@ export function addDiagnoseCommand(program: Command): void {
       "after",
       `
 Only reads, as the deploy role, and works on a half-built environment. up runs
-it after a failure.
+it after a failure. With --namespace, it reads Hubble in each Cilium agent, and
+shows the allow entry for each dropped connection, and Flux's stuck objects.
 
 Examples:
   ${formatCliCommand("diagnose dev")}
+  ${formatCliCommand("diagnose prod --namespace shop")}
   ${formatCliCommand("diagnose prod --out diagnosis.json")}
 
 Exit codes:

@@ -24,6 +24,7 @@ import { formatJson, printNotice, withProgress } from "../../lib/terminal";
 import { assumeDeployRole, type MfaOptions, setProcessCredentials } from "../../session/role-session";
 
 export interface DiagnoseOptions extends ConfigFileOption, MfaOptions {
+  readonly namespace?: string;
   readonly out?: string;
   readonly json?: true;
 }
@@ -49,10 +50,8 @@ export async function runDiagnoseCommand(environment: string, options: DiagnoseO
       `Continuing with your own credentials, with which some checks may not run: ${formatErrorMessage(error)}`,
     );
   }
-  const state = createStateReader(loaded);
-  const run = await findCurrentRun(environment, state);
-  if (run !== undefined) printNotice(`Including the errors of the up that failed here at ${run.ended}.`);
-  const { results } = await runDiagnosis(loaded, run, state);
+  const { namespace } = options;
+  const results = await (namespace === undefined ? checkEnvironment(loaded) : checkNamespace(loaded, namespace));
   const first = findFirstFailedOrPendingResult(results);
   const report = { environment, first: first ?? null, results };
   process.stdout.write(options.json ? formatJson(report) : renderDiagnosis(results));
@@ -64,6 +63,21 @@ export async function runDiagnoseCommand(environment: string, options: DiagnoseO
   }
   if (first !== undefined) return ExitCode.failed;
   return results.some(({ status }) => status === "unknown") ? ExitCode.noResult : ExitCode.passed;
+}
+
+async function checkEnvironment(loaded: LoadedEnvironment): Promise<readonly DiagnosisCheckResult[]> {
+  const state = createStateReader(loaded);
+  const run = await findCurrentRun(loaded.config.environment, state);
+  if (run !== undefined) printNotice(`Including the errors of the up that failed here at ${run.ended}.`);
+  return (await runDiagnosis(loaded, run, state)).results;
+}
+
+async function checkNamespace(loaded: LoadedEnvironment, namespace: string): Promise<readonly DiagnosisCheckResult[]> {
+  // The module is loaded here, because `up` imports this file, and doesn't need the WebSocket client.
+  const { diagnoseNamespace } =
+    require("../../../operations/diagnose/namespace") as typeof import("../../../operations/diagnose/namespace");
+  printNotice(`Diagnosing ${namespace} in ${loaded.config.environment}, for at most ${CHECK_TIMEOUT_SECONDS} s`);
+  return (await withProgress(diagnoseNamespace({ ...loaded, cleanUpOnSignal }, namespace))).map(sanitizeCheckResult);
 }
 
 /** Returns the configuration without secrets, or the paths of its problems if reading it throws a ConfigError. */

@@ -21,6 +21,7 @@ import { isRequirementEnforced } from "../../../policy/requirements";
 import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
 import { toEnvironmentSelection } from "../../lib/options";
+import { redactSecrets } from "../../lib/redact";
 import { printSupportDateWarning, readSupportDate } from "../../lib/support-date";
 import { formatJson, printNotice, renderTerminalTable, withProgress } from "../../lib/terminal";
 import { invokeEnvironmentLambda } from "../../session/deployed";
@@ -44,9 +45,11 @@ export async function showStatus(environment: string, options: StatusOptions): P
   const request = { request: "health" };
   const sources: StatusDataSources = {
     health: async () =>
-      (await (role
-        ? invokeCertificateIssuer(loaded, request)
-        : invokeEnvironmentLambda(plan, plan.reconcile.name, request))) as Partial<HealthCheckResult>,
+      sanitizeFluxMessages(
+        (await (role
+          ? invokeCertificateIssuer(loaded, request)
+          : invokeEnvironmentLambda(plan, plan.reconcile.name, request))) as Partial<HealthCheckResult>,
+      ),
     backups: async (region) => {
       const { store, all, trust } = await openBackupCatalog(config, { region });
       return (await checkBackupSignatures(store, all, trust, 4)).filter(isBackupUnsignedOrValidlySigned);
@@ -95,6 +98,16 @@ async function signIn(loaded: LoadedEnvironment, options: StatusOptions): Promis
     }
   }
   throw outages[0];
+}
+
+/** Removes credentials and control characters from Flux's messages, which quote the teams' files and servers. */
+function sanitizeFluxMessages(health: Partial<HealthCheckResult>): Partial<HealthCheckResult> {
+  if (health.flux === undefined) return health;
+  const stuck = health.flux.stuck.map((object) => ({
+    ...object,
+    message: escapeControlCharacters(redactSecrets(object.message).replaceAll(/\s+/g, " ").trim()),
+  }));
+  return { ...health, flux: { ...health.flux, stuck } };
 }
 
 function findWorstState(checks: readonly StatusRow[]): "failed" | "unknown" | "ok" {

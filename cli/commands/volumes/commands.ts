@@ -1,19 +1,16 @@
 /** Declares the arguments, options and help of the `volumes` and `restore-volume` commands. */
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
-import { CONFIG_FILE_OPTION, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
+import {
+  CONFIG_FILE_OPTION,
+  createPatternParser,
+  parseNonEmptyValue,
+  REQUIRED_ENVIRONMENT_ARGUMENT,
+} from "../../lib/options";
 import type { ListVolumesOptions, RestoreVolumeCommandOptions } from "./volumes";
 
 const NAME = "[a-z0-9][a-z0-9.-]{0,252}";
-
-/** Returns an argument parser that accepts only values that match `pattern` completely. */
-function createPatternParser(pattern: string, example: string): (value: string) => string {
-  return (value) => {
-    if (new RegExp(`^${pattern}$`).test(value)) return value;
-    throw new InvalidArgumentError(`Give a value such as ${example}.`);
-  };
-}
 
 /** Adds the environment argument, and the options that select where volumes and snapshots are looked up. */
 function addVolumeLocationOptions(command: Command): Command {

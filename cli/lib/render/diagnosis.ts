@@ -6,6 +6,7 @@ import {
   type DiagnosisStatus,
   findFirstFailedOrPendingResult,
 } from "../../../operations/diagnose/finding";
+import { formatNeedFixes } from "../../../policy/needs/need";
 import { redactSecrets } from "../redact";
 import { OUTPUT_COLUMNS, terminalColors } from "../terminal";
 
@@ -32,6 +33,7 @@ export function sanitizeCheckResult({
   evidence,
   next,
   entry,
+  fixes,
 }: DiagnosisCheckResult): DiagnosisCheckResult {
   const cleanLines = (lines: readonly string[]): readonly string[] =>
     redactSecrets(lines.join("\n"))
@@ -48,6 +50,8 @@ export function sanitizeCheckResult({
       evidence: evidence?.map((item) => ({ ...item, title: clean(item.title), lines: cleanLines(item.lines) })),
       next: next && clean(next),
       entry: entry && cleanLines(entry),
+      // Redaction would break an entry for a workload such as external-secrets.
+      fixes: fixes?.map((fix) => ({ ...fix, lines: fix.lines.map(escapeControlCharacters) })),
     }),
   };
 }
@@ -70,7 +74,7 @@ export function renderCheckRow({ check, status, summary }: DiagnosisCheckResult)
 /** Renders a problem in detail: its summary, the quoted evidence and the next step. */
 export function renderProblemDetails(
   title: string,
-  { summary, evidence = [], next, entry }: DiagnosisCheckResult,
+  { summary, evidence = [], next, entry, fixes = [] }: DiagnosisCheckResult,
 ): string {
   const quoted = evidence
     .filter(({ isForBundle, lines }) => !isForBundle && lines.length > 0)
@@ -85,6 +89,7 @@ export function renderProblemDetails(
     ...quoted,
     ...(next ? [[wrap(next.charAt(0).toUpperCase() + next.slice(1), terminalColors.bold("Next: "), "      ")]] : []),
     ...(entry ? [entry.map((line) => `  ${line}`)] : []),
+    ...fixes.map((fix) => formatNeedFixes([fix])),
   ]
     .map((lines) => lines.join("\n"))
     .join("\n\n");

@@ -1,7 +1,10 @@
 /** A healthy environment on loopback, which a test can break: mocks of AWS, of its CLI and of the Kubernetes API. */
+import { createHash } from "node:crypto";
 import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
 import { createServer as createTlsServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
+import type { Duplex } from "node:stream";
 import type { LoadedEnvironment } from "../../../cli/lib/environment";
 import { ADD_ON_WORKLOADS } from "../../../model/add-ons/catalog";
 import type { ClusterStatus } from "../../../model/control-plane/cluster-target";
@@ -35,6 +38,10 @@ export interface MockEnvironmentState {
   isStateEmpty?: boolean;
   /** URNs of the resources that the state has as being created. */
   creating: readonly string[];
+  /** Further Kubernetes objects, by the path of their collection. */
+  lists?: Readonly<Record<string, readonly object[]>>;
+  /** The output of a command, by the pod's name. With `stderr` the command fails, and in other pods it is forbidden. */
+  execs?: Readonly<Record<string, { readonly stdout?: string; readonly stderr?: string }>>;
 }
 
 const OLD = new Date(Date.now() - 3_600_000).toISOString();
@@ -84,8 +91,9 @@ export class EnvironmentMock {
       this.calls.push(`kubernetes:${request.method}`);
       const answer = this.#answerApi(request.url ?? "");
       response.writeHead(answer === undefined ? 404 : 200);
-      response.end(typeof answer === "string" ? answer : JSON.stringify({ items: answer }));
+      response.end(typeof answer === "string" ? answer : JSON.stringify({ items: answer, metadata: {} }));
     });
+    api.on("upgrade", (request, socket) => this.#answerExec(request, socket));
     this.#api = api;
     await once(api.listen(0, "127.0.0.1"), "listening");
     this.apiPort = (api.address() as AddressInfo).port;
@@ -209,9 +217,34 @@ export class EnvironmentMock {
     return nest("ListBucketResult", exists ? nest("Contents", nest("Key", prefix)) : "");
   }
 
+  /** Answers as a WebSocket server (RFC 6455) whose messages begin with the number of their stream. */
+  #answerExec({ url = "", headers }: IncomingMessage, socket: Duplex): void {
+    const { pathname, searchParams } = new URL(url, "https://api.invalid");
+    this.calls.push(`exec:${searchParams.getAll("command").join(" ")}`);
+    const output = this.facts.execs?.[pathname.split("/").at(-2) ?? ""];
+    socket.on("error", () => socket.destroy()).resume();
+    if (output === undefined) return void socket.end("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n");
+    const accept = createHash("sha1").update(`${headers["sec-websocket-key"]}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`);
+    const lines = [
+      "HTTP/1.1 101 Switching Protocols",
+      "Upgrade: websocket",
+      "Connection: Upgrade",
+      `Sec-WebSocket-Accept: ${accept.digest("base64")}`,
+      "Sec-WebSocket-Protocol: v5.channel.k8s.io",
+    ];
+    socket.write(`${lines.join("\r\n")}\r\n\r\n`);
+    const status = JSON.stringify({ status: output.stderr === undefined ? "Success" : "Failure" });
+    for (const [index, text = ""] of [output.stdout, output.stderr, status].entries()) {
+      for (const part of text.match(/.{1,100}/gs) ?? [""])
+        socket.write(Buffer.concat([Buffer.from([0x82, part.length + 1, index + 1]), Buffer.from(part)]));
+    }
+    socket.end();
+  }
+
   #answerApi(url: string): readonly object[] | string | undefined {
     const { crash, isWorkerRegistered } = this.facts;
     const [path = ""] = url.split("?");
+    if (this.facts.lists?.[path] !== undefined) return this.facts.lists[path];
     const kind = path.split("/").at(-1);
     switch (kind) {
       case "nodes":
