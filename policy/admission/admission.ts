@@ -5,6 +5,7 @@
  */
 import { findPodSpec, getObjectField, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { checkBaselinePodSecurity, checkRestrictedPodSecurity } from "../kubernetes/restricted-workloads";
+import { formatDocsPath } from "../spelling";
 import { appendToMapList } from "../stack/stack";
 import { isUnknownOrSecret } from "../stack/value";
 import { AdmissionContext } from "./admission-context";
@@ -112,10 +113,20 @@ function checkPodSecurity(
     .filter(({ outcome }) => outcome !== "pass")
     .map(({ outcome, message }) =>
       markObjectionUndecided(
-        { action: outcome === "fail" ? "deny" : "undecided", source: "PodSecurity", message },
+        { action: outcome === "fail" ? "deny" : "undecided", source: "PodSecurity", message: addWayOut(message) },
         reason,
       ),
     );
+}
+
+/** Appends the way out to a denial, because lowering the level to `baseline` is seldom the one that a team needs. */
+function addWayOut(message: string): string {
+  const guide = formatDocsPath("docs/guides/namespaces.md");
+  if (message.includes(".seccompProfile.type must"))
+    return `${message}; one kustomize patch sets it for all workloads (${guide}#meet-restricted)`;
+  return message.includes(".runAsNonRoot must")
+    ? `${message}; if the image needs root, set podSecurity: baseline (${guide}#pod-security)`
+    : message;
 }
 
 /**

@@ -27,6 +27,8 @@ const COUNTED_WITHOUT_PREFIX =
  * container that doesn't set the named request or limit.
  */
 const COMPUTE_QUOTA_NAME = /^(?:(requests|limits)\.)?(cpu|memory)$/;
+/** Matches the quotas for Services that clients outside the cluster reach. No key of a namespace raises them from 0. */
+export const OUTSIDE_ACCESS_QUOTA_NAME = /^services\.(?:loadbalancers|nodeports)$/;
 
 /**
  * An object that counts against a ResourceQuota. The user wrote `origin`, and `object` is either that object or one
@@ -48,16 +50,25 @@ export function checkResourceQuotas(
   consumers: readonly QuotaConsumer[],
   quotas: readonly KubernetesObject[],
 ): readonly QuotaDenial[] {
-  // A ResourceQuota with scopes is skipped, because it counts only some of the namespace's objects.
-  const bounds = quotas
+  const bounds = listHardLimits(quotas);
+  if (bounds.length === 0) return [];
+  const measured = consumers.map((consumer) => ({ ...consumer, usage: measureUsage(consumer.object) }));
+  return bounds.flatMap(([name, hard]) => checkHardLimit(measured, name, hard));
+}
+
+/**
+ * Returns the entries of the quotas' `spec.hard`. A ResourceQuota with scopes is skipped, because it counts only some
+ * of the namespace's objects.
+ */
+export function listHardLimits(
+  quotas: readonly KubernetesObject[],
+): readonly (readonly [name: string, hard: number])[] {
+  return quotas
     .filter(
       ({ body }) =>
         toArrayOrEmpty(getAtPath(body, "spec", "scopes")).length === 0 && !getAtPath(body, "spec", "scopeSelector"),
     )
     .flatMap(({ body }) => Object.entries(parseResourceQuantities(getAtPath(body, "spec", "hard"))));
-  if (bounds.length === 0) return [];
-  const measured = consumers.map((consumer) => ({ ...consumer, usage: measureUsage(consumer.object) }));
-  return bounds.flatMap(([name, hard]) => checkHardLimit(measured, name, hard));
 }
 
 /** Returns the denials that one entry of a ResourceQuota's `spec.hard` causes. */
@@ -77,8 +88,9 @@ function checkHardLimit(consumers: readonly MeasuredConsumer[], name: string, ha
       ? { ...consumer, lasting: amount * consumer.count, peak: amount * Math.max(consumer.count, 1) }
       : [];
   });
+  const advice = hard === 0 && OUTSIDE_ACCESS_QUOTA_NAME.test(name) ? "; use the type ClusterIP and an HTTPRoute" : "";
   const describe = (amount: number): string =>
-    `${formatQuantity(amount)} of ${name}, above the quota of ${formatQuantity(hard)}`;
+    `${formatQuantity(amount)} of ${name}, above the quota of ${formatQuantity(hard)}${advice}`;
   const tooLarge = demands.filter(({ peak }) => exceedsLimit(peak, hard));
   const fittingAlone = demands.filter((consumer) => consumer.lasting > 0 && !exceedsLimit(consumer.peak, hard));
   const total = fittingAlone.reduce((sum, { lasting }) => sum + lasting, 0);
@@ -112,7 +124,7 @@ function listUnsetFields(object: KubernetesObject, quotaName: string): readonly 
 }
 
 /** Returns how much one object counts against quotas, keyed by the names in a ResourceQuota's `spec.hard`. */
-function measureUsage(object: KubernetesObject): QuantitiesByResourceName {
+export function measureUsage(object: KubernetesObject): QuantitiesByResourceName {
   const group = getApiGroup(object);
   const resource = toPluralResourceName(object);
   const counts = {

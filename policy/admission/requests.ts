@@ -43,7 +43,7 @@ export interface ControllerCreatedPodOrPvc {
   readonly isCertain: boolean;
 }
 
-const REPLICATED_KINDS = ["/ReplicationController", "apps/Deployment", "apps/ReplicaSet", "apps/StatefulSet"];
+export const REPLICATED_KINDS = ["/ReplicationController", "apps/Deployment", "apps/ReplicaSet", "apps/StatefulSet"];
 const BUILT_IN_WORKLOAD_KINDS = [...REPLICATED_KINDS, "apps/DaemonSet", "batch/CronJob", "batch/Job"];
 
 /**
@@ -119,7 +119,7 @@ export function isLongLivedKubernetesObject(object: KubernetesObject): boolean {
 }
 
 /** Returns a workload's number of replicas, or `minReplicas` of the HorizontalPodAutoscaler that scales it. */
-function countReplicas(
+export function countReplicas(
   { body, kind, name }: KubernetesObject,
   autoscalers: readonly KubernetesObject[],
 ): MaybeUnknown<number> {
