@@ -23,6 +23,7 @@ export function policyFacts(plan: Plan): EnvironmentSettingsForPolicies {
     isolated: plan.network.mode === "isolated",
     talosVersion: plan.versions.talos,
     kubernetesVersion: plan.versions.kubernetes,
+    workerPools: describeWorkerPools(plan),
     apiEndpoint: plan.machines.cluster.endpoint,
     portMatrix: describePortMatrix(plan),
     disabledParts: disabledParts.length === 0 ? undefined : disabledParts,
@@ -53,6 +54,30 @@ function describeExistingVpc({
       .map(({ cidr, zone }) => ({ id, cidr, zone, tiers: subnetEntries.map(({ tier }) => tier) })),
   );
   return { id: vpcId, subnets, provisioningCidrs: provisioning.cidrs };
+}
+
+/** Describes each pool's nodes, with the labels that the kubelet and the AWS cloud controller give them. */
+function describeWorkerPools({ workers, account }: Plan): EnvironmentSettingsForPolicies["workerPools"] {
+  const groupsByPool = groupByKey(
+    workers.filter(({ max }) => max > 0),
+    ({ pool }) => pool,
+  );
+  return [...groupsByPool].flatMap(([name, groups]) =>
+    groups.slice(0, 1).map(({ instanceType, additionalInstanceTypes = [], maxAllocatable: most, ...group }) => ({
+      name,
+      labels: {
+        ...Object.fromEntries(Object.entries(group.labels).map(([key, value]) => [key, [value]])),
+        "kubernetes.io/arch": [group.architecture],
+        "kubernetes.io/os": ["linux"],
+        "node.kubernetes.io/instance-type": [instanceType, ...additionalInstanceTypes],
+        "topology.kubernetes.io/region": [account.region],
+        "topology.kubernetes.io/zone": groups.map(({ zone }) => zone),
+      },
+      taints: group.taints,
+      hasAccelerator: group.hasAccelerator === true,
+      allocatable: most && { cpu: most.cpu / 1000, memory: most.memory * 2 ** 20 },
+    })),
+  );
 }
 
 function describePins({

@@ -4,6 +4,7 @@
  */
 
 import { isAddOnOrOptionalPartEnabled } from "../config/schema/add-ons-schema";
+import { hasGpuOrAccelerator } from "../config/schema/instance-type";
 import { DEFAULT_ETCD_QUOTA_GIB } from "../config/schema/node-schema";
 import type { AmiSelector, NodeVolumeConfig, StackConfig, WorkerPool } from "../config/schema/schema";
 import { isRequirementEnforced } from "../policy/requirements";
@@ -66,6 +67,8 @@ export interface WorkerGroupPlan {
   readonly taints: readonly { readonly key: string; readonly value: string; readonly effect: string }[];
   /** An upper bound for a node's allocatable CPU and memory, if one is known. */
   readonly maxAllocatable?: CpuAndMemory | undefined;
+  /** True if the instance type has a GPU or another accelerator. */
+  readonly hasAccelerator?: true;
   /** True if the cluster autoscaler removes the unready workers of other pools, but must leave those of this group. */
   readonly isExemptFromUnreadyScaleDown?: true;
 }
@@ -163,6 +166,7 @@ function planWorkerGroup(
     max: computeZoneShare(pool.max, zoneCount, index),
     labels: getPoolNodeLabels(config, pool),
     taints: pool.taints,
+    ...(hasGpuOrAccelerator(pool.instanceType) && { hasAccelerator: true }),
     // The patches are read on demand, because commands list the groups of an invalid stack file too, which has none.
     get maxAllocatable(): CpuAndMemory | undefined {
       return findMaxWorkerAllocatable(pool.instanceType, config.patches?.pools[config.workers.indexOf(pool)]);

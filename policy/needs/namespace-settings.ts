@@ -9,7 +9,7 @@ export type SettingValue =
   | boolean
   | readonly SettingValue[]
   | { readonly [key: string]: SettingValue | undefined };
-type Settings = { readonly [key: string]: SettingValue | undefined };
+export type Settings = { readonly [key: string]: SettingValue | undefined };
 
 /** The longest line that is written on one line. Output indents it by up to eight more characters. */
 const LINE_WIDTH = 72;
@@ -31,16 +31,29 @@ function describeDeclaration(namespace: string, form: NamespaceForm): string {
   return form === "program" ? `the ApplicationNamespace "${namespace}"` : `${namespace} in gitOps.repositories`;
 }
 
-/** Writes each key on one line if it fits, and otherwise with a line for each of its own keys. */
-function formatSettings(settings: Settings, form: NamespaceForm, indent = ""): readonly string[] {
+/** Writes each key on one line if it fits, and otherwise with a line for each of its own keys or elements. */
+export function formatSettings(settings: Settings, form: NamespaceForm, indent = ""): readonly string[] {
   const isProgram = form === "program";
   return listEntries(settings).flatMap(([key, value]) => {
     const start = `${indent}${formatKey(key, form)}:`;
     const line = `${start} ${formatInline(value, form)}${isProgram ? "," : ""}`;
-    if (line.length <= LINE_WIDTH || !isMap(value)) return line;
-    const children = formatSettings(value, form, `${indent}  `);
-    return isProgram ? [`${start} {`, ...children, `${indent}},`] : [start, ...children];
+    if (line.length <= LINE_WIDTH || typeof value !== "object") return line;
+    const children = isMap(value)
+      ? formatSettings(value, form, `${indent}  `)
+      : value.flatMap((item) => formatListItem(item, form, `${indent}  `));
+    const [open, close] = isMap(value) ? ["{", "}"] : ["[", "]"];
+    return isProgram ? [`${start} ${open}`, ...children, `${indent}${close},`] : [start, ...children];
   });
+}
+
+/** Writes an element of a list on one line if it fits, and otherwise with a line for each of its keys. */
+export function formatListItem(item: SettingValue, form: NamespaceForm, indent = ""): readonly string[] {
+  const inline = formatInline(item, form);
+  const line = form === "program" ? `${indent}${inline},` : `${indent}- ${inline}`;
+  if (line.length <= LINE_WIDTH || !isMap(item)) return [line];
+  const children = formatSettings(item, form, `${indent}  `);
+  if (form === "program") return [`${indent}{`, ...children, `${indent}},`];
+  return children.map((child, index) => (index === 0 ? `${indent}- ${child.trimStart()}` : child));
 }
 
 function formatInline(value: SettingValue, form: NamespaceForm): string {

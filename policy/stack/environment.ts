@@ -7,6 +7,7 @@ import type { TalosMinorVersion } from "../machine-config/machine-config";
 import { type CidrBlock, parseCidrBlock, parseCidrBlocks } from "../network/cidr-block";
 import { DEFAULT_REQUIREMENTS_PIN, REQUIREMENTS_VERSIONS, type RequirementsVersion } from "../requirements";
 import { memoizePerStack, type ResourceView, type StackView } from "./stack";
+import { workerPoolSchema } from "./worker-pools";
 
 /**
  * The type of Palisade's root component, which registers the environment's settings that policies need ("policy
@@ -72,6 +73,7 @@ const POLICY_FACT_SCHEMAS = {
     needsTpm: z.boolean(),
     gpuPools: stringListSchema.optional(),
   }),
+  workerPools: z.array(workerPoolSchema).readonly().optional(),
   /** The single sign-on groups that the stack file lists as administrators, by their names in RBAC. */
   administratorGroups: stringListSchema,
   /**
