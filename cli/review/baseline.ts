@@ -23,6 +23,8 @@ import {
 } from "./lifecycle";
 import { compareMachineConfigFields, type MachineConfigDifference } from "./machine-fields";
 import { programAndMockDigestsSchema } from "./mocks";
+import { objectOwnersSchema } from "./object-claims";
+import { SINGLE_OWNER_POLICY_NAME } from "./ownership-effects";
 import { comparePacks, type PackChange, reportedPackSchema } from "./pack-changes";
 import { GATE_REPORT_VERSION, type GateReport, type ReportedFinding } from "./report";
 import { compareResourceDigests, type ResourceDifference } from "./resource-changes";
@@ -55,6 +57,7 @@ const baselineSchema = z.object({
       pack: z.string().optional(),
       level: z.enum(["mandatory", "advisory"]),
       outcome: z.string(),
+      advised: z.boolean().optional(),
     }),
   ),
   findings: z.array(
@@ -68,7 +71,9 @@ const baselineSchema = z.object({
       level: z.enum(["mandatory", "advisory"]),
       message: z.string(),
       digest: z.string().optional(),
-      suppression: z.object({ expires: z.string().optional(), chartDigest: z.string().optional() }).optional(),
+      suppression: z
+        .object({ expires: z.string().optional(), digest: z.string().optional(), chartDigest: z.string().optional() })
+        .optional(),
     }),
   ),
   resources: z.record(z.string(), z.string()),
@@ -78,6 +83,7 @@ const baselineSchema = z.object({
   machines: z.record(z.string(), z.record(z.string(), z.string())).optional(),
   lifecycles: z.record(z.string(), resourceDataForChangeImpactSchema).optional(),
   charts: z.record(z.string(), chartDigestsSchema).optional(),
+  owners: objectOwnersSchema.optional().catch(undefined),
   packs: z.array(reportedPackSchema).optional(),
   release: z.string().optional(),
   notEvaluated: z.object({ values: z.array(z.string()).readonly().optional() }).optional(),
@@ -292,12 +298,18 @@ function listRepeatedFindings(
  * URNs.
  */
 function applyAliasesToBaseline(baseline: BaselineReport, currentLifecycles: ChangeImpactDataByUrn): BaselineReport {
-  const { properties, lifecycles } = baseline;
+  const { properties, lifecycles, owners } = baseline;
+  const urns = Object.fromEntries(Object.keys(baseline.resources).map((urn) => [urn, urn]));
+  const currentUrns = new Map(
+    Object.entries(replaceAliasUrnsWithCurrentUrns(urns, currentLifecycles)).map(([urn, former]) => [former, urn]),
+  );
+  const claims = owners?.claims.map((claim) => ({ ...claim, urn: currentUrns.get(claim.urn) ?? claim.urn })) ?? [];
   return {
     ...baseline,
     resources: replaceAliasUrnsWithCurrentUrns(baseline.resources, currentLifecycles),
     properties: properties && replaceAliasUrnsWithCurrentUrns(properties, currentLifecycles),
     lifecycles: lifecycles && replaceAliasUrnsWithCurrentUrns(lifecycles, currentLifecycles),
+    owners: owners && { ...owners, claims },
     charts: replaceAliasUrnsWithCurrentUrns(baseline.charts ?? {}, currentLifecycles),
   };
 }
@@ -317,7 +329,10 @@ function listNewAdvice(report: GateReport, baseline: BaselineReport): readonly R
   const identify = ({ policy, urn, message }: BaselineReport["findings"][number]): string =>
     JSON.stringify(isFromStackFile(urn) ? [policy, message.replace(/^[\w.-]+: /, "")] : [policy, urn, message]);
   const advised = new Set(baseline.findings.filter(({ level }) => level === "advisory").map(identify));
-  return report.findings.filter((finding) => finding.level === "advisory" && !advised.has(identify(finding)));
+  return report.findings.filter(
+    (finding) =>
+      finding.level === "advisory" && finding.suppression?.digest === undefined && !advised.has(identify(finding)),
+  );
 }
 
 /**
@@ -374,10 +389,11 @@ function listNewlySuppressedFindings(report: GateReport, baseline: BaselineRepor
   return [...groupByFingerprint(report.findings.filter(isSuppressed))].flatMap(([fingerprint, findings]) => {
     const old = before.get(fingerprint);
     if (old === undefined) return findings;
-    // The findings of a chart's suppression are compared by its digest, because their messages change when a list is
-    // reordered, and stay the same when a field grants more.
-    const digests = findings.flatMap(({ suppression }) => suppression?.chartDigest ?? []);
-    if (digests.some((digest) => !old.some(({ suppression }) => suppression?.chartDigest === digest))) return findings;
+    // The findings of a lasting suppression are compared by its digest, because their messages change when a list is
+    // reordered, and stay the same when a field grants more. Reports up to 0.5.0 have only `chartDigest`.
+    const digests = findings.flatMap(({ suppression }) => suppression?.digest ?? []);
+    const known = new Set(old.map(({ suppression }) => suppression?.digest ?? suppression?.chartDigest));
+    if (digests.some((digest) => !known.has(digest))) return findings;
     if (digests.length === findings.length) return [];
     return isWorse(findings, old) || findLatestExpiry(findings) > findLatestExpiry(old) ? findings : [];
   });
@@ -387,7 +403,7 @@ function isSuppressed({
   level,
   suppression,
 }: Pick<BaselineReport["findings"][number], "level" | "suppression">): boolean {
-  return level === "mandatory" && suppression !== undefined;
+  return suppression !== undefined && (level === "mandatory" || suppression.digest !== undefined);
 }
 
 /**
@@ -406,7 +422,10 @@ function listLoweredPolicies({ rules, findings }: GateReport, baseline: Baseline
   return baseline.rules.flatMap((policyResult): readonly WeakenedPolicy[] => {
     // A report lists these policies only while they have findings, so their absence doesn't mean that they were
     // removed or disabled.
-    if (policyResult.pack || [PROGRAM_COMPILES_POLICY_NAME, PACKS_RUN_POLICY_NAME].includes(policyResult.policy))
+    if (
+      policyResult.pack ||
+      [PROGRAM_COMPILES_POLICY_NAME, PACKS_RUN_POLICY_NAME, SINGLE_OWNER_POLICY_NAME].includes(policyResult.policy)
+    )
       return [];
     // A policy is not lowered by an end of support that the pin doesn't enforce, although its result is then advisory.
     if (
@@ -428,8 +447,13 @@ function checkedAnyResource({ outcome }: BaselineReport["rules"][number]): boole
   return outcome !== "not-applicable" && outcome !== "disabled";
 }
 
-function toEffectiveLevel({ level, outcome }: BaselineReport["rules"][number]): "mandatory" | "advisory" | "disabled" {
-  return outcome === "disabled" ? outcome : level;
+function toEffectiveLevel({
+  level,
+  outcome,
+  advised,
+}: BaselineReport["rules"][number]): "mandatory" | "advisory" | "disabled" {
+  if (outcome === "disabled") return outcome;
+  return advised ? "mandatory" : level;
 }
 
 /**

@@ -15,6 +15,7 @@ import type { UntypedStateResource } from "../evaluate/state-view";
 import { PROJECT_FOLDER } from "../lib/root";
 import { PULUMI_SECRET_SIGNATURE, UNKNOWN_VALUE_MARKER } from "../offline/deployment";
 import { type ChartDigestsByUrn, collectResourceDataForChangeImpact } from "./lifecycle";
+import { createNameMask } from "./object-claims";
 import type { GateReportResourceData } from "./replacements";
 import {
   addResourceOptionPrefix,
@@ -29,9 +30,6 @@ type ChartEntry = ChartDigestsByUrn[string];
 type RenderedObjectEntry = NonNullable<ChartEntry["objects"]>[string];
 
 const RETAIN_ON_DELETE_KEY = addResourceOptionPrefix("retainOnDelete");
-
-/** Matches the plain text of each Pulumi secret in the JSON of a resource's inputs. */
-const SECRET_TEXTS = new RegExp(String.raw`(?<=${PULUMI_SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
 /**
  * A `JSON.stringify` replacer that normalizes values before a digest is computed. Secrets and unknown values become
@@ -76,9 +74,7 @@ function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: Pul
   // If a chart has a secret input, the gate's report hides the values of the chart's objects, because a template can
   // copy the secret into any field.
   const hasSecret = JSON.stringify(inputs).includes(PULUMI_SECRET_SIGNATURE);
-  const secrets = JSON.stringify(inputs).match(SECRET_TEXTS) ?? [];
-  const mask = (name: string): string =>
-    secrets.some((text) => name.includes(text)) ? computeShortDigest(name, 4) : name;
+  const mask = createNameMask(inputs);
   const rendered = objects.flatMap((object) => {
     const { resource, kind, name, namespace } = object;
     // Skip Helm hooks, and the Namespace that Helm creates because of `createNamespace`. Helm doesn't update or delete
@@ -111,10 +107,17 @@ function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean):
   const labels = getAtDottedPath(inputs, "metadata.labels");
   for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
   const asResource = { urn, type, custom: true, inputs, outputs: {} };
-  const { guards, grants, nested, mayHoldData } = collectResourceDataForChangeImpact([asResource])[urn] ?? {};
+  const { guards, grants, immutable, nested, mayHoldData } =
+    collectResourceDataForChangeImpact([asResource])[urn] ?? {};
   const options = readHelmAnnotation(object, "resource-policy") === "keep" ? { [RETAIN_ON_DELETE_KEY]: true } : {};
   const hidden = Object.fromEntries(Object.keys(inputs).map((input) => [input, HIDDEN_VALUE_PLACEHOLDER]));
-  const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards, ...(!hasSecret && { grants }) };
+  const lifecycle = {
+    immutable,
+    nested,
+    mayHoldData,
+    guards: hasSecret ? hidden : guards,
+    ...(!hasSecret && { grants }),
+  };
   return { properties: digestEachInput({ ...inputs, ...options }), lifecycle };
 }
 

@@ -21,6 +21,7 @@ import { formatNetworkFlow } from "./flow-text";
 import { collectResourceDataForChangeImpact } from "./lifecycle";
 import { digestMachineConfigFields } from "./machine-fields";
 import { digestProgramAndMocks } from "./mocks";
+import { collectObjectOwners } from "./object-claims";
 import type { ReportComparisonData } from "./report";
 import { computeShortDigest } from "./resource-changes";
 
@@ -48,6 +49,7 @@ export function collectResourceDataForBaselineDiff(
       secrets === "throw-away" ? inClear?.deployment.resources : [],
     ),
     charts: collectChartDigests(inClear ?? state),
+    owners: collectObjectOwners(inClear ?? state),
     release: readPalisadeVersion(),
     monthlyCost: Math.round(estimateMonthlyCost(resources as readonly PricedResource[], region).monthly),
     nodeCosts: priceNodes(resources as readonly PricedResource[], region),

@@ -7,11 +7,12 @@ import type { StackEvaluation } from "../evaluate/evaluation";
 import type { PulumiStateForPolicies } from "../evaluate/evaluator";
 import { addTypeErrorFindings, type TypeCheckResult } from "../evaluate/type-check";
 import type { LoadedEnvironment } from "../lib/environment";
+import { addOwnershipProblems } from "./ownership-effects";
 import { addStandbyWarnings } from "./standby-warnings";
 
 /**
- * Returns the policy evaluation with three additions: warnings about problems that would stop `up`, warnings about what
- * a standby environment would lack after a failover, and the type errors of the Pulumi program.
+ * Returns the policy evaluation with these additions: warnings about problems that would stop `up`, warnings about what
+ * a standby environment would lack after a failover, objects with two owners, and the program's type errors.
  */
 export function addWarningsAndTypeErrors(
   evaluation: StackEvaluation,
@@ -20,5 +21,6 @@ export function addWarningsAndTypeErrors(
   types: TypeCheckResult | undefined,
 ): StackEvaluation {
   const warned = addStandbyWarnings(addDeploymentWarnings(evaluation, loaded, state), loaded, state);
-  return addTypeErrorFindings(warned, types, state.deployment.resources[0]?.urn ?? "");
+  const checked = addOwnershipProblems(warned, state, loaded.config.requirements.version);
+  return addTypeErrorFindings(checked, types, state.deployment.resources[0]?.urn ?? "");
 }

@@ -94,8 +94,9 @@ function toEffectJson({
   timing: _timing,
   isSingleNodeRejection: _isSingleNodeRejection,
   deletedWith: _deletedWith,
+  isSecondOwner: _isSecondOwner,
   ...effect
-}: ChangeEffect & Pick<ChangeEffectOnResource, "deletedWith">): object {
+}: ChangeEffect & Pick<ChangeEffectOnResource, "deletedWith" | "isSecondOwner">): object {
   return effect;
 }
 

@@ -16,6 +16,7 @@ import { formatCliCommand } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
 import type { ProgramAndMockDigests } from "./mocks";
 import { findNewlyOpenedFlows } from "./opened-ports";
+import { addOwnershipEffects } from "./ownership-effects";
 import {
   areNodesUnchanged,
   type BaselineResourceComparison,
@@ -132,7 +133,8 @@ export function assessChangeImpact(
   // change them. Their effects are still shown, with a caveat, because the program may also read other files that have
   // changed.
   const mockCaveat = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
-  const resourceEffects = (renamed.length > 0 ? [] : findChangeEffectsOnResources(comparison)).map((effect) => ({
+  const found = renamed.length > 0 ? [] : addOwnershipEffects(comparison, findChangeEffectsOnResources(comparison));
+  const resourceEffects = found.map((effect) => ({
     ...effect,
     text: effect.text + mockCaveat,
   }));

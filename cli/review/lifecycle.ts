@@ -11,6 +11,7 @@ import { isFromStackFile } from "../../policy/stack/origin";
 import type { UntypedStateResource } from "../evaluate/state-view";
 import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../offline/deployment";
 import { listKubernetesRbacGrants } from "./grants";
+import { digestImmutableFields } from "./immutable-fields";
 import { computeShortDigest, digestEachInput } from "./resource-changes";
 import {
   DATA_RETENTION_CONFIG_TYPE_PATTERN,
@@ -26,6 +27,8 @@ export const resourceDataForChangeImpactSchema = z.object({
    * resource. The keys are paths such as "metadata.name".
    */
   nested: z.record(z.string(), z.string()).optional(),
+  /** The digests of a Kubernetes object's immutable fields, as `digestImmutableFields` returns them. */
+  immutable: z.record(z.string(), z.string()).optional(),
   /** The input values that are safe to show, by path. `pickInputValuesSafeToReport` selects them. */
   guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
   /** The access that the resource grants, one line for each grant, as `listKubernetesRbacGrants` returns it. */
@@ -162,6 +165,7 @@ export function collectResourceDataForChangeImpact(
           paths.length === 0
             ? undefined
             : digestEachInput(Object.fromEntries(paths.map((path) => [path, getAtDottedPath(inputs, path) ?? null]))),
+        immutable: isTeamResource ? digestImmutableFields(type, inputs) : undefined,
         guards: Object.keys(guards).length === 0 ? undefined : guards,
         grants: isTeamResource ? listKubernetesRbacGrants(resource) : undefined,
         scope: isExpiryRule

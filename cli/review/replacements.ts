@@ -11,6 +11,7 @@ import {
   resourceMayHoldData,
 } from "./lifecycle";
 import type { MachineConfigDifference } from "./machine-fields";
+import type { ObjectOwners } from "./object-claims";
 import {
   digestEachInput,
   hasResourceOptionPrefix,
@@ -26,6 +27,7 @@ import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow, parseIamPermissionLines
 export interface GateReportResourceData extends ResourceInputDigests {
   readonly lifecycles?: ChangeImpactDataByUrn | undefined;
   readonly charts?: ChartDigestsByUrn | undefined;
+  readonly owners?: ObjectOwners | undefined;
   readonly release?: string | undefined;
   /** A digest of the ciphertexts of the stack file's secrets outside the `palisade` namespace. */
   readonly secrets?: string | undefined;

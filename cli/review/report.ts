@@ -12,6 +12,7 @@ import type { TypeCheckResult } from "../evaluate/type-check";
 import type { ChangeImpactDataByUrn, ChartDigestsByUrn } from "./lifecycle";
 import type { MachineConfigFieldDigests } from "./machine-fields";
 import type { ProgramAndMockDigests } from "./mocks";
+import type { ObjectOwners } from "./object-claims";
 import type { ReportedPack } from "./pack-changes";
 import {
   addResourceOptionPrefix,
@@ -57,6 +58,8 @@ export interface ReportComparisonData {
   readonly machines: MachineConfigFieldDigests;
   readonly lifecycles?: ChangeImpactDataByUrn;
   readonly charts?: ChartDigestsByUrn;
+  /** The owner of each Kubernetes object. */
+  readonly owners?: ObjectOwners;
   /** The Palisade version that wrote the report. */
   readonly release?: string;
   /** The estimated monthly cost in USD, without the resource types in `notEvaluated.costs`. */

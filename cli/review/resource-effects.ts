@@ -11,6 +11,7 @@ import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/stat
 import { formatDocsPath } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { APPLICATION_NAMESPACE_TYPE, findOwningApplicationNamespace } from "./grants";
+import { describeImmutableChanges } from "./immutable-changes";
 import { resourceMayHoldData } from "./lifecycle";
 import type { BaselineResourceComparison, GateReportResourceData, ReplacementPrediction } from "./replacements";
 import {
@@ -32,6 +33,8 @@ export interface ChangeEffectOnResource extends ChangeEffect {
   readonly action?: "deleted" | "replaced" | "expires sooner" | "unknown";
   /** True if the effect is a warning that the deployment may fail. */
   readonly isWarning?: true;
+  /** True if the effect is about an object with two owners. The JSON report leaves this field out. */
+  readonly isSecondOwner?: true;
   /** The resource's name in the cluster, if it is a Kubernetes Namespace. */
   readonly name?: string;
   /**
@@ -238,19 +241,18 @@ function describeReplacement(
   replacement: ReplacementPrediction,
 ): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
-  const { is, inputs } = replacement;
+  const { is } = replacement;
   const hasData =
     (holdsData(before, urn) || holdsData(now, urn)) &&
     !DATA_RETENTION_CONFIG_TYPE_PATTERN.test(getResourceTypeFromUrn(urn));
-  if (is === "none" || (!hasData && !getResourceTypeFromUrn(urn).includes("/"))) return [];
-  if (is === "possible" && isInHelmRelease(urn) && getResourceTypeFromUrn(urn).endsWith(":Secret")) return [];
-  // A ConfigMap in a Helm release is never reported as replaced, because Helm updates it in place. Only Pulumi's
-  // Kubernetes provider replaces a ConfigMap when its data changes.
-  if (isInHelmRelease(urn) && getResourceTypeFromUrn(urn).endsWith(":ConfigMap")) return [];
-  if (is === "certain" && isInHelmRelease(urn)) {
-    return [createWarning(urn, "Helm doesn't replace objects, so the upgrade may fail", inputs)];
-  }
-  const effects = describeDisruption(comparison, urn, replacement, hasData);
+  const type = getResourceTypeFromUrn(urn);
+  const immutable = describeImmutableChanges(comparison, urn, replacement, isInHelmRelease(urn));
+  if (is === "none" || (!hasData && !type.includes("/"))) return immutable;
+  // Helm updates objects in place, also where Pulumi's provider would replace them, as for a ConfigMap's data. Of the
+  // prediction, only a possible loss of data applies to them, such as that of scaling a StatefulSet.
+  const isUpdated = is === "certain" || immutable.length > 0 || /:(?:ConfigMap|Secret)$/.test(type);
+  if (isInHelmRelease(urn) && isUpdated) return immutable;
+  const effects = [...immutable, ...describeDisruption(comparison, urn, replacement, hasData)];
   return hasData ? [...effects, describeDataLoss(before, urn, replacement)] : effects;
 }
 

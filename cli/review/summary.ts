@@ -26,6 +26,7 @@ import {
   type MarkupEscaper,
 } from "./effect-text";
 import type { ChangeImpact } from "./impact";
+import { TWO_OWNERS_WARNING } from "./ownership-effects";
 import type { GateReport, ReportedFinding } from "./report";
 
 export interface SummarySection {
@@ -67,10 +68,12 @@ export function summarizeGateReport(
   }
   const { fresh, worsened, repeated, advice, impact, warnings } = difference;
   const risks = impact.effects.filter((effect) => "isWarning" in effect);
+  const hasSecondOwner = impact.effects.some((effect) => "isSecondOwner" in effect);
   const warned = [
     ...describeChangeEffects(risks, style),
     ...describeFindings(advice, style),
-    ...warnings.map(style.text),
+    // An effect says the same as a new warning about two owners.
+    ...warnings.filter((warning) => !(hasSecondOwner && warning.startsWith(TWO_OWNERS_WARNING))).map(style.text),
   ];
   const shown = new Set<SettingChange>();
   const select = (...kinds: readonly EffectKind[]): readonly string[] => {

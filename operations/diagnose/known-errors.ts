@@ -93,6 +93,10 @@ export function explainKnownKubernetesError(message: string): DiagnosisFinding |
       summary: "an admission webhook does not answer",
       next: "Find it with kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations. Check its pods, and that their network policy admits the API server. If it was uninstalled, delete its configuration.",
     },
+    "Kubernetes API server.*already exists|exists and cannot be imported": {
+      summary: "the object exists, and has another owner or none",
+      next: `Add an alias for a renamed resource, or remove the second owner (${formatDocsPath("docs/guides/pull-requests.md#kubernetes-objects")}). After an etcd restore, see ${formatDocsPath("docs/runbooks/lost-quorum.md")}.`,
+    },
     "Apply failed with \\d+ conflict": {
       summary: "another manager owns a field of the object",
       next: "If a controller sets it, remove the field from your program. To overwrite a manual change, run up once with PULUMI_K8S_ENABLE_PATCH_FORCE=true.",

@@ -258,6 +258,12 @@ describe("leads to the fix", () => {
       "InvalidRequestException: You can't create this secret because a secret with this name is already scheduled for deletion.",
       /restore-secret.*import/,
     ],
+    [
+      "an object that exists",
+      "kubernetes:core/v1:ServiceAccount::web",
+      'resource "web" was not successfully created by the Kubernetes API server: serviceaccounts "web" already exists',
+      /Add an alias.*second owner/,
+    ],
     // https://github.com/pulumi/pulumi/issues/13321
     [
       "a field of another manager",

@@ -4,6 +4,7 @@ import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { collectResourceDataForBaselineDiff } from "../../../cli/review/comparison-data";
 import { buildGateReport, type GateReport } from "../../../cli/review/report";
+import { isObject } from "../../../config/read/schema-walk";
 import { fail, type ResourceScopedPolicy, toPolicyResults, undecided } from "../../../policy/definition";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../policy/levels";
 import { NO_SUPPRESSIONS, type Suppressions } from "../../../policy/suppressions";
@@ -86,4 +87,29 @@ export function createSuppressionFor(name: string): Suppressions {
 export function splitComment(comment: string): { readonly shown: string; readonly collapsed: string } {
   const block = /<details>.*?<\/details>\n/gs;
   return { shown: comment.replaceAll(block, ""), collapsed: comment.match(block)?.join("") ?? "" };
+}
+
+/** The Kubernetes provider of `cluster.kubernetes`. */
+export const CLUSTER_PROVIDER: UntypedStateResource = {
+  ...createResource("palisade:index:Environment$pulumi:providers:kubernetes", "kubernetes"),
+  type: "pulumi:providers:kubernetes",
+};
+
+/** Creates a resource of `CLUSTER_PROVIDER`. `types` is its type, after those of its parents. */
+export function createClusterResource(
+  types: string,
+  name: string,
+  inputs: FixtureProperties,
+  options: object = {},
+): UntypedStateResource {
+  const type = types.slice(types.lastIndexOf("$") + 1);
+  const provider = `${CLUSTER_PROVIDER.urn}::id`;
+  return { ...createResource(types, name, inputs), type, custom: true, provider, ...options };
+}
+
+/** Removes what release 0.5.0 didn't store from a report: the owners, and the digests of immutable fields. */
+export function toReportOfRelease5({ owners: _, ...report }: GateReport): object {
+  return JSON.parse(
+    JSON.stringify(report, (key, value) => (key === "immutable" && isObject(value) ? undefined : value)),
+  );
 }

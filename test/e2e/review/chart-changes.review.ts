@@ -2,14 +2,15 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../../../cli/offline/deployment";
 import { compareWithBaseline, parseBaselineReport } from "../../../cli/review/baseline";
 import { renderPullRequestComment } from "../../../cli/review/markdown";
 import type { GateReport } from "../../../cli/review/report";
 import { HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
-import { reportOf } from "../../cli/gate/reports";
-import { createResource, type FixtureProperties } from "../../support/policy/fixture";
+import { CLUSTER_PROVIDER, createClusterResource, reportOf, toReportOfRelease5 } from "../../cli/gate/reports";
+import type { FixtureProperties } from "../../support/policy/fixture";
 
 process.env["PALISADE_HELM"] ??= join(PALISADE_ROOT, ".palisade", "tools", "helm");
 
@@ -20,11 +21,19 @@ const createPvcYaml = (metadata: string, spec = "") =>
   `apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { ${metadata} }\nspec: { ${spec} }`;
 const WEB = "apiVersion: apps/v1\nkind: Deployment\nmetadata: { name: web }\nspec: { replicas: {{ .Values.n }} }";
 
-function render(template: string, inputs: FixtureProperties = {}): GateReport {
+function render(
+  template: string,
+  inputs: FixtureProperties = {},
+  ...others: readonly UntypedStateResource[]
+): GateReport {
   mkdirSync(join(chart, "templates"), { recursive: true });
   writeFileSync(join(chart, "Chart.yaml"), "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
   writeFileSync(join(chart, "templates", "all.yaml"), template);
-  return reportOf([{ ...createResource(HELM_RELEASE_TYPE, "shop", { chart, ...inputs }), custom: true }]);
+  return reportOf([
+    CLUSTER_PROVIDER,
+    ...others,
+    createClusterResource(HELM_RELEASE_TYPE, "shop", { chart, ...inputs }),
+  ]);
 }
 
 function comment(before: object, now: GateReport): string {
@@ -42,9 +51,9 @@ it("a renamed PVC is deleted, unless Helm keeps it", () => {
   expect(comment(kept, now)).toContain("the data stays");
 });
 
-it("an immutable field may fail the upgrade", () => {
+it("an immutable field fails the upgrade", () => {
   const using = (name: string) => render(createPvcYaml("name: a", `storageClassName: ${name}`));
-  expect(comment(using("a"), using("b"))).toContain("a → b): Helm doesn't replace objects");
+  expect(comment(using("a"), using("b"))).toContain("a → b): immutable, and Helm doesn't replace objects, so up fails");
 });
 
 it("new values show as what they change", () => {
@@ -84,7 +93,7 @@ it("a generated Secret, a version label and a new API version raise no alarm", (
   expect(comment(release(1), release(2))).not.toMatch(/\*\*(?:Data|Access)/);
 });
 
-it("a version label in an immutable field may fail the upgrade", () => {
+it("a version label in an immutable field fails the upgrade", () => {
   const release = (n: number) =>
     render(WEB.replace(/replicas.*/, `selector: { matchLabels: { helm.sh/chart: a-${n} } } }`));
   expect(comment(release(1), release(2))).toContain("Helm doesn't replace objects");
@@ -94,4 +103,98 @@ it("the namespace of createNamespace is not deleted with the option", () => {
   const release = (createNamespace: boolean) =>
     render(createPvcYaml("name: a"), { namespace: "shop", createNamespace });
   expect(comment(release(true), release(false))).not.toContain("**Data**");
+});
+
+const FAILS = /Cannot be deployed/;
+const SECRET_VALUES = {
+  values: { password: { [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE, plaintext: '"hunter22"' } },
+};
+
+describe("a StatefulSet's volumes", () => {
+  const sized = (storage: string, inputs = {}) =>
+    render(
+      `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: { name: db }\nspec: { volumeClaimTemplates: [{ spec: { resources: { requests: { storage: ${storage} } } } }] }`,
+      inputs,
+    );
+
+  it("grow only by the steps that the gate names", () => {
+    const steps = /Cannot be deployed[\s\S]*patch each PVC[\s\S]*"shop:default\/db": REASON/;
+    expect(comment(sized("5Gi"), sized("20Gi"))).toMatch(steps);
+    expect(comment(toReportOfRelease5(sized("5Gi")), sized("20Gi"))).toMatch(steps);
+    expect(comment(sized("5Gi", SECRET_VALUES), sized("20Gi", SECRET_VALUES))).toMatch(steps);
+  });
+
+  it("are unchanged by another unit", () => {
+    expect(comment(sized("1Gi"), sized("1024Mi"))).not.toMatch(/fails|may fail/);
+  });
+});
+
+it("a PVC can't shrink, also in a chart with a secret", () => {
+  for (const inputs of [{}, SECRET_VALUES]) {
+    const sized = (storage: string) =>
+      render(createPvcYaml("name: a", `resources: { requests: { storage: ${storage} } }`), inputs);
+    expect(comment(sized("20Gi"), sized("5Gi")).match(/storage can only grow/g)).toHaveLength(1);
+    expect(comment(sized("5Gi"), sized("20Gi"))).not.toMatch(FAILS);
+  }
+});
+
+it("a ConfigMap's data can change unless it is immutable", () => {
+  const change = (fields: string) => {
+    const using = (a: string) =>
+      render(`apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndata: { a: ${a} }\n${fields}`);
+    return comment(using("x"), using("z"));
+  };
+  expect(change("")).not.toMatch(/fails|may fail|replaced,/);
+  expect(change("immutable: true")).toMatch(FAILS);
+});
+
+it("a Job can't change, unless it is a hook or may be gone", () => {
+  const change = (metadata: string, spec: string) => {
+    const using = (image: string) =>
+      render(
+        `apiVersion: batch/v1\nkind: Job\nmetadata: { name: a, ${metadata} }\nspec: { template: { spec: { containers: [{ image: ${image} }] } }, ${spec} }`,
+      );
+    return comment(using("a"), using("b"));
+  };
+  expect(change("", "")).toMatch(FAILS);
+  expect(change("annotations: { helm.sh/hook: pre-upgrade }", "")).not.toMatch(/fails|may fail/);
+  expect(change("", "ttlSecondsAfterFinished: 60")).toMatch(/\*\*Warnings.*\n.*already deleted/);
+});
+
+describe("a chart's service account", () => {
+  const ACCOUNT = "apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: {{ .Release.Name }} }";
+  const named = { name: "shop" };
+  const own = (options = {}) =>
+    createClusterResource("kubernetes:core/v1:ServiceAccount", "own", { metadata: { name: "shop" } }, options);
+
+  it("can't be a resource's too, whichever came first", () => {
+    const both = render(ACCOUNT, named, own());
+    expect(comment(render(ACCOUNT, named), both)).toMatch(/Cannot be deployed.*\n.*`own`: .*Release shop also owns/);
+    expect(comment(render("", named, own()), both)).toMatch(
+      /Cannot be deployed.*\n.*`shop`: .*ServiceAccount own also/,
+    );
+    expect(comment(toReportOfRelease5(both), both)).not.toMatch(FAILS);
+  });
+
+  it("can't be another release's too", () => {
+    const other = createClusterResource(HELM_RELEASE_TYPE, "other", { chart, name: "other" });
+    const fixed = ACCOUNT.replace("{{ .Release.Name }}", "web");
+    expect(comment(render(fixed, named), render(fixed, named, other))).toMatch(
+      /Cannot be deployed.*\n.*Release shop also/,
+    );
+    expect(comment(render(ACCOUNT, named), render(ACCOUNT, named, other))).not.toMatch(/fails|may fail/);
+  });
+
+  it("moves into the chart only if it is retained and then adopted", () => {
+    const adopting = render(ACCOUNT, { ...named, takeOwnership: true });
+    expect(comment(render("", named, own()), render(ACCOUNT, named))).toMatch(/Cannot be deployed.*\n.*takeOwnership/);
+    expect(comment(render("", named, own()), adopting)).toMatch(
+      /\*\*Warnings.*\n.*removing the other owner deletes it/,
+    );
+    expect(comment(render("", named, own({ retainOnDelete: true })), adopting)).not.toMatch(/fails|may fail/);
+  });
+
+  it("only warns if the release's name is generated", () => {
+    expect(comment(render(ACCOUNT), render(ACCOUNT, {}, own()))).toMatch(/\*\*Warnings.*\n.*random suffix/);
+  });
 });

@@ -1,0 +1,119 @@
+/**
+ * Describes changes of the immutable fields of Kubernetes objects. Pulumi's provider replaces an object for most of
+ * them. For the others, and for every object of a Helm release, the deployment fails.
+ */
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
+import { parseQuantity } from "../../policy/admission/quantity";
+import { formatDocsPath } from "../../policy/spelling";
+import { listImmutableFields, PVC_SIZE, SEALED_FIELDS } from "./immutable-fields";
+import {
+  type BaselineResourceComparison,
+  compareResourceInputWithBaseline,
+  type ReplacementPrediction,
+} from "./replacements";
+import { digestEachInput } from "./resource-changes";
+import type { ChangeEffectOnResource } from "./resource-effects";
+import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
+
+const PVC_TEMPLATES = "spec.volumeClaimTemplates";
+const { unset: UNSET, on: ON, headless: HEADLESS } = digestEachInput({ unset: null, on: true, headless: "None" });
+
+interface ChangedField {
+  readonly path: string;
+  /** The reason why the update may succeed anyway. */
+  readonly doubt: string | undefined;
+}
+
+function findChangedFields(comparison: BaselineResourceComparison, urn: string): readonly ChangedField[] {
+  const { before, now } = comparison;
+  const old = before.lifecycles?.[urn]?.immutable;
+  const current = now.lifecycles?.[urn]?.immutable;
+  const isSealed = old === undefined ? before.properties?.[urn]?.["immutable"] === ON : "immutable" in old;
+  return listImmutableFields(getResourceTypeFromUrn(urn)).flatMap(({ path, defaultValue, isAssigned }) => {
+    const result = compareResourceInputWithBaseline(comparison, urn, path);
+    if (result === "same" || (SEALED_FIELDS.test(path) && !isSealed)) return [];
+    // A report from before Palisade 0.6.0 has only digests of the values as they were written, for most of the fields.
+    const hasDigests = old !== undefined && current !== undefined;
+    const [from, to] = hasDigests
+      ? [old[path], current[path]]
+      : [before, now].map(
+          ({ lifecycles, properties }) => lifecycles?.[urn]?.nested?.[path] ?? properties?.[urn]?.[path],
+        );
+    if (hasDigests ? from === to : result !== "differs") return [];
+    const isSetOrUnset = [from, to].some((digest = UNSET) => digest === UNSET) && to !== HEADLESS;
+    const mayBeDefault = isSetOrUnset && (isAssigned || (!hasDigests && defaultValue !== undefined));
+    const isGenerated = path !== "immutable" && SEALED_FIELDS.test(path) && /Release\$.*:Secret::/.test(urn);
+    const [doubt] = [
+      ...(from?.split("?")[1] === to?.split("?")[1] ? [] : ["a value is not known before the deployment"]),
+      ...(mayBeDefault ? ["the cluster may have set the same value"] : []),
+      ...(isGenerated ? ["the chart may keep the deployed value"] : []),
+      old?.["doubt"],
+    ];
+    return { path, doubt };
+  });
+}
+
+const GROWTH_STEPS =
+  "to grow the volumes, patch each PVC, and run kubectl delete statefulset --cascade=orphan just before you deploy";
+const GROWTH_GUIDE = formatDocsPath("docs/guides/volumes.md#expand-a-volume");
+
+/**
+ * Returns the effects of changed immutable fields of an object.
+ *
+ * @param isInRelease Whether the object belongs to a Helm release, which never replaces one.
+ */
+export function describeImmutableChanges(
+  comparison: BaselineResourceComparison,
+  urn: string,
+  replacement: ReplacementPrediction,
+  isInRelease: boolean,
+): readonly ChangeEffectOnResource[] {
+  const changed = findChangedFields(comparison, urn);
+  const changesTemplates = changed.some(({ path }) => path === PVC_TEMPLATES);
+  if (!isInRelease && replacement.is === "certain") {
+    if (!changesTemplates || !replacement.isDeletedFirst) return [];
+    const text = "the replacement stops all its pods, and its existing PVCs keep their size and class";
+    return [
+      { urn, kind: "capacity", causes: [], inputs: [PVC_TEMPLATES], text, fix: `${GROWTH_STEPS} (${GROWTH_GUIDE})` },
+    ];
+  }
+  const mayBeReplaced = !isInRelease && replacement.is === "possible";
+  const fields = changed
+    .filter(({ path }) => isInRelease || !replacement.inputs.includes(path))
+    .map((field) => (mayBeReplaced ? { ...field, doubt: "it may be replaced for another reason" } : field));
+  const certain = fields.filter(({ doubt }) => doubt === undefined);
+  const shrinking = describeHiddenShrinking(comparison, urn);
+  const [first] = certain.length > 0 ? certain : fields;
+  if (first === undefined) return shrinking;
+  const inputs = (certain.length > 0 ? certain : fields).map(({ path }) => path);
+  const problem = `immutable, and ${isInRelease ? "Helm doesn't replace objects" : "the provider doesn't replace the object"}`;
+  const effect = { urn, causes: [], inputs, fix: adviseOnImmutableFields(urn, inputs, isInRelease) };
+  return [
+    first.doubt === undefined
+      ? { ...effect, kind: "rejected", key: getResourceNameFromUrn(urn), text: `${problem}, so up fails` }
+      : { ...effect, kind: "capacity", isWarning: true, text: `${problem}, so up may fail (${first.doubt})` },
+    ...shrinking,
+  ];
+}
+
+function adviseOnImmutableFields(urn: string, paths: readonly string[], isInRelease: boolean): string {
+  const type = getResourceTypeFromUrn(urn);
+  if (/:PersistentVolume(?:Claim)?$/.test(type)) return "restore the value, or move the data to a new volume";
+  if (!isInRelease) return `restore the value, or add replaceOnChanges: ${JSON.stringify(paths)} to its options`;
+  const accept = "Record that in protection.acceptedChanges";
+  if (paths.includes(PVC_TEMPLATES)) return `${GROWTH_STEPS}. ${accept} (${GROWTH_GUIDE})`;
+  return `restore the value, give the object a new name, or delete it just before you deploy. ${accept}`;
+}
+
+/** Rejects a smaller PVC in a chart with a secret input. The report hides the values that show it for other PVCs. */
+function describeHiddenShrinking(
+  { before, now }: BaselineResourceComparison,
+  urn: string,
+): readonly ChangeEffectOnResource[] {
+  const sides = [before, now].map(({ lifecycles }) => lifecycles?.[urn]);
+  const [old = 0, current = Infinity] = sides.map((side) => parseQuantity(side?.immutable?.[PVC_SIZE]));
+  if (current >= old || sides.every((side) => side?.guards?.["spec"] !== HIDDEN_VALUE_PLACEHOLDER)) return [];
+  const fix = adviseOnImmutableFields(urn, [], true);
+  const key = getResourceNameFromUrn(urn);
+  return [{ urn, kind: "rejected", key, causes: [], inputs: [PVC_SIZE], text: "storage can only grow", fix }];
+}

@@ -1,0 +1,51 @@
+/** Renames and second owners in a whole program. ownership.test.ts has the other cases. */
+import { type Commit, openPullRequest, type Program } from "./pull-request";
+
+interface Team {
+  readonly name?: string;
+  readonly formerName?: string;
+  readonly accounts?: readonly string[];
+  readonly createServiceAccount?: boolean;
+}
+
+function createTeam({ name = "settings", formerName, accounts = [], createServiceAccount = true }: Team): Commit {
+  const program = ({ cluster, palisade, k8s }: Program): void => {
+    const options = { ...cluster.kubernetes, dependsOn: [new palisade.ApplicationNamespace("shop", { cluster })] };
+    const aliases = formerName === undefined ? [] : [{ name: formerName }];
+    new k8s.core.v1.ConfigMap(name, { metadata: { name: "web", namespace: "shop" } }, { ...options, aliases });
+    new k8s.core.v1.ConfigMap(`${name}-generated`, { metadata: { namespace: "shop" } }, options);
+    const policy = { Version: "2012-10-17", Statement: [{ Effect: "Deny", Action: "s3:*", Resource: "*" }] };
+    new palisade.PodRole("uploads", {
+      cluster,
+      namespace: "shop",
+      serviceAccount: "web",
+      policy,
+      createServiceAccount,
+    });
+    for (const account of accounts) {
+      const metadata = { name: account, namespace: "shop" };
+      new k8s.core.v1.ServiceAccount(account, { metadata, automountServiceAccountToken: false }, options);
+    }
+  };
+  return { program };
+}
+
+const BASE = createTeam({});
+
+it("a rename and second owners cannot be deployed", async () => {
+  const { section } = await openPullRequest(createTeam({ name: "web", accounts: ["default", "web"] }), BASE);
+  expect(section("Cannot be deployed").split("\n").slice(1, -1).sort()).toEqual([
+    expect.stringMatching(/^- ConfigMap `web`: renamed from settings without an alias/),
+    expect.stringMatching(/^- ServiceAccount `default`: .*the cluster itself also owns.*ServiceAccountPatch/),
+    expect.stringMatching(/^- ServiceAccount `web`: .*PodRole uploads also owns.*createServiceAccount: false/),
+  ]);
+  expect(section("Warnings")).not.toContain("two owners");
+});
+
+it("an alias makes the rename deployable, and a PodRole keeps its deployed account", async () => {
+  const change = createTeam({ name: "web", formerName: "settings", createServiceAccount: false });
+  const { section } = await openPullRequest(change, BASE);
+  expect(section("Cannot be deployed").split("\n").slice(1, -1)).toEqual([
+    expect.stringMatching(/^- ServiceAccount `uploads-web`: would be deleted.*retainServiceAccount/),
+  ]);
+});
