@@ -137,6 +137,11 @@ it("leaves out the primary's keys, state and incidents", async () => {
   expect(printed).not.toContain("--secret");
 });
 
+it("keeps the primary's advice", async () => {
+  writePrimary(PRODUCTION, { "requirements.advice": ["secret-variables"] });
+  expect((await derive()).config.requirements.advice).toEqual(["secret-variables"]);
+});
+
 it("names each secret, and assumes it until bootstrap has run", async () => {
   writePrimary(PRODUCTION, {
     registryLogins: [{ registry: "ghcr.io", username: "bot" }],

@@ -288,10 +288,11 @@ it("writes the newest known patch releases", async () => {
   expect(talos.image).toMatchObject({ name: `talos-${NEW_CLUSTER_VERSIONS.talos}-eu-west-1-amd64` });
 });
 
-it("pins the newest requirements", async () => {
+it("pins the newest requirements, and makes two findings advice", async () => {
   await runInitCommand(DEV, folder);
   expect(parse(readFileSync(join(folder, "Pulumi.dev.yaml"), "utf8")).config["palisade:requirements"]).toEqual({
     version: NEWEST_REQUIREMENTS_PIN,
+    advice: ["secret-variables", "short-log-retention"],
   });
 });
 

@@ -60,6 +60,6 @@ test("the same finding about a resource of the team is shown apart, with advice 
   );
   expect(groupIdenticalFindings(findings).map(({ first }) => first.remediation)).toEqual([
     "Set logs.retentionDays to 365 or more.",
-    "Set retentionInDays: 365 or more in production.",
+    expect.stringMatching(/^Set retentionInDays: 365 or more in production\./),
   ]);
 });

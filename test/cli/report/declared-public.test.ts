@@ -24,3 +24,15 @@ it("OSCAL has an approved deviation without a deadline", () => {
   expect(JSON.stringify(result)).not.toMatch(/deadline|undefined/);
   expect(result?.findings.find(({ title }) => title === "BCK-01")?.target.status.state).toBe("not-satisfied");
 });
+
+it("both formats list an entry that ends with a new finding", () => {
+  const lasting = { ...suppression, digest: `sha256:${"0".repeat(32)}` };
+  const accepted = { ...report, findings: report.findings.map((finding) => ({ ...finding, suppression: lasting })) };
+  const page = renderReportPage({ report: accepted, made: createdAt });
+  expect(page.includes("Suppressed by shop team until the resource has a new finding: serves the shop")).toBe(true);
+  expect(page.includes("declared public")).toBe(false);
+  const oscal = buildOscalAssessmentResults({ report: accepted, made: createdAt }, "1.2.3");
+  expect(oscal["assessment-results"].results[0]).toMatchObject({
+    risks: [{ status: "deviation-approved", statement: expect.stringContaining("the resource has a new finding") }],
+  });
+});
