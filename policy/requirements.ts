@@ -25,6 +25,8 @@ interface Rejection {
   readonly enforcedBy: "admission" | "commands";
   /** Plain text that follows "rejects" and "no longer rejects". */
   readonly rejects: string;
+  /** The kind of effect of raising the pin. The default for admission is "capacity", because pods may not start. */
+  readonly kind?: RequirementEffect["kind"];
   readonly raised?: never;
   readonly lowered?: never;
 }
@@ -280,6 +282,13 @@ export const REQUIREMENTS = {
     guide: "rbac.md#tokens-of-service-accounts",
     enforcedBy: "admission",
     rejects: "new service account tokens without an expiry",
+    kind: "access",
+  },
+  accountAccess: {
+    since: "0.6.0",
+    guide: "rbac.md#who-can-act-as-a-service-account",
+    enforcedBy: "commands",
+    rejects: "repositories and bindings that can act as a powerful service account",
   },
   workingRepositories: {
     since: "0.6.0",
@@ -287,6 +296,12 @@ export const REQUIREMENTS = {
     needs: "flux",
     enforcedBy: "commands",
     rejects: "stuck Flux objects in status",
+  },
+  singleOwner: {
+    since: "0.6.0",
+    guide: "pull-requests.md#kubernetes-objects",
+    enforcedBy: "commands",
+    rejects: "Kubernetes objects with two owners in preview, gate and check-manifests",
   },
 } as const satisfies Record<string, Requirement>;
 
@@ -298,12 +313,16 @@ export const DEFAULT_REQUIREMENTS_PIN: RequirementsVersion = "0.2.0";
 /** The newest released pin, which `init` writes and the preview recommends. */
 export const NEWEST_REQUIREMENTS_PIN: RequirementsVersion = "0.5.0";
 
-const PIN_ORDER = new Intl.Collator("en", { numeric: true });
+// The pure annotations let esbuild leave the table out of the Lambda bundle, so that a new row updates no function.
+const PIN_ORDER = /* @__PURE__ */ new Intl.Collator("en", { numeric: true });
 
 /** The values that the pin can have, oldest first. An unreleased version is among them once it has a requirement. */
-export const REQUIREMENTS_VERSIONS: readonly RequirementsVersion[] = [
-  ...new Set([DEFAULT_REQUIREMENTS_PIN, ...Object.values(REQUIREMENTS).map(({ since }) => since)]),
-].sort(PIN_ORDER.compare);
+export const REQUIREMENTS_VERSIONS: readonly RequirementsVersion[] = /* @__PURE__ */ listVersions();
+
+function listVersions(): readonly RequirementsVersion[] {
+  const versions = Object.values(REQUIREMENTS).map(({ since }) => since);
+  return [...new Set([DEFAULT_REQUIREMENTS_PIN, ...versions])].sort(PIN_ORDER.compare);
+}
 
 export function isRequirementEnforced(name: RequirementName, pin: RequirementsVersion): boolean {
   return isEnforcedUnderRequirementsPin(REQUIREMENTS[name].since, pin);
@@ -325,9 +344,9 @@ export function getRecommendedPin(pin: RequirementsVersion): RequirementsVersion
 /** Returns what happens when the pin is raised to a requirement's version, and when it is lowered below it. */
 export function describeRequirementEffects(requirement: Requirement): RequirementEffects {
   if (requirement.raised !== undefined) return requirement;
-  const { enforcedBy, rejects } = requirement;
+  const { enforcedBy, rejects, kind = enforcedBy === "admission" ? "capacity" : "in-place" } = requirement;
   return {
-    raised: { kind: enforcedBy === "admission" ? "capacity" : "in-place", text: `rejects ${rejects}` },
+    raised: { kind, text: `rejects ${rejects}` },
     lowered: { kind: "protection", text: `no longer rejects ${rejects}` },
   };
 }

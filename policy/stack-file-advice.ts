@@ -94,6 +94,10 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, StackFileAdvice>> = {
     text: "Set logs.retentionDays to 365 or more.",
     keys: ["logs.retentionDays"],
   },
+  "namespace-access-must-not-lead-to-more-rights": {
+    text: `Give the repository in gitOps.repositories a namespace of its own, and install the agent, scraper or operator from the program (${formatDocsPath("docs/guides/rbac.md#who-can-act-as-a-service-account")}).`,
+    keys: ["gitOps.repositories"],
+  },
   "reads-of-the-authority-by-others-must-raise-an-alarm": ALARM_RECIPIENT_ADVICE,
   "releases-must-be-supported": {
     text: `Raise kubernetes.version by one minor release at a time, and talos.version first if it needs that (${formatDocsPath("docs/guides/upgrades.md")}).`,

@@ -5,6 +5,7 @@
 import { isObject } from "../../config/read/schema-walk";
 import type { SettingChange, SettingValue } from "../../config/schema/change-conditions";
 import type { ChangeEffect } from "../../model/change/effect";
+import { hasNestedSettingsWithChangeEffects, isDefaultSetting } from "../../model/change/key-effects";
 import { isSecretSettingValue, removeDigestSuffix } from "../../model/change/settings";
 import { groupByKey } from "../../model/grouping";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
@@ -76,6 +77,12 @@ export function describeSettingChange({ key, before, after }: SettingChange, sty
     return `${name} (a secret) ${describeSecretChange(before, after)}`;
   }
   if (after === null && isObject(before)) return `${name} removed`;
+  // A new section or list entry is shown whole, except for its defaults, because any of its keys may grant access.
+  if (before === null && isObject(after) && hasNestedSettingsWithChangeEffects(key.replace(/\[[^\]]*\]$/, ""))) {
+    const written = Object.entries(after).filter(([below, value]) => !isDefaultSetting(`${key}.${below}`, value));
+    const entries = listEntries(Object.fromEntries(written)).map((entry) => show(removeDigestSuffix(entry)));
+    if (entries.length > 0) return `${name} (adds ${entries.join(", ")})`;
+  }
   if ([before, after].every((value) => typeof value !== "object" || value === null)) {
     return `${name} ${show(formatValue(before))} → ${show(formatValue(after))}`;
   }

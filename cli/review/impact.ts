@@ -14,6 +14,7 @@ import { getResourceNameFromUrn, getResourceTypeFromUrn, parseStackAndProject } 
 import { isFromAddOnsComponent } from "../../policy/kubernetes/reviewed-charts";
 import { formatCliCommand } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
+import { findPlannedAccessChanges } from "./grants";
 import type { ProgramAndMockDigests } from "./mocks";
 import { findNewlyOpenedFlows } from "./opened-ports";
 import { addOwnershipEffects } from "./ownership-effects";
@@ -144,6 +145,7 @@ export function assessChangeImpact(
     ...compareEncryption(now, before),
     ...(keyEffects === undefined || now.esc === before.esc ? [] : [ESC_CHANGE]),
     ...(keyEffects ?? []),
+    ...(renamed.length > 0 ? [] : findPlannedAccessChanges(comparison)),
     ...compareReleases(now, before),
     ...findAddOnRestarts(comparison),
     ...changedMocks.map(

@@ -167,7 +167,7 @@ export function collectResourceDataForChangeImpact(
             : digestEachInput(Object.fromEntries(paths.map((path) => [path, getAtDottedPath(inputs, path) ?? null]))),
         immutable: isTeamResource ? digestImmutableFields(type, inputs) : undefined,
         guards: Object.keys(guards).length === 0 ? undefined : guards,
-        grants: isTeamResource ? listKubernetesRbacGrants(resource) : undefined,
+        grants: listKubernetesRbacGrants(resource),
         scope: isExpiryRule
           ? computeShortDigest(JSON.stringify(inputs).replace(EXPIRY_PERIOD_PATTERN, ""), 8)
           : undefined,

@@ -55,7 +55,7 @@ export function buildGroupPermissions(
   return [
     ...bind("palisade-view", "ClusterRole", "view", view),
     ...bind("palisade-view-add-ons", "ClusterRole", "palisade:developers", [...view, ...edit]),
-    // The policy for ACC-08 recognizes this binding by its name.
+    // The name of this binding decides which policy of ACC-08 reports it.
     ...bind("palisade-edit", "ClusterRole", "edit", edit),
     ...(edit.length === 0
       ? []

@@ -9,8 +9,10 @@ import {
   parseTalosBoolean,
   type ValueWithFieldPath,
 } from "../machine-config/machine-config";
+import { REQUIREMENTS } from "../requirements";
+import { formatDocsPath } from "../spelling";
 import { readSettingsForPolicies } from "../stack/environment";
-import { memoizePerStack, type StackView } from "../stack/stack";
+import { appendToMapList, memoizePerStack, type StackView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue, toListKeepingUnknownAsElement } from "../stack/value";
 import {
   findPodSpec,
@@ -38,6 +40,7 @@ import {
 } from "./role-bindings";
 import { identifySubject, placeRoleChoices } from "./role-choices";
 import { checkRolePermissionsInBindingScope } from "./scoped-permissions";
+import { findBindingsToAccounts } from "./service-account-access";
 
 /** The Kubernetes group of the administrators who signed in with a second factor. */
 const ADMINISTRATORS = "palisade:administrators";
@@ -89,7 +92,8 @@ export const clusterAdminsRequireMfaPolicy = defineStackPolicy({
     evaluateObjects(stack, (object) =>
       checkBinding(object, (grant) => {
         const result = checkAdministrator(stack, grant);
-        return result.outcome === "pass" ? checkNamespaceEditor(stack, grant) : offerAdministratorChoice(grant, result);
+        if (result.outcome !== "pass") return offerAdministratorChoice(grant, result);
+        return isReportedUnderEveryPin(stack, object) ? checkAccountAccess(stack, grant) : PASS;
       }),
     ),
 });
@@ -179,43 +183,97 @@ function reachesBeyondTeam(stack: StackView, binding: KubernetesObject): boolean
 export const EDITORS_BINDING = "palisade-edit";
 /** The name of the ClusterRoleBinding of the service account in `applications.scraper`. */
 export const SCRAPER_BINDING = "palisade:scraper";
+const FAILING_BINDING = "a service account whose binding fails ACC-08";
+
+export const accountAccessPolicy = defineStackPolicy({
+  id: "ACC-08",
+  name: "namespace-access-must-not-lead-to-more-rights",
+  since: REQUIREMENTS.accountAccess.since,
+  statement: "Only administrators can act as a node agent, the scraper, or a service account with an RBAC finding",
+  severity: "high",
+  remediation: `Move that service account and its software to a namespace that only administrators change, or bind a role that only reads (${formatDocsPath("docs/guides/rbac.md#who-can-act-as-a-service-account")}).`,
+  evaluate: (stack) =>
+    evaluateObjects(stack, (object) => {
+      if (!isKind(object, ...ROLE_BINDING_KINDS)) return [];
+      const grants = isReportedUnderEveryPin(stack, object) ? [] : listGrants(object);
+      return [PASS, ...grants.map((grant) => offerAdministratorChoice(grant, checkAccountAccess(stack, grant)))];
+    }),
+});
 
 /**
- * Checks that a group in a namespace's `groups.edit` gains nothing beyond that namespace. The role `edit` can act as
- * each of its service accounts. Other bindings of `edit` pass for compatibility.
+ * Returns whether `cluster-administrators-must-be-listed` reports a binding's result of `checkAccountAccess`. Released
+ * pins reject this case, and users' suppressions name that policy.
  */
-function checkNamespaceEditor(stack: StackView, { binding, subject }: RoleGrant): CheckResult {
-  if (binding.name !== EDITORS_BINDING || isAdministrator(stack, subject)) return PASS;
-  const account = describePowerfulAccounts(stack).get(binding.namespace);
-  return account === undefined
-    ? PASS
-    : fail(`${subject.field} must not have edit: it could act as ${account}; move the group to groups.view`);
+function isReportedUnderEveryPin(stack: StackView, { name, namespace }: KubernetesObject): boolean {
+  return name === EDITORS_BINDING && findPowerfulAccounts(stack).byNamespace.has(namespace);
+}
+
+/** Checks that a subject gains nothing beyond a namespace by acting as one of its service accounts. */
+function checkAccountAccess(stack: StackView, grant: RoleGrant): CheckResult {
+  const { binding, subject, role } = grant;
+  const account = describeAccountsInReach(stack).get(binding.namespace);
+  if (account === undefined || !findBindingsToAccounts(stack).has(binding) || isPowerful(stack, grant)) return PASS;
+  const advice = binding.name === EDITORS_BINDING ? "; move the group to groups.view" : "";
+  const name = typeof role.value === "string" ? role.value : "its role";
+  return fail(`${subject.field} must not have ${name}: it could act as ${account}${advice}`);
+}
+
+/** Returns whether a subject is an administrator, or already has a finding for its permissions. */
+function isPowerful(stack: StackView, grant: RoleGrant): boolean {
+  const { withFinding } = findPowerfulAccounts(stack);
+  return isAdministrator(stack, grant.subject) || hasFinding(stack, grant) || withFinding.has(nameAccount(grant));
+}
+
+const isFailure = ({ outcome }: CheckResult): boolean => outcome === "fail";
+
+function hasFinding(stack: StackView, grant: RoleGrant): boolean {
+  return isFailure(checkAdministrator(stack, grant)) || isFailure(checkSubjectIsNotEverybody(grant));
+}
+
+/** Returns "<namespace>:<name>" for a service account. The result for another subject equals no account's. */
+function nameAccount(grant: RoleGrant): string {
+  return `${findAccountNamespace(grant)}:${String(getAtPath(grant.subject.value, "name")).split(":").at(-1)}`;
 }
 
 /**
- * Returns a map from each namespace that has a powerful service account to a description of one. These are the node
- * agents, the scraper, and the accounts whose binding or role fails ACC-08 or ACC-09. Suppressions make no difference,
- * because they accept a permission for the software, and not for people.
+ * Finds the powerful service accounts: the node agents, the scraper, and those whose binding or role fails ACC-08 or
+ * ACC-09. `byNamespace` describes one for each namespace. Suppressions make no difference, because they accept a
+ * permission for the software, and not for people.
  */
-const describePowerfulAccounts = memoizePerStack((stack): ReadonlyMap<unknown, string> => {
-  const accounts = new Map<unknown, string>();
-  const add = (grant: RoleGrant, description: string): void => {
+const findPowerfulAccounts = memoizePerStack((stack) => {
+  const byNamespace = new Map<unknown, string>();
+  const withFinding = new Set<string>();
+  const addFinding = (grant: RoleGrant, description: string): void => {
     const namespace = findAccountNamespace(grant);
-    if (namespace !== undefined) accounts.set(namespace, description);
+    if (namespace === undefined) return;
+    byNamespace.set(namespace, description);
+    withFinding.add(nameAccount(grant));
   };
-  const isFailure = ({ outcome }: CheckResult): boolean => outcome === "fail";
-
   for (const [role, bindings] of indexBindingsByRole(stack)) {
     const failing = bindings.filter((binding) => checkRole(stack, role, [binding]).some(isFailure));
-    for (const grant of failing.flatMap(listGrants)) add(grant, "a service account whose role fails ACC-09");
+    for (const grant of failing.flatMap(listGrants)) addFinding(grant, "a service account whose role fails ACC-09");
   }
   for (const grant of listObjectsOfKind(stack, ...ROLE_BINDING_KINDS).flatMap(listGrants)) {
-    if (isFailure(checkAdministrator(stack, grant)) || isFailure(checkSubjectIsNotEverybody(grant)))
-      add(grant, "a service account whose binding fails ACC-08");
-    if (grant.binding.name === SCRAPER_BINDING) add(grant, "the service account of applications.scraper");
+    if (hasFinding(stack, grant)) addFinding(grant, FAILING_BINDING);
+    const scraper = grant.binding.name === SCRAPER_BINDING ? findAccountNamespace(grant) : undefined;
+    if (scraper !== undefined) byNamespace.set(scraper, "the service account of applications.scraper");
   }
   for (const { namespace } of readSettingsForPolicies(stack).nodeAgents ?? [])
-    accounts.set(namespace, "a service account in applications.nodeAgents");
+    byNamespace.set(namespace, "a service account in applications.nodeAgents");
+  return { byNamespace, withFinding };
+});
+
+/** Describes an account for each namespace that has a powerful one, or one that can act as a powerful one. */
+const describeAccountsInReach = memoizePerStack((stack): ReadonlyMap<unknown, string> => {
+  const grants = new Map<unknown, RoleGrant[]>();
+  for (const grant of [...findBindingsToAccounts(stack)].flatMap(listGrants))
+    appendToMapList(grants, grant.binding.namespace, grant);
+  const accounts = new Map(findPowerfulAccounts(stack).byNamespace);
+  // A Map's iterator also visits the entries added during the loop, so this follows chains of any length.
+  for (const namespace of accounts.keys()) {
+    for (const other of (grants.get(namespace) ?? []).map(findAccountNamespace))
+      if (other !== undefined && !accounts.has(other)) accounts.set(other, FAILING_BINDING);
+  }
   return accounts;
 });
 

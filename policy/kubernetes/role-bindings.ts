@@ -23,7 +23,7 @@ export type RoleBindingScope = (typeof RoleBindingScope)[keyof typeof RoleBindin
  * The namespaces that contain highly privileged service accounts, which may read every Secret or act as any other
  * account.
  */
-const SYSTEM_NAMESPACES: readonly unknown[] = ["kube-system", "cert-manager", "flux-system"];
+export const SYSTEM_NAMESPACES: readonly unknown[] = ["kube-system", "cert-manager", "flux-system"];
 
 const listPrivilegedNamespaces = memoizePerStack(
   (stack): ReadonlySet<unknown> =>

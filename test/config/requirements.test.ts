@@ -111,6 +111,16 @@ describe("a change of the pin", () => {
     expect(reported).toEqual(versions.flatMap((version) => RELEASED[version]).map((name) => [name, direction]));
   });
 
+  test("from 0.5.0 to 0.6.0 only rejects, and back only ends that", () => {
+    const raised = listEffects("0.5.0", "0.6.0", BASE_STACK_FILES.featured);
+    expect(raised).toContain("access: rejects new service account tokens without an expiry");
+    expect(raised.filter((effect) => !effect.includes(": rejects "))).toEqual([]);
+    expect(listEffects("0.6.0", "0.5.0", BASE_STACK_FILES.featured)).toEqual([
+      "protection: only warns of the newer policies",
+      ...raised.map((effect) => effect.replace(/^.+?: /, "protection: no longer ")),
+    ]);
+  });
+
   test("reports only the parts that the environment has", () => {
     const { small } = BASE_STACK_FILES;
     expect(listEffects("0.5.0", "0.4.0", small).join("\n")).toContain("capacity: deletes the StorageClass scratch");

@@ -1,5 +1,5 @@
 /** What the comment says about access, permissions, restarts and replacements. */
-import { type Commit, openPullRequest, type Program } from "./pull-request";
+import { type Commit, openPullRequest, type Program, writeBaseline } from "./pull-request";
 
 const GATEWAY = {
   exposure: "internet",
@@ -74,6 +74,35 @@ it("a team's change shows who gets what, what is deleted first, and what the dep
     "Deployment `web`: may be deleted and created again, because it uses an output of ConfigMap `web`",
   );
   expect(section("Warnings")).toContain("no IAM permissions for your aws:sqs/queue:Queue");
+});
+
+describe("a repository", () => {
+  const shop = { namespace: "shop", url: "https://github.com/example/shop" };
+  const wiki = { namespace: "wiki", url: "https://github.com/example/wiki", groups: { edit: ["all-staff"] } };
+  const list = (...repositories: readonly object[]): Commit => ({ keys: { gitOps: { repositories } } });
+  const BASE = list(shop);
+
+  it("names who may edit its namespace, and no default", async () => {
+    const { section } = await openPullRequest(list(shop, wiki), BASE);
+    expect(section("Access").split("\n").slice(1)).toEqual([
+      "- `gitOps.repositories[wiki]` (adds `url: https://github.com/example/wiki`, `branch: main`, `groups.edit: all-staff`): lets a repository's commits run in the cluster",
+      "- `Group sso:all-staff in wiki` (adds `edit (reads Secrets)`, palisade-edit-add-ons, `palisade:developers`)",
+      "- `ServiceAccount wiki/flux in wiki` (adds `edit (reads Secrets)`, routes, snapshots)",
+    ]);
+  });
+
+  it("beside a node agent fails from the pin 0.6.0, which replaces no node", async () => {
+    const nodeAgents = [{ namespace: "shop", serviceAccount: "agent" }];
+    const withAgent: Commit = { keys: { ...BASE.keys, "applications.nodeAgents": nodeAgents } };
+    const finding = /namespace-access-must-not-lead-to-more-rights.*flux-edit.*applications.nodeAgents/;
+    expect(JSON.parse(await writeBaseline(withAgent))).toMatchObject({
+      passed: true,
+      findings: expect.arrayContaining([expect.objectContaining({ id: "ACC-08", deferred: "0.6.0" })]),
+    });
+    const raised = await openPullRequest({ keys: { "requirements.version": "0.6.0" } }, withAgent);
+    expect([raised.passed, raised.section("Findings")]).toEqual([false, expect.stringMatching(finding)]);
+    expect(raised.shown).toMatch(/rejects new service account tokens without an expiry.*No node is replaced/s);
+  });
 });
 
 it("a pinned image restarts its add-on", async () => {

@@ -7,7 +7,11 @@ import {
   objectsPassAdmissionPolicy,
   workloadsOffControlPlanePolicy,
 } from "../../../policy/kubernetes/admitted-objects";
-import { clusterAdminsRequireMfaPolicy, noRbacEscalationPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import {
+  accountAccessPolicy,
+  clusterAdminsRequireMfaPolicy,
+  noRbacEscalationPolicy,
+} from "../../../policy/kubernetes/kubernetes-access";
 import { podSecurityLabelsSetPolicy } from "../../../policy/kubernetes/namespaces";
 import { workloadsRestrictedPolicy } from "../../../policy/kubernetes/restricted-workloads";
 import {
@@ -164,6 +168,58 @@ describe("a namespace's groups", () => {
     test("don't change the result for a program's own binding of edit", () => {
       const own = bind("edit", { kind: "Group", name: "sso:shop-team" }, "RoleBinding");
       expect(findAboutEditors([own], { nodeAgents }, {})).toEqual([]);
+    });
+
+    describe("and other bindings", () => {
+      const team = { kind: "Group", name: "sso:shop-team" };
+      const AGENT = "it could act as a service account in applications.nodeAgents";
+      const grant = (role: string, subject: FixtureProperties = team) => bind(role, subject, "RoleBinding");
+      const allow = (group: string, resource: string, verb: string, labels: FixtureProperties = {}) =>
+        createObjectResource(
+          RBAC,
+          "ClusterRole",
+          "own",
+          { rules: [{ apiGroups: [group], resources: [resource], verbs: [verb] }] },
+          { labels },
+        );
+      const findBesideAgent = (...added: readonly UntypedStateResource[]) =>
+        getPolicyReport(accountAccessPolicy, createEnvironmentResource({ nodeAgents }), ...added).findings;
+
+      test.each<[string, readonly UntypedStateResource[]]>([
+        ["edit", [grant("edit")]],
+        ["edit", [grant("edit", { kind: "ServiceAccount", name: "flux" })]],
+        ["admin", [grant("admin", { kind: "User", name: "sso:alice" })]],
+        ["own", [allow("apps", "deployments", "patch"), grant("own")]],
+        ["own", [allow("batch", "jobs", "create"), grant("own", account("other"))]],
+        ["own", [allow("", "*/exec", "*"), grant("own")]],
+        ["own", [allow("", "serviceaccounts/token", "create"), grant("own")]],
+        [
+          "view",
+          [allow("", "pods", "create", { "rbac.authorization.k8s.io/aggregate-to-view": "true" }), grant("view")],
+        ],
+      ])("must not let anybody act as a node agent: %s (%#)", (role, added) => {
+        expect(findBesideAgent(...added)).toEqual([`operator: subjects.0 must not have ${role}: ${AGENT}`]);
+        expect(getPolicyReport(accountAccessPolicy, createEnvironmentResource(), ...added).findings).toEqual([]);
+      });
+
+      test.each<[string, readonly UntypedStateResource[]]>([
+        ["a viewer", [grant("view")]],
+        ["scaling", [allow("apps", "deployments/scale", "patch"), grant("own")]],
+        ["an administrator", [grant("edit", { kind: "Group", name: "palisade:administrators" })]],
+        ["an account whose role is a finding", [allow("", "pods", "*"), grant("own", account("apps"))]],
+        ["groups.edit, which the other policy reports", createNamespaceResources({ name: "apps", groups })],
+      ])("have no finding for %s", (_, added) => {
+        expect(findBesideAgent(...added)).toEqual([]);
+      });
+
+      test("are followed through an account of another namespace, but not under a released pin's policy", () => {
+        const added = [grant("edit", account("ci")), ...createNamespaceResources({ name: "ci", groups })];
+        expect(findBesideAgent(...added)).toEqual([
+          expect.stringContaining(AGENT),
+          expect.stringContaining("a service account whose binding fails ACC-08; move the group to groups.view"),
+        ]);
+        expect(findAboutEditors(added, { nodeAgents }, {})).toEqual([]);
+      });
     });
   });
 });

@@ -1,4 +1,8 @@
+import { planAdmissionPolicies } from "../../../model/kubernetes/admission";
+import { noAdmissionWarningsPolicy, objectsPassAdmissionPolicy } from "../../../policy/kubernetes/admitted-objects";
 import { boundServiceAccountTokensPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { createStackConfig } from "../../support/model/stack-config";
+import { toKubernetesResources } from "../../support/policy/admission-fixture";
 import {
   createResource,
   type FixtureProperties,
@@ -100,3 +104,22 @@ describe("service-account-tokens", () => {
     ).toEqual(hidden("token", ["type is not known"]));
   });
 });
+
+test.each([
+  ["0.5.0", noAdmissionWarningsPolicy, objectsPassAdmissionPolicy],
+  ["0.6.0", objectsPassAdmissionPolicy, noAdmissionWarningsPolicy],
+] as const)(
+  "predicts admission's answer to a token without an expiry under the pin %s",
+  (version, reporting, silent) => {
+    const { objects } = planAdmissionPolicies({ ...createStackConfig(), requirements: { version } });
+    const resources = [
+      ...toKubernetesResources(objects),
+      createObjectResource("v1", "Secret", "token", { type: "kubernetes.io/service-account-token" }),
+      createObjectResource("v1", "Secret", "password", { data: UNKNOWN_STRING }),
+    ];
+    expect(getPolicyReport(reporting, ...resources).findings).toEqual([
+      expect.stringMatching(/^token: service-account-tokens-expire: .*kubectl create token/),
+    ]);
+    expect(getPolicyReport(silent, ...resources).findings).toEqual([]);
+  },
+);

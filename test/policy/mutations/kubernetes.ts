@@ -24,6 +24,7 @@ const RBAC = "rbac.authorization.k8s.io";
 const POLICY = "networking.k8s.io/v1";
 const GATEWAY_API = "gateway.networking.k8s.io/v1";
 const GATEWAY = { name: "applications", namespace: "gateway" };
+const ACCOUNT_ACCESS = "namespace-access-must-not-lead-to-more-rights";
 const ADMISSION = "admission-policies-must-be-enforced";
 const ADMISSION_POLICY = "kubernetes:admissionregistration.k8s.io/v1:ValidatingAdmissionPolicy";
 const PLACEMENT = "pods-stay-off-control-plane-nodes";
@@ -396,6 +397,18 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     ],
     ["web: ResourceQuota: it needs 51 of pods, above the quota of 50"],
   ]),
+  {
+    rule: ACCOUNT_ACCESS,
+    change: "edit for a group in a node agent's namespace",
+    apply: (draft) => {
+      const nodeAgents = [{ namespace: "apps", serviceAccount: "agent" }];
+      draft.changeOutputs(draft.first("palisade:index:Environment"), { nodeAgents });
+      const added = [...apps, binding("edit", { kind: "Group", name: "sso:shop" }, "RoleBinding")];
+      const finding =
+        "binding: subjects.0 must not have edit: it could act as a service account in applications.nodeAgents";
+      return mutation([ACCOUNT_ACCESS, "", added, [finding]]).apply(draft);
+    },
+  },
   {
     rule: "destinations-must-be-opened-only-by-their-allow",
     change: "two databases on one port",
