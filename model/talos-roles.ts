@@ -31,3 +31,21 @@ export interface TalosRoleHolders extends Readonly<Record<TalosRole | "deploy", 
 export function listTalosRolesWithKubectlAccess({ kubectl }: { readonly kubectl: boolean }): readonly TalosRole[] {
   return kubectl ? TALOS_ROLE_NAMES : ["admin"];
 }
+
+/**
+ * The Kubernetes group that a user's kubectl certificate names, for each role in `access.talos`. `prefix` is the start
+ * of the group's name. `bindings` maps the name of each of the group's ClusterRoleBindings to its ClusterRole.
+ */
+export const RBAC_GROUP_BY_TALOS_ROLE = {
+  admin: { prefix: "palisade:operators:", bindings: { "palisade:operators": "cluster-admin" } },
+  operator: describeGroup("sre"),
+  reader: describeGroup("developers"),
+} as const;
+
+function describeGroup(userGroup: "sre" | "developers") {
+  const roleName = `palisade:${userGroup}`;
+  return {
+    prefix: `${roleName}:`,
+    bindings: { [`${roleName}:certificates`]: roleName, [`${roleName}:certificates:view`]: "view" },
+  };
+}

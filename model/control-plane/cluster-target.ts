@@ -23,6 +23,9 @@ export const DEAD_WORKER_LABEL = "palisade/dead";
 /** The key of the taint that a node has until its Cilium agent is ready. */
 export const CILIUM_NOT_READY_TAINT = "node.cilium.io/agent-not-ready";
 
+/** How long a new worker may take to become Ready. In a new cluster, this includes waiting for the add-ons. */
+export const WORKER_READY_TIMEOUT_SECONDS = 1800;
+
 /** Returns the name of the lifecycle hook at which an Auto Scaling group's new workers wait until they are Ready. */
 export function getLaunchLifecycleHookName(group: string): string {
   return `${group}-ready`;

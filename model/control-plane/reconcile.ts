@@ -22,8 +22,6 @@ import type { ClusterTarget, ClusterVersions, DesiredControlPlaneNode } from "./
  * terminate only after the timeout.
  */
 export const DRAIN_HOOK_TIMEOUT_SECONDS = { protected: 1800, disposable: 420 } as const;
-/** How long a new worker may take to become Ready. In a new cluster, this includes waiting for the add-ons. */
-export const WORKER_READY_TIMEOUT_SECONDS = 1800;
 
 /**
  * The input of the `reconcile` Lambda function, as far as it is known in a preview. It lacks the ARNs of the machine

@@ -4,6 +4,7 @@
  */
 import { isOciUrl } from "../../config/schema/git-ops-schema";
 import type { StackConfig } from "../../config/schema/schema";
+import { RBAC_GROUP_BY_TALOS_ROLE } from "../talos-roles";
 import {
   buildRoleBinding,
   type KubernetesObject,
@@ -26,25 +27,7 @@ export const SSO_USER_AND_GROUP_PREFIX = "sso:";
  * command changes the rest of the group's name, so that all certificates that were issued before lose their
  * permissions.
  */
-export const ADMIN_RBAC_GROUP_PREFIX = "palisade:operators:";
-
-/**
- * The Kubernetes group that a user's kubectl certificate names, for each role in `access.talos`. `prefix` is the start
- * of the group's name. `bindings` maps the name of each of the group's ClusterRoleBindings to its ClusterRole.
- */
-export const RBAC_GROUP_BY_TALOS_ROLE = {
-  admin: { prefix: ADMIN_RBAC_GROUP_PREFIX, bindings: { "palisade:operators": "cluster-admin" } },
-  operator: describeGroup("sre"),
-  reader: describeGroup("developers"),
-} as const;
-
-function describeGroup(userGroup: "sre" | "developers") {
-  const roleName = `palisade:${userGroup}`;
-  return {
-    prefix: `${roleName}:`,
-    bindings: { [`${roleName}:certificates`]: roleName, [`${roleName}:certificates:view`]: "view" },
-  };
-}
+export const ADMIN_RBAC_GROUP_PREFIX = RBAC_GROUP_BY_TALOS_ROLE.admin.prefix;
 
 interface GroupPermissions {
   readonly purpose: string;

@@ -5,8 +5,12 @@
 
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
-import { RBAC_GROUP_BY_TALOS_ROLE } from "../../model/kubernetes/user-permissions";
-import { TALOS_ROLE_NAMES, TALOS_ROLES, type TalosRoleHolders } from "../../model/talos-roles";
+import {
+  RBAC_GROUP_BY_TALOS_ROLE,
+  TALOS_ROLE_NAMES,
+  TALOS_ROLES,
+  type TalosRoleHolders,
+} from "../../model/talos-roles";
 import { joinTrustedCaCertificates, type SecretsBundle } from "../../pki/bundle";
 import { type CertificateSigner, createCaSigner, issueCertificateForPublicKey } from "../../pki/client-certificate";
 import type { ClusterCaPublicData } from "../../pki/issuer";

@@ -1,6 +1,6 @@
 /** Manages the bootstrap tokens and RBAC bindings that determine which credentials Kubernetes accepts. */
 import { isDeepStrictEqual } from "node:util";
-import { RBAC_GROUP_BY_TALOS_ROLE } from "../../model/kubernetes/user-permissions";
+import { RBAC_GROUP_BY_TALOS_ROLE } from "../../model/talos-roles";
 import { digestControlPlaneToken } from "../../pki/join-tokens";
 import { type KubernetesApiConnection, listKubernetesObjects, sendKubernetesRequest } from "./api";
 

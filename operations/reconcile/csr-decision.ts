@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/reconcile";
+import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/cluster-target";
 import { getEc2PrivateDnsDomain } from "../../model/names";
 import { loadX509Library } from "../../pki/x509-library";
 import { type BootstrapTokens, CSR_AUTO_APPROVED_GROUP } from "../kubernetes/credentials";

@@ -8,8 +8,11 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { CILIUM_NOT_READY_TAINT, type ClusterTarget } from "../../model/control-plane/cluster-target";
-import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/reconcile";
+import {
+  CILIUM_NOT_READY_TAINT,
+  type ClusterTarget,
+  WORKER_READY_TIMEOUT_SECONDS,
+} from "../../model/control-plane/cluster-target";
 import { EBS_CSI_DRIVER_NAME } from "../../model/kubernetes/volume-classes";
 import { getNodeInternalIp, hasReadyCondition, type KubernetesNode, listKubernetesNodes } from "../kubernetes/api";
 import { formatErrorMessage, StepError } from "../step-error";
