@@ -85,8 +85,8 @@ describe("a repository", () => {
   it("names who may edit its namespace, and no default", async () => {
     const { section } = await openPullRequest(list(shop, wiki), BASE);
     expect(section("Access").split("\n").slice(1)).toEqual([
-      "- `gitOps.repositories[wiki]` (adds `url: https://github.com/example/wiki`, `branch: main`, `groups.edit: all-staff`): lets a repository's commits run in the cluster",
-      "- `Group sso:all-staff in wiki` (adds `edit (reads Secrets)`, palisade-edit-add-ons, `palisade:developers`)",
+      "- `gitOps.repositories[wiki]` (adds `namespace: wiki`, `url: https://github.com/example/wiki`, `branch: main`, `groups.edit: all-staff`): lets a repository's commits run in the cluster",
+      "- `Group sso:all-staff in wiki` (adds `edit (reads Secrets)`, palisade-edit-add-ons, palisade-suspend, `palisade:developers`)",
       "- `ServiceAccount wiki/flux in wiki` (adds `edit (reads Secrets)`, routes, snapshots)",
     ]);
   });
