@@ -148,6 +148,8 @@ export function checkLimitRanges(
   ranges: readonly KubernetesObject[],
 ): readonly AdmissionObjection[] {
   if (!isKind(object, "/Pod", "/PersistentVolumeClaim")) return [];
+  const invalid = findInvalidQuantities(object);
+  if (invalid.length > 0) return invalid;
   const unknown = explainUnknownRequestsAndLimits(object);
   if (unknown !== undefined)
     return ranges.length > 0 ? [{ action: "undecided", source: SOURCE, message: unknown }] : [];
@@ -165,6 +167,31 @@ export function checkLimitRanges(
   ]);
   const podProblems = check("Pod", spec.field, sumPodResources(object));
   return [...problems.map(deny), ...podProblems.map(deny), ...warnOfEvictions(object)];
+}
+
+/** Denies each request and limit that isn't a quantity. The API server rejects those before it applies a LimitRange. */
+function findInvalidQuantities(object: KubernetesObject): readonly AdmissionObjection[] {
+  const holders = object.kind === "Pod" ? listPodContainers(object) : [getObjectField(object, "spec")];
+  return holders.flatMap((holder) => {
+    const [limits = {}, requests = {}] = ["limits", "requests"].map((kind) =>
+      asMap(getAtPath(holder.value, "resources", kind)),
+    );
+    // A request that equals its limit may only be a copy of it, from `applyLimitRangeDefaults`.
+    const amounts = [
+      ...Object.entries(requests).flatMap(([name, amount]) =>
+        amount === limits[name] ? [] : [[`requests.${name}`, amount] as const],
+      ),
+      ...Object.entries(limits).map(([name, amount]) => [`limits.${name}`, amount] as const),
+    ];
+    return amounts.flatMap(([name, amount]): readonly AdmissionObjection[] => {
+      if (containsUnknownOrSecret(amount) || parseQuantity(amount) !== undefined) return [];
+      // Only what looks like an amount is quoted, because any other text may be a secret.
+      const got = /^-?[\d.,]{1,12} ?[a-z]{0,3}$/i.test(String(amount)) ? `, got ${String(amount)}` : "";
+      const example = name.endsWith(".cpu") ? "500m or 2" : "512Mi or 2Gi";
+      const message = `${holder.field}.resources.${name} is not a valid quantity${got}; write for example ${example}`;
+      return [{ action: "deny", source: "Quantity", message }];
+    });
+  });
 }
 
 /** Returns a message for each resource whose request is above its limit. */

@@ -2,11 +2,10 @@
  * Renders a team's Helm chart with `helm template`. Only local charts are rendered, so that the policies download
  * nothing, and check the same file that the provider installs.
  */
-import { spawnSync } from "node:child_process";
+import { type SpawnSyncReturns, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { devNull } from "node:os";
-import { dirname, join, resolve } from "node:path";
-import { parse } from "yaml";
+import { basename, dirname, join, resolve } from "node:path";
 import { readSettingsForPolicies } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
 import {
@@ -21,6 +20,7 @@ import {
   toResourceProperties,
 } from "../stack/value";
 import { parseYamlDocuments } from "../stack/yaml-documents";
+import { formatYamlProblem, readYamlValue } from "../yaml-reader";
 import { blankOutStringsInHelmValues, computeDigest, hashChartFiles, listBlankedHelmValueStrings } from "./helm-digest";
 
 export const HELM_RELEASE_TYPE = "kubernetes:helm.sh/v3:Release";
@@ -35,7 +35,7 @@ export interface ChartDigests {
 }
 
 /** The output of `helm template`. */
-interface RenderedManifest {
+export interface RenderedManifest {
   /** All documents but the CRDs. */
   readonly documents: readonly ResourceValue[];
   /** The kinds that the CRDs define, as "group/Kind". A part that can't be read is "*". */
@@ -89,7 +89,8 @@ export function renderLocalChart(resource: ResourceView, stack: StackView): Char
   };
   if (repository === null && existsSync(path)) {
     const rendered =
-      findUnsupportedInput(resource) ?? runHelm(resource, { path, namespace, values, kubernetesVersion });
+      findUnsupportedInput(resource) ??
+      renderChart({ path, namespace, values, kubernetesVersion, ...readInstallSettings(resource) });
     if (typeof rendered !== "string") return { ...rendered, namespace };
     return { problem: rendered, ...computeChartDigests(hashChartFiles(path)) };
   }
@@ -146,24 +147,31 @@ function readValues({ type, props }: ResourceView): ResourceProperties | string 
     (file) => !(type === HELM_RELEASE_TYPE && containsUnknownOrSecret(file)),
   );
   const layers = files.map(readAsset);
-  if (!layers.every(isObjectValue))
-    return "one of valueYamlFiles is not a readable YAML map; use a FileAsset or values";
-  return [...layers, values].reduce(mergeValues);
+  const problem = layers.find((layer) => typeof layer === "string");
+  return problem ?? [...layers.filter(isObjectValue), values].reduce(mergeValues);
 }
 
-function readAsset(asset: ResourceValue): ResourceValue | undefined {
+/** Returns the values in a file asset or text asset, or why they can't be read. */
+function readAsset(asset: ResourceValue): ResourceProperties | string {
   const path = getAtPath(asset, "path");
-  const text = getAtPath(asset, "text");
+  const file = typeof path === "string" ? resolve(findProjectFolder(), path) : undefined;
+  const unreadable = "one of valueYamlFiles is not a readable YAML map; use a FileAsset or values";
   try {
-    const yaml = typeof path === "string" ? readFileSync(resolve(findProjectFolder(), path), "utf8") : text;
+    const text = file === undefined ? getAtPath(asset, "text") : readFileSync(file, "utf8");
+    if (typeof text !== "string") return unreadable;
     // The file is parsed as YAML 1.1, because the Kubernetes provider reads "yes" and "on" as booleans.
-    return typeof yaml === "string" ? (parse(yaml, { version: "1.1", logLevel: "error" }) ?? {}) : undefined;
+    const { value, problems } = readYamlValue(text, { scalars: "yaml-1.1" });
+    if (problems[0] !== undefined)
+      return formatYamlProblem(typeof path === "string" ? basename(path) : "valueYamlFiles", problems[0]);
+    const values = (value ?? {}) as ResourceValue;
+    return isObjectValue(values) ? values : unreadable;
   } catch {
-    return undefined;
+    return unreadable;
   }
 }
 
-function mergeValues(base: ResourceProperties, overrides: ResourceProperties): ResourceProperties {
+/** Merges Helm values: maps are merged, and any other value of `overrides` replaces that of `base`. */
+export function mergeValues(base: ResourceProperties, overrides: ResourceProperties): ResourceProperties {
   const merged = Object.entries(overrides).map(([name, value]) => {
     const before = getAtPath(base, name);
     return [name, isObjectValue(before) && isObjectValue(value) ? mergeValues(before, value) : value];
@@ -171,36 +179,64 @@ function mergeValues(base: ResourceProperties, overrides: ResourceProperties): R
   return { ...base, ...Object.fromEntries(merged) };
 }
 
-interface TemplateInputs {
+interface InstallSettings {
+  readonly release: string;
+  readonly runsHooks: boolean;
+  readonly installsCrds: boolean;
+}
+
+/** Mirrors Pulumi: its Helm Release runs a chart's hooks, and its Chart resource leaves them out. */
+function readInstallSettings({ type, name, props }: ResourceView): InstallSettings {
+  const release = typeof props["name"] === "string" && props["name"] !== "" ? props["name"] : name;
+  return { release, runsHooks: type === HELM_RELEASE_TYPE, installsCrds: props["skipCrds"] !== true };
+}
+
+export interface TemplateInputs extends InstallSettings {
   readonly path: string;
   readonly namespace: string;
   readonly values: ResourceProperties;
   readonly kubernetesVersion: string | undefined;
 }
 
-/** Runs `helm template`, and returns the rendered documents or the reason for the failure. */
-function runHelm({ type, name, props }: ResourceView, template: TemplateInputs): RenderedManifest | string {
-  const { path, namespace, values, kubernetesVersion } = template;
-  const release = typeof props["name"] === "string" && props["name"] !== "" ? props["name"] : name;
-  const flags = [
-    `--namespace=${namespace}`,
-    "--values=-",
-    // The flag mirrors Pulumi: its Helm Release runs a chart's hooks, and its Chart resource leaves them out. Neither
-    // runs a chart's tests.
-    type === HELM_RELEASE_TYPE ? "--skip-tests" : "--no-hooks",
-    ...(props["skipCrds"] === true ? [] : ["--include-crds"]),
-    ...(kubernetesVersion === undefined ? [] : [`--kube-version=${kubernetesVersion}`]),
-    ...PROBED_APIS.map((api) => `--api-versions=${api}`),
-  ];
-  const program = process.env["PALISADE_HELM"] || "helm";
-  const { error, status, stdout, stderr } = spawnSync(program, ["template", ...flags, "--", release, path], {
-    // The Helm values go through standard input instead of a file or an argument, because they may be secrets.
-    input: JSON.stringify(values, (_, value: ResourceValue) => (isUnknownOrSecret(value) ? UNKNOWN_TEXT : value)),
+/** Returns JSON in which each unknown value is a placeholder. `toResourceProperties` reads that as unknown again. */
+export function stringifyForHelm(value: ResourceValue): string {
+  return JSON.stringify(value, (_, part: ResourceValue) => (isUnknownOrSecret(part) ? UNKNOWN_TEXT : part));
+}
+
+function runHelm(args: readonly string[], input = ""): SpawnSyncReturns<string> {
+  return spawnSync(process.env["PALISADE_HELM"] || "helm", args, {
+    input,
     env: { ...process.env, KUBECONFIG: devNull },
     encoding: "utf8",
     timeout: TIMEOUT_SECONDS * 1000,
     maxBuffer: MAX_OUTPUT_MIB * 2 ** 20,
   });
+}
+
+/** Returns the name and version of a local chart, or undefined if Helm can't read it. */
+export function readChartMetadata(path: string): { readonly name: string; readonly version: string } | undefined {
+  const { status, stdout } = runHelm(["show", "chart", "--", path]);
+  if (status !== 0) return undefined;
+  const { name, version } = toResourceProperties(readYamlValue(stdout, { scalars: "text" }).value);
+  return { name: String(name), version: String(version) };
+}
+
+/** Runs `helm template` without the chart's tests, and returns the rendered documents or the reason for the failure. */
+export function renderChart(template: TemplateInputs): RenderedManifest | string {
+  const { path, release, namespace, values, kubernetesVersion } = template;
+  const flags = [
+    `--namespace=${namespace}`,
+    "--values=-",
+    template.runsHooks ? "--skip-tests" : "--no-hooks",
+    ...(template.installsCrds ? ["--include-crds"] : []),
+    ...(kubernetesVersion === undefined ? [] : [`--kube-version=${kubernetesVersion}`]),
+    ...PROBED_APIS.map((api) => `--api-versions=${api}`),
+  ];
+  // The Helm values go through standard input instead of a file or an argument, because they may be secrets.
+  const { error, status, stdout, stderr } = runHelm(
+    ["template", ...flags, "--", release, path],
+    stringifyForHelm(values),
+  );
   if (status === 0) return parseManifest(stdout);
   if (status !== null) return `helm template failed: ${summarizeError(stderr, values)}`;
   const code = (error as NodeJS.ErrnoException | undefined)?.code;

@@ -49,22 +49,30 @@ Exit codes:
     .description("evaluate manifests against a namespace's rules")
     .argument("<paths...>", "YAML files and folders; - for standard input")
     .requiredOption("--rules <file>", "the output of admission-rules", parseNonEmptyValue)
+    .option(
+      "--chart <name=path>",
+      "the chart of a HelmRelease; can be repeated",
+      (option: string, earlier: readonly string[] = []) => [...earlier, option],
+    )
+    .option("--fail-on-undecided", "exit with 1 if an object is undecided")
     .option("--json", "print JSON")
     .addHelpText(
       "after",
       `
-Shows what the cluster would deny or warn of. It needs no project, cluster or
-network. A folder with a kustomization is built with kustomize or kubectl
+Shows what the cluster would deny or warn of, and what the objects lack. It
+needs no project, cluster or network. A folder is built as Flux builds it, with
+kustomize or kubectl. A HelmRelease without its chart is undecided
 (${ADMISSION_GUIDE}).
 
 Examples:
   ${formatCliCommand("check-manifests --rules shop.rules.json deploy")}
+  ${formatCliCommand("check-manifests --rules rules.json --chart web=web.tgz deploy")}
   helm template chart | ${formatCliCommand("check-manifests --rules rules.json -")}
 
 Exit codes:
   0  nothing is denied; there may be warnings and undecided objects
   1  the cluster would deny an object, or its pods
-  2  could not be evaluated (an invalid file, no objects, wrong usage)`,
+  2  could not be evaluated (an invalid file, a failed build, wrong usage)`,
     )
     .action((paths: readonly string[], options: CheckManifestsOptions) => {
       const { runCheckManifestsCommand } = require("./check-manifests") as typeof import("./check-manifests");

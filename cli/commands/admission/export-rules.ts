@@ -2,21 +2,29 @@
  * The `admission-rules` command exports the stack's Kubernetes objects that decide whether the cluster admits an object
  * to one namespace, such as admission policies and quotas.
  */
+import { z } from "zod";
 import { formatRedactedValue } from "../../../config/read/redacted-text";
+import type { GitOpsRepository } from "../../../config/schema/git-ops-schema";
 import type { StackConfig } from "../../../config/schema/schema";
 import { FLUX_SERVICE_ACCOUNT } from "../../../model/add-ons/flux-names";
 import { RBAC_API_GROUP } from "../../../model/kubernetes/object";
 import { omitUndefined } from "../../../model/optional-properties";
 import { isCustomMutatingWebhookOrPolicy } from "../../../policy/admission/admission-context";
 import { ADMISSION_POLICY_KIND, isSelectedByParamRef } from "../../../policy/admission/validating-policies";
+import { POLICIES } from "../../../policy/catalog";
 import {
   collectKubernetesObjects,
   isKind,
   isNamespace,
   type KubernetesObject,
 } from "../../../policy/kubernetes/kubernetes-objects";
+import { listOwnedObjects } from "../../../policy/kubernetes/object-owners";
+import { type EnforcementLevels, getEnforcementLevel } from "../../../policy/levels";
 import { type ClusterFacts, readClusterFacts } from "../../../policy/needs/facts";
 import { outlineNeighbors } from "../../../policy/needs/neighbors";
+import { isRequirementEnforced } from "../../../policy/requirements";
+import { readSettingsForPolicies } from "../../../policy/stack/environment";
+import type { StackView } from "../../../policy/stack/stack";
 import {
   getAtPath,
   isObjectValue,
@@ -27,6 +35,7 @@ import {
   toArrayOrEmpty,
 } from "../../../policy/stack/value";
 import { getStackViewForPolicies } from "../../evaluate/evaluator";
+import { loadEnforcementLevels } from "../../evaluate/policy-settings";
 import { recordProgramResourcesOffline } from "../../evaluate/program";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
@@ -34,7 +43,7 @@ import { writeOutputFile } from "../../lib/output-files";
 import { clearProgressLine, showProgressLine } from "../../lib/terminal";
 import { UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
 import type { PreviewPrivateKeyGenerator } from "../../offline/throw-away-keys";
-import { ADMISSION_RULES_FORMAT_VERSION, type NamespaceAdmissionRules } from "./rules-file";
+import { ADMISSION_RULES_FORMAT_VERSION, type FluxRules, type NamespaceAdmissionRules } from "./rules-file";
 
 /** The resources that Kubernetes' ClusterRole `edit` may create (plugin/pkg/auth/authorizer/rbac/bootstrappolicy). */
 const EDIT_ROLE_RESOURCES = [
@@ -78,10 +87,21 @@ export async function exportAdmissionRules(
   );
   const stack = getStackViewForPolicies(deployment);
   const { objects } = collectKubernetesObjects(stack);
-  const rules = selectNamespaceAdmissionRules(config, objects, namespace, readClusterFacts(stack, objects));
+  const levels = loadEnforcementLevels(config.environment, undefined, config.requirements.version);
+  const rules: NamespaceAdmissionRules = {
+    ...selectNamespaceAdmissionRules(config, objects, namespace, readClusterFacts(stack, objects)),
+    policies: selectPolicySettings(stack, levels),
+  };
   const text = `${JSON.stringify(rules, (_, value: ResourceValue) => (isUnknownOrSecret(value) ? UNKNOWN_VALUE_MARKER : value), 2)}\n`;
   if (out === undefined) process.stdout.write(text);
   else writeOutputFile("--out", out, text);
+}
+
+/** Selects the settings that the policies for workloads read. The others aren't for teams, such as the admin networks. */
+function selectPolicySettings(stack: StackView, levels: EnforcementLevels): NamespaceAdmissionRules["policies"] {
+  const { requirements, imageSources } = readSettingsForPolicies(stack);
+  const disabled = POLICIES.filter((policy) => getEnforcementLevel(levels, policy) === "disabled");
+  return { settings: { requirements, imageSources }, disabled: disabled.map(({ name }) => name) };
 }
 
 /**
@@ -135,10 +155,37 @@ export function selectNamespaceAdmissionRules(
     admissionRulesVersion: ADMISSION_RULES_FORMAT_VERSION,
     environment: config.environment,
     namespace,
-    ...(repository && { flux: { ...findFluxPermissions(objects, namespace), ...omitUndefined({ variables }) } }),
+    ...(repository && {
+      flux: {
+        ...findFluxPermissions(objects, namespace),
+        ...omitUndefined({ variables }),
+        build: describeFluxBuild(config, repository, objects),
+      },
+    }),
     objects: [...selected].map(toExportedObject),
+    owned: {
+      isEnforced: isRequirementEnforced("singleOwner", config.requirements.version),
+      objects: listOwnedObjects(objects, namespace),
+    },
     ...(facts && { facts, neighbors: outlineNeighbors(objects, namespace, facts) }),
   };
+}
+
+function describeFluxBuild(
+  { gitOps }: StackConfig,
+  { namespace, path, decryption, postBuild }: GitOpsRepository,
+  objects: readonly KubernetesObject[],
+): FluxRules["build"] {
+  const variableSources = (postBuild?.substituteFrom ?? []).map(({ kind, name }) => {
+    const declared = objects.find(
+      (one) => isKind(one, "/ConfigMap") && one.kind === kind && one.namespace === namespace && one.name === name,
+    );
+    // The data is left out if a value is unknown or a secret.
+    const { data } = z.record(z.string(), z.string()).safeParse(declared?.body["data"]);
+    return { kind, name, ...omitUndefined({ data }) };
+  });
+  // With the Helm controller, Flux runs with `--no-remote-bases` (model/add-ons/flux.ts).
+  return { path, decrypts: decryption !== undefined, allowsRemoteBases: !gitOps.helmController, variableSources };
 }
 
 /**
@@ -157,10 +204,7 @@ function toExportedObject({
 }
 
 /** Returns the resources that Flux's service account may create in the namespace, according to its role bindings. */
-function findFluxPermissions(
-  objects: readonly KubernetesObject[],
-  namespace: string,
-): NonNullable<NamespaceAdmissionRules["flux"]> {
+function findFluxPermissions(objects: readonly KubernetesObject[], namespace: string): FluxRules {
   const isAccount = (subject: ResourceValue): boolean =>
     getAtPath(subject, "name") === FLUX_SERVICE_ACCOUNT && (getAtPath(subject, "namespace") ?? namespace) === namespace;
   const granted = objects

@@ -14,6 +14,24 @@ export const ADMISSION_RULES_FORMAT_VERSION = 1;
 const namesSchema = z.array(z.string()).readonly();
 const objectsSchema = z.array(z.record(z.string(), z.unknown())).readonly();
 
+const fluxBuildSchema = z.object({
+  path: z.string(),
+  decrypts: z.boolean(),
+  allowsRemoteBases: z.boolean(),
+  /** The entries of `postBuild.substituteFrom`. A ConfigMap that the stack declares has its `data`. */
+  variableSources: z
+    .array(z.object({ kind: z.string(), name: z.string(), data: z.record(z.string(), z.string()).optional() }))
+    .readonly(),
+});
+
+const ownedObjectSchema = z.object({
+  group: z.string(),
+  kind: z.string(),
+  namespace: z.string().optional(),
+  name: z.string(),
+  owner: z.string(),
+});
+
 const admissionRulesSchema = z.object({
   admissionRulesVersion: z.literal(ADMISSION_RULES_FORMAT_VERSION),
   environment: z.string(),
@@ -32,6 +50,8 @@ const admissionRulesSchema = z.object({
       hasOnlyKnownRoles: z.boolean(),
       /** The variables of Flux's `postBuild.substitute`. Missing if Flux substitutes nothing. */
       variables: z.record(z.string(), z.string()).optional(),
+      /** How Flux builds the repository. Files of releases up to 0.5.0 lack it. */
+      build: fluxBuildSchema.optional(),
     })
     .optional(),
   objects: objectsSchema,
@@ -39,9 +59,14 @@ const admissionRulesSchema = z.object({
   facts: clusterFactsSchema.optional(),
   /** The outlines of the stack's objects that can meet a need. They take no part in admission. */
   neighbors: objectsSchema.optional(),
+  /** The objects that the stack owns in the namespace, and whether the pin rejects a second owner. */
+  owned: z.object({ isEnforced: z.boolean(), objects: z.array(ownedObjectSchema).readonly() }).optional(),
+  /** The environment's settings that the policies for workloads read, and the policies that the project disables. */
+  policies: z.object({ settings: z.record(z.string(), z.unknown()), disabled: namesSchema }).optional(),
 });
 
 export type NamespaceAdmissionRules = z.infer<typeof admissionRulesSchema>;
+export type FluxRules = NonNullable<NamespaceAdmissionRules["flux"]>;
 
 /** Reads and validates a file that the `admission-rules` command wrote. Throws ExpectedError if it is invalid. */
 export function readAdmissionRulesFile(file: string): NamespaceAdmissionRules {
