@@ -29,6 +29,7 @@ export function policyFacts(plan: Plan): EnvironmentSettingsForPolicies {
     disabledParts: disabledParts.length === 0 ? undefined : disabledParts,
     pins: pins && describePins(pins),
     nodeAgents: plan.facts.nodeAgents,
+    advice: plan.facts.advice,
     confirmRemoval: plan.facts.confirmRemoval,
     hasScraper: plan.flows.some(({ service }) => service === "node-exporter") || undefined,
     componentScraper: describeComponentScraper(plan),
@@ -75,7 +76,7 @@ function describeWorkerPools({ workers, account }: Plan): EnvironmentSettingsFor
       },
       taints: group.taints,
       hasAccelerator: group.hasAccelerator === true,
-      allocatable: most && { cpu: most.cpu / 1000, memory: most.memory * 2 ** 20 },
+      ...(most && { allocatable: { cpu: most.cpu / 1000, memory: most.memory * 2 ** 20 } }),
     })),
   );
 }

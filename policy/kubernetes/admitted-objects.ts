@@ -13,7 +13,7 @@ import {
 import { ADMISSION_POLICY_KIND } from "../admission/validating-policies";
 import { type CheckResult, defineStackPolicy, fail, PASS, undecided } from "../definition";
 import { formatDocsPath } from "../spelling";
-import { isResourceAddedByUserCode } from "../stack/origin";
+import { hasOwnProvider, isResourceAddedByUserCode } from "../stack/origin";
 import { memoizePerStack, type StackView } from "../stack/stack";
 import { getAtPath, isObjectValue, toListKeepingUnknownAsElement } from "../stack/value";
 import { collectKubernetesObjects, findPodSpec, isKind, type KubernetesObject } from "./kubernetes-objects";
@@ -36,15 +36,11 @@ const PLACEMENT_ADMISSION_POLICY = "pods-stay-off-control-plane-nodes";
  * marked as undecided if the object uses a team's own Kubernetes provider, because that may connect to another cluster.
  */
 function evaluateAdmissionInStack(stack: StackView, objects: readonly KubernetesObject[]): AdmissionObjectionsByObject {
-  const providers = new Map(stack.resources.map(({ urn, provider }) => [urn, provider]));
-  const hasOwnProvider = ({ resource }: KubernetesObject): boolean => {
-    // The objects of a Helm chart are not resources of the stack, so they use the provider of their parent.
-    const urn = providers.get(resource.urn) ?? providers.get(resource.parent ?? "");
-    return urn !== undefined && !/::default(?:_\w+)?$/.test(urn) && isResourceAddedByUserCode(stack, { urn });
-  };
   const entries = [...evaluateAdmission(objects, objects, DEPLOYER)].map(([object, objections]) => {
     const reason =
-      objections.length > 0 && hasOwnProvider(object) ? "its provider may lead to another cluster" : undefined;
+      objections.length > 0 && hasOwnProvider(stack, object.resource)
+        ? "its provider may lead to another cluster"
+        : undefined;
     return [object, objections.map((objection) => markObjectionUndecided(objection, reason))] as const;
   });
   return new Map(entries);

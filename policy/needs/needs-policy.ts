@@ -4,7 +4,7 @@ import { collectKubernetesObjects, type KubernetesObject } from "../kubernetes/k
 import { offerObjectChoice } from "../kubernetes/object-choices";
 import { evaluateObjects } from "../kubernetes/object-evaluation";
 import { formatDocsPath } from "../spelling";
-import { isResourceAddedByUserCode } from "../stack/origin";
+import { hasOwnProvider, isResourceAddedByUserCode } from "../stack/origin";
 import { appendToMapList } from "../stack/stack";
 import { getAtPath, toResourceProperties } from "../stack/value";
 import { readClusterFacts } from "./facts";
@@ -26,6 +26,7 @@ export const objectsHaveWhatTheyNeedPolicy = defineStackPolicy({
       objects.filter(
         ({ resource, body }) =>
           isResourceAddedByUserCode(stack, resource) &&
+          !hasOwnProvider(stack, resource) &&
           getAtPath(body, "metadata", "labels", "app.kubernetes.io/managed-by") !== "palisade",
       ),
     );

@@ -51,7 +51,10 @@ export function formatResource({ apiVersion, kind, ...fields }: NewObject): read
   const type = isCustom ? "apiextensions.CustomResource" : `${group.split(".")[0]}.${version}.${kind}`;
   const name = [fields.metadata.namespace, fields.metadata.name].filter(Boolean).join("-");
   const args = formatSettings(isCustom ? { apiVersion, kind, ...fields } : fields, "program", "  ");
-  return [`new k8s.${type}(${JSON.stringify(name)}, {`, ...args, "}, cluster.kubernetes);"];
+  const options = fields.metadata.namespace
+    ? "{ ...cluster.kubernetes, dependsOn: [/* its namespace */] }"
+    : "cluster.kubernetes";
+  return [`new k8s.${type}(${JSON.stringify(name)}, {`, ...args, `}, ${options});`];
 }
 
 /** Lists names for a message. A long list is cut, so that the output doesn't grow with the square of the input. */
