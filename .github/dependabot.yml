@@ -64,6 +64,12 @@ updates:
     ignore:
       - { dependency-name: "*", update-types: ["version-update:semver-major", "version-update:semver-minor"] }
 
+  # This module is edited by hand, as its go.mod explains.
+  - package-ecosystem: gomod
+    directory: /dev/tools/external-secrets
+    schedule: { interval: monthly }
+    open-pull-requests-limit: 0
+
   - package-ecosystem: pip
     directories: [/dev/tools/envoy, /dev/tools/moto]
     schedule: { interval: monthly }

@@ -9,7 +9,16 @@
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -119,6 +128,12 @@ function buildFrom(folder, path, time = "1 minute") {
 
 const CSI = "github.com/kubernetes-csi";
 
+const FLUX = {
+  "source-controller": buildFrom("add-ons", "github.com/fluxcd/source-controller", "4 minutes"),
+  "kustomize-controller": buildFrom("add-ons", "github.com/fluxcd/kustomize-controller", "2 minutes"),
+  "helm-controller": buildFrom("add-ons", "github.com/fluxcd/helm-controller"),
+};
+
 /**
  * The other add-ons that run in the test `first-up`, and Pebble and SOPS. A module's first program takes longer,
  * because it compiles the module's libraries.
@@ -128,8 +143,7 @@ const WORKLOADS = {
   "csi-snapshotter": buildFrom("add-ons", `${CSI}/external-snapshotter/v8/cmd/csi-snapshotter`),
   "snapshot-controller": buildFrom("add-ons", `${CSI}/external-snapshotter/v8/cmd/snapshot-controller`),
   "cert-manager": { sources: ["add-ons", "add-ons/cert-manager"], package: "./cert-manager", time: "2 minutes" },
-  "source-controller": buildFrom("add-ons", "github.com/fluxcd/source-controller", "4 minutes"),
-  "kustomize-controller": buildFrom("add-ons", "github.com/fluxcd/kustomize-controller", "2 minutes"),
+  ...FLUX,
   sops: buildFrom("sops", "github.com/getsops/sops/v3/cmd/sops"),
   "kube-bench": buildFrom("add-ons", "github.com/aquasecurity/kube-bench"),
   "ecr-credential-provider": buildFrom("add-ons", "k8s.io/cloud-provider-aws/cmd/ecr-credential-provider"),
@@ -144,7 +158,8 @@ const WORKLOADS = {
 
 /**
  * All programs that can be built. `sources` lists the folders beside this file that have a program's Go sources, and
- * the first folder has its go.mod. `time` is the build time on two cores.
+ * the first folder has its go.mod. `time` is the build time on two cores. `overlay` replaces files of the package's
+ * module with files of that folder.
  */
 const PROGRAMS = {
   "talos-validator-1.13": { sources: ["talos-1.13", "talos-validator"], package: ".", time: "2 minutes" },
@@ -176,6 +191,14 @@ const PROGRAMS = {
     time: "3 minutes",
   },
   bridge: { sources: ["bridge"], package: ".", time: "5 minutes" },
+  "external-secrets": {
+    ...buildFrom("external-secrets", "github.com/external-secrets/external-secrets", "2 minutes"),
+    overlay: {
+      "go.mod": "module.mod",
+      "pkg/provider/register/register.go": "register.go",
+      "pkg/generator/register/register.go": "empty.go",
+    },
+  },
   ...LAB,
   ...PREVIOUS,
   ...ADD_ONS,
@@ -187,6 +210,7 @@ const GROUPS = {
   lab: Object.keys(LAB),
   previous: Object.keys(PREVIOUS),
   "add-ons": Object.keys(ADD_ONS),
+  flux: Object.keys(FLUX),
   workloads: Object.keys(WORKLOADS),
 };
 
@@ -242,7 +266,7 @@ function toolchain(directory) {
 function stampOf(program, toolchainText) {
   const hash = createHash("sha256").update(JSON.stringify([toolchainText, program.package, flagsOf(program)]));
   for (const directory of program.sources) {
-    const ours = program.package.startsWith(".") ? /^go\.(mod|sum)$|\.go$/ : /^go\.(mod|sum)$/;
+    const ours = program.package.startsWith(".") || program.overlay ? /\.(go|mod|sum)$/ : /^go\.(mod|sum)$/;
     for (const name of readdirSync(join(TOOLS, directory)).sort()) {
       if (!ours.test(name)) continue;
       hash.update(`\n${directory}/${name}\n`).update(readFileSync(join(TOOLS, directory, name)));
@@ -258,6 +282,11 @@ function flagsOf(program) {
 /** Returns the linker's flags, which strip the symbols and debug information, and set the version that go.mod pins. */
 function linkerFlags({ sources: [directory], version }) {
   if (version === undefined) return "-ldflags=-s -w";
+  const variables = version.variables(readPinnedVersion(directory, version.module));
+  return `-ldflags=-s -w ${variables.map(([variable, value]) => `-X ${variable}=${value}`).join(" ")}`;
+}
+
+function readPinnedVersion(directory, wanted) {
   const pinned = readFileSync(join(TOOLS, directory, "go.mod"), "utf8")
     .split("\n")
     .map((line) =>
@@ -266,10 +295,28 @@ function linkerFlags({ sources: [directory], version }) {
         .replace(/^require /, "")
         .split(" "),
     )
-    .find(([module]) => module === version.module);
-  if (pinned === undefined) throw new BuildError(`dev/tools/${directory}/go.mod: requires no ${version.module}`);
-  const settings = version.variables(pinned[1]).map(([variable, value]) => `-X ${variable}=${value}`);
-  return `-ldflags=-s -w ${settings.join(" ")}`;
+    .find(([module]) => module === wanted);
+  if (pinned === undefined) throw new BuildError(`dev/tools/${directory}/go.mod: requires no ${wanted}`);
+  return pinned[1];
+}
+
+/**
+ * Writes what Go needs for a program's overlay into a new folder, and returns the flags for it. Go replaces no file in
+ * its module cache, so a copy of go.mod points to the verified download through a link.
+ */
+function writeOverlay({ sources: [directory], package: module, overlay }, folder) {
+  if (overlay === undefined) return [];
+  const download = go(directory, ["mod", "download", "-json", `${module}@${readPinnedVersion(directory, module)}`]);
+  if (download.status !== 0) throw new BuildError(`dev/tools/${directory}: ${download.stdout}${download.stderr}`);
+  const [link, modFile, overlayFile] = ["module", "go.mod", "overlay.json"].map((name) => join(folder, name));
+  const read = (name) => readFileSync(join(TOOLS, directory, name), "utf8");
+  mkdirSync(folder);
+  symlinkSync(JSON.parse(download.stdout).Dir, link);
+  writeFileSync(modFile, `${read("go.mod")}replace ${module} => ${JSON.stringify(link)}\n`);
+  writeFileSync(join(folder, "go.sum"), read("go.sum"));
+  const files = Object.entries(overlay).map(([theirs, ours]) => [join(link, theirs), join(TOOLS, directory, ours)]);
+  writeFileSync(overlayFile, JSON.stringify({ Replace: Object.fromEntries(files) }));
+  return [`-modfile=${modFile}`, `-overlay=${overlayFile}`];
 }
 
 /**
@@ -303,7 +350,8 @@ function build(name) {
   // because two processes may build at the same time.
   const beside = `${file}.${process.pid}`;
   try {
-    const run = go(directory, ["build", ...flagsOf(program), "-o", beside, program.package]);
+    const flags = [...flagsOf(program), ...writeOverlay(program, `${beside}.overlay`)];
+    const run = go(directory, ["build", ...flags, "-o", beside, program.package]);
     if (run.status !== 0) {
       throw new BuildError(`dev/tools/${directory}: ${name} does not build\n${run.stderr.trim()}`);
     }
@@ -312,7 +360,7 @@ function build(name) {
     writeFileSync(`${beside}.stamp`, `${stamp} ${digest}`);
     renameSync(`${beside}.stamp`, `${file}.stamp`);
   } finally {
-    rmSync(beside, { force: true });
+    for (const path of [beside, `${beside}.overlay`]) rmSync(path, { force: true, recursive: true });
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * The part of `first-up` about Flux. The lab has no Helm controller: a placeholder has its pod's labels, the tests create
- * the HelmChart that it would, and Helm's CLI installs charts as the account that it would impersonate.
+ * The part of `first-up` about Flux. The Helm controller installs one chart. Helm's CLI tries the forbidden ones, as the
+ * account that the controller impersonates.
  */
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -25,7 +25,7 @@ export const GIT_OPS = {
       decryption: { provider: "sops", secretRef: { name: "sops-age" } },
       postBuild: { substitute: { stage: "lab" }, substituteFrom: [{ kind: "ConfigMap", name: "variables" }] },
     },
-    // Without a Helm controller, its HelmRelease never becomes ready.
+    // The tests wait for its objects one by one.
     { namespace: NAMESPACE, url: REPOSITORY, path: "./charts", semver: "1.x", wait: false },
     { namespace: "packaged", url: `oci://${REGISTRY_HOST}/team/manifests`, tag: "stable", signIn: "registry" },
   ],
@@ -151,11 +151,10 @@ export function describeGitOps(getSite: () => Site): void {
     const chartSpec = (name: string) => ({ chart: "web", sourceRef: { kind: "HelmRepository", name } });
     const install = (name: string, archive: string) =>
       getSite().helm("install", name, archive, `--namespace=${NAMESPACE}`, `--kube-as-user=${AS_TEAM}`);
-    let archive = "";
 
     beforeAll(async () => {
       const { charts, git, registry } = getSite().services;
-      archive = charts.publish("web", {
+      const archive = charts.publish("web", {
         "templates/settings.yaml": buildSettings({ greeting: "from a chart" }),
         "templates/hook.yaml": buildObject("ConfigMap", { name: "hook", annotations: HOOK }),
       });
@@ -197,7 +196,7 @@ export function describeGitOps(getSite: () => Site): void {
     });
 
     it("installs a chart with a hook as that account", async () => {
-      await succeed(install("web", archive));
+      await waitForMessage(NAMESPACE, "helmrelease/web", "Helm install succeeded");
       expect((await get(NAMESPACE, "configmap/settings")).data).toEqual({ greeting: "from a chart" });
       await get(NAMESPACE, "configmap/hook");
     });

@@ -1,4 +1,4 @@
-/** A stack with the real TLS, random and Kubernetes providers, whose instances are Talos nodes in the lab. AWS is a mock. */
+/** A stack with the real Kubernetes provider, whose instances are Talos nodes in the lab. AWS is a mock. */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
@@ -10,20 +10,27 @@ import type { StackFile } from "../../../config/read/stack-file";
 import { CERT_MANAGER_ADD_ON } from "../../../model/add-ons/cert-manager";
 import { FLUX_ADD_ON } from "../../../model/add-ons/flux";
 import { METRICS_SERVER_ADD_ON } from "../../../model/add-ons/metrics-server";
+import type { PinnedChart } from "../../../model/add-ons/release";
 import { SNAPSHOT_CONTROLLER_ADD_ON } from "../../../model/add-ons/snapshot-controller";
 import { EBS_DRIVER_ADD_ON } from "../../../model/add-ons/volumes";
 import { requestRelayStop } from "../../../operations/access/relay";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
+import { printDiagnostics } from "../../rigs/drills/application/diagnostics";
 import { AWS_PORT } from "../../rigs/drills/site";
 import { startStackSite } from "../../rigs/drills/stack-site";
+import type { RunOptions } from "../../rigs/engine/engine-stack";
 import { writeCharts, writeCommands } from "../../rigs/engine/lab-project";
 import { addBusyBox } from "../../rigs/lab/add-on-images";
 import { writeCrashingFalcoChart } from "../../rigs/lab/crashing-falco";
 import { getOrCreateLabCa } from "../../rigs/lab/lab-ca";
+import type { Workloads } from "../../rigs/lab/lab-state";
 import { builtProgram } from "../../rigs/lab/programs";
 import { findPinnedCharts, prepareCharts } from "../../rigs/lab/real-add-ons";
+import type { ProviderChoice } from "../../rigs/providers/plugins";
 import { buildWorkloads, startServices } from "../../rigs/services/services";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
+
+type Operation = "preview" | "up" | "refresh" | "destroy";
 
 /** Commands expect the load balancer on port 6443, so it gets a loopback address of its own. */
 const BALANCER = "127.64.43.1";
@@ -31,35 +38,59 @@ const BALANCER_INTERFACES = `<DescribeNetworkInterfacesResponse><networkInterfac
   <item><privateIpAddress>${BALANCER}</privateIpAddress></item>
 </networkInterfaceSet></DescribeNetworkInterfacesResponse>`;
 
+export interface LabStackOptions {
+  readonly workloads: Workloads;
+  /** The add-ons whose pinned charts are installed, besides those that make nodes Ready. The others start no pods. */
+  readonly addOns: readonly { readonly chart: PinnedChart }[];
+  readonly real: NonNullable<ProviderChoice["real"]>;
+  /** Writes charts that take the place of pinned ones into a folder, and returns their paths by name. */
+  readonly writeStandIns?: (folder: string) => Readonly<Record<string, string>>;
+}
+
+/** The stack of `first-up`: every add-on that the lab can build, and the program of the shop. */
 export async function startLabStack(stackFile: StackFile) {
-  const charts = await findPinnedCharts(
-    [METRICS_SERVER_ADD_ON, EBS_DRIVER_ADD_ON, SNAPSHOT_CONTROLLER_ADD_ON, CERT_MANAGER_ADD_ON, FLUX_ADD_ON].map(
-      ({ chart }) => chart,
-    ),
-  );
   buildWorkloads();
-  const { stack, loaded } = await onEngine(stackFile, { real: ["tls", "random", "kubernetes"] });
-  const { plan } = loaded;
-  const { site, fleet } = await startStackSite("first-up", stack, plan, { realAddOns: true, workloads: true });
-  const { cluster } = site;
-  const { lab } = cluster;
-  writeProgram(stack.folder);
-  const falco = writeCrashingFalcoChart(stack.folder);
-  writeCharts(join(stack.folder, "project"), plan, { ...prepareCharts(lab), ...charts, falco });
-  const services = await startServices(site, fleet);
-  const webImage = await services.registry.push({
-    name: `${plan.account.id}.dkr.ecr.${plan.account.region}.amazonaws.com/shop/web`,
+  const site = await connectStackToLab("first-up", stackFile, {
+    workloads: "add-ons",
+    addOns: [METRICS_SERVER_ADD_ON, EBS_DRIVER_ADD_ON, SNAPSHOT_CONTROLLER_ADD_ON, CERT_MANAGER_ADD_ON, FLUX_ADD_ON],
+    real: ["tls", "random", "kubernetes"],
+    writeStandIns: (folder) => ({ falco: writeCrashingFalcoChart(folder) }),
+  });
+  const program = "test/e2e/providers/shop-program.ts";
+  cpSync(join(PALISADE_ROOT, program), join(site.project, program));
+  writeFileSync(join(site.project, "index.ts"), `export = require("./${program.replace(/\.ts$/, "")}").deployShop;\n`);
+  const { id, region } = site.loaded.plan.account;
+  const webImage = await site.services.registry.push({
+    name: `${id}.dkr.ecr.${region}.amazonaws.com/shop/web`,
     namespace: "k8s.io",
     files: { "usr/bin/probe": { from: builtProgram("lab-probe") } },
     complete: addBusyBox,
   });
+  const run = (operation: Operation, onStep?: (urn: string) => void) =>
+    site.run(operation, { variables: { SHOP_IMAGE: webImage }, ...(onStep && { onStep }) });
+  return { ...site, webImage, run };
+}
+
+/** Starts the lab without nodes. The caller builds the programs first, and then writes index.ts into `project`. */
+export async function connectStackToLab(name: string, stackFile: StackFile, options: LabStackOptions) {
+  const { workloads, addOns, real, writeStandIns } = options;
+  const charts = await findPinnedCharts(addOns.map(({ chart }) => chart));
+  const { stack, loaded } = await onEngine(stackFile, { real });
+  const { plan } = loaded;
+  const { site, fleet } = await startStackSite(name, stack, plan, { realAddOns: true, workloads });
+  const { cluster } = site;
+  const { lab } = cluster;
+  const project = join(stack.folder, "project");
+  prepareProject(stack.folder);
+  writeCharts(project, plan, { ...prepareCharts(lab), ...charts, ...writeStandIns?.(stack.folder) });
+  const services = await startServices(site, fleet);
   // The engine and its commands run outside the lab's network.
   const { api } = cluster.planned.network;
   const balancer = await forward(BALANCER, api.port, await lab.reach(api.address, api.port));
   const aws = await forward("127.0.0.1", 0, { path: site.file("aws") });
   const awsUrl = `http://127.0.0.1:${(aws.address() as AddressInfo).port}`;
   site.fault = ({ action }) => (action === "ec2:DescribeNetworkInterfaces" ? { text: BALANCER_INTERFACES } : undefined);
-  const stackFilePath = join(stack.folder, "project", `Pulumi.${plan.environment}.yaml`);
+  const stackFilePath = join(project, `Pulumi.${plan.environment}.yaml`);
   let isApproving = false;
 
   return {
@@ -67,12 +98,15 @@ export async function startLabStack(stackFile: StackFile) {
     lab,
     loaded,
     services,
-    webImage,
+    project,
+    account: site.account,
+    printDiagnostics: () => printDiagnostics(site, services),
     /** The instance ID that the group's node has in the lab. */
     findWorker: (group: string) => lab.nodes[fleet.workers.get(group) ?? ""]?.instance,
-    async run(operation: "preview" | "up" | "refresh" | "destroy", onStep?: (urn: string) => void) {
+    async run(operation: Operation, { variables, onStep, ...more }: RunOptions = {}) {
       const run = await stack[operation]({
-        variables: { ...awsVariables(awsUrl), ...fleet.variables, SHOP_IMAGE: webImage },
+        ...more,
+        variables: { ...awsVariables(awsUrl), ...fleet.variables, ...variables },
         onStep(urn) {
           onStep?.(urn);
           if (operation !== "up" || !urn.endsWith("Deployment::kubelet-csr-approver") || isApproving) return;
@@ -145,11 +179,10 @@ async function forward(host: string, port: number, target: NetConnectOpts) {
 }
 
 /** The provider authenticates through Palisade's own credential command and relay. */
-function writeProgram(folder: string) {
+function prepareProject(folder: string) {
   const project = join(folder, "project");
-  for (const file of ["test/e2e/providers/shop-program.ts", "test/rigs/drills/program/lab-add-ons.ts"])
-    cpSync(join(PALISADE_ROOT, file), join(project, file));
-  writeFileSync(join(project, "index.ts"), 'export = require("./test/e2e/providers/shop-program").deployShop;\n');
+  const transformations = "test/rigs/drills/program/lab-add-ons.ts";
+  cpSync(join(PALISADE_ROOT, transformations), join(project, transformations));
   writeCommands(project);
   symlinkSync(process.execPath, join(folder, "bin/node"));
 }

@@ -2,6 +2,12 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+/**
+ * The images that nodes get besides Flux: the other add-ons of the group `workloads` of dev/tools/build.mjs, or the
+ * programs of the suite `migration`.
+ */
+export type Workloads = "add-ons" | "migration";
+
 export interface LabState {
   /** A process on this machine that runs in the lab's namespaces. */
   readonly pid: number;
@@ -14,7 +20,7 @@ export interface LabState {
   readonly texts?: Readonly<Record<string, readonly string[]>>;
   readonly podCidr: string;
   readonly realAddOns: boolean;
-  readonly workloads?: boolean;
+  readonly workloads?: Workloads | undefined;
   readonly previousMinor: boolean;
   readonly nodes: Readonly<Record<string, LabNodeRecord>>;
 }

@@ -21,7 +21,7 @@ import { createInterface } from "node:readline";
 import { type Captured, type CaptureOptions, capture } from "./capture";
 import { type Door, openDoor } from "./door";
 import { labUserData } from "./lab-config";
-import { type LabNodeRecord, type LabState, readState, writeState } from "./lab-state";
+import { type LabNodeRecord, type LabState, readState, type Workloads, writeState } from "./lab-state";
 import { freePodNetwork, networkPlugin, PLUGIN_FOLDER } from "./network-plugin";
 import { newDisk, nodeFiles, readableByAll } from "./node-files";
 import { builtProgram, LAB_FOLDER, LabError, PREVIOUS_MINOR, TALOS } from "./programs";
@@ -65,8 +65,8 @@ export interface LabOptions {
    * run without a user namespace, so this needs PALISADE_LAB_PRIVILEGED=1.
    */
   readonly realAddOns?: boolean;
-  /** With `realAddOns`: also the images of the group `workloads` of dev/tools/build.mjs. */
-  readonly workloads?: boolean;
+  /** Needs `realAddOns`. */
+  readonly workloads?: Workloads;
   /** Nodes can also run the versions of `PREVIOUS_MINOR`. */
   readonly previousMinor?: boolean;
 }
@@ -91,7 +91,7 @@ export class Lab {
   static async start(
     name: string,
     network: LabNetwork,
-    { stay = false, realAddOns = false, workloads = false, previousMinor = false }: LabOptions = {},
+    { stay = false, realAddOns = false, workloads, previousMinor = false }: LabOptions = {},
   ): Promise<Lab> {
     if (realAddOns && process.env["PALISADE_LAB_PRIVILEGED"] !== "1") {
       throw new LabError(`${PRIVILEGED} On a disposable machine, set PALISADE_LAB_PRIVILEGED=1.`);

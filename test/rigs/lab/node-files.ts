@@ -22,6 +22,7 @@ import { describeVerifyImage, listAddOnImages } from "./add-on-images";
 import { capture } from "./capture";
 import { type Image, labImages, listPreviousMinorImages, writeArchive } from "./images";
 import type { LabState } from "./lab-state";
+import { listMigrationImages } from "./migration-images";
 import { PLUGIN_FOLDER, PLUGIN_SETTING } from "./network-plugin";
 import {
   builtProgram,
@@ -32,7 +33,7 @@ import {
   type TalosRelease,
   talosSources,
 } from "./programs";
-import { addCredentialProvider, listWorkloadImages } from "./workload-images";
+import { addCredentialProvider, listFluxImages, listWorkloadImages } from "./workload-images";
 
 export interface NodeFiles {
   /** The node's root file system, read-only and shared by all nodes. */
@@ -41,26 +42,29 @@ export interface NodeFiles {
   readonly disk: string;
 }
 
+const WORKLOAD_IMAGES = { "add-ons": listWorkloadImages, migration: listMigrationImages };
 const NODE_PROGRAMS = ["containerd", "containerd-shim-runc-v2", "ctr", "lab-runc"] as const;
 
 /** Takes about 20 seconds the first time, and no time after that. */
 export async function nodeFiles(
-  { realAddOns, workloads = false, previousMinor }: Pick<LabState, "realAddOns" | "workloads" | "previousMinor">,
+  { realAddOns, workloads, previousMinor }: Pick<LabState, "realAddOns" | "workloads" | "previousMinor">,
   talos?: string,
 ): Promise<NodeFiles> {
   const release = findTalosRelease(talos);
   const images = [
     ...labImages(talos),
     ...(previousMinor ? listPreviousMinorImages() : []),
-    ...(realAddOns ? [...listAddOnImages(), ...(workloads ? listWorkloadImages() : [describeVerifyImage()])] : []),
+    ...(realAddOns ? listAddOnImages() : []),
+    ...(realAddOns && workloads !== "add-ons" ? [describeVerifyImage()] : []),
+    ...(workloads === undefined ? [] : [...listFluxImages(), ...WORKLOAD_IMAGES[workloads]()]),
   ];
-  const prefix = `node-${previousMinor ? `${release.tool}-` : ""}${workloads ? "workloads-" : ""}${realAddOns ? "cilium" : "bridge"}-`;
+  const prefix = `node-${previousMinor ? `${release.tool}-` : ""}${workloads ? `${workloads}-` : ""}${realAddOns ? "cilium" : "bridge"}-`;
   const folder = join(LAB_FOLDER, `${prefix}${stampOf(images, release)}`);
   if (!existsSync(folder)) {
     mkdirSync(LAB_FOLDER, { recursive: true });
     const fresh = mkdtempSync(join(LAB_FOLDER, ".node-"));
     try {
-      readableByAll(() => writeImage(join(fresh, "image"), release, realAddOns, workloads));
+      readableByAll(() => writeImage(join(fresh, "image"), release, realAddOns, workloads === "add-ons"));
       await fillDisk(fresh, images);
       // dev/tools/lab/node mounts it at /etc/cni.
       if (release.tool === "lab-1.13")
@@ -95,7 +99,7 @@ function stampOf(images: readonly Image[], { machined }: TalosRelease): string {
   );
   const recipes = [
     __filename,
-    ...["images", "add-on-images", "workload-images"].map((name) => join(__dirname, `${name}.ts`)),
+    ...["images", "add-on-images", "workload-images", "migration-images"].map((name) => join(__dirname, `${name}.ts`)),
   ];
   for (const path of [...recipes, ...[machined, ...NODE_PROGRAMS].map(builtProgram), ...sources]) {
     hash.update(readFileSync(existsSync(`${path}.stamp`) ? `${path}.stamp` : path));
@@ -145,7 +149,7 @@ const OF_TALOS: Readonly<Record<string, string>> = {
   "etc/cri/conf.d/00-base.part": "cri-plugin.part",
 };
 
-function writeImage(root: string, { version, machined }: TalosRelease, realAddOns: boolean, workloads: boolean): void {
+function writeImage(root: string, { version, machined }: TalosRelease, realAddOns: boolean, hasEcr: boolean): void {
   for (const path of FOLDERS) mkdirSync(join(root, path), { recursive: true });
   for (const [path, target] of Object.entries(LINKS)) symlinkSync(target, join(root, path));
   for (const path of EMPTY) writeFileSync(join(root, "etc", path), "");
@@ -159,7 +163,7 @@ function writeImage(root: string, { version, machined }: TalosRelease, realAddOn
   );
   // The kubelet doesn't start without a provider that its configuration names.
   const provider = join(root, "usr/local/lib/kubelet/credentialproviders/ecr-credential-provider");
-  if (workloads) addCredentialProvider(provider);
+  if (hasEcr) addCredentialProvider(provider);
   else writeFileSync(provider, "#!/bin/sh\nexit 1\n", { mode: 0o755 });
   // Talos takes this file as the sign that it runs in a container.
   writeFileSync(join(root, "usr/etc/in-container"), "true\n");

@@ -19,17 +19,31 @@ const DISK_PROGRAMS = [
 ];
 /** The users of the published images. */
 const USERS = { certManager: "1000", flux: "65534" } as const;
-const FLUX_HEALTH_PORT = 9440;
 const KUBE_BENCH_FOLDER = "/opt/kube-bench";
 
-export function listWorkloadImages(): readonly Image[] {
+/** Describes an image with one built program, which trusts the lab's CA. */
+export function describeProgramImage(name: string, program: string, file = program): Omit<Image, "namespace"> {
   const roots = { "etc/ssl/certs/ca-certificates.crt": { from: getOrCreateLabCa().certificate } };
-  const describe = (name: string, program: string, file = program): Omit<Image, "namespace"> => ({
+  return {
     name,
     files: { [`usr/bin/${file}`]: { from: builtProgram(program) }, ...roots },
     // Pods can't reach IMDS on AWS either.
     env: ["AWS_EC2_METADATA_DISABLED=true"],
-  });
+  };
+}
+
+/** Tests try the controllers' network policies with BusyBox. */
+export function listFluxImages(): readonly Image[] {
+  return (["source", "kustomize", "helm"] as const).map((part) =>
+    nameByPin({
+      ...describeProgramImage(FLUX_ADD_ON.images[part], `${part}-controller`),
+      user: USERS.flux,
+      complete: addBusyBox,
+    }),
+  );
+}
+
+export function listWorkloadImages(): readonly Image[] {
   const certManager = {
     controller: CERT_MANAGER_ADD_ON.images.controller,
     webhook: CERT_MANAGER_ADD_ON.images.webhook,
@@ -46,29 +60,18 @@ export function listWorkloadImages(): readonly Image[] {
       },
       complete: addBusyBox,
     },
-    describe(SNAPSHOT_CONTROLLER_ADD_ON.image, "snapshot-controller"),
-    { ...describe(EBS_DRIVER_ADD_ON.images.driver, "aws-ebs-csi-driver"), complete: addDiskPrograms },
-    describe(EBS_DRIVER_ADD_ON.images.provisioner, "csi-provisioner"),
-    describe(EBS_DRIVER_ADD_ON.images.attacher, "csi-attacher"),
-    describe(EBS_DRIVER_ADD_ON.images.resizer, "csi-resizer"),
-    describe(EBS_DRIVER_ADD_ON.images.snapshotter, "csi-snapshotter"),
-    describe(EBS_DRIVER_ADD_ON.images.livenessProbe, "livenessprobe"),
-    describe(EBS_DRIVER_ADD_ON.images.nodeDriverRegistrar, "csi-node-driver-registrar"),
+    describeProgramImage(SNAPSHOT_CONTROLLER_ADD_ON.image, "snapshot-controller"),
+    { ...describeProgramImage(EBS_DRIVER_ADD_ON.images.driver, "aws-ebs-csi-driver"), complete: addDiskPrograms },
+    describeProgramImage(EBS_DRIVER_ADD_ON.images.provisioner, "csi-provisioner"),
+    describeProgramImage(EBS_DRIVER_ADD_ON.images.attacher, "csi-attacher"),
+    describeProgramImage(EBS_DRIVER_ADD_ON.images.resizer, "csi-resizer"),
+    describeProgramImage(EBS_DRIVER_ADD_ON.images.snapshotter, "csi-snapshotter"),
+    describeProgramImage(EBS_DRIVER_ADD_ON.images.livenessProbe, "livenessprobe"),
+    describeProgramImage(EBS_DRIVER_ADD_ON.images.nodeDriverRegistrar, "csi-node-driver-registrar"),
     ...Object.entries(certManager).map(([file, name]) => ({
-      ...describe(name, "cert-manager", file),
+      ...describeProgramImage(name, "cert-manager", file),
       user: USERS.certManager,
     })),
-    { ...describe(FLUX_ADD_ON.images.source, "source-controller"), user: USERS.flux },
-    { ...describe(FLUX_ADD_ON.images.kustomize, "kustomize-controller"), user: USERS.flux },
-    // Its Go module was not available. This placeholder answers the kubelet's probes, and tests its network policies.
-    {
-      name: FLUX_ADD_ON.images.helm,
-      files: {
-        start: { text: `#!/bin/sh\nexec probe serve ${FLUX_HEALTH_PORT}\n` },
-        "usr/bin/probe": { from: builtProgram("lab-probe") },
-      },
-      complete: addBusyBox,
-    },
     {
       name: KUBE_BENCH_ADD_ON.image,
       // Test pods need an image with a digest, and use this one's probe. `verify` uses its BusyBox.

@@ -18,18 +18,26 @@ export async function startChartServer(folder: string) {
   });
   await once(server.listen(socketPath), "listening");
 
+  /** Publishes the chart in a folder, and returns the repository's folder. */
+  function publishFolder(repository: string, source: string): string {
+    const target = join(root, repository);
+    helm("package", source, "--destination", target);
+    helm("repo", "index", target);
+    return target;
+  }
+
   return {
     socketPath,
+    publishFolder,
     /** Publishes version 1.0.0 of the chart `web`, and returns the archive's path. The index has `url` for it. */
     publish(repository: string, files: Record<string, object>, url?: string): string {
-      const [source, target] = [mkdtempSync(join(folder, "chart-")), join(root, repository)];
+      const source = mkdtempSync(join(folder, "chart-"));
       const chart = { apiVersion: "v2", name: "web", version: "1.0.0" };
       for (const [name, object] of Object.entries({ "Chart.yaml": chart, ...files })) {
         mkdirSync(dirname(join(source, name)), { recursive: true });
         writeFileSync(join(source, name), JSON.stringify(object));
       }
-      helm("package", source, "--destination", target);
-      helm("repo", "index", target);
+      const target = publishFolder(repository, source);
       const [index, archive] = [join(target, "index.yaml"), "web-1.0.0.tgz"];
       if (url !== undefined) writeFileSync(index, readFileSync(index, "utf8").replace(archive, url));
       return join(target, archive);

@@ -75,14 +75,12 @@ export async function startClusterAws(site: Site, fleet: Fleet, folder: string) 
   });
 
   const { domain, hostedZoneId: zone = "" } = plan.applications ?? {};
-  const fields = `<Name>${domain}</Name><CallerReference>${plan.environment}</CallerReference>`;
-  const created = await callMoto(
-    "route53",
-    "POST",
-    ZONES,
-    `<CreateHostedZoneRequest>${fields}</CreateHostedZoneRequest>`,
-  );
-  motoIds.set(zone, readElement(created.text, "Id").replace("/hostedzone/", ""));
+  if (zone !== "") {
+    const fields = `<Name>${domain}</Name><CallerReference>${plan.environment}</CallerReference>`;
+    const request = `<CreateHostedZoneRequest>${fields}</CreateHostedZoneRequest>`;
+    const created = await callMoto("route53", "POST", ZONES, request);
+    motoIds.set(zone, readElement(created.text, "Id").replace("/hostedzone/", ""));
+  }
   const [{ authorizationToken }] = JSON.parse((await callMoto("ecr", "POST", "/", "{}")).text).authorizationData;
 
   return {

@@ -55,7 +55,9 @@ export async function startServices(site: Site, fleet: Fleet, options: ServiceOp
 
   const to = ({ socketPath }: { socketPath: string }): Backend => ({ socketPath });
   const endpoints = {
-    ...Object.fromEntries(["sts", "ec2", "api.ecr"].map((name) => [`${name}.${region}.amazonaws.com`, to(aws)])),
+    ...Object.fromEntries(
+      ["sts", "ec2", "api.ecr", "secretsmanager"].map((name) => [`${name}.${region}.amazonaws.com`, to(aws)]),
+    ),
     [`${id}.dkr.ecr.${region}.amazonaws.com`]: to(registry),
   };
   const backends: Record<string, Backend> = {
@@ -69,7 +71,7 @@ export async function startServices(site: Site, fleet: Fleet, options: ServiceOp
   };
   const hosts = Object.keys(backends);
   const files = issueServerCertificate(folder, hosts);
-  startPebble(lab, folder, files);
+  if (plan.applications?.hostedZoneId !== undefined) startPebble(lab, folder, files);
 
   const endpoint = freeAddress(plan, "endpoints", 0);
   for (const address of [endpoint, INTERNET]) await lab.run("ip", ["address", "replace", `${address}/32`, "dev", "lo"]);

@@ -33,7 +33,7 @@ import { describeApplicationImage } from "./image";
 import { DOMAIN, listRepositoryObjects } from "./repository";
 import { type Count, countSamples, KINDS, type Kind, MONITOR_HOST, type Sample } from "./samples";
 
-export const WITH_WORKLOADS: LabOptions = { realAddOns: true, workloads: true };
+export const WITH_WORKLOADS: LabOptions = { realAddOns: true, workloads: "add-ons" };
 
 /** The workload that mounts each PVC at /data. */
 export const WORKLOAD_BY_PVC = {
@@ -256,7 +256,7 @@ export class Application {
   async printDiagnostics(): Promise<void> {
     if (this.#connection === undefined) return;
     const { site, services } = this.#connection;
-    await printDiagnostics(site, services, this.count(Date.now() - 60_000));
+    await printDiagnostics(site, services, { "The application's last minute": this.count(Date.now() - 60_000) });
   }
 
   stop(): void {

@@ -4,7 +4,11 @@ import type { Site } from "../site";
 
 const LINES = 60;
 
-export async function printDiagnostics({ cluster }: Site, services: Services, lastMinute: object): Promise<void> {
+export async function printDiagnostics(
+  { cluster }: Site,
+  services: Services,
+  more: Readonly<Record<string, object>> = {},
+): Promise<void> {
   const print = (title: string, text: string): void =>
     void process.stderr.write(`\n== ${title}\n${text.trimEnd().split("\n").slice(-LINES).join("\n")}\n`);
   const show = async (line: string): Promise<string> => {
@@ -14,11 +18,11 @@ export async function printDiagnostics({ cluster }: Site, services: Services, la
   };
   await show("get nodes");
   const pods = await show("get pods --all-namespaces");
-  for (const kind of ["pvc", "volumesnapshots", "kustomizations", "certificates"])
+  for (const kind of ["pvc", "volumesnapshots", "kustomizations", "helmreleases", "certificates"])
     await show(`get ${kind} --all-namespaces`);
   await show("events --all-namespaces --types=Warning");
   for (const [, namespace, pod] of pods.matchAll(/^(\S+) +(\S+) +(\d+)\/(?!\3 )\d+ +(?:Running|Error|CrashLoop)/gm))
     await show(`logs --namespace=${namespace} ${pod} --all-containers --tail=20`);
   print("Tokens that STS has rejected", [...services.aws.rejectedTokens].join("\n"));
-  print("The application's last minute", JSON.stringify(lastMinute));
+  for (const [title, value] of Object.entries(more)) print(title, JSON.stringify(value));
 }
