@@ -132,7 +132,8 @@ Exit codes:
 Uses Pulumi's plugins where they are installed. Otherwise it builds them from
 dev/tools/ and conda-forge, which needs micromamba. It needs Go, and Python
 3.11 for moto, which gets every AWS request. No account or login is needed.
-first-up runs Cilium, and needs root and an opt-in: see test/rigs/README.md.
+first-up and migration run Cilium, and need root and an opt-in: see
+test/rigs/README.md.
 
 Examples:
   npm run test:providers

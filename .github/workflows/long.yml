@@ -35,6 +35,7 @@ jobs:
           - boot
           - cilium
           - first-up
+          - migration
           - drills-populated
           - agents
     # The lab needs root and Debian 12. It gets root on the runner too, so use only disposable runners.
@@ -72,7 +73,7 @@ jobs:
           echo PALISADE_AGENTS=/opt/agents >>"$GITHUB_ENV"
       # Only for these parts, because test:lab then builds every add-on.
       - name: Allow real Cilium
-        if: ${{ matrix.part == 'cilium' || matrix.part == 'first-up' || matrix.part == 'drills-populated' }}
+        if: ${{ contains(fromJSON('["cilium", "first-up", "migration", "drills-populated"]'), matrix.part) }}
         run: echo PALISADE_LAB_PRIVILEGED=1 >>"$GITHUB_ENV"
       - name: Run the part
         env:

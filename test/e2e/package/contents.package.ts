@@ -107,8 +107,8 @@ it.each(examples)("the example %s compiles, passes the gate, and pays for no unu
   expect(readFileSync(join(project, "package.json"), "utf8")).toContain(`"file:../../${basename(tarball)}"`);
   const bin = (program: string) => join(team, "node_modules", ".bin", program);
   done(run(project, [bin("tsc"), "--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "index.ts"]));
-  // This one needs a chart, so `npm run test:charts` runs its gate.
-  if (name === "monitoring") return;
+  // These need a chart, so `npm run test:charts` and `npm run test:providers -- migration` run their gates.
+  if (name === "monitoring" || name === "external-secrets") return;
   expect(done(run(project, [bin("palisade"), "gate"]))).toMatch(/^PASSED /m);
   expect(done(run(project, [bin("palisade"), "preview"]))).not.toMatch(/are\s+faster\s+than/);
 });
