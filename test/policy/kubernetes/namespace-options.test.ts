@@ -198,7 +198,7 @@ describe("a namespace's groups", () => {
           [allow("", "pods", "create", { "rbac.authorization.k8s.io/aggregate-to-view": "true" }), grant("view")],
         ],
       ])("must not let anybody act as a node agent: %s (%#)", (role, added) => {
-        expect(findBesideAgent(...added)).toEqual([`operator: subjects.0 must not have ${role}: ${AGENT}`]);
+        expect(findBesideAgent(...added)).toEqual([`fail operator: subjects.0 must not have ${role}: ${AGENT}`]);
         expect(getPolicyReport(accountAccessPolicy, createEnvironmentResource(), ...added).findings).toEqual([]);
       });
 

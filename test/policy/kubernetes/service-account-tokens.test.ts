@@ -118,7 +118,7 @@ test.each([
       createObjectResource("v1", "Secret", "password", { data: UNKNOWN_STRING }),
     ];
     expect(getPolicyReport(reporting, ...resources).findings).toEqual([
-      expect.stringMatching(/^token: service-account-tokens-expire: .*kubectl create token/),
+      expect.stringMatching(/^fail token: service-account-tokens-expire: .*kubectl create token/),
     ]);
     expect(getPolicyReport(silent, ...resources).findings).toEqual([]);
   },
