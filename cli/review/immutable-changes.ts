@@ -2,6 +2,7 @@
  * Describes changes of the immutable fields of Kubernetes objects. Pulumi's provider replaces an object for most of
  * them. For the others, and for every object of a Helm release, the deployment fails.
  */
+import type { ChangeEffect } from "../../model/change/effect";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { formatDocsPath } from "../../policy/spelling";
@@ -12,11 +13,17 @@ import {
   type ReplacementPrediction,
 } from "./replacements";
 import { digestEachInput } from "./resource-changes";
-import type { ChangeEffectOnResource } from "./resource-effects";
 import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
 
 const PVC_TEMPLATES = "spec.volumeClaimTemplates";
 const { unset: UNSET, on: ON, headless: HEADLESS } = digestEachInput({ unset: null, on: true, headless: "None" });
+
+/** The effect of changing the fields `inputs` of an object. */
+interface FieldEffect extends ChangeEffect {
+  readonly urn: string;
+  readonly inputs: readonly string[];
+  readonly isWarning?: true;
+}
 
 interface ChangedField {
   readonly path: string;
@@ -67,7 +74,7 @@ export function describeImmutableChanges(
   urn: string,
   replacement: ReplacementPrediction,
   isInRelease: boolean,
-): readonly ChangeEffectOnResource[] {
+): readonly FieldEffect[] {
   const changed = findChangedFields(comparison, urn);
   const changesTemplates = changed.some(({ path }) => path === PVC_TEMPLATES);
   if (!isInRelease && replacement.is === "certain") {
@@ -106,10 +113,7 @@ function adviseOnImmutableFields(urn: string, paths: readonly string[], isInRele
 }
 
 /** Rejects a smaller PVC in a chart with a secret input. The report hides the values that show it for other PVCs. */
-function describeHiddenShrinking(
-  { before, now }: BaselineResourceComparison,
-  urn: string,
-): readonly ChangeEffectOnResource[] {
+function describeHiddenShrinking({ before, now }: BaselineResourceComparison, urn: string): readonly FieldEffect[] {
   const sides = [before, now].map(({ lifecycles }) => lifecycles?.[urn]);
   const [old = 0, current = Infinity] = sides.map((side) => parseQuantity(side?.immutable?.[PVC_SIZE]));
   if (current >= old || sides.every((side) => side?.guards?.["spec"] !== HIDDEN_VALUE_PLACEHOLDER)) return [];

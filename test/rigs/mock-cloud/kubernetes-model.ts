@@ -14,6 +14,12 @@ import type { ProviderModel, ResourceAsked, ResourceKnown } from "./provider-mod
 const CLUSTER = "cluster";
 /** Namespaces that every cluster has. */
 const NAMESPACES: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public", "kube-node-lease"]);
+/** The names of the objects that Kubernetes creates itself, by kind. */
+const BUILT_IN: Readonly<Record<string, ReadonlySet<string>>> = {
+  Namespace: NAMESPACES,
+  ConfigMap: new Set(["kube-root-ca.crt"]),
+  ServiceAccount: new Set(["default"]),
+};
 
 export class KubernetesModel implements ProviderModel {
   readonly version: string;
@@ -50,9 +56,8 @@ export class KubernetesModel implements ProviderModel {
     const { id, namespace } = object;
     if (namespace !== undefined && !this.hasNamespace(namespace))
       throw new Error(`namespaces "${namespace}" not found`);
-    if (this.objects.some((other) => isSame(this.objectOf(other.inputs), object))) {
+    if (this.exists(object) && !this.appliesToExisting(type, object))
       throw new Error(`${plural(object)} "${object.name}" already exists`);
-    }
     const outputs = kept(object, { uid: randomUUID(), version: 1 });
     this.cloud.put({ type, region: CLUSTER, id, urn, inputs, outputs });
     this.cloud.note("create", { urn, type, id }, start);
@@ -98,6 +103,18 @@ export class KubernetesModel implements ProviderModel {
 
   private get objects(): readonly CloudResource[] {
     return this.cloud.resources.filter(({ region }) => region === CLUSTER);
+  }
+
+  private exists(object: KubernetesObject): boolean {
+    const isOwner = ({ type, inputs }: CloudResource): boolean =>
+      type.endsWith(`:${object.kind}`) && isSame(this.objectOf(inputs), object);
+    return BUILT_IN[object.kind]?.has(object.name) === true || this.objects.some(isOwner);
+  }
+
+  /** Like the provider from 4.29 on, accepts an existing object only for a patch, or with `upsertExistingObjects`. */
+  private appliesToExisting(type: string, { kind }: KubernetesObject): boolean {
+    const upsert = this.settings["upsertExistingObjects"] ?? process.env["PULUMI_K8S_UPSERT_EXISTING_OBJECTS"];
+    return type.endsWith(`:${kind}Patch`) || (String(upsert) === "true" && type !== "kubernetes:helm.sh/v3:Release");
   }
 
   private hasNamespace(name: string): boolean {
