@@ -14,6 +14,8 @@ import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "./suppressions";
 /** The folder with one file of enforcement levels for each environment, relative to the folder of the stack files. */
 export const ENFORCEMENT_LEVELS_FOLDER = "policy/config";
 
+const LAST_PIN_WITH_OTHER_EFFECTS = "0.5.0";
+
 const ENFORCEMENT_LEVELS = ["advisory", "mandatory", "remediate", "disabled"] as const;
 /**
  * A CrossGuard enforcement level. With `remediate`, a resource's inputs are corrected first, and whatever is still
@@ -58,6 +60,8 @@ export function isEnforcementLevelLowered(
  * `requirements.version` (`pin`). The result is false if the environment's file of enforcement levels has an entry for
  * this policy, or if that file's default level (`all`) lowers the policy's level. A default level that is stricter than
  * the policy's own doesn't change the result.
+ *
+ * From 0.6.0 on, a pin only rejects. So it doesn't concern such a policy while that is advisory.
  */
 export function isWarnOnlyBecauseNewerThanPin(
   definition: PolicyMetadata,
@@ -65,7 +69,10 @@ export function isWarnOnlyBecauseNewerThanPin(
   levels: EnforcementLevels,
 ): boolean {
   if (isEnforcedUnderRequirementsPin(definition.since, pin) || levels.policies.has(definition.name)) return false;
-  return !isEnforcementLevelLowered(definition, getEnforcementLevel(levels, definition));
+  const level = getEnforcementLevel(levels, definition);
+  if (level === "advisory" && !isEnforcedUnderRequirementsPin(definition.since, LAST_PIN_WITH_OTHER_EFFECTS))
+    return false;
+  return !isEnforcementLevelLowered(definition, level);
 }
 
 export type EnforcementLevelsOrProblems = EnforcementLevels | { readonly problems: readonly string[] };

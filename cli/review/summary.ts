@@ -18,6 +18,7 @@ import {
   groupIdenticalFindings,
   sortFindingsBySeverity,
 } from "../lib/render/findings";
+import { isAboutNeeds } from "../lib/render/needs";
 import { type BaselineDifference, describeWeakenedPolicy } from "./baseline";
 import {
   describeChangeEffects,
@@ -60,7 +61,7 @@ export function summarizeGateReport(
     );
     const sections = [
       { title: "Findings", lines: describeFindings(listBlockingFindings(report), style) },
-      { title: "Warnings", lines: [...describeFindings(warned, style), ...report.warnings.map(style.text)] },
+      { title: "Warnings", lines: [...describeAdvice(warned, style), ...report.warnings.map(style.text)] },
       { title: "Not evaluated", lines: describeUnknown(report.notEvaluated.values) },
     ];
     const remarks = `${assumedNote}, not compared with a baseline: nodes, data, access and ports are unknown`;
@@ -71,7 +72,7 @@ export function summarizeGateReport(
   const hasSecondOwner = impact.effects.some((effect) => "isSecondOwner" in effect);
   const warned = [
     ...describeChangeEffects(risks, style),
-    ...describeFindings(advice, style),
+    ...describeAdvice(advice, style),
     // An effect says the same as a new warning about two owners.
     ...warnings.filter((warning) => !(hasSecondOwner && warning.startsWith(TWO_OWNERS_WARNING))).map(style.text),
   ];
@@ -176,6 +177,14 @@ function describeRejections({ rejected }: ChangeImpact, style: MarkupEscaper): r
     ...describeChangeEffects(rejected, style),
     `If the baseline is not what runs (never deployed, a failed upgrade, an unprotected resource), write ${entry} with a new reason in ${style.code("palisade:protection")}`,
   ];
+}
+
+/** Returns the summary's lines for advisory findings, except unmet needs, which are shown with their fixes. */
+function describeAdvice(findings: readonly ReportedFinding[], style: MarkupEscaper): readonly string[] {
+  return describeFindings(
+    findings.filter((finding) => !isAboutNeeds(finding)),
+    style,
+  );
 }
 
 /** Returns the summary's lines for findings. Identical findings about several resources share one line. */

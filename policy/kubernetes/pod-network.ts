@@ -23,9 +23,7 @@ export class PodNetwork {
   constructor(policies: readonly KubernetesObject[]) {
     this.inNamespace = indexByNamespace(policies);
     for (const policy of policies) {
-      const labels = Object.entries(readLabels(getAtPath(policy.body, "spec", "podSelector")));
-      const label = labels.findLast(([key, value]) => typeof value === "string" && !isAddedLabel(key));
-      appendToMapList(this.byLabel, toKey(String(policy.namespace), label), policy);
+      appendToMapList(this.byLabel, toKey(String(policy.namespace), findRequiredLabel(policy)), policy);
     }
   }
 
@@ -60,6 +58,16 @@ export class PodNetwork {
   dropsByDefault(flow: QueriedFlow): boolean {
     return this.isIsolated(flow) && !this.mayAllow(flow);
   }
+}
+
+/** Returns a label of a pod template that all pods of a policy must have, if there is one. */
+function findRequiredLabel({ body }: KubernetesObject): readonly [string, unknown] | undefined {
+  if (body["specs"] !== undefined) return undefined;
+  const selector = getAtPath(body, "spec", "podSelector") ?? getAtPath(body, "spec", "endpointSelector");
+  // Cilium's selectors also have keys with a source, such as "k8s:app", and a key for the namespace.
+  return Object.entries(readLabels(selector)).findLast(
+    ([key, value]) => typeof value === "string" && !isAddedLabel(key) && !/:|^io\.kubernetes\./.test(key),
+  );
 }
 
 function toKey(namespace: string, label: readonly [string, unknown] | undefined): string {

@@ -8,6 +8,7 @@ import { EditableState, getNonPassingOutcomes, getRecordedState } from "../suppo
 import { evaluateWithSuppressions } from "../support/policy/suppressed-evaluation";
 import { MUTATIONS, selectPoliciesToEvaluate } from "./mutations";
 import { ADMISSION_WARNING_MUTATION } from "./mutations/kubernetes";
+import { UNMET_NEED_MUTATION } from "./mutations/needs";
 import { OPTIONAL_PART_MUTATION } from "./mutations/various";
 
 const MANDATORY = POLICIES.filter(({ level }) => level === "mandatory");
@@ -47,6 +48,16 @@ describe.each([
       POLICIES.filter(({ name }) => name === ADMISSION_WARNING_MUTATION.rule),
     );
     expect(findings).toMatchObject([{ level: "advisory", message: expect.stringContaining("is not known") }]);
+  });
+
+  test("a Service without a client gets advice", () => {
+    const draft = new EditableState(state);
+    const expected = UNMET_NEED_MUTATION.apply(draft);
+    const { findings } = evaluateWithSuppressions(
+      draft.state,
+      POLICIES.filter(({ name }) => name === UNMET_NEED_MUTATION.rule),
+    );
+    expect(findings).toMatchObject(expected.map((message) => ({ level: "advisory", message })));
   });
 
   test.each(MUTATIONS)("$rule rejects $change", ({ rule, undecided, apply }) => {

@@ -17,6 +17,7 @@ import { MACHINE_CONFIG_MUTATIONS } from "./machine-config-mutations";
 import { MUTATIONS } from "./mutations";
 import { DEPLOY_BOUNDARY_MUTATION } from "./mutations/deploy-role";
 import { ADMISSION_WARNING_MUTATION } from "./mutations/kubernetes";
+import { UNMET_NEED_MUTATION } from "./mutations/needs";
 import { NODE_IMAGE_MUTATIONS } from "./mutations/node-images";
 import { OWN_GROUP_MUTATION } from "./mutations/team-resources";
 import { OPTIONAL_PART_MUTATION } from "./mutations/various";
@@ -39,8 +40,9 @@ describe.each(
     expect(Object.keys(getNonPassingOutcomes(verdict.rules)).sort()).toEqual([...absent].sort());
     for (const { policy, level, checked, passed, outcome } of verdict.rules) {
       if (absent.includes(policy) || outcome === "suppressed") continue;
-      // The samples have no GPU pool.
-      expect([policy, checked > 0]).toEqual([policy, policy !== "image-must-have-drivers-for-the-gpu"]);
+      // The samples have no GPU pool, and no objects of their own.
+      const isIdle = ["image-must-have-drivers-for-the-gpu", UNMET_NEED_MUTATION.rule].includes(policy);
+      expect([policy, checked > 0]).toEqual([policy, !isIdle]);
       if (level === "mandatory") expect(passed).toBe(checked);
     }
   });
@@ -62,6 +64,10 @@ test("the accepted findings are valid", () => {
 test("a stack without anything to evaluate doesn't pass", () => {
   const verdict = evaluatePoliciesOnState({ deployment: { resources: [] } });
   expect(verdict).toMatchObject({ passed: false, findings: [] });
+  // Without a pin, the stack has the oldest. It concerns an advisory policy only up to 0.5.0.
+  const deferred = POLICIES.filter(
+    ({ since, level }) => since !== "0.2.0" && (level === "mandatory" || since <= "0.5.0"),
+  );
   expect(verdict.counts).toEqual({
     rules: POLICIES.length,
     pass: 0,
@@ -70,10 +76,10 @@ test("a stack without anything to evaluate doesn't pass", () => {
     advice: 0,
     assumed: 0,
     suppressed: 0,
-    "not-applicable": POLICIES.filter(({ since }) => since === "0.2.0").length,
+    "not-applicable": POLICIES.length - deferred.length,
     disabled: 0,
     lowered: 0,
-    deferred: POLICIES.filter(({ since }) => since !== "0.2.0").length,
+    deferred: deferred.length,
   });
 });
 
@@ -88,6 +94,7 @@ describe("the catalog", () => {
       DEPLOY_BOUNDARY_MUTATION,
       OPTIONAL_PART_MUTATION,
       ADMISSION_WARNING_MUTATION,
+      UNMET_NEED_MUTATION,
     ].map(({ rule }) => rule);
     expect(new Set(changed)).toEqual(new Set(POLICIES.map(({ name }) => name)));
   });

@@ -22,6 +22,7 @@ import {
   groupIdenticalFindings,
   sortFindingsBySeverity,
 } from "./findings";
+import { isAboutNeeds, omitNeedFixes, renderUnmetNeeds } from "./needs";
 import { renderProposedSuppressions } from "./proposed-suppressions";
 
 const OUTCOME_LABELS: Readonly<Record<PolicySummary["outcome"], string>> = {
@@ -69,7 +70,7 @@ export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "
     evaluation.findings.filter(({ suppression }) => suppression !== undefined),
   );
   const advice = evaluation.rules
-    .filter(hasAdvisoryFindings)
+    .filter((policyResult) => hasAdvisoryFindings(policyResult) && !isAboutNeeds(policyResult))
     .map((policyResult) => renderAdvice(policyResult, evaluation.findings));
   const remedied = evaluation.rules.flatMap((policyResult) =>
     policyResult.remedied === undefined ? [] : [renderRemediated(policyResult)],
@@ -91,6 +92,7 @@ export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "
     ...remedied,
     ...suppressedBlocks,
     ...findings,
+    ...renderUnmetNeeds(evaluation.findings),
     ...renderProposedSuppressions(evaluation, selection === "all"),
   ];
   return [...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
@@ -148,11 +150,11 @@ function wrapIndented(words: readonly string[]): readonly string[] {
  * finding separately.
  */
 function renderFindings({ first, findings, what, names }: FindingGroup): string {
-  const { id, policy, outcome, urn, message, remediation } = first;
+  const { id, policy, outcome, urn, remediation } = first;
   const verb = outcome === "fail" ? terminalColors.red("failed") : terminalColors.yellow("could not be decided");
   const about =
     findings.length === 1
-      ? [`${getResourceNameFromUrn(urn)} (${getResourceTypeFromUrn(urn)})`, message]
+      ? [`${getResourceNameFromUrn(urn)} (${getResourceTypeFromUrn(urn)})`, omitNeedFixes(first)]
       : [`${names.length} resources: ${formatTruncatedNameList(names)}`, what];
   return [
     `${terminalColors.bold(id)} ${policy}: ${verb}`,

@@ -5,6 +5,7 @@ import { getResourceNameFromUrn } from "../../../model/state";
 import { splitSubjectNameFromMessage } from "../../../policy/definition";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { EvaluationFinding, FindingSuppression } from "../../evaluate/evaluation";
+import { omitNeedFixes } from "./needs";
 
 /** A group of findings that report the same problem for one or more resources. */
 export interface FindingGroup<GroupedFinding extends EvaluationFinding = EvaluationFinding> {
@@ -36,7 +37,7 @@ export function groupIdenticalFindings<GroupedFinding extends EvaluationFinding>
     const names = [
       ...new Set(group.map(({ urn, message }) => nameAffectedResource(urn, splitSubjectNameFromMessage(message).part))),
     ];
-    return { first, findings: group, what: splitSubjectNameFromMessage(first.message).what, names };
+    return { first, findings: group, what: splitSubjectNameFromMessage(omitNeedFixes(first)).what, names };
   });
 }
 

@@ -16,6 +16,11 @@ export function isAboutNeeds({ policy, pack }: Pick<EvaluationFinding, "policy" 
   return pack === undefined && policy === objectsHaveWhatTheyNeedPolicy.name;
 }
 
+/** Returns a finding's message without the lines that meet a need, which have a block of their own. */
+export function omitNeedFixes(finding: EvaluationFinding): string {
+  return isAboutNeeds(finding) ? finding.message.replace(/\n.*/s, "") : finding.message;
+}
+
 /** Returns the needs that no suppression accepts. It reverses `formatNeedFixes`, which indents only a fix's lines. */
 export function listReportedNeeds(findings: readonly EvaluationFinding[]): readonly ReportedNeed[] {
   return findings

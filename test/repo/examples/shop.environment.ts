@@ -26,8 +26,10 @@ test("has fewer than 100 lines", () => {
   expect(readFileSync(join(project, "index.ts"), "utf8").split("\n").length).toBeLessThanOrEqual(100);
 });
 
-test("passes the gate", () => {
-  expect(run("gate")).toContain("PASSED staging");
+test("passes the gate, and has no unmet need", () => {
+  const output = run("gate");
+  expect(output).toContain("PASSED staging");
+  expect(output).not.toContain("objects-must-have-what-they-need");
 });
 
 let state: PulumiStateForPolicies;
