@@ -13,6 +13,27 @@ on:
 permissions: {}
 
 jobs:
+  # This job fails 60 days before the samples' versions lose their support. The tests can't, because their day is fixed.
+  support:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Evaluate the samples 60 days ahead
+        run: |
+          PALISADE_SUPPORT_DATE=$(date --utc --date='+60 days' +%F)
+          export PALISADE_SUPPORT_DATE
+          npm run gate --silent -- staging
+          npm run gate --silent -- prod
+
   long:
     runs-on: ubuntu-24.04
     timeout-minutes: 360

@@ -6,7 +6,7 @@ import { SAMPLE_AGE_RECIPIENTS } from "../../config/schema/backups-schema";
 import { formatDocsPath } from "../../policy/spelling";
 
 /** The example account IDs of AWS' documentation, which the sample stack files use too. */
-const SAMPLE_ACCOUNTS = ["111122223333", "444455556666"];
+export const SAMPLE_ACCOUNTS: readonly string[] = ["111122223333", "444455556666"];
 
 interface AccountAndBackups {
   readonly account: { readonly id: string };

@@ -102,6 +102,14 @@ describe.each(LATER_DAYS)("on %s", (day) => {
   });
 });
 
+it("passes the README's preview of the sample with a warning, and fails the sample's gate", async () => {
+  setClock(IN_60_MONTHS);
+  const { code, stdout } = await runCliCommand("preview", "staging");
+  expect([code, stdout.slice(0, 6)]).toEqual([0, "PASSED"]);
+  expect(stdout.replaceAll(/\s+/g, " ")).toMatch(/This sample's versions are old.* support of Talos 1\.\d+ ended/);
+  expect((await runCliCommand("gate", "staging")).code).toBe(1);
+});
+
 it("warns 90 days before the end, and names the known patches", async () => {
   setClock("2026-10-02");
   const { code, text } = await preview("0.5.0");

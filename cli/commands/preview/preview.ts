@@ -42,6 +42,7 @@ import type { RecordedStack } from "../../offline/recorder";
 import type { PreviewPrivateKeyGenerator } from "../../offline/throw-away-keys";
 import { addWarningsAndTypeErrors } from "../../review/extra-checks";
 import { describeNewerPatches, renderPreviewSummary } from "./first-screen";
+import { chooseSupportDay } from "./old-sample";
 
 /**
  * The duration of each phase of a preview in milliseconds. `start` is the time from the start of the process to the
@@ -100,10 +101,12 @@ async function recordAndEvaluate(
   );
   const recordEnd = performance.now();
   showProgressLine(`evaluating ${recorded.registrations} resources ...`);
+  const support = chooseSupportDay(selection, loaded.plan);
   const evaluated = runInterruptibly(() =>
-    evaluatePoliciesOnState(recorded.withSecrets, POLICIES, loadSuppressions(), levels),
+    evaluatePoliciesOnState(recorded.withSecrets, POLICIES, loadSuppressions(), levels, support.day),
   );
-  const warned = addWarningsAndTypeErrors(evaluated, loaded, recorded.withSecrets, types);
+  const dated = { ...evaluated, warnings: [...support.warnings, ...evaluated.warnings] };
+  const warned = addWarningsAndTypeErrors(dated, loaded, recorded.withSecrets, types);
   const { resources } = recorded.deployment.deployment;
   const packs = await runListedPacks({ resources, config: loaded.stackFile.values });
   const evaluation = addPackFindings(warned, packs, recorded.deployment);
