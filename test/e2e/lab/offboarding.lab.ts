@@ -167,7 +167,7 @@ describe("the audit log", () => {
     return readLog().includes(word);
   }
 
-  test.each<[string, boolean, keyof typeof USERS, AdmissionUser?]>([
+  test.each<[string, boolean, keyof typeof USERS, AdmissionUser | undefined]>([
     ["a member", true, "member", undefined],
     [
       "a member who impersonates an account",
