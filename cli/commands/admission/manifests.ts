@@ -199,7 +199,11 @@ class ManifestReader {
         const find = build.manifests.has(path)
           ? getOrCompute(indexes, path, () => indexDocuments(parseManifest(path).documents))
           : undefined;
-        const { location = folder.formatPath(path), objections = [] } = find?.({ value }) ?? {};
+        const written = find?.({ value });
+        // kustomize patches before it renames each Namespace to the target. So one with another name is not dropped, and
+        // is reported with the name that it has in its file.
+        if (written !== undefined && this.#rules.flux && getAtPath(value, "kind") === "Namespace") return written;
+        const { location = folder.formatPath(path), objections = [] } = written ?? {};
         return { location, value, builtText, objections };
       }),
     );

@@ -98,7 +98,7 @@ describe("a project of npm", () => {
       );
     expect(check()).toMatch(/^1 deploy\/service.yaml:1: Service web denied: ResourceQuota: .* FAILED shop in dev/);
     write(team, { "deploy/service.yaml": service.replace("NodePort", "ClusterIP") });
-    expect(check()).toMatch(/^0 PASSED shop in dev: 1 object/);
+    expect(check()).toMatch(/^0 .*PASSED shop in dev: 1 object/);
   });
 
   it("as an ES module gets one sentence for CommonJS, and then loads with Node alone and with ts-node", () => {

@@ -34,9 +34,15 @@ describe("kustomize", () => {
     const results = evaluate(RULES, files);
     expect(results.filter(({ objections }) => objections.length > 0)).toMatchObject([
       { location: "base/all.yaml:6", name: "prod-web", objections: [{ source: "LimitRange" }] },
+      { location: "deploy/namespace.yaml:1", name: "other", objections: [{ source: "RBAC" }] },
     ]);
     expect(results.map(({ location }) => location)).toContain("deploy/web/kustomization.yaml");
     expect(readdirSync(locate("deploy"))).toEqual(["namespace.yaml", "web"]);
+  });
+
+  it("drops the team's own Namespace", () => {
+    const files = { "deploy/a.yaml": CONFIG_MAP, "deploy/b.yaml": formatObject("v1", "Namespace", "shop") };
+    expect(evaluate(RULES, files)).toMatchObject([{ kind: "ConfigMap", objections: [] }]);
   });
 
   it("drops the quotes around a variable", () => {
