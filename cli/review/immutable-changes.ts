@@ -6,7 +6,7 @@ import type { ChangeEffect } from "../../model/change/effect";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { formatDocsPath } from "../../policy/spelling";
-import { listImmutableFields, PVC_SIZE, SEALED_FIELDS } from "./immutable-fields";
+import { listImmutableFields, PVC_SIZE, SEALED_FIELDS, TEMPLATE_WITHOUT_CHECKSUMS } from "./immutable-fields";
 import {
   type BaselineResourceComparison,
   compareResourceInputWithBaseline,
@@ -17,6 +17,9 @@ import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
 
 const PVC_TEMPLATES = "spec.volumeClaimTemplates";
 const { unset: UNSET, on: ON, headless: HEADLESS } = digestEachInput({ unset: null, on: true, headless: "None" });
+
+/** Matches the URN of a release's Job whose name may have the release's revision, which is always 1 offline. */
+const JOB_OF_REVISION = /Release\$.*:Job::.*[^\d/]1(?:-[^/]*)?$/;
 
 /** The effect of changing the fields `inputs` of an object. */
 interface FieldEffect extends ChangeEffect {
@@ -50,10 +53,14 @@ function findChangedFields(comparison: BaselineResourceComparison, urn: string):
     const isSetOrUnset = [from, to].some((digest = UNSET) => digest === UNSET) && to !== HEADLESS;
     const mayBeDefault = isSetOrUnset && (isAssigned || (!hasDigests && defaultValue !== undefined));
     const isGenerated = path !== "immutable" && SEALED_FIELDS.test(path) && /Release\$.*:Secret::/.test(urn);
+    const isOnlyChecksum =
+      hasDigests && path === "spec.template" && old[TEMPLATE_WITHOUT_CHECKSUMS] === current[TEMPLATE_WITHOUT_CHECKSUMS];
     const [doubt] = [
       ...(from?.split("?")[1] === to?.split("?")[1] ? [] : ["a value is not known before the deployment"]),
       ...(mayBeDefault ? ["the cluster may have set the same value"] : []),
       ...(isGenerated ? ["the chart may keep the deployed value"] : []),
+      ...(isOnlyChecksum ? ["only a checksum differs, which may be that of a generated value"] : []),
+      ...(JOB_OF_REVISION.test(urn) ? ["its name may change with the release's revision"] : []),
       old?.["doubt"],
     ];
     return { path, doubt };

@@ -43,6 +43,8 @@ export const IMMUTABLE_FIELDS: Readonly<Record<string, string>> = {
 /** Matches the fields of a ConfigMap or Secret that are immutable only once it has `immutable: true`. */
 export const SEALED_FIELDS = /^(?:(?:binary|string)Data|data|immutable)$/;
 export const PVC_SIZE = "spec.resources.requests.storage";
+/** The key of the digest of a Job's template without its checksum annotations. */
+export const TEMPLATE_WITHOUT_CHECKSUMS = "spec.template without checksums";
 
 interface ImmutableField {
   readonly path: string;
@@ -81,8 +83,24 @@ export function digestImmutableFields(type: string, inputs: object): Readonly<Re
   return {
     ...Object.fromEntries(digests),
     ...(isSize && { [PVC_SIZE]: size }),
+    ...(type.endsWith(":Job") &&
+      digestEachInput({ [TEMPLATE_WITHOUT_CHECKSUMS]: omitChecksums(read("spec.template")) })),
     ...(mayChange && { doubt: "the Job may be suspended or already deleted" }),
   };
+}
+
+/**
+ * Returns a pod template without the SHA-256 sums in its annotations. Charts compute those from their Secrets, whose
+ * generated passwords differ in each offline preview, but not between deployments.
+ */
+function omitChecksums(template: ResourceValue | undefined): unknown {
+  const annotations = getAtPath(template, "metadata", "annotations");
+  const others = Object.entries(isObjectValue(annotations) ? annotations : {}).filter(
+    ([, value]) => !/^[0-9a-f]{64}$/.test(String(value)),
+  );
+  const labels = getAtPath(template, "metadata", "labels") ?? null;
+  const parts = { annotations: Object.fromEntries(others), labels, spec: getAtPath(template, "spec") ?? null };
+  return normalize(parts, ["spec", "template"]) ?? null;
 }
 
 /** Matches the paths of the values that the API server sets anyway, each with that value. */

@@ -17,7 +17,7 @@ import {
 import { findReviewedChart } from "../../policy/kubernetes/reviewed-charts";
 import { isFromStackFile } from "../../policy/stack/origin";
 import type { ResourceView } from "../../policy/stack/stack";
-import { getAtPath, listNestedStrings, toResourceProperties } from "../../policy/stack/value";
+import { getAtPath, listNestedStrings, toResourceProperties, UNKNOWN } from "../../policy/stack/value";
 import { getStackViewForPolicies, type PulumiStateForPolicies } from "../evaluate/evaluator";
 import type { UntypedStateResource } from "../evaluate/state-view";
 import { PULUMI_SECRET_SIGNATURE } from "../offline/deployment";
@@ -125,12 +125,13 @@ export function collectObjectOwners(state: PulumiStateForPolicies): ObjectOwners
 }
 
 function toReleaseObject(resource: ResourceView): KubernetesObject {
-  const { name = null, namespace } = resource.props;
+  const { name = null } = resource.props;
+  const namespace = resource.props["namespace"] || "default";
   return {
     apiVersion: `${HELM_RELEASE_KIND.group}/v3`,
     kind: HELM_RELEASE_KIND.kind,
     name: String(name),
-    namespace: typeof namespace === "string" && namespace !== "" ? namespace : "default",
+    namespace: typeof namespace === "string" ? namespace : UNKNOWN,
     body: { metadata: { name } },
     resource,
     field: "",

@@ -15,6 +15,7 @@ import {
   UNKNOWN_NAME,
 } from "../../policy/kubernetes/object-owners";
 import { formatDocsPath } from "../../policy/spelling";
+import { isFromStackFile } from "../../policy/stack/origin";
 import { formatTruncatedList } from "./effect-text";
 import { HELM_RELEASE_KIND, type ObjectClaim, type ObjectOwners } from "./object-claims";
 
@@ -128,9 +129,16 @@ function findDoubt({ claim, other, isMoved }: Conflict): string | undefined {
   if (adoptsWith !== undefined) return `${adoptsWith} adopts it instead, and removing the other owner deletes it`;
   if (claim.urn === other.urn && !isMoved) return "Helm rejects that only in an installation";
   if (claim.urn === other.urn) return "a replaced chart is installed before the old one is removed, by default";
-  if (isMoved && other.isRetained) return "the former owner retains it, so it has to be adopted";
-  if (isMoved && claim.after?.includes(other.urn)) return "if the former owner drops it first, it is created anew";
+  // An offline preview shows neither a transform of a chart's objects nor Helm's annotations on a deployed object.
+  if (isMoved && other.isRetained && isBundle(claim)) return "the former owner retains it, so it has to be adopted";
+  if (isMoved && !other.isRetained && claim.after?.includes(other.urn))
+    return "if the former owner drops it first, it is created anew";
   return claim.doubt ?? other.doubt;
+}
+
+/** Returns whether the owner is a chart or a group of manifests, and not the object's own resource. */
+function isBundle({ urn }: ObjectClaim): boolean {
+  return /^kubernetes:(?:helm\.sh|yaml|kustomize)\//.test(getResourceTypeFromUrn(urn));
 }
 
 function describeConflicts(conflicts: readonly [Conflict, ...Conflict[]]): OwnershipProblem {
@@ -168,21 +176,26 @@ function describeSecondOwner({ claim, other }: Conflict, objects: string): Descr
   return { situation, fix: `give it another name, or use a Patch resource such as ${kind}Patch to change its fields` };
 }
 
+/** Returns how an owner adopts an object. Only a transform can set `import` on a component's children. */
+function describeAdoption(claim: ObjectClaim): string {
+  if (getResourceTypeFromUrn(claim.urn) === HELM_RELEASE_TYPE) return "takeOwnership: true";
+  const isChild = isBundle(claim) || isFromStackFile(claim.urn) || claim.owner.startsWith("PodRole ");
+  return isChild ? "a transform that sets the option import" : "the option import";
+}
+
 function describeMove({ claim, other }: Conflict, objects: string): Description {
   const [type, formerType] = [claim, other].map(({ urn }) => getResourceTypeFromUrn(urn));
   const isSameKind = claim.owner.split(" ")[0] === other.owner.split(" ")[0] && !other.isImplied;
-  const isChart = /^kubernetes:(?:helm\.sh|yaml|kustomize)\//.test(type ?? "");
   // Two releases are the same one only if Helm knows them under the same name.
-  const mayBeRenamed = isChart ? type === formerType && claim.instance === other.instance : isSameKind;
-  if (!mayBeRenamed || claim.urn === other.urn || other.isRetained) {
-    const adopt = type === HELM_RELEASE_TYPE ? "takeOwnership: true" : "the option import";
+  const isSameBundle = type === formerType && claim.instance === other.instance && !other.isRetained;
+  if (!(isBundle(claim) ? isSameBundle : isSameKind) || claim.urn === other.urn) {
     const steps =
       other.isRetained || other.isImplied
         ? "adopt it"
         : "first deploy the former owner so that it retains it, and then adopt it";
     return {
       situation: `creates ${objects}, which ${other.owner} has deployed`,
-      fix: `${steps} with ${adopt}, or delete it in an earlier deployment (${GUIDE})`,
+      fix: `${steps} with ${describeAdoption(claim)}, or delete it in an earlier deployment (${GUIDE})`,
     };
   }
   const formerName = other.owner.slice(other.owner.indexOf(" ") + 1);

@@ -6,7 +6,13 @@ import { addOwnershipProblems } from "../../../cli/review/ownership-effects";
 import type { GateReport } from "../../../cli/review/report";
 import { REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
 import { createResource, createState, type FixtureProperties, UNKNOWN_STRING } from "../../support/policy/fixture";
-import { CLUSTER_PROVIDER, createClusterResource, reportOf, toReportOfRelease5 } from "./reports";
+import {
+  CLUSTER_PROVIDER,
+  createClusterResource,
+  createScriptedResource,
+  reportOf,
+  toReportOfRelease5,
+} from "./reports";
 
 type Resources = readonly UntypedStateResource[];
 
@@ -63,9 +69,9 @@ describe.each([
     expect(compare([deployment("a")], [elsewhere], convert)).toMatchObject(NONE);
   });
 
-  it("a retained object only warns", () => {
+  it("a retained object needs an alias too", () => {
     expect(compare([deployment("a", { retainOnDelete: true })], [deployment("b")], convert)).toMatchObject(
-      warns(/has to be adopted/),
+      rejects(/renamed from a without an alias/),
     );
   });
 });
@@ -117,9 +123,27 @@ it("an object is handed over by retaining and importing it", () => {
   expect(compare(before, [deployment("b", { importID: "shop/web" })])).toMatchObject(NONE);
 });
 
+it("a group of manifests adopts a retained object through a transform", () => {
+  const objs = [{ apiVersion: "apps/v1", kind: "Deployment", ...inShop("web") }];
+  const group = createClusterResource("kubernetes:yaml/v2:ConfigGroup", "all", { objs }, { custom: false });
+  expect(compare([deployment("a", { retainOnDelete: true })], [group])).toMatchObject(
+    warns(/has to be adopted.*a transform that sets the option import/),
+  );
+});
+
+it("releases of one name only warn if their namespaces aren't known", () => {
+  const release = (name: string) =>
+    createClusterResource("kubernetes:helm.sh/v3:Release", name, {
+      chart: "db",
+      name: "db",
+      namespace: UNKNOWN_STRING,
+    });
+  expect(compare([release("a")], [release("a"), release("b")])).toMatchObject(warns(/may own too/));
+});
+
 it("without a baseline, two owners warn, and fail from the pin 0.6.0", () => {
   const state = createState(CLUSTER_PROVIDER, deployment("a"), deployment("b"));
-  const evaluate = (pin: "0.5.0" | "0.6.0") => addOwnershipProblems(report([]), state, pin);
+  const evaluate = (pin: "0.5.0" | "0.6.0") => addOwnershipProblems(report([createScriptedResource("a")]), state, pin);
   expect(evaluate("0.5.0")).toMatchObject({ passed: true, warnings: [expect.stringMatching(/^two owners: Dep/)] });
   expect(evaluate("0.6.0")).toMatchObject({ passed: false, findings: [{ policy: "objects-must-have-one-owner" }] });
 });

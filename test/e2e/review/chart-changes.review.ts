@@ -161,6 +161,17 @@ it("a Job can't change, unless it is a hook or may be gone", () => {
   expect(change("", "ttlSecondsAfterFinished: 60")).toMatch(/\*\*Warnings.*\n.*already deleted/);
 });
 
+it("a Job only warns if its name has the revision, or if only a checksum changes", () => {
+  const using = (name: string, image: string, password = "a") =>
+    render(
+      `apiVersion: batch/v1\nkind: Job\nmetadata: { name: "${name}" }\nspec: { template: { metadata: { annotations: { sum: "{{ sha256sum "${password}" }}" } }, spec: { containers: [{ image: ${image} }] } } }`,
+    );
+  const revised = "schema-{{ .Release.Revision }}";
+  expect(comment(using(revised, "a"), using(revised, "b"))).toMatch(/\*\*Warnings.*\n.*release's revision/);
+  expect(comment(using("schema", "a"), using("schema", "a", "b"))).toMatch(/\*\*Warnings.*\n.*only a checksum/);
+  expect(comment(using("schema", "a"), using("schema", "b", "b"))).toMatch(FAILS);
+});
+
 describe("a chart's service account", () => {
   const ACCOUNT = "apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: {{ .Release.Name }} }";
   const named = { name: "shop" };
