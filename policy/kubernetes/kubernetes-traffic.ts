@@ -39,6 +39,7 @@ import {
 } from "./network-policies";
 import { offerObjectChoice } from "./object-choices";
 import { evaluateObjects, evaluateObjectsOrFailIfStackHasNone, listObjectsOfKind } from "./object-evaluation";
+import { SYSTEM_NAMESPACES } from "./role-bindings";
 
 /** The names of databases, caches and queues, by the port on which they listen by default. */
 const DATABASES_BY_PORT: ReadonlyMap<number, string> = new Map([
@@ -185,8 +186,8 @@ function checkNoAllowAllRule(policy: KubernetesObject): readonly CheckResult[] {
       listElementsOrUnknownPlaceholder(getNestedField(spec, direction)).map((rule) => {
         if (isAllowAllRule(rule.value, direction, policy)) {
           const check = fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
-          // A policy for the whole cluster or for nodes is no choice of a team, because it covers Palisade's pods.
-          if (policy.namespace === undefined) return check;
+          // A policy for the cluster, for nodes or in a system namespace is no choice, because it covers Palisade's pods.
+          if (policy.namespace === undefined || SYSTEM_NAMESPACES.includes(policy.namespace)) return check;
           const pods = getAtPath(spec.value, "podSelector") ?? getAtPath(spec.value, "endpointSelector") ?? null;
           return offerObjectChoice(policy, check, rule.field, { pods, rule: rule.value ?? null });
         }

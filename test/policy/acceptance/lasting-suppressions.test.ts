@@ -17,6 +17,7 @@ import {
   type PolicyDefinition,
   toPolicyResults,
 } from "../../../policy/definition";
+import { lambdaRuntimeSupportedAndNotPublicPolicy } from "../../../policy/monitoring/functions";
 import { toCrossGuardPolicies } from "../../../policy/pack";
 import { parseSuppressions, type Suppressions } from "../../../policy/suppressions";
 import {
@@ -291,6 +292,34 @@ describe("the limits of an entry", () => {
   ])("none is printed for %s", (_, resources) => {
     const { passed, proposedSuppressions } = evaluate(resources);
     expect([passed, proposedSuppressions]).toEqual([false, undefined]);
+  });
+
+  const run = (id: string, resources: Resources) =>
+    evaluate(
+      resources,
+      "",
+      [],
+      POLICIES.filter((policy) => policy.id === id),
+    );
+
+  it("an open network policy gets one only outside the add-ons' namespaces", () => {
+    const propose = (namespace: string) => {
+      const inputs = { metadata: { namespace }, spec: { podSelector: {}, ingress: [{}] } };
+      const policy = createResource("kubernetes:networking.k8s.io/v1:NetworkPolicy", "open", inputs);
+      return run("INF-20", [policy]).proposedSuppressions?.length;
+    };
+    expect(["shop", "kube-system", "flux-system"].map(propose)).toEqual([1, undefined, undefined]);
+  });
+
+  it("a public URL gets one only for the team's function", () => {
+    const job = createResource("aws:lambda/function:Function", "job", { name: "job" });
+    const inputs = { functionName: "job", authorizationType: "NONE" };
+    const url = createResource("aws:lambda/functionUrl:FunctionUrl", "open", inputs);
+    const isProposed = (target: UntypedStateResource) =>
+      run(lambdaRuntimeSupportedAndNotPublicPolicy.id, [target, url]).proposedSuppressions?.some(({ urn }) =>
+        urn.endsWith("::open"),
+      ) === true;
+    expect([job, asPalisades(job)].map(isProposed)).toEqual([true, false]);
   });
 
   it("a wildcard reaches neither Palisade's resource of the same name, nor another resource", async () => {
