@@ -1,7 +1,10 @@
 /** A team's manifests against the exported rules of its namespace. test/e2e/review/manifests.review.ts adds kustomize and Helm. */
-import { symlinkSync } from "node:fs";
-import { runCheckManifestsCommand } from "../../cli/commands/admission/check-manifests";
+import { execFileSync } from "node:child_process";
+import { chmodSync, symlinkSync } from "node:fs";
+import { type CheckManifestsOptions, runCheckManifestsCommand } from "../../cli/commands/admission/check-manifests";
+import { readManifests } from "../../cli/commands/admission/manifests";
 import { type NamespaceAdmissionRules, readAdmissionRulesFile } from "../../cli/commands/admission/rules-file";
+import { readFileOrStandardInput } from "../../cli/lib/input-text";
 import {
   createRules,
   type Files,
@@ -9,6 +12,11 @@ import {
   formatObject,
   useRepository,
 } from "../support/cli/manifests-fixture";
+
+jest.mock("../../cli/lib/input-text", () => {
+  const actual = jest.requireActual<typeof import("../../cli/lib/input-text")>("../../cli/lib/input-text");
+  return { ...actual, readFileOrStandardInput: jest.fn(actual.readFileOrStandardInput) };
+});
 
 const RULES = createRules({ postBuild: { substitute: { memory: "1Gi", port: "8080", quote: '"' } } });
 const { locate, write, evaluate, check } = useRepository();
@@ -135,6 +143,28 @@ describe("the selection of files", () => {
     expect(listFiles({ ...files, ...ignores })).toEqual(["apps/prod/b.yaml"]);
   });
 
+  it("leaves out the hidden folders that Git ignores, but not generated manifests", () => {
+    const environment = jest.replaceProperty(process, "env", { ...process.env, PATH });
+    try {
+      execFileSync("git", ["init", "--quiet", locate(".")], { env: process.env });
+      const caches = { ".cache/a.yaml": "a: 1", ".venv/.gitignore": "*", ".venv/lib/a.yaml": "a: 1" };
+      const files = { ...caches, ".gitignore": ".cache/\ndist/\n", "dist/a.yaml": configMap("a") };
+      expect(listFiles(files)).toEqual(["dist/a.yaml"]);
+    } finally {
+      environment.restore();
+    }
+  });
+
+  it("passes over an unreadable folder beside the one that Flux applies", () => {
+    write({ "data/base": "" });
+    chmodSync(locate("data"), 0);
+    try {
+      expect(check(createRules({ path: "./deploy" }), { "deploy/a.yaml": GOOD })).toEqual([]);
+    } finally {
+      chmodSync(locate("data"), 0o700);
+    }
+  });
+
   it("has no defaults once the repository has patterns of its own", () => {
     expect(() => listFiles({ ".github/ci.yml": "on: push", "docs/.sourceignore": "*.md" })).toThrow("ci.yml:1: is no");
   });
@@ -171,6 +201,16 @@ describe("a variable", () => {
 
   it("that Flux can't parse is denied", () => {
     expect(check(RULES, { "a.yaml": withValue(variable("server.port")) })).toEqual(["a.yaml:1 deny Flux"]);
+  });
+
+  it("in the output of helm template is undecided in place of denied", () => {
+    const texts = [withValue(variable("args[@]")), withValue("PORT").replace("PORT", `"${variable("port")}"`)];
+    const output = texts.map((text) => `---\n# Source: web/templates/web.yaml\n${text}`).join("");
+    jest.mocked(readFileOrStandardInput).mockReturnValueOnce(output);
+    expect(readManifests(["-"], RULES).documents).toMatchObject([
+      { objections: [{ action: "undecided", source: "Flux" }] },
+      { objections: [{ action: "undecided", source: "Schema" }] },
+    ]);
   });
 
   it("comes from a ConfigMap of the stack, and is undecided if a later source may override it", () => {
@@ -258,11 +298,32 @@ test.each([
     "rules.json": JSON.stringify(RULES),
     "a.yaml": formatObject("helm.toolkit.fluxcd.io/v2", "HelmRelease", "web"),
   });
+  expect(run(options)).toEqual({ code, output: expect.stringMatching(output) });
+});
+
+test("needs with the same message each get their own lines", () => {
+  const volumeClaimTemplates = ["data", "logs"].map((name) => ({
+    metadata: { name },
+    spec: { storageClassName: "gp3" },
+  }));
+  const classes = [{ kind: "StorageClass", name: "encrypted", isDefault: true }];
+  const provisions = { classes, kinds: [], accountsWithRole: [], hasCrdCreator: false, unseenNamespaces: [] };
+  write({
+    "rules.json": JSON.stringify({ ...RULES, facts: { namespaces: { shop: "stack-file" }, provisions } }),
+    "a.yaml": formatObject("apps/v1", "StatefulSet", "db", { spec: { volumeClaimTemplates } }),
+  });
+  expect(run({}).output.match(/(?<=Set in its )\S+/g)).toEqual([
+    "spec.volumeClaimTemplates.0.spec:",
+    "spec.volumeClaimTemplates.1.spec:",
+  ]);
+});
+
+function run(options: Partial<CheckManifestsOptions>): { readonly code: number; readonly output: string } {
   const stdout = jest.spyOn(process.stdout, "write").mockReturnValue(true);
   try {
-    expect(runCheckManifestsCommand([locate(".")], { rules: locate("rules.json"), ...options })).toBe(code);
-    expect(stdout.mock.calls.map(([text]) => text).join("")).toMatch(output);
+    const code = runCheckManifestsCommand([locate(".")], { rules: locate("rules.json"), ...options });
+    return { code, output: stdout.mock.calls.map(([text]) => text).join("") };
   } finally {
     stdout.mockRestore();
   }
-});
+}

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { type AdmissionObjection, formatAdmissionObjection } from "../../../policy/admission/objection";
-import { formatNeedFixes } from "../../../policy/needs/need";
+import { formatNeedFixes, type NeedFix } from "../../../policy/needs/need";
 import { formatDocsPath } from "../../../policy/spelling";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { formatCountWithNoun } from "../../lib/render/findings";
@@ -82,13 +82,17 @@ function renderResult({
   objections,
   needs = [],
 }: ObjectAdmissionResult): readonly string[] {
+  // Several needs can have the same message, so each objection takes the next one. Both lists have the same order.
+  const pending = [...needs];
+  const takeFixes = ({ message }: AdmissionObjection): readonly NeedFix[] =>
+    pending[0] !== undefined && message.startsWith(pending[0].message) ? (pending.shift()?.fixes ?? []) : [];
   const lines = objections.flatMap((objection) => [
     ...wrapText(
       escapeControlCharacters(`${ACTION_LABELS[objection.action]}: ${formatAdmissionObjection(objection)}`),
       OUTPUT_COLUMNS - 4,
     ).map((line, index) => `${index === 0 ? "  " : "    "}${line}`),
     // The lines of a fix aren't wrapped, so that they can be pasted.
-    ...formatNeedFixes(needs.find(({ message }) => objection.message.startsWith(message))?.fixes ?? [])
+    ...formatNeedFixes(takeFixes(objection))
       .map(escapeControlCharacters)
       .flatMap((line) => (line.startsWith(" ") ? line : wrapText(line, OUTPUT_COLUMNS - 4)))
       .map((line) => `    ${line}`),

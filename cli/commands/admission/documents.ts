@@ -24,6 +24,8 @@ export interface ManifestDocument {
   readonly value: ResourceValue;
   /** The text, if kustomize wrote it. */
   readonly builtText?: string;
+  /** True if the document was piped in from `helm template`. */
+  readonly isFromChart?: boolean;
   /** What was found while the document was read, built and substituted. */
   readonly objections: readonly AdmissionObjection[];
 }

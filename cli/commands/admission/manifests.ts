@@ -53,6 +53,8 @@ export interface Manifests {
 const MAX_PLAIN_OBJECTS_TO_BUILD = 300;
 /** Orders built objects by file and line. kustomize orders them by kind. */
 const LOCATION_ORDER = new Intl.Collator("en", { numeric: true });
+/** Matches the comment that `helm template` writes above each document. */
+const HELM_SOURCE_COMMENT = /^# Source: /m;
 const INSTALL_KUSTOMIZE = "install kustomize or kubectl";
 
 /** Reads the manifests in the given files and folders. Throws one ExpectedError with the problems of all files. */
@@ -98,7 +100,9 @@ class ManifestReader {
         return this.#readFolder(given, realpathSync(absolute));
       if (this.#rules.flux)
         this.notes.add("Files were read as they are. Name a folder to have it built as Flux builds it.");
-      return this.#report(this.#parseFile(given, formatFileNameOrStdin(given)));
+      const documents = this.#report(this.#parseFile(given, formatFileNameOrStdin(given)));
+      const isFromChart = given === STANDARD_INPUT_ARGUMENT && HELM_SOURCE_COMMENT.test(this.#readText(given));
+      return documents.map((document) => ({ ...document, isFromChart }));
     });
   }
 
@@ -169,6 +173,12 @@ class ManifestReader {
     const parseManifest = (path: string) => this.#parseFile(path, folder.formatPath(path));
     this.unbuilt.push(...build.remote.map((remote) => this.#describeRemote(folder, remote)));
     if (build.remote.some(({ preventsBuild }) => preventsBuild)) return [];
+    const outside = build.findOutsideFile();
+    if (outside !== undefined) {
+      throw new ExpectedError(`${outside}: is named by a kustomization, but is outside the repository`, {
+        next: "copy it into the repository",
+      });
+    }
     const result = runKustomize(build.files, folder.path);
     if (result === undefined) return undefined;
     const name = folder.formatPath(folder.path);
@@ -188,7 +198,7 @@ class ManifestReader {
       throw new ExpectedError(
         hidden === undefined
           ? `${name}: ${result.failure}`
-          : `${folder.formatPath(hidden)}: is named by a kustomization, but Flux doesn't get it: it is ignored, a symbolic link, or outside the repository; move it, or add it with ! to ${IGNORE_FILE}`,
+          : `${folder.formatPath(hidden)}: is named by a kustomization, but Flux doesn't get it: it is ignored or a symbolic link; move it, or add it with ! to ${IGNORE_FILE}`,
       );
     }
     const indexes = new Map<string, ReturnType<typeof indexDocuments>>();
@@ -334,7 +344,10 @@ function indexDocuments(
   const getKind = ({ value }: Pick<ManifestDocument, "value">): string => String(getAtPath(value, "kind"));
   const byKind = new Map<string, ManifestDocument[]>();
   for (const document of documents) appendToMapList(byKind, getKind(document), document);
+  const byName = new Map(documents.map((one) => [`${getKind(one)} ${getDocumentName(one)}`, one]));
   return (built) => {
+    const unchanged = byName.get(`${getKind(built)} ${getDocumentName(built)}`);
+    if (unchanged !== undefined) return unchanged;
     const candidates = byKind.get(getKind(built)) ?? [];
     const matches = candidates.filter((one) => getDocumentName(built).includes(getDocumentName(one)));
     return candidates.length === 1

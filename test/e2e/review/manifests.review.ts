@@ -45,6 +45,19 @@ describe("kustomize", () => {
     expect(evaluate(RULES, files)).toMatchObject([{ kind: "ConfigMap", objections: [] }]);
   });
 
+  it("reads yes in a kustomization as true", () => {
+    const text = "configMapGenerator: [{ name: more }]\ngeneratorOptions: { disableNameSuffixHash: yes }";
+    expect(evaluate(RULES, { "deploy/kustomization.yaml": text })).toMatchObject([{ name: "more" }]);
+  });
+
+  it.each([__filename, `${"../".repeat(30)}${__filename.slice(1)}`])(
+    "reads no file outside the repository: %#",
+    (path) => {
+      const text = JSON.stringify({ configMapGenerator: [{ name: "more", files: [path] }] });
+      expect(() => check(RULES, { "deploy/kustomization.yaml": text })).toThrow("is outside the repository");
+    },
+  );
+
   it("drops the quotes around a variable", () => {
     expect(check(RULES, { "deploy/a.yaml": `${CONFIG_MAP}data: { port: "\${port}" }` })).toEqual([
       "deploy/a.yaml:1 deny Schema",
@@ -106,7 +119,14 @@ describe("a HelmRelease", () => {
     ["values", { values: { pod: { memory: "1Gi" } } }, [DENIED]],
     ["valuesFrom", { valuesFrom }, [DENIED]],
     ["values over valuesFrom", { valuesFrom, values: { pod: { memory: "64Mi" } } }, []],
-    ["a targetPath", { valuesFrom: [{ ...valuesFrom[0], valuesKey: "size", targetPath: "pod.memory" }] }, [DENIED]],
+    [
+      "a targetPath over values",
+      {
+        valuesFrom: [{ ...valuesFrom[0], valuesKey: "size", targetPath: "pod.memory" }],
+        values: { pod: { memory: "64Mi" } },
+      },
+      [DENIED],
+    ],
     [
       "postRenderers",
       { postRenderers: [{ kustomize: { patches: [{ patch, target: { kind: "Deployment" } }] } }] },

@@ -127,7 +127,10 @@ function chooseReleaseName(name: string, spec: ResourceValue | undefined): strin
   return `${release.slice(0, 40)}-${createHash("sha256").update(release).digest("hex").slice(0, 12)}`;
 }
 
-/** Merges the chart's `valuesFiles`, then `valuesFrom`, then `values`. Appends to `doubts` what it can't read. */
+/**
+ * Merges the chart's `valuesFiles`, then `valuesFrom`, then `values`, and then the entries of `valuesFrom` that have a
+ * `targetPath`. Appends to `doubts` what it can't read.
+ */
 function composeValues(
   chart: string,
   spec: ResourceValue | undefined,
@@ -160,7 +163,7 @@ function composeValues(
     if (read !== undefined && "text" in read) return parseValues(read.text, "one of its valuesFiles");
     return doubt("one of its valuesFiles can't be read; pass the chart as a folder, from helm pull --untar");
   });
-  const fromObjects = toArrayOrEmpty(getAtPath(spec, "valuesFrom")).map((reference) => {
+  const readReference = (reference: ResourceValue): ResourceProperties => {
     const [kind = "", name = "", key = "", target = ""] = ["kind", "name", "valuesKey", "targetPath"].map((field) =>
       String(getAtPath(reference, field) ?? ""),
     );
@@ -172,10 +175,13 @@ function composeValues(
     if (text === undefined) doubt(`its values from the ${kind} ${name} are not in the manifests, or are encrypted`);
     if (target !== "") return nestValue(target, text === undefined ? UNKNOWN : parseSetValue(text));
     return text === undefined ? {} : parseValues(text, `its values in the ${kind} ${name}`);
-  });
+  };
+  const references = toArrayOrEmpty(getAtPath(spec, "valuesFrom"));
+  const fromObjects = references.filter((one) => !getAtPath(one, "targetPath")).map(readReference);
+  const targeted = references.filter((one) => getAtPath(one, "targetPath")).map(readReference);
   const values = getAtPath(spec, "values") ?? {};
   if (containsUnknownOrSecret(values)) doubt("some of its values are not known");
-  return [...fromFiles, ...fromObjects, isObjectValue(values) ? values : {}].reduce(mergeValues);
+  return [...fromFiles, ...fromObjects, isObjectValue(values) ? values : {}, ...targeted].reduce(mergeValues);
 }
 
 function relativeTo(folder: string, path: string): string {

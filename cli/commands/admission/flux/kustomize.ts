@@ -17,7 +17,7 @@ import { formatYamlProblem, readYaml, readYamlValue, toPlainValue } from "../../
 import { ExpectedError } from "../../../lib/exit";
 import { getSystemErrorCode } from "../../../lib/system";
 import { MAX_MANIFEST_BYTES, MAX_MANIFEST_MIB } from "../documents";
-import { findKustomizationFile, type ManifestSource } from "./source";
+import { findKustomizationFile, isWithin, type ManifestSource, openPlainFolder } from "./source";
 
 const COMMANDS = [
   ["kustomize", "build"],
@@ -112,7 +112,10 @@ export class BuildFiles {
 
   /** Reads a kustomization. Throws ExpectedError if it isn't valid YAML. */
   readKustomization(file: string): ResourceProperties {
-    const { value, problems } = readYamlValue(this.#readText(file), { scalars: "yaml-1.2", allowsDuplicateKeys: true });
+    const { value, problems } = readYamlValue(this.#readText(file), {
+      scalars: "kubernetes",
+      allowsDuplicateKeys: true,
+    });
     const messages = problems.map((problem) => formatYamlProblem(this.#formatPath(file), problem));
     if (messages.length > 0) throw new ExpectedError(messages.join("\n"));
     return isObjectValue(value as ResourceValue) ? (value as ResourceProperties) : {};
@@ -179,6 +182,15 @@ export class BuildFiles {
     if (!address.includes("://") && this.#source.hasFile(resolve(dirname(file), address))) return false;
     this.remote.push({ file, address, preventsBuild });
     return true;
+  }
+
+  /** Returns a named file or base outside the repository. kustomize would read one with an absolute path in place. */
+  findOutsideFile(): string | undefined {
+    const { root } = this.#source;
+    const disk = openPlainFolder(root);
+    return this.missing.find(
+      (path) => !isWithin(root, path) && (disk.hasFile(path) || findKustomizationFile(disk, path) !== undefined),
+    );
   }
 
   /** Returns the name of a missing file that a failure mentions, if only the source's rules hide it. */

@@ -1,6 +1,8 @@
 /** Selects the files of a repository that reach Flux's build (`SourceIgnoreFilter` in fluxcd/pkg/artifact). */
+import { spawnSync } from "node:child_process";
 import { type Dirent, existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
-import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
+import { tryOrUndefined } from "../../../../pki/attempt";
 import { ExpectedError } from "../../../lib/exit";
 import { getSystemErrorCode } from "../../../lib/system";
 import { compileGlob } from "./glob";
@@ -51,6 +53,7 @@ export function openFluxSource(folder: string, appliedPath = "./"): ManifestSour
     ancestors.slice(1).find((candidate) => resolve(candidate, appliedPath) === folder) ??
     ancestors.find((candidate) => existsSync(join(candidate, IGNORE_FILE))) ??
     folder;
+  const uncommitted = new Set(workTree === undefined ? [] : listHiddenPathsThatGitIgnores(workTree));
   const own = readIgnoreRules(root, []);
   const builtIn = [...ALWAYS_IGNORED, ...(own.length === 0 ? IGNORED_BY_DEFAULT : [])];
   const rules = [...builtIn.map((line) => parseIgnoreRule(line, [])), ...own];
@@ -63,8 +66,25 @@ export function openFluxSource(folder: string, appliedPath = "./"): ManifestSour
       const names = relative(root, path).split(sep);
       return rules.findLast((rule) => rule.matches(names))?.isIgnored !== true;
     },
-    isSearched: ({ name }) => !UNCOMMITTED_FOLDERS.includes(name),
+    isSearched: ({ name, parentPath }) =>
+      !UNCOMMITTED_FOLDERS.includes(name) && !uncommitted.has(join(parentPath, name)),
   };
+}
+
+/**
+ * Lists the caches of tools, such as `.venv`, or nothing if Git fails. Other ignored files are read, because a pipeline
+ * may generate them for an OCI artifact.
+ */
+function listHiddenPathsThatGitIgnores(workTree: string): readonly string[] {
+  const args = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"];
+  const { status, stdout } = spawnSync("git", args, {
+    cwd: workTree,
+    env: process.env,
+    encoding: "utf8",
+    maxBuffer: Infinity,
+  });
+  const paths = status === 0 ? stdout.split("\0").filter((path) => basename(path).startsWith(".")) : [];
+  return paths.map((path) => resolve(workTree, path));
 }
 
 export function findKustomizationFile(source: ManifestSource, folder: string): string | undefined {
@@ -122,7 +142,8 @@ interface IgnoreRule {
 }
 
 function readIgnoreRules(folder: string, domain: readonly string[]): readonly IgnoreRule[] {
-  const entries = listFolder(folder);
+  // A folder that can't be read, such as a container's volume, is not part of a commit.
+  const entries = tryOrUndefined(() => listFolder(folder)) ?? [];
   const hasRules = entries.some((entry) => entry.name === IGNORE_FILE && entry.isFile());
   const lines = hasRules ? readFileSync(join(folder, IGNORE_FILE), "utf8").split(/\r?\n/) : [];
   return [

@@ -1,6 +1,6 @@
 /** Does what Flux does to each object after the build: it decrypts it, and then substitutes its variables. */
 import { stringify } from "yaml";
-import type { AdmissionObjection } from "../../../../policy/admission/objection";
+import { type AdmissionObjection, markObjectionUndecided } from "../../../../policy/admission/objection";
 import { getAtPath, isObjectValue, type ResourceValue, UNKNOWN } from "../../../../policy/stack/value";
 import { readYamlValue } from "../../../../policy/yaml-reader";
 import { addObjections, getDocumentName, type ManifestDocument } from "../documents";
@@ -76,8 +76,10 @@ function substitute(document: ManifestDocument, { values, unseen }: Variables): 
     if (value === undefined && !hasDefault) unset.add(name);
     return value ?? "";
   };
+  // A chart's output may be committed, or may stand for a HelmRelease.
+  const doubt = document.isFromChart ? "Flux replaces no variables in the chart of a HelmRelease" : undefined;
   const reject = (message: string): ManifestDocument =>
-    addObjections(document, { action: "deny", source: SOURCE, message });
+    addObjections(document, markObjectionUndecided({ action: "deny", source: SOURCE, message }, doubt));
   let expanded: string;
   try {
     expanded = expandVariables(text, lookUp);
@@ -110,7 +112,7 @@ function substitute(document: ManifestDocument, { values, unseen }: Variables): 
         message: `\${${name}} is not known: it ${origin}`,
       }),
     ),
-    ...findLostQuotes(before, value),
+    ...findLostQuotes(before, value).map((objection) => markObjectionUndecided(objection, doubt)),
   );
 }
 
