@@ -5,7 +5,7 @@ import type { EgressDestinationPlan } from "../../model/network/destinations";
 import type { NamespaceForm } from "../../policy/needs/facts";
 import { formatAllowEntries, formatNamespaceSettings, type SettingValue } from "../../policy/needs/namespace-settings";
 import type { NeedFix } from "../../policy/needs/need";
-import { type Labels, selectStableLabels, toPodSelector } from "../../policy/needs/pod-labels";
+import { type Labels, NO_LABELS_REMARK, selectStableLabels, toPodSelector } from "../../policy/needs/pod-labels";
 import { formatDocsPath } from "../../policy/spelling";
 import type { DroppedConnection, HubbleEndpoint } from "./dropped-flows";
 
@@ -36,6 +36,17 @@ const GUIDE = formatDocsPath("docs/guides/network-policies.md");
 const DESTINATIONS_GUIDE = formatDocsPath("docs/guides/network.md#destinations");
 
 export function adviseOnDrop(connection: DroppedConnection, context: DropContext): DropAdvice {
+  const advice = chooseAdvice(connection, context);
+  const { source = {}, destination = {} } = connection.flow;
+  const lacksLabels = [source, destination].some(
+    (end) => end.namespace !== undefined && Object.keys(readWorkloadLabels(end)).length === 0,
+  );
+  // The gateway gets `reachable`, which selects no pods.
+  const hasEntry = advice.fixes.length > 0 && !hasIdentity(source, "ingress");
+  return lacksLabels && hasEntry ? { ...advice, next: `${NO_LABELS_REMARK}. ${advice.next}` } : advice;
+}
+
+function chooseAdvice(connection: DroppedConnection, context: DropContext): DropAdvice {
   const { source = {}, destination = {}, drop_reason_desc: reason } = connection.flow;
   if (reason !== NOT_ALLOWED && reason !== DENIED)
     return explain(`No entry helps, because no policy dropped it. Cilium's reason is ${reason}.`);

@@ -19,6 +19,9 @@ export const RELEASE_KEYS = ["app.kubernetes.io/instance", "release"];
 const UNSTABLE_KEY =
   /(?:chart|version|revision|hash|checksum|heritage|managed-by|created-by|metadata\.name|\.namespace)$/i;
 
+/** A sentence without a full stop, for an entry whose `from` or `to` can't select one workload. */
+export const NO_LABELS_REMARK = "Give the pods a label first, or the entry applies to every pod of their namespace";
+
 /** Returns a pod's stable labels, the most telling first. */
 export function listStableLabels(labels: Labels): readonly (readonly [key: string, value: string])[] {
   const rank = (key: string): number =>

@@ -15,7 +15,7 @@ import { findMissingEndpoints } from "./aws-endpoints";
 import { type Connection, listImpliedConnections, type TrafficContext } from "./connections";
 import type { SettingValue } from "./namespace-settings";
 import type { NeedFinder, UnmetNeed } from "./need";
-import { type Labels, toPodSelector } from "./pod-labels";
+import { type Labels, NO_LABELS_REMARK, toPodSelector } from "./pod-labels";
 import { findClosedBackends, findUnreachedServices } from "./unreached-services";
 import { type ContainerPort, Workloads } from "./workloads";
 
@@ -126,9 +126,13 @@ function describeDrop(
   const { object, purpose, remark, from, to, denial } = first;
   const ports = same.some((one) => one.ports.length === 0) ? [] : toEntryPorts(same.flatMap((one) => one.ports));
   const identity = { from: toSelector(context, from), to: toSelector(context, to), ports };
-  const report = (problem: string, fixes: UnmetNeed["fixes"] = []): readonly UnmetNeed[] => [
-    { object, message: `${purpose}, ${problem}${remark === undefined ? "" : `. ${remark}`}`, fixes, identity },
-  ];
+  const lacksLabels = [from, to].some(
+    (end) => typeof end !== "string" && "pods" in end && Object.keys(chooseLabels(context, end)).length === 0,
+  );
+  const report = (problem: string, fixes: UnmetNeed["fixes"] = []): readonly UnmetNeed[] => {
+    const remarks = [remark ?? [], lacksLabels && fixes.length > 0 ? NO_LABELS_REMARK : []].flat();
+    return [{ object, message: [`${purpose}, ${problem}`, ...remarks].join(". "), fixes, identity }];
+  };
   if (denial !== undefined) return report(`which ${denial} block; change those rules`);
   const namespaces = [...new Set(same.flatMap((one) => one.namespaces))];
   const isLocal = typeof from !== "string" && typeof to !== "string" && from.namespace === to.namespace;

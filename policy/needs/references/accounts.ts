@@ -1,5 +1,6 @@
 /** Finds service accounts that pods name and nothing creates, and accounts that expect their IAM role from EKS. */
 import { findPodSpec, isKind } from "../../kubernetes/kubernetes-objects";
+import { ROLE_BINDING_KINDS } from "../../kubernetes/role-bindings";
 import { getAtPath, toArrayOrEmpty } from "../../stack/value";
 import { findNamespaceForm } from "../facts";
 import { formatNamespaceSettings, formatSettings } from "../namespace-settings";
@@ -10,12 +11,11 @@ import { areAllObjectsKnown } from "./provisions";
 const EKS_ROLE_ANNOTATION = "eks.amazonaws.com/role-arn";
 /** The first minor version of Kubernetes in which admission gives pods their role. */
 const FIRST_MINOR_THAT_ADDS_ROLES = 36;
-const BINDING_KINDS = ["rbac.authorization.k8s.io/RoleBinding", "rbac.authorization.k8s.io/ClusterRoleBinding"];
 
 export const findMissingAccounts: NeedFinder = (context) => {
   const bound = new Set(
     context
-      .listOfKind(...BINDING_KINDS)
+      .listOfKind(...ROLE_BINDING_KINDS)
       .flatMap(({ body, namespace }) =>
         toArrayOrEmpty(body["subjects"]).map(
           (subject) => `${String(getAtPath(subject, "namespace") ?? namespace)}/${String(getAtPath(subject, "name"))}`,

@@ -126,7 +126,7 @@ function checkBudgets(budgets: readonly KubernetesObject[], workloads: readonly 
       resolveCount(getAtPath(object.body, "spec", "maxUnavailable"), 1, Math.ceil) === 0 ||
       minimum === "100%" ||
       resolveCount(minimum, total, Math.ceil) >= total;
-    if (!isBlocking) return [];
+    if (!isBlocking || total === 0) return [];
     const fix = formatObjectFields(object, minimum === undefined ? "spec" : "spec, in place of minAvailable", {
       maxUnavailable: 1,
     });

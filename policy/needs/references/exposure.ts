@@ -251,9 +251,10 @@ function readIngress(context: NeedsContext, classes: ClassIndex, object: Kuberne
   const name = getAtPath(spec, "ingressClassName") ?? getAtPath(annotations, "kubernetes.io/ingress.class");
   const hasAnyClass = classes.list("IngressClass").length > 0;
   // A controller may serve an Ingress without a class, even if its own class is not the default.
-  if (hasAnyClass ? !isName(name) || !classes.isMissing("IngressClass", name) : !classes.isMissing("IngressClass"))
+  if (hasAnyClass ? !isName(name) || !classes.isMissing("IngressClass", name) : context.facts.provisions === undefined)
     return [];
-  const problem = `has no controller${isName(name) ? ` for its class ${name}` : ""}, so it gets no requests`;
+  const doubt = hasAnyClass || classes.isMissing("IngressClass") ? "" : " (unless an unrendered chart installs one)";
+  const problem = `has no controller${isName(name) ? ` for its class ${name}` : ""}${doubt}, so it gets no requests`;
   const byHost = new Map<ResourceValue | undefined, (Settings | undefined)[]>();
   for (const entry of listIngressPaths(object)) appendToMapList(byHost, entry.host, toRule(context, object, entry));
   const routes = [...byHost].flatMap(([host, all]) => {

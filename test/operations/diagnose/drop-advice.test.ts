@@ -110,6 +110,12 @@ test.each<[string, HubbleFlow, string]>([
   expect(advise(flow)).toEqual({ next: expect.stringContaining(why), fixes: [] });
 });
 
+test("a pod without labels gets the advice to add one", () => {
+  const source = buildPodEndpoint("shop", "report", []);
+  expect(advise(buildDrop(cache, POD_IP, 6379, { source })).next).toMatch(/^Give the pods a label first/);
+  expect(advise(buildDrop(cache, POD_IP, 6379)).next).not.toContain("label");
+});
+
 test("an isolated environment gets no entry for a public address", () => {
   expect(advise(buildDrop(WORLD, PUBLIC_IP, 443), { ...CONTEXT, isolated: true }).fixes).toEqual([]);
 });

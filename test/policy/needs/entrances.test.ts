@@ -3,6 +3,7 @@ import {
   createDeployment,
   createManifest,
   createResolver,
+  createResourceView,
   formatNeeds,
   listAddedManifests,
   type Manifest,
@@ -88,6 +89,12 @@ Set in shop in gitOps.repositories:
   it("gets no route if a path is a pattern", () => {
     const [need] = resolve(web, createIngress({ rules: [{ http: { paths: [{ path: "/a(/|$)(.*)", backend }] } }] }));
     expect(need).toMatchObject({ message: expect.stringContaining("replace it with an HTTPRoute"), fixes: [] });
+  });
+
+  it("is reported beside a chart that wasn't rendered", () => {
+    const chart = createResourceView("kubernetes:helm.sh/v3:Release", "remote", { chart: "oci://example.com/remote" });
+    const needs = createResolver({ sections, resources: [chart] })(createIngress({ ingressClassName: "alb" }));
+    expect(formatNeeds(needs)).toContain("no controller for its class alb (unless an unrendered chart installs one)");
   });
 
   it("is accepted if its class exists", () => {

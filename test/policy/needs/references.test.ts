@@ -267,6 +267,10 @@ describe("budgets", () => {
     expect(resolve(createDeployment({}, { replicas: UNKNOWN_STRING }), budget)).toEqual([]);
   });
 
+  it("accepts any budget for a workload that is scaled to zero", () => {
+    expect(resolve(createDeployment({}, { replicas: 0 }), createBudget({ minAvailable: 1 }))).toEqual([]);
+  });
+
   it("reports a second budget of the same pods", () => {
     const budgets = ["web", "all"].map((name) => createBudget({ maxUnavailable: 1 }, name));
     expect(formatNeeds(resolve(three, ...budgets))).toContain("all selects pods of the budget web too");

@@ -231,6 +231,10 @@ describe("replicas", () => {
     expect(findTraffic(create(postgres, options), { allow })).toEqual([]);
   });
 
+  test("need nothing without a Service, by which they could find each other", () => {
+    expect(findTraffic([createWorkload("db", { kind: "StatefulSet", replicas: 3 })])).toEqual([]);
+  });
+
   test("with undeclared ports are satisfied by the ports that the team knows, but not by the clients' port", () => {
     const resources = create([{ name: "http", port: 8080 }]);
     expect(findTraffic(resources, { allow: { shop: { ...allow.shop, ...createPeers([7800]) } } })).toEqual([]);
@@ -302,6 +306,12 @@ describe("the labels of an entry", () => {
     expect(readLabels(release, web)).toEqual(name);
     expect(readLabels({ ...release, component: "server" }, release)).toEqual({ ...name, component: "server" });
     expect(readLabels(release, { ...release, "app.kubernetes.io/version": "2" })).toEqual(name);
+  });
+
+  test("are asked for if the pods have none", () => {
+    expect(listMessages([createWorkload("web", { labels: {} }), createAwsRole("web")])).toEqual([
+      expect.stringMatching(/^calls AWS.*\. Give the pods a label first, or the entry applies to every pod/),
+    ]);
   });
 
   test("have a release's name only if it is not generated", () => {
