@@ -46,7 +46,8 @@ export async function describeUnreadyObjects(
   );
   for (const object of unready.filter(({ namespace }) => waitingNamespaces.has(namespace)))
     add(object.kind, { metadata: object }, `is not ready (${object.message})`);
-  for (const object of flux.filter(({ state, isPalisades }) => state === "suspended" && isPalisades))
+  const suspended = flux.filter(({ state, isPalisades }) => state === "suspended" && isPalisades);
+  for (const object of suspended.filter((one) => !isFluxSource(one) || waitingNamespaces.has(one.namespace)))
     add(object.kind, { metadata: object }, "is suspended, by its team or by a pipeline that deploys the stage waiting");
   for (const application of await cluster.list<ArgoApplication>("/apis/argoproj.io/v1alpha1/applications")) {
     const { status = "not synced yet" } = application.status?.health ?? {};

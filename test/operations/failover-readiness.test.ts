@@ -59,6 +59,15 @@ test("reports a stuck source only if its namespace waits", async () => {
   );
 });
 
+test("reports a suspended source only if its namespace waits", async () => {
+  const source = { metadata: { ...metadata, labels: MANAGED_BY_PALISADE_LABEL }, spec: { suspend: true } };
+  const gitrepositories = { items: [source] };
+  expect(await check({ gitrepositories })).toEqual([]);
+  expect(await check({ gitrepositories, kustomizations: { items: [{ metadata, spec: {} }] } })).toContainEqual(
+    expect.stringContaining("GitRepository shop/db is suspended"),
+  );
+});
+
 test.each<[string, object]>([
   ["Kustomization shop/db is not ready (not applied yet)", { kustomizations: { items: [{ metadata, spec: {} }] } }],
   [
