@@ -64,6 +64,8 @@ const PROBED_APIS = [
   "policy/v1/PodDisruptionBudget",
   "autoscaling/v2/HorizontalPodAutoscaler",
   "networking.k8s.io/v1/Ingress",
+  "gateway.networking.k8s.io/v1/HTTPRoute",
+  "gateway.networking.k8s.io/v1/GRPCRoute",
 ];
 
 /**

@@ -94,15 +94,15 @@ function checkVersion(object: KubernetesObject, { kubernetesVersion = "" }: Prov
     instruction: `${isFromChart(object) ? "Use a version of the chart that sets" : "Set"} this, and the fields of that version`,
     lines: [`apiVersion: ${successor}`],
   });
+  // `helm template` tells a chart that the removed versions are served, and of few CRDs.
+  const doubt = isFromChart(object) ? ", unless the chart chooses by the cluster's versions" : "";
   if (UNSERVED_GATEWAY_VERSION.test(apiVersion)) {
-    return { message: `uses ${apiVersion}, which the cluster doesn't serve`, fixes: [moveTo(stable)] };
+    return { message: `uses ${apiVersion}, which the cluster doesn't serve${doubt}`, fixes: [moveTo(stable)] };
   }
   const [, minor = Number.NaN, successor = stable] =
     REMOVALS.find(([pattern]) => pattern.test(`${apiVersion} ${kind}`)) ?? [];
   if (!(Number(kubernetesVersion.split(".")[1]) >= minor) || !BUILT_IN_GROUPS.test(getApiGroup(object)))
     return undefined;
-  // `helm template` tells a chart that every version is served, including the removed ones.
-  const doubt = isFromChart(object) ? ", unless the chart chooses by the cluster's versions" : "";
   const message = `uses ${apiVersion}, which Kubernetes 1.${minor} removed, so it can't be created${doubt}`;
   return successor === "" ? { message: `${message}; remove it`, fixes: [] } : { message, fixes: [moveTo(successor)] };
 }
