@@ -196,10 +196,14 @@ function parseDuration(text = ""): number {
   );
 }
 
-/** Cuts a message between two words, because half of a URL would hide that it has a password. */
+/**
+ * Cuts a message between two words, and removes the credentials and queries of its URLs, because `failover` writes the
+ * message to the incident record. Half of a URL would hide that it has a password.
+ */
 function shorten(message: string): string {
-  if (message.length <= MAX_MESSAGE_LENGTH) return message;
-  return `${message.slice(0, Math.max(0, message.lastIndexOf(" ", MAX_MESSAGE_LENGTH)))} ...`;
+  const end = Math.max(0, message.lastIndexOf(" ", MAX_MESSAGE_LENGTH));
+  const text = message.length <= MAX_MESSAGE_LENGTH ? message : `${message.slice(0, end)} ...`;
+  return text.replaceAll(/:\/\/[^\s/]*@/g, "://").replaceAll(/(:\/\/[^\s?]*)\?[^\s"']*/g, "$1");
 }
 
 export function isFluxSource({ kind }: FluxState): boolean {

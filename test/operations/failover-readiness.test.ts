@@ -59,6 +59,15 @@ test("reports a stuck source only if its namespace waits", async () => {
   );
 });
 
+test("reports a source's URL without its credentials", async () => {
+  const message = "unable to clone 'https://bot:pw@git.example.com/shop?key=1': denied";
+  const status = { conditions: [{ type: "Ready", status: "False", message }] };
+  const gitrepositories = { items: [{ metadata, spec: {}, status }] };
+  expect(await check({ gitrepositories, kustomizations: { items: [{ metadata, spec: {} }] } })).toContain(
+    "GitRepository shop/db is not ready (unable to clone 'https://git.example.com/shop': denied)",
+  );
+});
+
 test("reports a suspended source only if its namespace waits", async () => {
   const source = { metadata: { ...metadata, labels: MANAGED_BY_PALISADE_LABEL }, spec: { suspend: true } };
   const gitrepositories = { items: [source] };
