@@ -5,10 +5,7 @@
  */
 
 import { isObject } from "../../config/read/schema-walk";
-import type { ChangeEffect } from "../../model/change/effect";
-import { groupByKey } from "../../model/grouping";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
-import { SYSTEM_NAMESPACES } from "../../policy/kubernetes/role-bindings";
 import { isFromStackFile } from "../../policy/stack/origin";
 import {
   getAtPath,
@@ -20,7 +17,6 @@ import {
 } from "../../policy/stack/value";
 import type { UntypedStateResource } from "../evaluate/state-view";
 import { PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../offline/deployment";
-import type { BaselineResourceComparison, GateReportResourceData } from "./replacements";
 import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
 
 export const APPLICATION_NAMESPACE_TYPE = "palisade:kubernetes:ApplicationNamespace";
@@ -72,39 +68,6 @@ function listBindingGrants(binding: ResourceProperties, scope: string): readonly
       .join("/");
     return `${formatField(getAtPath(subject, "kind"))} ${name} gets ${role}${meaning}${scope || " in all namespaces"}`;
   });
-}
-
-/**
- * Returns who gains and who loses a role through the bindings that Palisade plans, whichever key of the stack file
- * declares them. There is one effect for each subject and namespace. The add-ons' own service accounts are left out.
- */
-export function findPlannedAccessChanges({
-  before,
-  now,
-  resources,
-}: BaselineResourceComparison): readonly ChangeEffect[] {
-  const readGrants = (side: GateReportResourceData, urn: string): readonly string[] | undefined =>
-    urn in side.resources ? side.lifecycles?.[urn]?.grants : [];
-  // The baseline of an earlier release has no grants for these bindings, so only new ones are compared with it.
-  const urns = [...resources.added, ...resources.changed, ...resources.removed].filter(
-    (urn) => isFromStackFile(urn) && readGrants(before, urn) !== undefined,
-  );
-  const grants = [before, now].flatMap((side) =>
-    urns.flatMap((urn) => readGrants(side, urn) ?? []).map((line) => ({ side, ...parseBindingGrant(line) })),
-  );
-  return [...groupByKey(grants, ({ holder }) => holder)].flatMap(([key, same]): readonly ChangeEffect[] => {
-    const listRoles = (wanted: GateReportResourceData): readonly string[] =>
-      [...new Set(same.flatMap(({ side, role }) => (side === wanted ? [role] : [])))].sort();
-    const cause = { key, before: listRoles(before), after: listRoles(now) };
-    const isAddOn = SYSTEM_NAMESPACES.some((namespace) => key.startsWith(`ServiceAccount ${namespace}/`));
-    return isAddOn || cause.before.join() === cause.after.join() ? [] : [{ kind: "access", causes: [cause], text: "" }];
-  });
-}
-
-/** Splits a line of `listBindingGrants`, as reports store it, into the role and "SUBJECT in NAMESPACE". */
-function parseBindingGrant(line: string): Readonly<Record<"holder" | "role", string>> {
-  const [, subject = line, role = "", scope = ""] = /^(.+) gets (.+)( in .+)$/s.exec(line) ?? [];
-  return { holder: subject + scope, role };
 }
 
 /** Returns one line for each resource and each non-resource URL of an RBAC rule. */

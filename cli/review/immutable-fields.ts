@@ -99,7 +99,11 @@ function omitChecksums(template: ResourceValue | undefined): unknown {
     ([, value]) => !/^[0-9a-f]{64}$/.test(String(value)),
   );
   const labels = getAtPath(template, "metadata", "labels") ?? null;
-  const parts = { annotations: Object.fromEntries(others), labels, spec: getAtPath(template, "spec") ?? null };
+  const parts: ResourceValue = {
+    annotations: Object.fromEntries(others),
+    labels,
+    spec: getAtPath(template, "spec") ?? null,
+  };
   return normalize(parts, ["spec", "template"]) ?? null;
 }
 

@@ -14,10 +14,10 @@ import { getResourceNameFromUrn, getResourceTypeFromUrn, parseStackAndProject } 
 import { isFromAddOnsComponent } from "../../policy/kubernetes/reviewed-charts";
 import { formatCliCommand } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
-import { findPlannedAccessChanges } from "./grants";
 import type { ProgramAndMockDigests } from "./mocks";
 import { findNewlyOpenedFlows } from "./opened-ports";
 import { addOwnershipEffects } from "./ownership-effects";
+import { findPlannedAccessChanges } from "./planned-access";
 import {
   areNodesUnchanged,
   type BaselineResourceComparison,

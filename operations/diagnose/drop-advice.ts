@@ -3,8 +3,8 @@ import { KUBERNETES_API_PORT, type NamespacePlanningInputs } from "../../model/k
 import { cidrContains, isPrivateCidr } from "../../model/network/cidr";
 import type { EgressDestinationPlan } from "../../model/network/destinations";
 import type { NamespaceForm } from "../../policy/needs/facts";
-import { formatAllowEntries, formatNamespaceSettings, type SettingValue } from "../../policy/needs/namespace-settings";
-import type { NeedFix } from "../../policy/needs/need";
+import { formatAllowEntries, formatNamespaceSettings } from "../../policy/needs/namespace-settings";
+import type { NeedFix, SettingValue } from "../../policy/needs/need";
 import { type Labels, NO_LABELS_REMARK, selectStableLabels, toPodSelector } from "../../policy/needs/pod-labels";
 import { formatDocsPath } from "../../policy/spelling";
 import type { DroppedConnection, HubbleEndpoint } from "./dropped-flows";

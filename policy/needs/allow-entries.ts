@@ -1,8 +1,8 @@
 /** Writes the entries of `allow` that open connections, with names that their namespaces don't have yet. */
 import { CILIUM_POLICY_KINDS, NETWORK_POLICY_KIND } from "../kubernetes/network-policies";
 import { findNamespaceForm } from "./facts";
-import { formatAllowEntries, type SettingValue } from "./namespace-settings";
-import type { NeedFix, NeedsContext } from "./need";
+import { formatAllowEntries } from "./namespace-settings";
+import type { NeedFix, NeedsContext, SettingValue } from "./need";
 import type { Labels } from "./pod-labels";
 import type { ContainerPort } from "./workloads";
 

@@ -3,11 +3,7 @@
  * exports them. A fact that is added later must be optional, so that older files stay readable.
  */
 import { z } from "zod";
-import { HELM_RELEASE_TYPE, isKind, isNamespace, type KubernetesObject } from "../kubernetes/kubernetes-objects";
-import { isFromStackFile } from "../stack/origin";
-import type { ResourceView, StackView } from "../stack/stack";
-import { readServicesWithoutEndpoint } from "./aws-endpoints";
-import { provisionsSchema, readProvisions } from "./references/provisions";
+import { provisionsSchema } from "./references/provisions";
 
 export const clusterFactsSchema = z.object({
   /**
@@ -25,31 +21,7 @@ export const clusterFactsSchema = z.object({
 export type ClusterFacts = z.infer<typeof clusterFactsSchema>;
 export type NamespaceForm = ClusterFacts["namespaces"][string];
 
-const APPLICATION_NAMESPACE_TYPE = "palisade:kubernetes:ApplicationNamespace";
-
-/** Reads the facts from a stack, whose Kubernetes objects are `objects`. */
-export function readClusterFacts(stack: StackView, objects: readonly KubernetesObject[]): ClusterFacts {
-  return {
-    namespaces: Object.fromEntries(objects.flatMap(readNamespaceForm)),
-    provisions: readProvisions(stack, objects),
-    unnamedReleases: stack.ofType(HELM_RELEASE_TYPE).flatMap((release) => (isUnnamed(release) ? release.urn : [])),
-    servicesWithoutEndpoint: readServicesWithoutEndpoint(stack),
-  };
-}
-
 /** Returns where a namespace's settings are declared, or undefined if it has none. */
 export function findNamespaceForm({ namespaces }: ClusterFacts, namespace: unknown): NamespaceForm | undefined {
   return typeof namespace === "string" && Object.hasOwn(namespaces, namespace) ? namespaces[namespace] : undefined;
-}
-
-function isUnnamed({ name, props }: ResourceView): boolean {
-  const release = props["name"];
-  return typeof release !== "string" || (release !== name && release.replace(/-[0-9a-f]{8}$/, "") === name);
-}
-
-function readNamespaceForm(object: KubernetesObject): readonly (readonly [string, NamespaceForm])[] {
-  const { urn } = object.resource;
-  if (isNamespace(object) && urn.includes(`${APPLICATION_NAMESPACE_TYPE}$`)) return [[String(object.name), "program"]];
-  const isRepository = isKind(object, "kustomize.toolkit.fluxcd.io/Kustomization") && isFromStackFile(urn);
-  return isRepository ? [[String(object.namespace), "stack-file"]] : [];
 }

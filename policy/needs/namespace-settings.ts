@@ -1,14 +1,8 @@
 /** Writes a namespace's settings in the form in which the project declares that namespace: TypeScript or YAML. */
 import { parse } from "yaml";
 import type { NamespaceForm } from "./facts";
-import type { NeedFix } from "./need";
+import type { NeedFix, SettingValue } from "./need";
 
-export type SettingValue =
-  | string
-  | number
-  | boolean
-  | readonly SettingValue[]
-  | { readonly [key: string]: SettingValue | undefined };
 export type Settings = { readonly [key: string]: SettingValue | undefined };
 
 /** The longest line that is written on one line. Output indents it by up to eight more characters. */

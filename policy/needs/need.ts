@@ -3,7 +3,13 @@ import { getApiGroup, type KubernetesObject, type KubernetesObjectName } from ".
 import { appendToMapList } from "../stack/stack";
 import { getAtPath } from "../stack/value";
 import type { ClusterFacts } from "./facts";
-import type { SettingValue } from "./namespace-settings";
+
+export type SettingValue =
+  | string
+  | number
+  | boolean
+  | readonly SettingValue[]
+  | { readonly [key: string]: SettingValue | undefined };
 
 /** Lines that meet a need, and where they go. */
 export interface NeedFix {

@@ -7,9 +7,9 @@ import { formatDocsPath } from "../spelling";
 import { hasOwnProvider, isResourceAddedByUserCode } from "../stack/origin";
 import { appendToMapList } from "../stack/stack";
 import { getAtPath, toResourceProperties } from "../stack/value";
-import { readClusterFacts } from "./facts";
 import { formatNeedFixes, type UnmetNeed } from "./need";
 import { findUnmetNeeds } from "./needs";
+import { readClusterFacts } from "./read-facts";
 
 export const objectsHaveWhatTheyNeedPolicy = defineStackPolicy({
   id: "K8S-25",

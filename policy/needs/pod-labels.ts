@@ -1,6 +1,6 @@
 /** Chooses the labels by which an entry of `allow` selects pods, so that it still works after an upgrade of a chart. */
 import { isAddedLabel } from "../kubernetes/network-policies";
-import type { SettingValue } from "./namespace-settings";
+import type { SettingValue } from "./need";
 
 export type Labels = Readonly<Record<string, string>>;
 

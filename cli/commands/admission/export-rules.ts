@@ -20,8 +20,9 @@ import {
 } from "../../../policy/kubernetes/kubernetes-objects";
 import { listOwnedObjects } from "../../../policy/kubernetes/object-owners";
 import { type EnforcementLevels, getEnforcementLevel } from "../../../policy/levels";
-import { type ClusterFacts, readClusterFacts } from "../../../policy/needs/facts";
+import type { ClusterFacts } from "../../../policy/needs/facts";
 import { outlineNeighbors } from "../../../policy/needs/neighbors";
+import { readClusterFacts } from "../../../policy/needs/read-facts";
 import { isRequirementEnforced } from "../../../policy/requirements";
 import { readSettingsForPolicies } from "../../../policy/stack/environment";
 import type { StackView } from "../../../policy/stack/stack";

@@ -5,8 +5,8 @@ import { getAtPath, toArrayOrEmpty } from "../../stack/value";
 import { findNamespaceForm } from "../facts";
 import { formatNamespaceSettings, formatSettings } from "../namespace-settings";
 import type { NeedFinder, NeedFix, NeedsContext, UnmetNeed } from "../need";
+import { areAllObjectsKnown } from "./known-objects";
 import { formatNewObject, isName } from "./object-fixes";
-import { areAllObjectsKnown } from "./provisions";
 
 const EKS_ROLE_ANNOTATION = "eks.amazonaws.com/role-arn";
 /** The first minor version of Kubernetes in which admission gives pods their role. */

@@ -10,10 +10,9 @@ import {
 import { findReviewedChart, REVIEWED_CHARTS } from "../../kubernetes/reviewed-charts";
 import { readSettingsForPolicies } from "../../stack/environment";
 import { isFromStackFile } from "../../stack/origin";
-import { getOrCompute, type StackView } from "../../stack/stack";
+import type { StackView } from "../../stack/stack";
 import { getAtPath, listNestedStrings, type ResourceValue, toArrayOrEmpty } from "../../stack/value";
 import { workerPoolSchema } from "../../stack/worker-pools";
-import type { NeedsContext } from "../need";
 
 const classSchema = z.object({
   kind: z.string(),
@@ -44,7 +43,7 @@ export const provisionsSchema = z.object({
 export type Provisions = z.infer<typeof provisionsSchema>;
 export type ProvidedClass = z.infer<typeof classSchema>;
 
-const ANY_NAMESPACE = "*";
+export const ANY_NAMESPACE = "*";
 const EBS_DRIVER = "ebs.csi.aws.com";
 /** The kinds that make a controller install further objects from a repository or a chart. */
 const INSTALLER_KINDS = [
@@ -53,8 +52,6 @@ const INSTALLER_KINDS = [
   "helm.toolkit.fluxcd.io/HelmRelease",
   "kustomize.toolkit.fluxcd.io/Kustomization",
 ];
-/** Matches the API groups of Kubernetes and of the add-ons, whose objects create no Service or service account. */
-const PASSIVE_GROUPS = /^[^.]*$|(?:^|\.)(?:k8s\.io|cilium\.io|cert-manager\.io|source\.toolkit\.fluxcd\.io)$/;
 
 /** Reads the provisions of a stack, whose Kubernetes objects are `objects`. */
 export function readProvisions(stack: StackView, objects: readonly KubernetesObject[]): Provisions {
@@ -149,33 +146,4 @@ export function readClass(object: KubernetesObject): readonly ProvidedClass[] {
       ...(body["provisioner"] === EBS_DRIVER && typeof type === "string" && { ebsType: type }),
     },
   ];
-}
-
-/** Returns whether the program installs objects that can't be read into a namespace. */
-export function hasUnseenSource({ facts }: NeedsContext, namespace: string): boolean {
-  return facts.provisions?.unseenNamespaces.some((name) => name === namespace || name === ANY_NAMESPACE) ?? true;
-}
-
-const openNamespaces = new WeakMap<NeedsContext, ReadonlySet<unknown>>();
-
-/**
- * Returns whether all Services and service accounts of a team's namespace are known. They are not if a chart wasn't
- * rendered, if Flux or an operator creates objects there, or if a name is unknown.
- */
-export function areAllObjectsKnown(context: NeedsContext, namespace: unknown): namespace is string {
-  const open = getOrCompute(openNamespaces, context, () => {
-    const hides = (object: KubernetesObject): boolean =>
-      isKind(object, "/Service", "/ServiceAccount")
-        ? typeof object.name !== "string" || typeof object.namespace !== "string"
-        : !PASSIVE_GROUPS.test(getApiGroup(object)) && object.namespace !== undefined;
-    const hiding = context.objects.filter(hides);
-    return new Set(hiding.map((object) => (typeof object.namespace === "string" ? object.namespace : ANY_NAMESPACE)));
-  });
-  return (
-    typeof namespace === "string" &&
-    Object.hasOwn(context.facts.namespaces, namespace) &&
-    !hasUnseenSource(context, namespace) &&
-    !open.has(namespace) &&
-    !open.has(ANY_NAMESPACE)
-  );
 }

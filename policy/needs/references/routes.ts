@@ -18,8 +18,8 @@ import {
   listListeners,
   listStackGateways,
 } from "./gateways";
+import { areAllObjectsKnown, hasUnseenSource } from "./known-objects";
 import { formatNameList, formatNewObject, formatObjectFields, formatResource, isName } from "./object-fixes";
-import { areAllObjectsKnown, hasUnseenSource } from "./provisions";
 
 const PROTOCOLS_BY_ROUTE_KIND: ReadonlyMap<string, readonly ResourceValue[]> = new Map([
   ["HTTPRoute", ["HTTP", "HTTPS"]],
