@@ -29,6 +29,7 @@ it("knows nothing of an empty state, or of a team's own resources", () => {
       isEmpty: true,
       awsResources: [],
       unretainedDnsRecords: [],
+      unretainedServiceAccounts: [],
       hasCluster: false,
       configuration,
       workerGroups: {},
