@@ -1,6 +1,6 @@
 /** A copy of the program as a Pulumi project of its own, which can be edited and run without touching the working tree. */
 
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { parse, stringify } from "yaml";
@@ -21,9 +21,6 @@ const PROGRAM = [
   "model",
   "components",
   "operations",
-  "policy/admission/quantity.ts",
-  "policy/requirements.ts",
-  "policy/spelling.ts",
 ] as const;
 
 /**
@@ -49,6 +46,9 @@ export interface SourceEdit {
 export function copyProgram(folder: string): void {
   mkdirSync(folder, { recursive: true });
   for (const name of PROGRAM) cpSync(join(PALISADE_ROOT, name), join(folder, name), { recursive: true });
+  // The program imports some of the pack's modules. The checkout's suppressions and levels are left out.
+  for (const file of globSync("policy/**/*.ts", { cwd: PALISADE_ROOT, exclude: (name) => name.endsWith("dist") }))
+    cpSync(join(PALISADE_ROOT, file), join(folder, file));
   // Where the manual puts the files of Talos patches.
   if (existsSync(join(PALISADE_ROOT, "patches")))
     cpSync(join(PALISADE_ROOT, "patches"), join(folder, "patches"), { recursive: true });
