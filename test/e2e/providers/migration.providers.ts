@@ -247,7 +247,7 @@ describe("afterwards", () => {
       ...[`--patch=${JSON.stringify({ spec })}`, "--as=sso:alice", `--as-group=sso:${TEAM_GROUP}`],
     );
 
-  it("has dropped no connection of the three programs", async () => {
+  it("prints no further entry in diagnose for the three programs", async () => {
     for (const namespace of ["cache", "external-secrets", WEB.namespace]) {
       const output = await readOutput(site.command("diagnose", "--namespace", namespace));
       report(`$ npx palisade diagnose --namespace ${namespace}\n${output}`);
