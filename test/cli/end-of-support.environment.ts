@@ -106,7 +106,7 @@ it("passes the README's preview of the sample with a warning, and fails the samp
   setClock(IN_60_MONTHS);
   const { code, stdout } = await runCliCommand("preview", "staging");
   expect([code, stdout.slice(0, 6)]).toEqual([0, "PASSED"]);
-  expect(stdout.replaceAll(/\s+/g, " ")).toMatch(/This sample's versions are old.* support of Talos 1\.\d+ ended/);
+  expect(stdout.replaceAll(/\s+/g, " ")).toMatch(/versions are old.* support of Talos .* Kubernetes 1\.\d+ ended/);
   expect((await runCliCommand("gate", "staging")).code).toBe(1);
 });
 
