@@ -12,7 +12,7 @@ import {
   RESOURCE_OPERATIONS,
   type ResourceOperation,
 } from "../../../../model/deploy-role/type-actions";
-import { buildArn, buildRoleArn } from "../../../../model/names";
+import { buildArn, buildRoleArn, getPhysicalName } from "../../../../model/names";
 import type { SimulatedRequest } from "../iam-evaluator";
 import { type AuthorizedResourceType, listAuthorizedResourceTypes } from "./authorization-reference";
 import { getArnsByResourceType, listEc2ResourceTypes } from "./resource-arns";
@@ -322,7 +322,7 @@ class RequestBuilder {
       case "aws:autoscaling/group:Group":
         return [
           { role: getAutoScalingRoleArn(this.config), service: "autoscaling.amazonaws.com" },
-          ...profile(`palisade-${this.config.environment}-worker`),
+          ...profile(getPhysicalName(this.config, "worker")),
         ];
       case "aws:ec2/flowLog:FlowLog":
         return roleFromInput("iamRoleArn", "vpc-flow-logs.amazonaws.com");
