@@ -289,4 +289,9 @@ describe("afterwards", () => {
     const detail = expect.stringContaining(`GitRepository ${WEB.namespace}/applications is stuck`);
     await retry(async () => expect(await readFluxRows()).toContainEqual(expect.objectContaining({ detail })), 240);
   });
+
+  it("destroys everything", async () => {
+    await site.run("destroy");
+    expect(site.stack.exported().deployment.resources ?? []).toEqual([]);
+  });
 });
