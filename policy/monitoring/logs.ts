@@ -124,6 +124,7 @@ export const logGroupsKeptLongEnoughPolicy = defineResourcePolicy({
   references: ["AWS FSBP CloudWatch.16"],
   remediation:
     "Set retentionInDays: 365 or more in production. With short-log-retention in requirements.advice, a shorter one is only advice for your own log groups.",
+  stackFileKeys: ["requirements.advice"],
   adviceName: "short-log-retention",
   types: [LOG_GROUP],
   check: (group) => {

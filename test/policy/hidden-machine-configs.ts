@@ -37,7 +37,9 @@ const USER_DATA: Readonly<Record<string, Buffer>> = {
   "behind a kind without a version": Buffer.from(
     "kind: NetworkRuleConfig\nname: machine\nportSelector: {ports: [1-65535], protocol: tcp}\ningress: [{subnet: 0.0.0.0/0}]\n",
   ),
-  "of one line by its breaks": Buffer.from("apiVersion: v1alpha1\rkind: NetworkDefaultActionConfig\ringress: accept\r"),
+  "of one line by its breaks": Buffer.from(
+    `apiVersion: v1alpha1\rkind: NetworkDefaultActionConfig\ringress: accept\r---\r${WEAK.replaceAll("\n", "\r")}`,
+  ),
   "behind a commented key": Buffer.from(WEAK.replace(/^machine:/m, "? machine # c\n:").replace("type:", "type: &t")),
   "that is a script": Buffer.from("#!/bin/sh\nexit 0\n"),
   "that is empty": Buffer.from(""),

@@ -402,7 +402,7 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     change: "edit for a group in a node agent's namespace",
     apply: (draft) => {
       const nodeAgents = [{ namespace: "apps", serviceAccount: "agent" }];
-      draft.changeOutputs(draft.first("palisade:index:Environment"), { nodeAgents });
+      draft.changeOutputs(draft.first("palisade:index:Environment"), { nodeAgents, requirements: "0.6.0" });
       const added = [...apps, binding("edit", { kind: "Group", name: "sso:shop" }, "RoleBinding")];
       const finding =
         "binding: subjects.0 must not have edit: it could act as a service account in applications.nodeAgents";

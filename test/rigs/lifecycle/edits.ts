@@ -236,7 +236,11 @@ const repository: Edit = {
             repositories: [{ namespace: "shop", url: "https://git.example.com/shop" }],
           }),
         },
-  expected: addOnsChanged,
+  expected: (before, after) => [
+    ...addOnsChanged(before, after),
+    "create MetricAlarm health-alarms-alert-flux",
+    "update Dashboard dashboard",
+  ],
 };
 
 /** Undoes the additions of the earlier edits in one change, as when an environment is cut back. */
