@@ -8,7 +8,7 @@ import { getTalosSchematicId } from "../config/schema/image-contents";
 import { parseKeyRotation } from "../config/schema/keys-schema";
 import { OPTIONAL_PART_NAMES, OPTIONAL_PARTS, type OptionalPartName } from "../config/schema/optional-parts";
 import type { StackConfig } from "../config/schema/schema";
-import type { RequirementsVersion } from "../policy/requirements";
+import { isRequirementEnforced, type RequirementsVersion } from "../policy/requirements";
 import { type AccessPlan, planAccess } from "./access";
 import { type AddOnsPlan, findAddOnProblems, planAddOns, planDefaultParts } from "./add-ons/plan";
 import { type GatewayPlan, planGateways } from "./applications";
@@ -113,6 +113,11 @@ export interface Plan {
   readonly standby?: StackConfig["standby"];
   /** The standby that serves in place of this environment, if a failover has replaced it. */
   readonly replacedBy?: string | undefined;
+  /**
+   * Set if Flux deploys a repository. `mustWork` says whether a stuck one fails `status`. It is apart from `addOns`,
+   * which can't be planned while any key of the stack file is invalid.
+   */
+  readonly gitOps?: { readonly mustWork: boolean };
   readonly talosAccess: TalosAccessPlan;
   readonly logAlarms: readonly LogAlarmPlan[];
   readonly workers: readonly WorkerGroupPlan[];
@@ -264,6 +269,10 @@ export function planOnDemand(config: StackConfig): Plan {
     backups: () => planBackups(config, planControlPlaneNodes(config, plan.network)),
     standby: () => config.standby,
     replacedBy: () => config.protection.replacedBy,
+    gitOps: () =>
+      config.gitOps.repositories.length === 0
+        ? undefined
+        : { mustWork: isRequirementEnforced("workingRepositories", config.requirements.version) },
     talosAccess: () => planTalosAccess(config),
     logAlarms: () => planLogAlarms(config),
     // A maximum of 0 also stops the autoscaler and healing, and lets workers terminate without a drain. The add-ons are

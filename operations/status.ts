@@ -17,7 +17,6 @@ import {
   GATEWAY_RUNBOOK,
   HEALTH_ALARMS,
   type HealthMetric,
-  hasFlux,
   INSTANCE_REFRESH_RUNBOOK,
 } from "../model/monitoring/health";
 import {
@@ -27,7 +26,7 @@ import {
   listSupportProblems,
 } from "../model/monitoring/support";
 import type { Plan } from "../model/plan";
-import { isRequirementEnforced, REQUIREMENTS } from "../policy/requirements";
+import { REQUIREMENTS } from "../policy/requirements";
 import { formatCliCommand, formatDocsPath } from "../policy/spelling";
 import { createClient, SLOW_CALL_OPTIONS, type TemporaryCredentials } from "./aws-client";
 import { toAwsError } from "./aws-error";
@@ -99,7 +98,9 @@ export async function readStatusRows(
     .catch((error: unknown): Partial<HealthCheckResult> => ({ errors: [formatErrorMessage(error)] }));
   const rows = await Promise.all([
     health.then((result) => buildHealthRows(result, support)),
-    hasFlux(plan) ? health.then((result) => buildFluxRows(result, mustRepositoriesWork(plan))) : [],
+    health
+      .then((result) => (plan.gitOps ? buildFluxRows(result, plan.gitOps.mustWork) : []))
+      .catch(reportAsUnknown("flux")),
     plan.gateways.length === 0 ? [] : describeGateways(plan).catch(reportAsUnknown("gateways")),
     describeBackups(plan, sources, "backup", home),
     ...replicas.map(({ region }) => describeBackups(plan, sources, `backup ${region}`, region)),
@@ -107,13 +108,12 @@ export async function readStatusRows(
     health.then((result) => describeRetainedVolumes(result, home)),
     plan.backups === undefined ? [] : sources.restoreTest().then(describeRestoreTest, reportAsUnknown("restore test")),
     sources.refreshes().then(buildInstanceRefreshStatusRow, reportAsUnknown("rollouts")),
-    sources.alarms().then((alarms) => describeAlarms(plan, alarms), reportAsUnknown("alarms")),
+    sources
+      .alarms()
+      .then((alarms) => describeAlarms(plan, alarms))
+      .catch(reportAsUnknown("alarms")),
   ]);
   return rows.flat();
-}
-
-function mustRepositoriesWork({ facts }: Plan): boolean {
-  return isRequirementEnforced("workingRepositories", facts.requirements);
 }
 
 /**
@@ -381,7 +381,7 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
   for (const name of names) {
     const key = name.slice(plan.prefix.length + 1);
     const alarm = alarms.find(({ AlarmName }) => AlarmName === name);
-    const onlyWarns = key === FLUX_ALARM.key && !mustRepositoriesWork(plan);
+    const onlyWarns = key === FLUX_ALARM.key && !plan.gitOps?.mustWork;
     const problems = onlyWarns ? warnings : failed;
     if (alarm === undefined) problems.push(`${key} is missing`);
     else if (alarm.StateValue === "ALARM") problems.push(`${key} is firing`);

@@ -5,7 +5,6 @@
 
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { AccessPlan } from "../access";
-import type { AddOnsPlan } from "../add-ons/plan";
 
 /** The CloudWatch namespace of the health metrics. */
 export const HEALTH_METRICS_NAMESPACE = "Palisade";
@@ -200,13 +199,9 @@ export const FLUX_ALARM: HealthAlarm = {
   runbook: formatDocsPath("docs/guides/gitops.md#a-stuck-repository"),
 };
 
-export function hasFlux({ addOns }: { readonly addOns?: AddOnsPlan }): boolean {
-  return addOns?.parts.some(({ name }) => name === "flux") === true;
-}
-
 /** Returns an environment's alarms on the health metrics. */
-export function listHealthAlarms(plan: { readonly addOns?: AddOnsPlan }): readonly HealthAlarm[] {
-  return hasFlux(plan) ? [...HEALTH_ALARMS, FLUX_ALARM] : HEALTH_ALARMS;
+export function listHealthAlarms({ gitOps }: { readonly gitOps?: object }): readonly HealthAlarm[] {
+  return gitOps === undefined ? HEALTH_ALARMS : [...HEALTH_ALARMS, FLUX_ALARM];
 }
 
 /** An alarm on the number of days until a certificate in AWS Certificate Manager (ACM) expires. */

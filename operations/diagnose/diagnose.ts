@@ -3,7 +3,6 @@
  * example the network before the nodes. The checks change nothing.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasFlux } from "../../model/monitoring/health";
 import { formatCliCommand } from "../../policy/spelling";
 import { isAwsErrorOfKind } from "../aws-error";
 import type { KubernetesApiConnection } from "../kubernetes/api";
@@ -49,7 +48,7 @@ export async function diagnoseEnvironment(
       "API access": async () => (await tunnel.open()).findings,
       nodes: () => withApi(tunnel, (api) => diagnoseNodes(context, api)),
       "add-ons": () => withApi(tunnel, (api) => diagnoseAddOns(context, api)),
-      ...(hasFlux(options.plan) && { Flux: () => withApi(tunnel, (api) => diagnoseFlux(context, api)) }),
+      Flux: async () => (options.plan.gitOps ? withApi(tunnel, (api) => diagnoseFlux(context, api)) : []),
       "last up": async () => downgradeIfPreview(symptoms),
       CloudTrail: () => diagnoseCloudTrailErrors(context),
       "OIDC issuer": () => diagnoseOidcIssuer(context),

@@ -237,15 +237,27 @@ describe("with a repository", () => {
     message: `unable to clone 'https://bot:${password}@git.example.com/blog':\u001b[2J\n authentication required`,
   } as const;
 
-  function runWithPin(pin: string, change: Partial<typeof HEALTHY>): ReturnType<typeof runCliCommand> {
+  function runWithPin(
+    pin: string,
+    change: Partial<typeof HEALTHY>,
+    edit = (text: string) => text,
+  ): ReturnType<typeof runCliCommand> {
     const gitOps = "  palisade:gitOps: { repositories: [{ namespace: blog, url: https://git.example.com/blog }] }";
     const file = join(folder, "stack.yaml");
-    writeFileSync(file, `${readFileSync(config, "utf8").replace('"0.5.0"', `"${pin}"`)}\n${gitOps}\n`);
+    writeFileSync(file, `${edit(readFileSync(config, "utf8")).replace('"0.5.0"', `"${pin}"`)}\n${gitOps}\n`);
     aws = { ...HEALTHY, ...change };
     return runCliCommand("status", "staging", "--config", file);
   }
 
   const BROKEN = { ...changeHealth({ flux: summarizeFluxStates([stuck, suspended]) }), fluxAlarm: "ALARM" };
+
+  test("shows a stuck source although another key is invalid", async () => {
+    const { stdout, stderr } = await runWithPin("0.5.0", BROKEN, (text) =>
+      text.replace(/cost-center: [^,}\n]+/, "cost-center: 4711"),
+    );
+    expect(stderr).toContain("palisade:tags.cost-center");
+    expect(stdout).toContain("GitRepository blog/applications");
+  });
 
   test("a stuck source only warns below the pin 0.6.0", async () => {
     const { code, stdout } = await runWithPin("0.5.0", BROKEN);
