@@ -19,7 +19,7 @@ const CHOICES = `
   const Statement = [{ Effect: "Allow", Principal, Action: "s3:GetObject", Resource: "arn:aws:s3:::example-exports/*" }];
   const policy = JSON.stringify({ Version: "2012-10-17", Statement });
   new (require("@pulumi/aws/s3/bucketPolicy").BucketPolicy)("exports", { bucket: bucket.id, policy }, options);
-  const kmsKeyId = "arn:aws:kms:eu-central-1:999988887777:key/1234abcd-12ab-34cd-56ef-1234567890ab";
+  const kmsKeyId = "arn:aws:kms:eu-central-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab";
   new (require("@pulumi/aws/secretsmanager/secret").Secret)("api", { kmsKeyId }, options);
   new (require("@pulumi/aws/cloudwatch/logGroup").LogGroup)("web", { kmsKeyId }, options);
   const metadata = { name: "job", namespace: "kube-system" };
@@ -46,7 +46,9 @@ test("they have the same digests everywhere", async () => {
     .replaceAll('reason: ""', "reason: the team has decided on this")
     .replaceAll('owner: ""', "owner: shop team");
   writeFileSync(join(project, SUPPRESSIONS_FILE), entries);
-  succeeded(await stack.preview({ policiesOf: project }));
+  const preview = await stack.preview({ policiesOf: project });
+  expect(preview.log.violations.filter(({ level }) => level === "mandatory")).toEqual([]);
+  succeeded(preview);
   succeeded(await stack.up({ policiesOf: project }));
 
   const state = selectResourcesForPolicies(await stack.exportedInClear());
