@@ -403,6 +403,9 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const nodeAgents = [{ namespace: "apps", serviceAccount: "agent" }];
       draft.changeOutputs(draft.first("palisade:index:Environment"), { nodeAgents, requirements: "0.6.0" });
+      // That pin also requires this binding to deny.
+      const tokens = draft.named("ValidatingAdmissionPolicyBinding", "add-ons-admission-service-account-tokens-expire");
+      draft.change(tokens, { spec: { ...(tokens.inputs["spec"] as FixtureProperties), validationActions: ["Deny"] } });
       const added = [...apps, binding("edit", { kind: "Group", name: "sso:shop" }, "RoleBinding")];
       const finding =
         "binding: subjects.0 must not have edit: it could act as a service account in applications.nodeAgents";
