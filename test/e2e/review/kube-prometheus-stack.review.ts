@@ -80,9 +80,10 @@ test("the chart has the version that the example names", () => {
   for (const file of ["index.ts", "values.yaml"]) expect(readFileSync(join(project, file), "utf8")).toContain(VERSION);
 });
 
-test("passes the gate without a suppression", () => {
+test("passes the gate without a suppression or an unmet need", () => {
   const { stdout, stderr } = spawnSync(process.execPath, [...PALISADE_NODE_ARGS, "gate"], options);
   expect(stdout + stderr).toMatch(/^PASSED dev/m);
+  expect(stdout).not.toContain("Unmet needs");
 }, 600_000);
 
 test("Prometheus is the scraper, and selects every monitor", () => {
