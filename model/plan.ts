@@ -8,7 +8,7 @@ import { getTalosSchematicId } from "../config/schema/image-contents";
 import { parseKeyRotation } from "../config/schema/keys-schema";
 import { OPTIONAL_PART_NAMES, OPTIONAL_PARTS, type OptionalPartName } from "../config/schema/optional-parts";
 import type { StackConfig } from "../config/schema/schema";
-import { isRequirementEnforced, type RequirementsVersion } from "../policy/requirements";
+import type { RequirementsVersion } from "../policy/requirements";
 import { type AccessPlan, planAccess } from "./access";
 import { type AddOnsPlan, findAddOnProblems, planAddOns, planDefaultParts } from "./add-ons/plan";
 import { type GatewayPlan, planGateways } from "./applications";
@@ -114,10 +114,10 @@ export interface Plan {
   /** The standby that serves in place of this environment, if a failover has replaced it. */
   readonly replacedBy?: string | undefined;
   /**
-   * Set if Flux deploys a repository. `mustWork` says whether a stuck one fails `status`. It is apart from `addOns`,
-   * which can't be planned while any key of the stack file is invalid.
+   * Set if Flux deploys a repository. The pin decides whether a stuck one fails `status`. It is apart from `addOns`
+   * and `facts`, which can't be planned while another key of the stack file is invalid.
    */
-  readonly gitOps?: { readonly mustWork: boolean };
+  readonly gitOps?: { readonly requirements: RequirementsVersion };
   readonly talosAccess: TalosAccessPlan;
   readonly logAlarms: readonly LogAlarmPlan[];
   readonly workers: readonly WorkerGroupPlan[];
@@ -269,10 +269,7 @@ export function planOnDemand(config: StackConfig): Plan {
     backups: () => planBackups(config, planControlPlaneNodes(config, plan.network)),
     standby: () => config.standby,
     replacedBy: () => config.protection.replacedBy,
-    gitOps: () =>
-      config.gitOps.repositories.length === 0
-        ? undefined
-        : { mustWork: isRequirementEnforced("workingRepositories", config.requirements.version) },
+    gitOps: () => (config.gitOps.repositories.length === 0 ? undefined : { requirements: config.requirements.version }),
     talosAccess: () => planTalosAccess(config),
     logAlarms: () => planLogAlarms(config),
     // A maximum of 0 also stops the autoscaler and healing, and lets workers terminate without a drain. The add-ons are

@@ -26,7 +26,7 @@ import {
   listSupportProblems,
 } from "../model/monitoring/support";
 import type { Plan } from "../model/plan";
-import { REQUIREMENTS } from "../policy/requirements";
+import { isRequirementEnforced, REQUIREMENTS } from "../policy/requirements";
 import { formatCliCommand, formatDocsPath } from "../policy/spelling";
 import { createClient, SLOW_CALL_OPTIONS, type TemporaryCredentials } from "./aws-client";
 import { toAwsError } from "./aws-error";
@@ -99,7 +99,7 @@ export async function readStatusRows(
   const rows = await Promise.all([
     health.then((result) => buildHealthRows(result, support)),
     health
-      .then((result) => (plan.gitOps ? buildFluxRows(result, plan.gitOps.mustWork) : []))
+      .then((result) => (plan.gitOps ? buildFluxRows(result, mustRepositoriesWork(plan)) : []))
       .catch(reportAsUnknown("flux")),
     plan.gateways.length === 0 ? [] : describeGateways(plan).catch(reportAsUnknown("gateways")),
     describeBackups(plan, sources, "backup", home),
@@ -114,6 +114,10 @@ export async function readStatusRows(
       .catch(reportAsUnknown("alarms")),
   ]);
   return rows.flat();
+}
+
+function mustRepositoriesWork({ gitOps }: Plan): boolean {
+  return gitOps !== undefined && isRequirementEnforced("workingRepositories", gitOps.requirements);
 }
 
 /**
@@ -381,7 +385,7 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
   for (const name of names) {
     const key = name.slice(plan.prefix.length + 1);
     const alarm = alarms.find(({ AlarmName }) => AlarmName === name);
-    const onlyWarns = key === FLUX_ALARM.key && !plan.gitOps?.mustWork;
+    const onlyWarns = key === FLUX_ALARM.key && !mustRepositoriesWork(plan);
     const problems = onlyWarns ? warnings : failed;
     if (alarm === undefined) problems.push(`${key} is missing`);
     else if (alarm.StateValue === "ALARM") problems.push(`${key} is firing`);
