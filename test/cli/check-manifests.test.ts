@@ -293,15 +293,15 @@ test.each([
   [{}, 0, /Schemas not checked.*\nUNDECIDED shop in staging: 1 object, 0 denied, 0 with warnings, 1 undecided\n$/s],
   [{ failOnUndecided: true }, 1, /FAILED shop/],
   [{ json: true }, 0, /"passed": true,\s+"undecided": 1/],
-] as const)("an undecided object with the options %j gives the exit code %d", (options, code, output) => {
+] as const)("an undecided object with the options %j gives the exit code %d", async (options, code, output) => {
   write({
     "rules.json": JSON.stringify(RULES),
     "a.yaml": formatObject("helm.toolkit.fluxcd.io/v2", "HelmRelease", "web"),
   });
-  expect(run(options)).toEqual({ code, output: expect.stringMatching(output) });
+  expect(await run(options)).toEqual({ code, output: expect.stringMatching(output) });
 });
 
-test("needs with the same message each get their own lines", () => {
+test("needs with the same message each get their own lines", async () => {
   const volumeClaimTemplates = ["data", "logs"].map((name) => ({
     metadata: { name },
     spec: { storageClassName: "gp3" },
@@ -312,16 +312,16 @@ test("needs with the same message each get their own lines", () => {
     "rules.json": JSON.stringify({ ...RULES, facts: { namespaces: { shop: "stack-file" }, provisions } }),
     "a.yaml": formatObject("apps/v1", "StatefulSet", "db", { spec: { volumeClaimTemplates } }),
   });
-  expect(run({}).output.match(/(?<=Set in its )\S+/g)).toEqual([
+  expect((await run({})).output.match(/(?<=Set in its )\S+/g)).toEqual([
     "spec.volumeClaimTemplates.0.spec:",
     "spec.volumeClaimTemplates.1.spec:",
   ]);
 });
 
-function run(options: Partial<CheckManifestsOptions>): { readonly code: number; readonly output: string } {
+async function run(options: Partial<CheckManifestsOptions>) {
   const stdout = jest.spyOn(process.stdout, "write").mockReturnValue(true);
   try {
-    const code = runCheckManifestsCommand([locate(".")], { rules: locate("rules.json"), ...options });
+    const code = await runCheckManifestsCommand([locate(".")], { rules: locate("rules.json"), ...options });
     return { code, output: stdout.mock.calls.map(([text]) => text).join("") };
   } finally {
     stdout.mockRestore();

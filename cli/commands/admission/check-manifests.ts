@@ -7,8 +7,9 @@ import { formatDocsPath } from "../../../policy/spelling";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { formatCountWithNoun } from "../../lib/render/findings";
 import { toAbsolutePathFromUserCwd } from "../../lib/root";
+import { handlePendingSignals, runInterruptibly } from "../../lib/run-command";
 import { formatJson, OUTPUT_COLUMNS, printLines, wrapText } from "../../lib/terminal";
-import { evaluateManifests, type ObjectAdmissionResult } from "./evaluation";
+import { evaluateManifests, listSubjects, type ObjectAdmissionResult } from "./evaluation";
 import { readManifests } from "./manifests";
 import { readAdmissionRulesFile } from "./rules-file";
 
@@ -29,11 +30,16 @@ const EARLIER_RULES_NOTE =
  * Evaluates the manifests at `paths`, prints the results and returns the exit code. Throws ExpectedError if a file is
  * invalid or the manifests contain no object.
  */
-export function runCheckManifestsCommand(paths: readonly string[], options: CheckManifestsOptions): number {
+export async function runCheckManifestsCommand(
+  paths: readonly string[],
+  options: CheckManifestsOptions,
+): Promise<number> {
   const charts = parseChartOptions(options.chart ?? []);
   const rules = readAdmissionRulesFile(options.rules);
   const manifests = readManifests(paths, rules);
-  const results = evaluateManifests(rules, manifests, charts);
+  const subjects = listSubjects(rules, manifests, charts);
+  await handlePendingSignals();
+  const results = runInterruptibly(() => evaluateManifests(rules, manifests, subjects));
   if (results.length === 0) {
     throw new ExpectedError(`${escapeControlCharacters(paths.join(", "))}: has no Kubernetes object`, {
       next: "name the folder that Flux applies",

@@ -74,8 +74,8 @@ Exit codes:
   1  the cluster would deny an object, or its pods
   2  could not be evaluated (an invalid file, a failed build, wrong usage)`,
     )
-    .action((paths: readonly string[], options: CheckManifestsOptions) => {
+    .action(async (paths: readonly string[], options: CheckManifestsOptions) => {
       const { runCheckManifestsCommand } = require("./check-manifests") as typeof import("./check-manifests");
-      process.exitCode = runCheckManifestsCommand(paths, options);
+      process.exitCode = await runCheckManifestsCommand(paths, options);
     });
 }

@@ -66,18 +66,13 @@ const MANIFEST_RESOURCE: ResourceView = {
 /** The parent tells the advice for a need that the object is changed through a chart's values. */
 const CHART_RESOURCE: ResourceView = { ...MANIFEST_RESOURCE, parent: "kubernetes:helm.sh/v3:Release" };
 
-/**
- * Evaluates the manifests. Throws ExpectedError if `charts` names no HelmRelease.
- *
- * @param charts The absolute paths of charts, by the name of their HelmRelease.
- */
+/** Evaluates the objects that `listSubjects` has returned for the manifests. It writes no file. */
 export function evaluateManifests(
   rules: NamespaceAdmissionRules,
   manifests: Manifests,
-  charts: ReadonlyMap<string, string> = new Map(),
+  subjects: readonly Subject[],
 ): readonly ObjectAdmissionResult[] {
   const { namespace, flux } = rules;
-  const subjects = listSubjects(rules, manifests, charts);
   const objects = subjects.map(({ object }) => object);
   const clusterObjects = readExportedObjects(rules.objects);
   // Objects that RBAC denies are left out of the other checks, because they are never created. So a quota or admission
@@ -140,8 +135,13 @@ function readExportedObjects(exported: NamespaceAdmissionRules["objects"]): read
   return exported.flatMap((entry) => readObjects(toResourceProperties(entry), MANIFEST_RESOURCE));
 }
 
-/** Returns the objects that the cluster would get, each in its final namespace. A chart's objects follow its HelmRelease. */
-function listSubjects(
+/**
+ * Returns the objects that the cluster would get, each in its final namespace. A chart's objects follow its HelmRelease.
+ * Throws ExpectedError if `charts` names no HelmRelease.
+ *
+ * @param charts The absolute paths of charts, by the name of their HelmRelease.
+ */
+export function listSubjects(
   rules: NamespaceAdmissionRules,
   manifests: Manifests,
   charts: ReadonlyMap<string, string>,

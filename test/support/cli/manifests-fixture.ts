@@ -3,7 +3,11 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
-import { evaluateManifests, type ObjectAdmissionResult } from "../../../cli/commands/admission/evaluation";
+import {
+  evaluateManifests,
+  listSubjects,
+  type ObjectAdmissionResult,
+} from "../../../cli/commands/admission/evaluation";
 import { selectNamespaceAdmissionRules } from "../../../cli/commands/admission/export-rules";
 import { readManifests } from "../../../cli/commands/admission/manifests";
 import type { NamespaceAdmissionRules } from "../../../cli/commands/admission/rules-file";
@@ -79,7 +83,7 @@ export function useRepository(): {
     write(files);
     const manifests = readManifests([locate(rules.flux?.build?.path ?? ".")], rules);
     const paths = new Map(Object.entries(charts).map(([name, path]) => [name, locate(path)]));
-    return evaluateManifests(rules, manifests, paths).map((one) => ({
+    return evaluateManifests(rules, manifests, listSubjects(rules, manifests, paths)).map((one) => ({
       ...one,
       location: one.location.slice(root.length + 1),
     }));
