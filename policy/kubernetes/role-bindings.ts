@@ -1,10 +1,18 @@
 /**
  * Finds the bindings that grant each RBAC role of the stack, directly or through ClusterRole aggregation. Also
- * determines each binding's scope, such as one namespace or the whole cluster.
+ * determines each binding's subjects and its scope, such as one namespace or the whole cluster.
  */
+import type { ValueWithFieldPath } from "../machine-config/machine-config";
+import { readSettingsForPolicies } from "../stack/environment";
 import { appendToMapList, getOrCompute, memoizePerStack, type StackView } from "../stack/stack";
 import { getAtPath, isObjectValue, type ResourceValue, toListKeepingUnknownAsElement } from "../stack/value";
-import { collectKubernetesObjects, isKind, type KubernetesObject } from "./kubernetes-objects";
+import {
+  collectKubernetesObjects,
+  getObjectField,
+  isKind,
+  type KubernetesObject,
+  listElementsOrUnknownPlaceholder,
+} from "./kubernetes-objects";
 import { listObjectsOfKind } from "./object-evaluation";
 import { isPrivilegedNamespace } from "./restricted-workloads";
 
@@ -38,6 +46,27 @@ export function findBindingScope(stack: StackView, { kind, namespace }: Kubernet
   if (kind === "ClusterRoleBinding") return RoleBindingScope.cluster;
   if (SYSTEM_NAMESPACES.includes(namespace)) return RoleBindingScope.system;
   return listPrivilegedNamespaces(stack).has(namespace) ? RoleBindingScope.privileged : RoleBindingScope.namespace;
+}
+
+/** One subject of a RoleBinding or ClusterRoleBinding, with the name of the role that it gets. */
+export interface RoleGrant {
+  readonly binding: KubernetesObject;
+  readonly subject: ValueWithFieldPath;
+  readonly role: ValueWithFieldPath;
+}
+
+export function listGrants(binding: KubernetesObject): readonly RoleGrant[] {
+  const role = getObjectField(binding, "roleRef", "name");
+  const subjects = listElementsOrUnknownPlaceholder(getObjectField(binding, "subjects"));
+  return subjects.map((subject) => ({ binding, subject, role }));
+}
+
+/** The Kubernetes group of the administrators who signed in with a second factor. */
+export const ADMINISTRATORS = "palisade:administrators";
+
+export function isAdministrator(stack: StackView, { value }: ValueWithFieldPath): boolean {
+  const groups: readonly unknown[] = [ADMINISTRATORS, ...(readSettingsForPolicies(stack).administratorGroups ?? [])];
+  return getAtPath(value, "kind") === "Group" && groups.includes(getAtPath(value, "name"));
 }
 
 function formatKey(kind: unknown, namespace: unknown, name: unknown): string {

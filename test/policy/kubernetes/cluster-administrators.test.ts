@@ -1,6 +1,9 @@
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalog";
-import { clusterAdminsRequireMfaPolicy, noRolesForEverybodyPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import {
+  clusterAdminsRequireMfaPolicy,
+  noRolesForEverybodyPolicy,
+} from "../../../policy/kubernetes/cluster-administrators";
 import { parseSuppressions } from "../../../policy/suppressions";
 import {
   createResource,

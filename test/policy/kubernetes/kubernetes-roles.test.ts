@@ -1,4 +1,4 @@
-import { noRbacEscalationPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { noRbacEscalationPolicy } from "../../../policy/kubernetes/role-escalation";
 import { type FixtureProperties, getPolicyReport, PASSED_REPORT, UNKNOWN_STRING } from "../../support/policy/fixture";
 import { createObjectResource } from "../../support/policy/kubernetes-fixture";
 import { describeObjectPolicy, findings, hidden } from "../kubernetes-cases";

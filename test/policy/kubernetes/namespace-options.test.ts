@@ -7,13 +7,10 @@ import {
   objectsPassAdmissionPolicy,
   workloadsOffControlPlanePolicy,
 } from "../../../policy/kubernetes/admitted-objects";
-import {
-  accountAccessPolicy,
-  clusterAdminsRequireMfaPolicy,
-  noRbacEscalationPolicy,
-} from "../../../policy/kubernetes/kubernetes-access";
+import { accountAccessPolicy, clusterAdminsRequireMfaPolicy } from "../../../policy/kubernetes/cluster-administrators";
 import { podSecurityLabelsSetPolicy } from "../../../policy/kubernetes/namespaces";
 import { workloadsRestrictedPolicy } from "../../../policy/kubernetes/restricted-workloads";
+import { noRbacEscalationPolicy } from "../../../policy/kubernetes/role-escalation";
 import {
   createAdmissionResources,
   createNamespaceResources,

@@ -1,7 +1,7 @@
 /** The policy pack doesn't import the plan, so it has its own copies of the names that it recognizes. */
 import { buildGroupPermissions } from "../../../model/kubernetes/namespace-groups";
 import { buildScraperAccessObjects, type MetricsScraperConfig } from "../../../model/kubernetes/scraper";
-import { EDITORS_BINDING, SCRAPER_BINDING } from "../../../policy/kubernetes/kubernetes-access";
+import { EDITORS_BINDING, SCRAPER_BINDING } from "../../../policy/kubernetes/cluster-administrators";
 
 test("the pack knows the name of the binding that gives a namespace's editors the role edit", () => {
   const objects = buildGroupPermissions("shop", { edit: ["shop-team"] });

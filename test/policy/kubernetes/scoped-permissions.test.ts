@@ -1,5 +1,6 @@
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { clusterAdminsRequireMfaPolicy, noRbacEscalationPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { clusterAdminsRequireMfaPolicy } from "../../../policy/kubernetes/cluster-administrators";
+import { noRbacEscalationPolicy } from "../../../policy/kubernetes/role-escalation";
 import {
   createResource,
   type FixtureProperties,

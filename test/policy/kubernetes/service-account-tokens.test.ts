@@ -1,6 +1,6 @@
 import { planAdmissionPolicies } from "../../../model/kubernetes/admission";
 import { noAdmissionWarningsPolicy, objectsPassAdmissionPolicy } from "../../../policy/kubernetes/admitted-objects";
-import { boundServiceAccountTokensPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { boundServiceAccountTokensPolicy } from "../../../policy/kubernetes/service-account-tokens";
 import { createStackConfig } from "../../support/model/stack-config";
 import { toKubernetesResources } from "../../support/policy/admission-fixture";
 import {

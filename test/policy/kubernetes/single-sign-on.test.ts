@@ -2,7 +2,7 @@ import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { policyFacts } from "../../../components/policy-facts";
 import { planUserPermissions } from "../../../model/kubernetes/user-permissions";
 import { buildPlan } from "../../../model/plan";
-import { clusterAdminsRequireMfaPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { clusterAdminsRequireMfaPolicy } from "../../../policy/kubernetes/cluster-administrators";
 import {
   createEnvironmentResource,
   createResource,
