@@ -1,6 +1,6 @@
 /** Finds the add-ons that a change installs or uninstalls, and those whose pods it may restart. */
 import { getAtDottedPath, isObject } from "../../config/read/schema-walk";
-import { WORKLOAD_NAMES } from "../../model/add-ons/workload-names";
+import { ADD_ON_WORKLOADS, type AddOnWorkload } from "../../model/add-ons/catalog";
 import { type ChangeEffect, joinWithAnd } from "../../model/change/effect";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { isFromAddOnsComponent } from "../../policy/kubernetes/reviewed-charts";
@@ -26,12 +26,10 @@ const ROLLOUT_VALUE = /^(?:replicas|replicaCount|updateStrategy|podDisruptionBud
 /** The top-level Helm values under which a chart with a DaemonSet configures only its Deployment. */
 const CONTROLLER_VALUES = ["controller", "operator"];
 
-/** The DaemonSets that don't run on every node, each with the kind of node on which it does. */
-const NODE_KIND_BY_DAEMON_SET: Readonly<Record<string, string>> = {
-  "aws-cloud-controller-manager": "control plane node",
-  "logs-log-forwarder": "control plane node",
-  "logs-log-forwarder-worker": "worker",
-  "application-logs-log-forwarder-apps": "worker",
+const NODE_NOUNS: Readonly<Record<AddOnWorkload["nodes"], string>> = {
+  all: "node",
+  "control-plane": "control plane node",
+  workers: "worker",
 };
 
 function isAddOnWorkload(urn: string): boolean {
@@ -56,8 +54,8 @@ export function digestAddOnPods({ urn, inputs }: UntypedStateResource): Readonly
   const stable = normalizeInputsForDigest(inputs);
   const common = ["chart", "version", "repositoryOpts", "spec.template"].map((path) => getAtDottedPath(stable, path));
   const values = Object.entries(omitRolloutValues(getAtDottedPath(stable, "values")) ?? {});
-  // Falco's chart calls its DaemonSet the controller.
-  const controllerValues = nameAddOn(urn) === "falco" ? [] : CONTROLLER_VALUES;
+  // A chart without a Deployment may call its DaemonSet the controller.
+  const controllerValues = listWorkloads(urn).some(({ kind }) => kind === "Deployment") ? CONTROLLER_VALUES : [];
   return {
     all: computeShortDigest([common, values], 8),
     onNodes: computeShortDigest([common, values.filter(([key]) => !controllerValues.includes(key))], 8),
@@ -68,16 +66,20 @@ function nameAddOn(urn: string): string {
   return getResourceNameFromUrn(urn).replace(/^add-ons-/, "");
 }
 
+/** Returns the workloads of an add-on's Helm release, or the one that a resource is itself. */
+function listWorkloads(urn: string): readonly AddOnWorkload[] {
+  const resource = nameAddOn(urn);
+  return ADD_ON_WORKLOADS.filter(({ addOn, name }) => resource === addOn || resource === `${addOn}-${name}`);
+}
+
 /** Returns effects that name the add-ons that only one of two reports has. */
 export function findAddOnInstallations({
   now,
   before,
 }: Readonly<Record<"now" | "before", PodDigests>>): readonly ChangeEffect[] {
   const listAddOns = ({ resources }: PodDigests): readonly string[] => {
-    const workloads = Object.keys(resources).filter(isAddOnWorkload).map(nameAddOn);
-    const isInstalled = ({ addOn, name }: (typeof WORKLOAD_NAMES)[number]): boolean =>
-      workloads.includes(addOn) || workloads.includes(`${addOn}-${name}`);
-    return [...new Set(WORKLOAD_NAMES.filter(isInstalled).map(({ addOn }) => addOn))];
+    const installed = Object.keys(resources).filter(isAddOnWorkload).flatMap(listWorkloads);
+    return [...new Set(ADD_ON_WORKLOADS.filter((workload) => installed.includes(workload)).map(({ addOn }) => addOn))];
   };
   const [old, current] = [listAddOns(before), listAddOns(now)];
   const describe = (verb: string, names: readonly string[]): readonly ChangeEffect[] => {
@@ -118,11 +120,10 @@ export function findAddOnRestarts({
     .filter((urn) => isAddOnWorkload(urn) && differs(urn, "all"))
     .map((urn) => {
       const name = nameAddOn(urn);
-      const hasDaemonSet =
-        getResourceTypeFromUrn(urn).endsWith(":DaemonSet") ||
-        WORKLOAD_NAMES.some(({ addOn, kind }) => addOn === name && kind === "DaemonSet");
-      if (!hasDaemonSet) return name;
-      return `${name} (${differs(urn, "onNodes") ? `on each ${NODE_KIND_BY_DAEMON_SET[name] ?? "node"}` : "only its controller"})`;
+      const daemonSet = listWorkloads(urn).find(({ kind }) => kind === "DaemonSet");
+      if (daemonSet === undefined && !getResourceTypeFromUrn(urn).endsWith(":DaemonSet")) return name;
+      const nodes = NODE_NOUNS[daemonSet?.nodes ?? "all"];
+      return `${name} (${differs(urn, "onNodes") ? `on each ${nodes}` : "only its controller"})`;
     });
   return addOns.length === 0
     ? []
