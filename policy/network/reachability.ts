@@ -27,6 +27,7 @@ import type { NetworkModel } from "../reachability/network";
 import {
   analyzeReachability,
   buildNetworkModel,
+  listSideEffects,
   type PortMatrixDifference,
   type ReachabilityAnalysis,
 } from "../reachability/port-matrix-comparison";
@@ -75,7 +76,7 @@ export const networkMatchesPortMatrixPolicy = defineStackPolicy({
       ...reportUnreachableDatabaseSubnetServices(stack),
       ...checkDestinationSubnetsAndPortsMatch(stack, matrix),
       ...analysis.differences.map((difference) => evaluateDifference(analysis, environment, difference)),
-      ...analysis.sideEffects.map((connection) => ({ urn: environment.urn, ...exempt(SIDE_EFFECT, connection) })),
+      ...listSideEffects(analysis).map((connection) => ({ urn: environment.urn, ...exempt(SIDE_EFFECT, connection) })),
     ];
   },
 });

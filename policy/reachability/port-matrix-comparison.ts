@@ -99,8 +99,13 @@ export function findPortMatrixDifferences(
   return all.filter((candidate) => !isReportedForInternet(candidate, all));
 }
 
-/** Lists the undeclared connections out of the VPC that the comparison tolerates, as "worker to siem on 443/tcp". */
-function listSideEffects(matrixLookup: PortMatrixLookup, pairs: readonly HostPair[]): readonly string[] {
+/**
+ * Lists the undeclared connections out of the VPC, as "worker to siem on 443/tcp", that don't count as differences
+ * because a declared one can't be open without them.
+ */
+export function listSideEffects({ network, matrix, pairs }: ReachabilityAnalysis): readonly string[] {
+  if (matrix === undefined) return [];
+  const matrixLookup = new PortMatrixLookup(network, matrix);
   const connections = pairs.flatMap(({ from, to, forwarded, outcome }) => {
     if (forwarded !== undefined || "place" in to) return [];
     const tolerated = subtractTraffic(matrixLookup.findOptional(from, to), matrixLookup.between(from, to));
@@ -306,8 +311,6 @@ export interface ReachabilityAnalysis {
   readonly matrix: DeclaredPortMatrix | undefined;
   /** The flows in which the network differs from the port matrix. The list is empty if there is no port matrix. */
   readonly differences: readonly PortMatrixDifference[];
-  /** The undeclared connections that don't count as differences, because a declared one can't be open without them. */
-  readonly sideEffects: readonly string[];
 }
 
 export const buildNetworkModel = memoizePerStack((stack) => new NetworkModel(stack, readDeclaredPortMatrix(stack)));
@@ -332,6 +335,5 @@ export const analyzeReachability = memoizePerStack((stack: StackView): Reachabil
     environment: findEnvironmentComponent(stack),
     matrix,
     differences: matrixLookup === undefined ? [] : findPortMatrixDifferences(matrixLookup, pairs),
-    sideEffects: matrixLookup === undefined ? [] : listSideEffects(matrixLookup, pairs),
   };
 });
