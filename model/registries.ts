@@ -52,7 +52,7 @@ export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
   return [
     {
       path: "palisade:applications.images",
-      message: `names ECR, so the AMI of the pool ${pools.map(({ name }) => name).join(", ")} must have the extension siderolabs/ecr-credential-provider, or its kubelet does not start`,
+      message: `names ECR, so the AMI of ${pools.length === 1 ? "the pool" : "each of the pools"} ${pools.map(({ name }) => name).join(", ")} must have the extension siderolabs/ecr-credential-provider, or its kubelet does not start`,
       fix: `set applications.ecrCredentialProvider to true if it has, or to false to pull with imagePullSecrets (${formatDocsPath("docs/guides/images.md")})`,
     },
   ];

@@ -226,7 +226,7 @@ async function createCluster(): Promise<Cluster> {
         if (!plan.disabledParts.includes("irsa"))
           return buildServiceAccountTrustPolicy(config, namespace, serviceAccount);
         throw new PalisadeError(
-          `palisade:disabledParts: turns off irsa, which the PodRole of ${namespace}/${serviceAccount} needs`,
+          `palisade:disabledParts: turns off irsa (IAM roles for service accounts), which the PodRole of ${namespace}/${serviceAccount} needs`,
           { next: "remove irsa from the list, or remove the PodRole" },
         );
       },

@@ -33,7 +33,7 @@ function decodeText(bytes: Buffer): string {
 export function readFileOrStandardInput(file: string, fix: string): string {
   const name = formatFileNameOrStdin(file);
   if (file === STANDARD_INPUT_ARGUMENT && isatty(0)) {
-    throw new ExpectedError(`${name}: is a terminal, but - asks for piped input`, {
+    throw new ExpectedError(`${name}: is a terminal, but the file name "-" means that the input is piped in`, {
       next: "pipe something into the command, or name its file",
     });
   }

@@ -93,11 +93,11 @@ function compile(sources: string): void {
       stdio: "inherit",
     });
     if (signal !== null)
-      throw new ExpectedError(`policy: tsc was stopped by ${signal} while it compiled the policy pack`, {
+      throw new ExpectedError(`tsc was stopped by ${signal} while it compiled the policy pack in policy/`, {
         next: "run it again",
       });
     if (status !== 0)
-      throw new ExpectedError("policy: the policy pack does not compile", {
+      throw new ExpectedError("the policy pack in policy/ does not compile", {
         next: "correct what tsc reports and run it again",
       });
     writeFileSync(join(fresh, DIGEST_FILE_NAME), sources);

@@ -58,7 +58,13 @@ function checkTargetRole(stack: StackView, resource: ResourceView): readonly Che
     deploy.length > 0
       ? `Remove this resource, and add the permissions to account.deployPermissions in the stack file (${formatDocsPath("docs/guides/iam.md")}).`
       : undefined;
-  if (changed.length > 0) return [fail(`changes the permissions of Palisade's role ${changed.join(", ")}`, advice)];
+  if (changed.length > 0)
+    return [
+      fail(
+        `changes the permissions of Palisade's ${changed.length === 1 ? "role" : "roles"} ${changed.join(", ")}`,
+        advice,
+      ),
+    ];
   return [
     unknown && resources.length === 0
       ? undecided(

@@ -97,8 +97,9 @@ it("folds findings that say the same into one, with a count and the first names"
     },
     "all",
   );
-  expect(text.split("\n").slice(-3)).toEqual([
-    "type resource-0, resource-1, resource-2 and 158 more: has no tag owner.",
+  expect(text.split("\n").slice(-4)).toEqual([
+    "Each of type resource-0, resource-1, resource-2 and 158 more: has no tag",
+    "  owner.",
     "  Set it.",
     "  (failed: CMP-03 resources-must-have-tags)",
   ]);

@@ -62,7 +62,7 @@ it.each([true, false])("with 20 pools and 30 policies with advice (passed: %s)",
   expect(lines[0]).toMatch(passed ? /^PASSED staging/ : /^FAILED staging/);
   expect(lines).toContainEqual(expect.stringMatching(/and \d+ more$/));
   expect(lines).toContainEqual(expect.stringContaining("Only general checks for aws:service/type0:Type0"));
-  if (!passed) expect(lines).toContain("type resource-0, resource-1, resource-2 and 6 more: it does not.");
+  if (!passed) expect(lines).toContain("Each of type resource-0, resource-1, resource-2 and 6 more: it does not.");
 });
 
 it("doesn't say that the internet reaches nothing if a team's resource is public", () => {

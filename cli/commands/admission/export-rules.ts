@@ -125,10 +125,9 @@ export function selectNamespaceAdmissionRules(
       known.length > 0
         ? `use one of ${known.sort().join(", ")}`
         : "add it as an ApplicationNamespace, or to gitOps.repositories";
-    throw new ExpectedError(
-      `namespace: is not in the stack ${config.environment}, got ${formatRedactedValue(namespace)}`,
-      { next: advice },
-    );
+    throw new ExpectedError(`the stack ${config.environment} has no namespace ${formatRedactedValue(namespace)}`, {
+      next: advice,
+    });
   }
   const policies = objects.filter((object) => isKind(object, ADMISSION_POLICY_KIND));
   const bindings = objects.filter((object) => isKind(object, `${ADMISSION_POLICY_KIND}Binding`));

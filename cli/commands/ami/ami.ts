@@ -104,7 +104,7 @@ function requireImageFits(
   );
   if (willPin && setAmiInStackText(stack, target, image) === undefined) {
     problems.push(
-      `--pin: cannot edit ${target.key} alone, as with a YAML alias or JSON in a string; omit --pin, and copy the result`,
+      `--pin: cannot edit ${target.key} alone in the stack file, for example because it is a YAML alias or part of a JSON string; omit --pin, and copy the printed AMI into the file yourself`,
     );
   }
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
@@ -190,9 +190,12 @@ async function publishAmi(
   };
   const excess = Object.keys(tags).length - MAX_EC2_TAGS;
   if (excess > 0)
-    throw new ExpectedError(`tags: an AMI can have at most ${MAX_EC2_TAGS} tags, including Palisade's own`, {
-      next: `remove ${excess} from palisade:tags`,
-    });
+    throw new ExpectedError(
+      `the AMI would have too many tags: an AMI can have at most ${MAX_EC2_TAGS} tags, including Palisade's own`,
+      {
+        next: `remove ${excess} from palisade:tags`,
+      },
+    );
   const publication = new AmiUpload(plan.account, {
     name,
     contents,

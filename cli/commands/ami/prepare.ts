@@ -97,7 +97,7 @@ export async function prepareDiskImage(request: AmiRequestWithSigningCertificate
     );
     if (mismatchedDigest !== undefined) {
       throw new ExpectedError(
-        `${name}: has the SHA-256 ${sha256} instead of ${mismatchedDigest}, which ${mismatchedDigest === request.sha256 ? "--sha256 gives" : "the Image Factory publishes"}, so it is damaged or another image`,
+        `${name}: has the SHA-256 ${sha256} instead of ${mismatchedDigest} (from ${mismatchedDigest === request.sha256 ? "--sha256" : "the Image Factory"}), so it is damaged or is not the expected image`,
         {
           next: "don't use this image; check the expected digest, and download the image again",
         },

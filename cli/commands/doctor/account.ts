@@ -148,7 +148,7 @@ async function reportTakenNames(
   if (taken.length === 0) return [];
   return toDoctorResults(
     "fail",
-    `${type} ${taken.join(", ")}: exists, but not in this stack's state; delete it, use another name for the environment, or after a killed up run ${formatCliCommand("recover")}`,
+    `${type} ${taken.join(", ")}: ${taken.length === 1 ? "exists" : "each exists"} in AWS but is not in this stack's state, so up cannot create it; delete it, or use another name for the environment. If an earlier up was killed, run ${formatCliCommand("recover")} instead`,
   );
 }
 

@@ -147,7 +147,7 @@ export const checkPeeringConnection: ReferencedAwsResourceCheck = async (id, { c
   if (outside.length === 0) return toDoctorResults("pass", `${id} leads to ${peer.VpcId}`);
   return toDoctorResults(
     "warn",
-    `${outside.join(", ")} is not within ${peer.VpcId} (${[...new Set(ranges)].join(", ")}), and a peering connection leads no further; correct cidrs`,
+    `${outside.join(", ")} ${outside.length === 1 ? "is" : "are"} not within ${peer.VpcId} (${[...new Set(ranges)].join(", ")}), and a peering connection reaches only the peer VPC's own addresses; correct cidrs`,
   );
 };
 

@@ -196,9 +196,10 @@ function checkBackupOptions(config: StackConfig, options: FailoverOptions): read
   return [
     (config.standby?.of ?? file) === undefined &&
       "palisade:standby.of: is not set; name the primary there, or add --file with an etcd snapshot",
-    (identity ?? file) === undefined && "--identity: is needed to read the backup; add snapshots.txt",
+    (identity ?? file) === undefined &&
+      "--identity: is needed to read the backup; name the file with the age private key that decrypts backups (snapshots.txt)",
     (secretsIdentity ?? onlyVolumes ?? file) === undefined &&
-      "--secrets-identity: is needed to restore Secrets; add secrets.txt, or restore only the PVCs with --only-volumes",
+      "--secrets-identity: is needed to restore Secrets; name the file with the age private key that decrypts the secrets bundle (secrets.txt), or restore only the PVCs with --only-volumes",
     file !== undefined &&
       !onlyVolumes &&
       `--file: needs --only-volumes, because nothing proves who wrote the file; review its other objects first (${formatDocsPath("docs/runbooks/new-cluster.md")})`,

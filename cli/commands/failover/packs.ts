@@ -27,7 +27,9 @@ export async function requirePacksToPass(stackFile: StackFile, stage: StandbySta
   const warn = (reason: string): void => printNotice(`A policy pack may stop the failover: ${reason}.`, "Warning: ");
   const outcome = await evaluateAtStage(stackFile, stage);
   if (outcome?.status !== "evaluated")
-    return warn("the packs could not be run in advance, because the program cannot be evaluated offline");
+    return warn(
+      "the packs could not be run in advance, because the offline preview of your Pulumi program did not succeed",
+    );
   const problems: string[] = [];
   for (const { pack, policy, urn, message } of listBlockingFindings(outcome.result.evaluation)) {
     if (pack !== undefined) problems.push(`${policy}: ${getResourceNameFromUrn(urn)}: ${message}`);

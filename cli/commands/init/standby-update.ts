@@ -132,7 +132,9 @@ function checkUpdateOptions(options: InitStandbyOptions, { config }: WrittenEnvi
     .filter(([, value, current]) => value !== undefined && value !== current)
     .map(([option]) => `${option}: applies only to a new standby, and ${name} exists; leave it out`);
   if (standby.stage === "active")
-    problems.push(`init: ${environment} is active, and no longer follows ${standby.of}; edit ${name} instead`);
+    problems.push(
+      `init: ${environment} is active, and no longer follows ${standby.of}: after a failover, a standby's settings are not copied from its primary; edit ${name} instead`,
+    );
   if (problems.length > 0) throw new ExpectedError([...problems, "Nothing was written."].join("\n"));
 }
 

@@ -56,6 +56,6 @@ export async function describeAutoHealPause(target: ClusterTarget): Promise<stri
       ? ""
       : `healing: paused until ${pause.until.toISOString()} (${escapeControlCharacters(pause.reason)})\n`;
   } catch (error) {
-    return `healing: cannot read its records: ${escapeControlCharacters(formatErrorMessage(error))}\n`;
+    return `healing: cannot tell whether the automatic repair of nodes is paused: ${escapeControlCharacters(formatErrorMessage(error))}\n`;
   }
 }

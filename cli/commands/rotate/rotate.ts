@@ -134,7 +134,7 @@ async function checkCluster(
     if (status.rotation?.stored !== formatRotationStage(config.keys))
       return {
         problems: [
-          `--revert: the cluster is not at ${formatRotationStage(config.keys)}; restore the file, or update your checkout`,
+          `--revert: the stack file has the key rotation stage "${formatRotationStage(config.keys)}", but the cluster is not at that stage; undo your edit of the stack file, or update your checkout`,
         ],
       };
     return { problems: listKeyRotationBlockers(status, { keys, controlPlaneCount: config.controlPlane.count }) };

@@ -81,12 +81,12 @@ function parseCredentialRequest({ plan }: LoadedEnvironment, options: Talosconfi
     !areHoursValid &&
       `--hours: must be above 0 and at most ${mostHours} for ${options.role}, got ${JSON.stringify(options.hours)}; request new credentials when they expire`,
     !isIPv4(address) &&
-      `--node: is not a node, got ${JSON.stringify(address)}; use ${nodes.map(({ identity }) => identity).join(", ")} or an address`,
+      `--node: must be a control plane node or an IPv4 address, got ${JSON.stringify(address)}; use ${nodes.map(({ identity }) => identity).join(", ")} or an address`,
     (options.mfaDevice === undefined) !== (options.mfaCode === undefined) &&
       "--mfa-device, --mfa-code: must be used together; give both",
     options.identity !== undefined &&
       options.secrets === undefined &&
-      "--identity: has nothing to decrypt; add --secrets",
+      "--identity: is only for decrypting the secrets bundle that --secrets names; add --secrets, or leave it out",
   ].filter((problem) => problem !== false);
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
   return { role, hours, address };

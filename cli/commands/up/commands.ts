@@ -38,8 +38,8 @@ Pulumi could not be started, or the workers could not be checked`,
       // Pulumi has no such option either, but `up` may change things before it starts Pulumi.
       const dryRun = DRY_RUN_SPELLINGS.find((option) => args.some((arg) => arg.split("=")[0] === option));
       if (dryRun !== undefined) {
-        throw new ExpectedError(`up: has no ${dryRun}`, {
-          next: `run ${formatCliCommand("shell", environment, "-- pulumi preview")}`,
+        throw new ExpectedError(`up: has no ${dryRun} option, so nothing was changed`, {
+          next: `to preview the changes, run ${formatCliCommand("shell", environment, "-- pulumi preview")}`,
         });
       }
       const { runUpCommand } = require("./up") as typeof import("./up");

@@ -94,7 +94,9 @@ export function describeProblem({ outcome }: Pick<EvaluationFinding, "outcome">,
 /** Returns a group's resources and message as plain text, without a full stop. It names `shown` resources. */
 export function describeFindingGroup({ first, what, resources }: FindingGroup, shown?: number): string {
   const labels = labelResources(resources, escapeControlCharacters);
-  return `${formatTruncatedNameList(labels, shown)}: ${describeProblem(first, what)}`;
+  // Messages are written about one resource.
+  const each = labels.length > 1 ? "Each of " : "";
+  return `${each}${formatTruncatedNameList(labels, shown)}: ${describeProblem(first, what)}`;
 }
 
 /** Renders a group of findings for a terminal. `result` precedes the policy in the last line, such as "failed". */
