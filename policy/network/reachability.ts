@@ -44,7 +44,7 @@ const UNDECIDED_PATH_ADVICE =
   "Define the security groups, network ACLs and routes of this connection in this stack, with plain values for their ports and CIDR blocks.";
 
 const SIDE_EFFECT =
-  "The rule for the internet names 0.0.0.0/0, so it also matches a private network that has a route for a declared connection";
+  "The rule for the internet names 0.0.0.0/0, so it also matches a private network that has a route because the cluster or a setting in the stack file needs it";
 
 export const networkMatchesPortMatrixPolicy = defineStackPolicy({
   id: "INF-08",
@@ -66,7 +66,7 @@ export const networkMatchesPortMatrixPolicy = defineStackPolicy({
     if (matrix === undefined)
       return toPolicyResults(environment.urn, [
         undecided(
-          "the environment's list of declared connections (its port matrix) is missing or incomplete",
+          "the list of connections that the cluster needs is missing from the Environment component, or is incomplete",
           "Create the environment from plain values, without outputs or secrets in its network settings.",
         ),
       ]);
@@ -102,26 +102,30 @@ function evaluateDifference(
   if (kind === "missing") {
     const check = certain
       ? fail(
-          `${from} does not reach ${flow}, although that is a declared connection${because}`,
+          `${from} does not reach ${flow}${because}, but the cluster or a setting in the stack file needs that connection`,
           "Remove or correct the security group rule, network ACL rule or route that blocks this connection.",
         )
       : undecided(
-          `it is not known whether ${from} reaches ${flow}, which is a declared connection${because}`,
+          `it is not known whether ${from} reaches ${flow}${because}, but the cluster or a setting in the stack file needs that connection`,
           UNDECIDED_PATH_ADVICE,
         );
     return toResult(check, blockingStep);
   }
   if (!certain) {
-    const why = blockingStep === undefined ? "" : `: ${describeNetworkHop(blockingStep)}`;
     return toResult(
-      undecided(`${from} may reach ${flow}, which is not a declared connection${why}`, UNDECIDED_PATH_ADVICE),
+      undecided(
+        `${from} may reach ${flow}${because}, but neither the cluster nor a setting in the stack file needs that connection`,
+        UNDECIDED_PATH_ADVICE,
+      ),
       blockingStep,
     );
   }
   const opened = listHopsThatAllowTraffic(steps);
   const names = opened.map(({ by }) => by?.name).join(", ");
   return toResult(
-    fail(`${from} reaches ${flow}, which is not a declared connection; it is allowed by ${names}`),
+    fail(
+      `${from} reaches ${flow}, but neither the cluster nor a setting in the stack file needs that connection; it is allowed by ${names}`,
+    ),
     suggestHopAtWhichToBlockTraffic(opened),
   );
 }

@@ -22,9 +22,9 @@ const cidrOf = ({ inputs }: UntypedStateResource) => inputs["cidrBlock"];
 const tcp = (port: number) => ({ ipProtocol: "tcp", fromPort: port, toPort: port, description: "Opened" });
 
 const missing = (at: string, from: string, to: string, why: string) =>
-  `${MATRIX} ${at}: ${from} does not reach ${to}, although that is a declared connection, because of ${why}`;
+  `${MATRIX} ${at}: ${from} does not reach ${to}, because of ${why}, but the cluster or a setting in the stack file needs that connection`;
 const extra = (at: string, from: string, to: string, by: string) =>
-  `${MATRIX} ${at}: ${from} reaches ${to}, which is not a declared connection; it is allowed by ${by}`;
+  `${MATRIX} ${at}: ${from} reaches ${to}, but neither the cluster nor a setting in the stack file needs that connection; it is allowed by ${by}`;
 const NEW_PORT = [extra("in", "worker", "control-plane on 9100/tcp", "out, in")];
 
 /** Out of one group and into another: both have to let it through. */

@@ -79,7 +79,7 @@ test.each([
 ])("an environment that registers %s is undecided", (_, facts) => {
   expect(getPolicyReport(networkMatchesPortMatrixPolicy, createEnvironmentResource(facts), ...BASE, ...OPEN)).toEqual(
     toUndecidedReport(
-      "environment: the environment's list of declared connections (its port matrix) is missing or incomplete",
+      "environment: the list of connections that the cluster needs is missing from the Environment component, or is incomplete",
     ),
   );
 });
@@ -91,7 +91,7 @@ test("names what opens a flow outside the matrix", () => {
   ];
   expect(withMatrix(...OPEN, ...more)).toEqual(
     toFailedReport(
-      "more-in: store reaches web on 22/tcp, which is not a declared connection; it is allowed by more-out, more-in",
+      "more-in: store reaches web on 22/tcp, but neither the cluster nor a setting in the stack file needs that connection; it is allowed by more-out, more-in",
     ),
   );
 });
@@ -100,7 +100,7 @@ test("names the hop that blocks a flow that the matrix has", () => {
   const [out] = OPEN;
   expect(withMatrix(...(out === undefined ? [] : [out]))).toEqual(
     toFailedReport(
-      "store: web does not reach store on 5432/tcp, although that is a declared connection, because of ingress rules of security group store",
+      "store: web does not reach store on 5432/tcp, because of ingress rules of security group store, but the cluster or a setting in the stack file needs that connection",
     ),
   );
 });
@@ -115,7 +115,7 @@ test("is undecided for a flow with an unknown rule", () => {
   });
   expect(withMatrix(...OPEN, rule(EGRESS_RULE_TOKEN, "out-22", "store", "web", 22), hidden)).toEqual(
     toUndecidedReport(
-      "hidden: store may reach web on 22/tcp, which is not a declared connection: ingress rules of security group web (hidden)",
+      "hidden: store may reach web on 22/tcp, because of ingress rules of security group web (hidden), but neither the cluster nor a setting in the stack file needs that connection",
     ),
   );
 });
@@ -131,7 +131,9 @@ test("an interface outside the role's subnets doesn't have the role", () => {
     "guest",
   );
   expect(withMatrix(...OPEN, elsewhere, guest)).toEqual(
-    toFailedReport("in: guest reaches store on 5432/tcp, which is not a declared connection; it is allowed by out, in"),
+    toFailedReport(
+      "in: guest reaches store on 5432/tcp, but neither the cluster nor a setting in the stack file needs that connection; it is allowed by out, in",
+    ),
   );
 });
 
@@ -155,7 +157,7 @@ test("VPN clients aren't nodes, whatever group their endpoint has", () => {
   expect(withMatrix(...OPEN, ...vpn)).toEqual(PASSED_REPORT);
   expect(withMatrix(...OPEN, ...vpn, everybody)).toEqual(
     toFailedReport(
-      "in: vpn-clients reaches store on 5432/tcp, which is not a declared connection; it is allowed by everybody, out, in",
+      "in: vpn-clients reaches store on 5432/tcp, but neither the cluster nor a setting in the stack file needs that connection; it is allowed by everybody, out, in",
     ),
   );
 });

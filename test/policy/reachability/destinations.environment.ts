@@ -241,7 +241,7 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
     [
       "a missing peering route",
       (draft) => draft.remove(draft.named("aws:ec2/route:Route", "network-worker-b-10-50-0-0-24")),
-      "worker does not reach warehouse on 5439/tcp, although that is a declared connection, because of routes of",
+      "worker does not reach warehouse on 5439/tcp, because of routes of",
     ],
     [
       "an undeclared port of a peered network",
@@ -252,7 +252,7 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
           { toPort: 5440 },
         );
       },
-      "worker reaches warehouse on 5440/tcp, which is not a declared connection",
+      "worker reaches warehouse on 5440/tcp, but neither the cluster nor a setting in the stack file needs that connection",
     ],
     [
       "a second caller of a database",
@@ -267,7 +267,7 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
           referencedSecurityGroupId: other,
         });
       },
-      "worker reaches orders-db on 9092/tcp, which is not a declared connection",
+      "worker reaches orders-db on 9092/tcp, but neither the cluster nor a setting in the stack file needs that connection",
     ],
     [
       "kubelets open to workers without a scraper",
