@@ -92,7 +92,8 @@ function describeProblem({ problem }: ClusterStatus): DiagnosisFindings {
     problem.next === CHECK_CONNECTION_ADVICE
       ? "The reconcile function, not this machine, cannot reach AWS. The management subnets need a VPC endpoint for that service, or a route to a NAT or transit gateway, and port 443 open in their network ACL. For an existing VPC, doctor evaluates them."
       : problem.next;
-  return [{ status: "fail", summary: `step ${problem.step}: ${problem.message}`, next }];
+  const node = problem.node === undefined ? "" : `control plane node ${problem.node}: `;
+  return [{ status: "fail", summary: `${node}${problem.message}`, next }];
 }
 
 /** Returns the step at which a control plane node is stuck, based on its state and its console output. */

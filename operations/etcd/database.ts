@@ -23,6 +23,7 @@ const LEAF_PAGE = 2;
 const MAGIC = 0xed0cdaed;
 const DIGEST_BYTES = 32;
 const CHUNK_BYTES = 64 * 1024;
+const UNREADABLE_DATA_MESSAGE = "part of the etcd data is corrupt, and cannot be read";
 /**
  * The length in bytes of a revision number as etcd stores it in bbolt. etcd records each change under such a number. If
  * the change is a deletion, etcd appends one more byte as a marker.
@@ -62,13 +63,13 @@ export class EtcdDatabase {
     const hasDigest = file.size === database.bytes + DIGEST_BYTES;
     if (!hasDigest && (file.size < database.bytes || file.size % PAGE_BYTES !== 0))
       throw new DamagedError(
-        `the etcd snapshot or db file is truncated or corrupt: it has ${file.size} bytes, but its header says ${database.bytes}`,
+        `the etcd data is truncated or corrupt: it has ${file.size} bytes, but its header says ${database.bytes}`,
       );
     const hash = createHash("sha256");
     for await (const chunk of database.#readPages()) hash.update(chunk);
     database.#digest = hash.digest();
     if (hasDigest && !database.#digest.equals(await file.read(database.bytes, DIGEST_BYTES)))
-      throw new DamagedError("the etcd snapshot or db file is corrupt: it does not match its checksum");
+      throw new DamagedError("the etcd data is corrupt: it does not match its checksum");
     return database;
   }
 
@@ -93,7 +94,7 @@ export class EtcdDatabase {
     for await (const [key, value] of this.#readBucket("meta")) {
       if (String(key) === "consistent_index" && value.length === 8) return Number(value.readBigUInt64BE());
     }
-    throw new DamagedError("the etcd snapshot or db file is corrupt: its revision information (Raft index) is missing");
+    throw new DamagedError(UNREADABLE_DATA_MESSAGE);
   }
 
   /**
@@ -126,18 +127,13 @@ export class EtcdDatabase {
         visitedPages,
       );
     }
-    throw new DamagedError(
-      `the etcd snapshot or db file is corrupt: part of its data (the bucket "${name}") is missing`,
-    );
+    throw new DamagedError(UNREADABLE_DATA_MESSAGE);
   }
 
   /** Yields the keys and values of a B+tree page and of all pages below it, in order. */
   async *#walk(page: Buffer, visitedPages: Set<number>): AsyncIterable<Entry> {
     const kind = slice(page, 0, HEADER_BYTES).readUInt16LE(8);
-    if (kind !== BRANCH_PAGE && kind !== LEAF_PAGE)
-      throw new DamagedError(
-        "the etcd snapshot or db file is corrupt: part of its data is unreadable (invalid page type)",
-      );
+    if (kind !== BRANCH_PAGE && kind !== LEAF_PAGE) throw new DamagedError(UNREADABLE_DATA_MESSAGE);
     const elementCount = page.readUInt16LE(10);
     for (let at = HEADER_BYTES; at <= elementCount * HEADER_BYTES; at += HEADER_BYTES) {
       const element = slice(page, at, HEADER_BYTES);
@@ -152,17 +148,12 @@ export class EtcdDatabase {
   }
 
   async #readPage(id: number, visitedPages: Set<number>): Promise<Buffer> {
-    if (visitedPages.has(id) || id * PAGE_BYTES >= this.bytes)
-      throw new DamagedError(
-        `the etcd snapshot or db file is corrupt: part of its data cannot be found (invalid reference to page ${id})`,
-      );
+    if (visitedPages.has(id) || id * PAGE_BYTES >= this.bytes) throw new DamagedError(UNREADABLE_DATA_MESSAGE);
     visitedPages.add(id);
     const page = await this.#file.read(id * PAGE_BYTES, PAGE_BYTES);
     const length = (1 + page.readUInt32LE(12)) * PAGE_BYTES;
     if (readNumber(page, 0) !== id || id * PAGE_BYTES + length > this.bytes)
-      throw new DamagedError(
-        `the etcd snapshot or db file is corrupt: part of its data is unreadable (page ${id} of the etcd database is invalid)`,
-      );
+      throw new DamagedError(`${UNREADABLE_DATA_MESSAGE} (page ${id} of the etcd database is invalid)`);
     return length === PAGE_BYTES ? page : await this.#file.read(id * PAGE_BYTES, length);
   }
 }
@@ -198,13 +189,12 @@ function decodeRecord(record: Buffer): Entry {
     const { key, value } = KEY_VALUE.decode(record) as unknown as { readonly key: Buffer; readonly value: Buffer };
     return [key, value];
   } catch {
-    throw new DamagedError("the etcd snapshot or db file is corrupt: a stored value cannot be decoded");
+    throw new DamagedError(UNREADABLE_DATA_MESSAGE);
   }
 }
 
 function slice(bytes: Buffer, start: number, length: number): Buffer {
-  if (start + length > bytes.length)
-    throw new DamagedError("the etcd snapshot or db file is corrupt: a stored value has an invalid length");
+  if (start + length > bytes.length) throw new DamagedError(UNREADABLE_DATA_MESSAGE);
   return bytes.subarray(start, start + length);
 }
 

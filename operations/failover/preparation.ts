@@ -83,7 +83,7 @@ export async function prepareFailover(
   if (old.length > 0 && oldObjects === undefined) {
     const advice = options.rehearse ? REHEARSAL_ADVICE : "add --old-objects replace, or --old-objects keep";
     problems.push(
-      `${abbreviateList(oldNames)}: already exists in the standby, restored from a backup other than ${backup.id}; ${advice}`,
+      `${abbreviateList(oldNames)}: already ${old.length === 1 ? "exists" : "exist"} in the standby, restored from a backup other than ${backup.id}; ${advice}`,
     );
   }
   const reused = resumed ? [] : resources;

@@ -70,12 +70,12 @@ export async function chooseVolumeOrSnapshotForEachPvc(
   }
   if (attached.length > 0) {
     problems.push(
-      `${attached.join(", ")}: the volume is still attached, and has newer data than any snapshot; stop the old workloads, or add --from-snapshots to give that data up`,
+      `${attached.join(", ")}: ${attached.length === 1 ? "the PVC's EBS volume is still attached to an instance, and has" : "the PVCs' EBS volumes are still attached to instances, and have"} newer data than any snapshot; stop the old workloads, or add --from-snapshots to give that data up`,
     );
   }
   if (missing.length > 0 && !allowEmpty) {
     problems.push(
-      `${missing.join(", ")}: has no ${fromSnapshots ? "" : "volume and no "}completed snapshot in ${choices.region}; try another --region, name one with --source, or add --allow-empty`,
+      `${missing.join(", ")}: ${missing.length === 1 ? "has" : "each of these PVCs has"} no ${fromSnapshots ? "" : "volume and no "}completed snapshot in ${choices.region} to restore from; try another --region, name a snapshot with --source, or add --allow-empty to continue without the data`,
     );
   }
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));

@@ -198,7 +198,7 @@ export function mergeLocalAndLambdaNodeStatus(
   });
   if (unreached.length === 0) return { ...observation, nodes };
   throw new ExpectedError(
-    `control plane node ${unreached.join(", ")}: cannot be reached from this machine, but may be healthy`,
+    `control plane ${unreached.length === 1 ? "node" : "nodes"} ${unreached.join(", ")}: cannot be reached from this machine, but may be healthy`,
     { next: `check your access method (${formatDocsPath("docs/guides/access.md")}), and run this again` },
   );
 }

@@ -127,7 +127,9 @@ export async function chooseRebuildSnapshot(
   // surviving member's data is used although its Raft index is lower, because a restore resets the Raft index.
   if (restoredAt !== undefined && newest.taken !== undefined && newest.taken < restoredAt) return undefined;
   throw new ExpectedError(
-    `${name}: its etcd data may be older or newer than the newest backup (Raft index ${survivor.raftIndex}, the backup's is ${newest.raftIndex}). The node's data is newer if the cluster was restored after that backup, and older otherwise`,
-    { next: `choose with --backup ${SURVIVING_MEMBER_BACKUP_ID} or --backup ${newest.id}` },
+    `${name}: cannot tell whether its etcd data or the newest backup is more recent. The node has counted fewer writes (Raft index ${survivor.raftIndex}, the backup's is ${newest.raftIndex}), but a restore resets that count`,
+    {
+      next: `choose with --backup ${SURVIVING_MEMBER_BACKUP_ID} or --backup ${newest.id}: the node's data is newer if the cluster was restored after that backup was taken, and older otherwise`,
+    },
   );
 }

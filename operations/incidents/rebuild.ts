@@ -310,9 +310,12 @@ function discardOrThrow(operations: RebuildOperations, { discardUnsaved }: Rebui
 function rejectUnresponsiveNodes(observation: ControlPlaneObservation): void {
   const silent = listUsableNodes(observation).filter(({ talos }) => talos === "silent");
   if (silent.length === 0) return;
-  throw new ExpectedError(`${formatNodeNames(silent)}: may have newer data than any backup, but does not answer`, {
-    next: `wait if it is booting, or reboot it (${formatDocsPath("docs/runbooks/lost-quorum.md")}), or add --discard-unsaved`,
-  });
+  throw new ExpectedError(
+    `${formatNodeNames(silent)}: may have newer etcd data than any backup, but ${silent.length === 1 ? "does" : "do"} not answer`,
+    {
+      next: `wait for a node that is booting, reboot one that hangs (${formatDocsPath("docs/runbooks/lost-quorum.md")}), or add --discard-unsaved to give that data up`,
+    },
+  );
 }
 
 /**
@@ -328,7 +331,7 @@ function rejectUnfitInstances(environment: string, observation: ControlPlaneObse
   const unplanned = (observation.unplanned ?? []).flatMap(({ id, isIsolated }) => (isIsolated ? [] : id));
   if (unplanned.length > 0) {
     throw new ExpectedError(
-      `${unplanned.join(", ")}: these control plane instances are left over from a scale-down, and their disks may hold etcd's newest data`,
+      `control plane instances that are left over from a scale-down may hold etcd's newest data: ${unplanned.join(", ")}`,
       {
         next: `to keep that data, set controlPlane.count to its earlier value and run ${formatCliCommand("up", environment)}. To give it up, terminate them: ${unplanned.map(formatTerminateCommands).join("; ")}`,
       },
@@ -343,7 +346,7 @@ function rejectUnfitInstances(environment: string, observation: ControlPlaneObse
   const stopped = nodes.flatMap(({ instance }) => (instance?.isRunning === false ? instance.id : []));
   if (stopped.length > 0) {
     throw new ExpectedError(
-      `${stopped.join(", ")}: these control plane instances are not running, and their disks may still hold etcd's data`,
+      `control plane instances that are not running may still hold etcd's data: ${stopped.join(", ")}`,
       {
         next: `start them, which may bring the cluster back, or terminate them: ${stopped.map(formatTerminateCommands).join("; ")}`,
       },
@@ -454,5 +457,5 @@ function listNodesWithoutSnapshot(observation: ControlPlaneObservation): readonl
 }
 
 function formatNodeNames(nodes: readonly NodeObservation[]): string {
-  return `control plane node ${nodes.map(({ target }) => target.identity).join(", ")}`;
+  return `control plane ${nodes.length === 1 ? "node" : "nodes"} ${nodes.map(({ target }) => target.identity).join(", ")}`;
 }

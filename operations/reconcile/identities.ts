@@ -90,6 +90,8 @@ async function answerCsrs(
     });
     if (status === 200) session.log({ step: "admit", what: type.toLowerCase(), csr: name });
     else if (status !== 404 && status !== 409)
-      throw new Error(`approving or denying a node's CertificateSigningRequest failed with status ${status}`);
+      throw new Error(
+        `the Kubernetes API answered HTTP ${status} when asked to approve or deny a node's CertificateSigningRequest`,
+      );
   }
 }

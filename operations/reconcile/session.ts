@@ -233,8 +233,8 @@ async function signClientCertificates(
     throw new StepError(
       "read-configuration",
       node,
-      `a CA in the machine configuration in ${configSecret} cannot sign the client certificates for connecting to the cluster`,
-      `check that each CA's key in the secrets bundle matches its certificate, and run ${formatCliCommand("up")} to write it again`,
+      `cannot log in to the cluster, because signing a client certificate failed: a CA certificate or key is invalid in the Talos machine configuration in ${configSecret}`,
+      `check that each CA's key in the secrets bundle matches its certificate, and run ${formatCliCommand("up")} to write the machine configuration again`,
     );
   }
 }

@@ -200,7 +200,7 @@ async function waitUntilNoneLeft(list: () => Promise<readonly ListedObject[]>): 
     const left = await list();
     if (left.length === 0 || Date.now() < deadline) return left.length === 0;
     throw new ExpectedError(`${abbreviateList(left.map(formatObject))}: not deleted after ${TIMEOUT_MINUTES} minutes`, {
-      next: "see why with kubectl describe",
+      next: "run kubectl describe on each object to see what blocks its deletion, such as a finalizer or a node that is down",
     });
   });
 }

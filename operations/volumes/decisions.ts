@@ -46,7 +46,7 @@ export async function requirePromisedPvcs(
 function rejectChangedPvcs(changed: readonly PvcDecision[]): void {
   if (changed.length === 0) return;
   throw new ExpectedError(
-    `${changed.map(({ claim }) => claim.title).join(", ")}: was created, deleted or replaced by something else while this command ran`,
+    `PVCs were created, deleted or replaced by something else while this command ran: ${changed.map(({ claim }) => claim.title).join(", ")}`,
     {
       next: "run the command again to review the current PVCs",
     },

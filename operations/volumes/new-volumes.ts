@@ -146,7 +146,7 @@ async function placeVolumes(
   const classless = placed.flatMap(({ claim }) => (claim.storageClass === undefined ? claim.title : []));
   if (classless.length > 0) {
     report(
-      `${abbreviateList(classless)}: its StorageClass was not found, so it gets a gp3 volume that is retained when the PVC is deleted`,
+      `PVCs whose StorageClass was not found get a gp3 volume, which is retained when the PVC is deleted: ${abbreviateList(classless)}`,
     );
   }
   return placed;

@@ -65,11 +65,10 @@ describe("a report", () => {
     ];
     const { code, stdout } = await runCliCommand("recover", "staging", "--state", exported(staging, pending));
     expect(code).toBe(1);
-    expect(stdout.replaceAll(/\s+/g, " ")).toContain(
-      `(the resource's property "cidrBlock" is missing or secret in the state: look for it by hand)`,
-    );
-    expect(stdout).toContain("(its provider is not in the state: look for it by hand)");
-    expect(stdout).toContain("(there is no lookup for its type: look for it by hand)");
+    const prose = stdout.replaceAll(/\s+/g, " ");
+    expect(prose).toContain('because its property "cidrBlock" is missing or secret in the state. Search for it');
+    expect(prose).toContain("because its provider, which names the region and account, is not in the state. Search");
+    expect(prose).toContain("because Palisade knows none for this resource type. Search for it");
     expect(stdout).not.toContain("aws ec2");
   });
 

@@ -183,7 +183,7 @@ it.each<[string, RebuildOptions, string, string]>([
   ["survivor:11", {}, "read manifest", "--backup survivor"],
   ["voter", REPLACE, "save live|copy a", "--discard-unsaved"],
   ["absent isolated absent", {}, "", "no control plane node has an instance"],
-  ["survivor stopped absent", {}, "", "i-b: these control plane instances are not running"],
+  ["survivor stopped absent", {}, "", "are not running may still hold etcd's data: i-b"],
   ["restarted:4", {}, "", "--backup survivor or --backup old"],
   ["restarted absent", {}, "copy a", "--discard-unsaved"],
   ["restarted survivor:11", { backup: "old" }, "keep a", "--discard-unsaved"],

@@ -41,12 +41,11 @@ export async function runReconcileCommand(
     log: (entry: LogEntry) => void process.stderr.write(`${formatLogLine(entry)}\n`),
   };
   try {
-    const status = await withProgress(reconcileThroughLambda(loaded.plan, seconds)).catch((error: unknown) => {
-      printNotice(
-        `${formatErrorMessage(error)}. Continuing on this machine instead of in the Lambda function, so nodes in Talos maintenance mode and booting nodes look the same.`,
-      );
-      return seconds === undefined ? readClusterStatus(target, dependencies) : reconcile(target, dependencies, seconds);
-    });
+    const status = await withProgress(reconcileThroughLambda(loaded.plan, seconds)).catch((error: unknown) =>
+      fallBackToThisMachine(error, () =>
+        seconds === undefined ? readClusterStatus(target, dependencies) : reconcile(target, dependencies, seconds),
+      ),
+    );
     process.stdout.write(
       json ? formatJson(status) : renderClusterStatus(status, target) + (await describeAutoHealPause(target)),
     );
@@ -55,6 +54,33 @@ export async function runReconcileCommand(
   } finally {
     await connection.close();
   }
+}
+
+/** The error for a Lambda function that ran, but could not read the cluster's status. The message is its reason. */
+class UnreadStatusError extends Error {}
+
+/**
+ * Does the Lambda function's work on this machine after the function has failed with `error`. A problem that both have
+ * is not printed here, because the returned status has it.
+ */
+async function fallBackToThisMachine(error: unknown, work: () => Promise<ClusterStatus>): Promise<ClusterStatus> {
+  const hasRun = error instanceof UnreadStatusError;
+  printNotice(
+    `${hasRun ? "The reconcile Lambda function could not read the cluster's status" : formatErrorMessage(error)}. Trying from this machine instead.`,
+  );
+  let status: ClusterStatus | undefined;
+  try {
+    status = await work();
+  } finally {
+    if (hasRun && status?.problem?.message !== error.message)
+      printNotice(`The Lambda function's error was: ${error.message}`);
+  }
+  if (status.controlPlanes.some(({ state }) => state === "booting")) {
+    printNotice(
+      "A node that is shown as booting may instead be waiting for its machine configuration: only the Lambda function can reach and configure a new node.",
+    );
+  }
+  return status;
 }
 
 /**
@@ -70,10 +96,10 @@ async function reconcileThroughLambda(plan: Plan, seconds: number | undefined): 
     const request =
       seconds === undefined ? { request: "look" } : { request: "reconcile", seconds: Math.min(seconds, 10) };
     const status = (await invokeEnvironmentLambda(plan, plan.reconcile.name, request)) as ClusterStatus;
-    if (status.controlPlanes.length === 0)
-      throw new ExpectedError(`${plan.reconcile.name}: ${status.problem?.message}`);
+    if (status.controlPlanes.length === 0) throw new UnreadStatusError(status.problem?.message);
     if (isClusterAsPlanned(status) || Date.now() >= end) return status;
-    printNotice(status.controlPlanes.map(({ identity, state }) => `${identity} ${state}`).join(", "));
+    const states = status.controlPlanes.map(({ identity, state }) => `${identity} (${state})`);
+    printNotice(`Waiting for the cluster. Control plane nodes: ${states.join(", ")}`);
   }
 }
 
@@ -104,12 +130,14 @@ function renderClusterStatus(status: ClusterStatus, { controlPlanes }: ClusterTa
   const lines = [
     `etcd: ${cluster}; Kubernetes API: ${apiReady ? "ready" : "not ready"}`,
     ...(rows.length === 0 ? [] : renderTerminalTable(COLUMNS, rows).split("\n")),
-    ...status.controlPlanes.flatMap(describeUnreadyNode),
-    ...(extraMembers.length === 0 ? [] : [`members that are not in the plan: ${extraMembers.join(", ")}`]),
+    ...status.controlPlanes.flatMap(describeUnreadyNode).map((text) => `control plane node ${text}`),
+    ...(extraMembers.length === 0
+      ? []
+      : [`etcd members that are not control plane nodes of the stack file: ${extraMembers.join(", ")}`]),
     ...(problem === undefined
       ? []
       : [
-          `step ${problem.step}${problem.node === undefined ? "" : ` on node ${problem.node}`}: ${problem.message}`,
+          `problem${problem.node === undefined ? "" : ` on control plane node ${problem.node}`}: ${problem.message}`,
           `next: ${problem.next}`,
         ]),
   ];

@@ -53,13 +53,12 @@ function bindLookup({ command, query, ...rest }: TypeLookup, id: AwsResourceType
 
 function readResource(inputs: PropertyMap, location: Partial<AccountAndRegion>): ResourceInputReader {
   const region = readResourceRegion(inputs, location);
-  if (region === undefined) throw new MissingResourceInputError("the resource's provider has no region in the state");
+  if (region === undefined) throw new MissingResourceInputError("the state doesn't record its AWS region");
   return {
     region,
     // A missing AWS account is an error only here, because lookup commands need the account only to build an ARN.
     arn: (service, resource, arnRegion, account = location.account) => {
-      if (account === undefined)
-        throw new MissingResourceInputError("the resource's provider has no account ID in the state");
+      if (account === undefined) throw new MissingResourceInputError("the state doesn't record its AWS account ID");
       return createArnBuilder(region, account).arn(service, resource, arnRegion);
     },
     input: (path) => requireInput(inputs, path),
@@ -131,7 +130,7 @@ export class MissingResourceInputError extends Error {
 function requireInput(inputs: PropertyMap, path: string): string {
   const value = readInputText(inputs, path);
   if (value === undefined)
-    throw new MissingResourceInputError(`the resource's property "${path}" is missing or secret in the state`);
+    throw new MissingResourceInputError(`its property "${path}" is missing or secret in the state`);
   return value;
 }
 

@@ -80,9 +80,14 @@ function describeOperation(
   if (existsOnlyInState(resource)) return { ...shared, meaning: "cleared" };
   const lookup = RESOURCE_LOOKUPS_BY_TYPE[type];
   if (lookup === undefined) {
-    return { ...shared, meaning: "unknown", note: "there is no lookup for its type: look for it by hand" };
+    return { ...shared, meaning: "unknown", note: adviseManualLookup("Palisade knows none for this resource type") };
   }
   return { ...shared, meaning: "unknown", ...buildLookupFields(state, resource, lookup) };
+}
+
+/** Returns the note for a resource that has no lookup command, for the given reason. */
+function adviseManualLookup(reason: string): string {
+  return `no command can be shown to check whether this resource was created, because ${reason}. Search for it in the console or CLI of its service. When you write the repaired state, give its id with --found, or use --absent if it doesn't exist`;
 }
 
 function existsOnlyInState({ custom, type }: StateResource): boolean {
@@ -97,7 +102,8 @@ function existsOnlyInState({ custom, type }: StateResource): boolean {
 function buildLookupFields(state: ExportedState, resource: StateResource, lookup: ResourceLookupCommand) {
   const inputs = resource.inputs ?? {};
   const location = findProviderRegionAndAccount(state, resource);
-  if (location === undefined) return { note: "its provider is not in the state: look for it by hand" };
+  if (location === undefined)
+    return { note: adviseManualLookup("its provider, which names the region and account, is not in the state") };
   try {
     const id = lookup.id?.(inputs, location);
     return {
@@ -108,7 +114,7 @@ function buildLookupFields(state: ExportedState, resource: StateResource, lookup
     };
   } catch (error) {
     if (!(error instanceof MissingResourceInputError)) throw error;
-    return { note: `${error.message}: look for it by hand` };
+    return { note: adviseManualLookup(error.message) };
   }
 }
 

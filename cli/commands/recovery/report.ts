@@ -9,6 +9,7 @@ import {
   renderTerminalTable,
   splitLongWord,
   terminalColors,
+  wrapText,
 } from "../../lib/terminal";
 import type { PendingOperation, PendingOperationStatus } from "./pending";
 import type { RecoveryStep } from "./steps";
@@ -88,7 +89,7 @@ function renderLookups(pending: readonly PendingOperation[]): readonly string[] 
       "",
       terminalColors.bold(escapeControlCharacters(label)),
       ...(command === undefined ? [] : [`  ${escapeControlCharacters(formatShellCommand(["aws", ...command]))}`]),
-      ...(note === undefined ? [] : [splitLongWord(`(${note})`, 78).replace(/^/gm, "  ")]),
+      ...(note === undefined ? [] : wrapText(`(${note})`, 78).map((line) => `  ${line}`)),
       ...known.map((id) => `  not ${escapeControlCharacters(id)}, which is already in the state`),
     ]),
   ];

@@ -101,14 +101,12 @@ describe("a provider that doesn't name its account or region", () => {
 
   it("gets no ID that needs the account", () => {
     const pending = describePending({ region: "us-east-2" }, { ...begun, type: TOPIC, inputs: { name: "alarms" } });
-    expect(pending?.note).toBe("the resource's provider has no account ID in the state: look for it by hand");
+    expect(pending?.note).toMatch(/because the state doesn't record its AWS account ID\. Search .*--found.*--absent/);
     expect(pending).not.toHaveProperty("id");
   });
 
   it("gets a lookup only if the resource names the region", () => {
-    expect(describePending({}, begun)?.note).toBe(
-      "the resource's provider has no region in the state: look for it by hand",
-    );
+    expect(describePending({}, begun)?.note).toContain("because the state doesn't record its AWS region");
     expect(describePending({}, { ...begun, inputs: { ...inputs, region: "us-west-2" } })?.command).toContain(
       "us-west-2",
     );
