@@ -70,7 +70,7 @@ export function markNewFindingsMandatory(report: GateReport, difference: Baselin
  * field `inputs` lists the stack file keys that cause the effect.
  */
 export function toImpactJson(
-  { effects, resourceEffects, ...rest }: ChangeImpact,
+  { effects, resourceEffects, gatewaysWithSamePorts: _gateways, ...rest }: ChangeImpact,
   machines?: MachineConfigDifference,
 ): object {
   const nodes = effects.flatMap((effect) => toNodeEntries(effect, machines));
@@ -96,8 +96,9 @@ function toEffectJson({
   isSingleNodeRejection: _isSingleNodeRejection,
   deletedWith: _deletedWith,
   isSecondOwner: _isSecondOwner,
+  outage: _outage,
   ...effect
-}: ChangeEffect & Pick<ChangeEffectOnResource, "deletedWith" | "isSecondOwner">): object {
+}: ChangeEffect & Pick<ChangeEffectOnResource, "deletedWith" | "isSecondOwner" | "outage">): object {
   return effect;
 }
 

@@ -15,6 +15,7 @@ import { formatCliCommand } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { findAddOnInstallations, findAddOnRestarts } from "./add-on-restarts";
 import { formatTruncatedList } from "./effect-text";
+import { GATEWAY_PORTS_KEY } from "./lifecycle";
 import type { ProgramAndMockDigests } from "./mocks";
 import { findNewlyOpenedFlows } from "./opened-ports";
 import { addOwnershipEffects } from "./ownership-effects";
@@ -27,7 +28,7 @@ import {
 } from "./replacements";
 import { hasResourceOptionPrefix, listKeysWithDifferentValues } from "./resource-changes";
 import { type ChangeEffectOnResource, findChangeEffectsOnResources } from "./resource-effects";
-import { findRouteClientChanges } from "./route-clients";
+import { findGatewayNameChanges, findRouteClientChanges } from "./route-clients";
 
 /** Describes what deploying a change would do to a running environment. */
 export interface ChangeImpact {
@@ -79,6 +80,11 @@ export interface ChangeImpact {
    * flows.
    */
   readonly opened?: readonly string[];
+  /**
+   * The URNs of Palisade's changed Gateways that differ only in the names that they serve. The JSON report leaves this
+   * field out.
+   */
+  readonly gatewaysWithSamePorts: readonly string[];
   /**
    * The estimated monthly cost in USD before and after the change. `before` is missing if an older baseline report has
    * no cost. `unpriced` lists the added and changed resources that the estimate leaves out.
@@ -146,6 +152,7 @@ export function assessChangeImpact(
     ...renamed,
     ...compareEncryption(now, before),
     ...(keyEffects === undefined || now.esc === before.esc ? [] : [ESC_CHANGE]),
+    ...findGatewayNameChanges(changedKeys, now.configuration?.settings),
     ...namePatchedFields(keyEffects ?? [], comparison),
     ...(renamed.length > 0 ? [] : findPlannedAccessChanges(comparison)),
     ...compareReleases(now, before),
@@ -197,6 +204,10 @@ export function assessChangeImpact(
     accepted: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [] : [{ effect, reason }])),
     isComplete: neededParts.every((part) => Object.keys(part ?? {}).length > 0),
     ...omitUndefined({ opened: changes.flows && findNewlyOpenedFlows(changes.flows.added, before.flows ?? []) }),
+    gatewaysWithSamePorts: changed.filter((urn) => {
+      const [old, current] = [before, now].map(({ lifecycles }) => lifecycles?.[urn]?.nested?.[GATEWAY_PORTS_KEY]);
+      return old !== undefined && old === current;
+    }),
     cost: {
       ...omitUndefined({ before: before.monthlyCost, after: estimateCost(now, before) }),
       unpriced: [...added, ...changedBeyondTags].filter((urn) =>

@@ -3,7 +3,7 @@
  * can tell a replacement from an update.
  */
 import { z } from "zod";
-import { getAtDottedPath } from "../../config/read/schema-walk";
+import { getAtDottedPath, isObject } from "../../config/read/schema-walk";
 import type { SettingValue } from "../../config/schema/change-conditions";
 import { MACHINE_CONFIG_DIGEST_TAG } from "../../model/control-plane/cluster-target";
 import { omitUndefined } from "../../model/optional-properties";
@@ -179,7 +179,7 @@ export function collectResourceDataForChangeImpact(
       const lifecycle = omitUndefined({
         nested:
           paths.length === 0
-            ? undefined
+            ? digestGatewayPorts(resource)
             : digestEachInput(Object.fromEntries(paths.map((path) => [path, getAtDottedPath(inputs, path) ?? null]))),
         immutable: isTeamResource ? digestImmutableFields(type, inputs) : undefined,
         fields,
@@ -221,6 +221,21 @@ function listNestedReplacingPaths(
     ? INSTANCE_REPLACING_INPUT_PATHS
     : [...replacing, ...selector, ...template, ...(replacedOn ?? [])];
   return compared.filter((path) => /^\w+(?:\.[\w:]+)+$/.test(path));
+}
+
+/** The key in `nested` of the digest of a Gateway without the names and host names of its listeners. */
+export const GATEWAY_PORTS_KEY = "(ports)";
+
+/** Returns the digest for `GATEWAY_PORTS_KEY`, if the resource is one of Palisade's Gateways and is fully known. */
+function digestGatewayPorts({ urn, type, inputs }: UntypedStateResource): Record<string, string> | undefined {
+  if (!isFromStackFile(urn) || !type.endsWith(":Gateway")) return undefined;
+  const spec = getAtDottedPath(inputs, "spec");
+  const listeners = getAtDottedPath(spec, "listeners");
+  if (!isObject(spec) || !Array.isArray(listeners)) return undefined;
+  const unnamed = listeners.map((listener) => JSON.stringify({ ...listener, name: null, hostname: null }));
+  const text = JSON.stringify({ ...inputs, spec: { ...spec, listeners: [...new Set(unnamed)] } });
+  const isHidden = [UNKNOWN_VALUE_MARKER, PULUMI_SECRET_SIGNATURE].some((marker) => text.includes(marker));
+  return isHidden ? undefined : { [GATEWAY_PORTS_KEY]: computeShortDigest(text, 8) };
 }
 
 /** Checks whether a resource may hold data, by its inputs and children as well as its type. */

@@ -2,9 +2,11 @@
  * Finds the network connections that a change makes possible. Networks outside the VPC are compared by their addresses,
  * because their names can change.
  */
+import { joinWithAnd } from "../../model/change/effect";
 import { groupByKey } from "../../model/grouping";
 import { ALL_IPV4_ADDRESSES } from "../../policy/network/cidr-block";
 import { IpAddressPartition, type IpEquivalenceClassIndex } from "../../policy/reachability/addresses";
+import type { MarkupEscaper } from "./effect-text";
 import { type ParsedNetworkFlow, parseNetworkFlow } from "./flow-text";
 
 /**
@@ -47,6 +49,37 @@ export function findNewlyOpenedFlows(added: readonly string[], before: readonly 
     .filter((flow) => !missesAwsService(flow) && !wasPossibleBefore(flow, baseline))
     .toSorted((a, b) => rankInternetFirst(a) - rankInternetFirst(b))
     .map(({ text }) => text);
+}
+
+/**
+ * Returns the summary's lines for the `opened` flows, which are among `all`. Flows that differ only in their source
+ * share a line. A source that gains the internet also gains the environment's own public ports, which are only counted.
+ */
+export function describeOpenedFlows(
+  opened: readonly string[],
+  all: readonly string[],
+  { code }: MarkupEscaper,
+): readonly string[] {
+  const flows = opened.map(parseNetworkFlow);
+  const toTarget = ({ to, route, ports }: ParsedNetworkFlow): string =>
+    JSON.stringify([to, route.replace(/ by internet gateway$|internet gateway, /, ""), ports]);
+  const publicTargets = new Set(
+    all
+      .map(parseNetworkFlow)
+      .filter((flow) => flow.from === "internet" && flow.passesInternetGateway && includesEveryAddress(flow))
+      .map(toTarget),
+  );
+  const gainsInternet = new Set(
+    flows.filter((flow) => flow.to === "internet" && includesEveryAddress(flow)).map(({ from }) => from),
+  );
+  const named = flows.filter((flow) => !(gainsInternet.has(flow.from) && publicTargets.has(toTarget(flow))));
+  const lines = [...groupByKey(named, ({ text, from }) => text.slice(from.length))].map(([rest, same]) =>
+    code(joinWithAnd(same.map(({ from }) => from)) + rest),
+  );
+  const count = flows.length - named.length;
+  return count === 0
+    ? lines
+    : [...lines, `${count} more from these sources, to ports that are open to the whole internet`];
 }
 
 /** Checks whether a flow leads through a gateway endpoint to ports on which S3 and DynamoDB don't listen. */

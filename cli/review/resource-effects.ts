@@ -46,6 +46,8 @@ export interface ChangeEffectOnResource extends ChangeEffect {
   readonly isWarning?: true;
   /** True if the effect is about an object with two owners. The JSON report leaves this field out. */
   readonly isSecondOwner?: true;
+  /** Set if a workload is or may be deleted before its replacement exists. The JSON report leaves this field out. */
+  readonly outage?: "certain" | "possible";
   /** The resource's name in the cluster, if it is a Kubernetes Namespace. */
   readonly name?: string;
   /**
@@ -309,8 +311,13 @@ function toReplacementVerb({ is }: ReplacementPrediction): string {
 
 /** Says that a resource is or may be replaced, and what it means for a workload to be deleted first. */
 function describeReplacementOrder(type: string, replacement: ReplacementPrediction): string {
-  const outage = ROLLING_WORKLOAD_TYPES.test(type) ? ", so it is down until its new pods are ready" : "";
+  const outage = markOutage(type, replacement).outage ? ", so it is down until its new pods are ready" : "";
   return toReplacementVerb(replacement) + (replacement.isDeletedFirst ? `, and deleted first${outage}` : "");
+}
+
+/** Marks the effect of a replacement as an outage, if the resource is a workload that is deleted first. */
+function markOutage(type: string, { is, isDeletedFirst }: ReplacementPrediction): Partial<ChangeEffectOnResource> {
+  return ROLLING_WORKLOAD_TYPES.test(type) && isDeletedFirst && is !== "none" ? { outage: is } : {};
 }
 
 /**
@@ -344,10 +351,13 @@ function describeDisruption(
   if (hasData || DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type)) return [];
   const kind = toEffectKind(type);
   if (onlyFollows !== undefined && type.startsWith("kubernetes:")) {
-    const text = `may be deleted and created again${ROLLING_WORKLOAD_TYPES.test(type) ? ", with an outage" : ""}`;
-    return [createEffect(urn, kind, text, { inputs, deletedWith: onlyFollows })];
+    const mark = markOutage(type, { ...replacement, is: "possible", isDeletedFirst: true });
+    const text = `may be deleted and created again${mark.outage ? ", with an outage" : ""}`;
+    return [createEffect(urn, kind, text, { inputs, deletedWith: onlyFollows, ...mark })];
   }
-  return [createEffect(urn, kind, describeReplacementOrder(type, replacement), { inputs })];
+  return [
+    createEffect(urn, kind, describeReplacementOrder(type, replacement), { inputs, ...markOutage(type, replacement) }),
+  ];
 }
 
 /** Returns what a certain or possible replacement does to the data of a resource. */
@@ -362,6 +372,7 @@ function describeDataLoss(
     return createEffect(urn, "data", `${verb}; ${describeFateOfPvcs(comparison, urn, replacement)}`, {
       inputs,
       action: "unknown",
+      ...markOutage(getResourceTypeFromUrn(urn), replacement),
     });
   }
   if (is === "possible") {

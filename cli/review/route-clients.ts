@@ -1,6 +1,13 @@
-/** Says who gains or loses a host name and path through a change of a team's route. */
-import { type SettingsByKeyPath, type SettingValue, toSettingList } from "../../config/schema/change-conditions";
-import { describeGatewayClients } from "../../config/schema/gateways";
+/** Says who gains or loses a host name and path through a change of a team's route or of a gateway's names. */
+import { getOwnProperty } from "../../config/read/schema-walk";
+import {
+  type SettingChange,
+  type SettingsByKeyPath,
+  type SettingValue,
+  toSettingList,
+} from "../../config/schema/change-conditions";
+import { describeGatewayClients, GATEWAY_KINDS, getFirstGatewayKind } from "../../config/schema/gateways";
+import type { ChangeEffect } from "../../model/change/effect";
 import { groupByKey } from "../../model/grouping";
 import { GATEWAY_NAMESPACE } from "../../model/kubernetes/gateway";
 import { formatTruncatedList } from "./effect-text";
@@ -22,6 +29,26 @@ function listExposures(grants: SettingValue, settings: SettingsByKeyPath): Reado
     });
   });
   return new Map(exposures.map((exposure) => [JSON.stringify(exposure), exposure]));
+}
+
+/** Returns an effect for each changed key that gives a gateway new names. `settings` are the new ones. */
+export function findGatewayNameChanges(
+  changes: readonly SettingChange[],
+  settings: SettingsByKeyPath = {},
+): readonly ChangeEffect[] {
+  const first = getFirstGatewayKind(settings["applications.exposure"]);
+  return [...groupByKey(changes, ({ key }) => key).values()].flatMap(([cause]): readonly ChangeEffect[] => {
+    const [, second, name] = /^applications\.(secondGateway\.)?(domain|additionalNames)$/.exec(cause.key) ?? [];
+    const clients = describeGatewayClients(second ? GATEWAY_KINDS.find((kind) => kind !== first) : first, settings);
+    if (name === undefined || clients === undefined) return [];
+    const listNames = (value: SettingValue): readonly string[] =>
+      typeof value === "string"
+        ? [`*.${value}`]
+        : toSettingList(value).map((one) => String(getOwnProperty(one, "name")));
+    const added = listNames(cause.after).filter((one) => !listNames(cause.before).includes(one));
+    const text = `exposes ${formatTruncatedList(added)} to ${clients}`;
+    return added.length === 0 ? [] : [{ kind: "access", causes: [cause], text }];
+  });
 }
 
 /** Returns an effect for each route among `effects` that serves other addresses. `settings` are the new ones. */

@@ -32,6 +32,7 @@ import {
   type MarkupEscaper,
 } from "./effect-text";
 import type { ChangeImpact } from "./impact";
+import { describeOpenedFlows } from "./opened-ports";
 import { TWO_OWNERS_WARNING } from "./ownership-effects";
 import type { GateReport, ReportedFinding } from "./report";
 import { describeKeyEffects } from "./setting-text";
@@ -115,7 +116,7 @@ export function summarizeGateReport(
     ...(isDeployable
       ? [
           { title: "Nodes and capacity", lines: select("nodes", "capacity") },
-          { title: "Ports opened", lines: impact.opened?.map(style.code) ?? [] },
+          { title: "Ports opened", lines: describeOpenedFlows(impact.opened ?? [], report.flows, style) },
           { title: "Cost", lines: describeCost(impact, style), isInline: true },
           { title: "Other changes", lines: describeOtherChanges(difference, style, shown) },
         ]
@@ -145,11 +146,31 @@ export function isUpFailureWarning(warning: string): boolean {
 }
 
 /**
- * Returns the words for a headline if an effect, a warning or an unmet need says that `up` will or may fail, and
- * otherwise "". With a baseline, only the new ones count. A change that cannot be deployed has its own words.
+ * Returns the words for a headline if `up` will or may fail or take a workload down, and otherwise "". A change that
+ * cannot be deployed has its own words.
  */
 export function describeUpRisk(report: GateReport, difference: BaselineDifference | undefined): string {
   if (difference?.impact.rejected.length) return "";
+  const risks = [describeUpFailure(report, difference), describeOutages(difference?.impact.effects ?? [])];
+  return risks.filter(Boolean).join("; ");
+}
+
+/** Counts the workloads that are deleted before their replacements exist. Returns "" if there are none. */
+function describeOutages(effects: readonly ChangeEffect[]): string {
+  const outages = effects.filter(isOnResource).map(({ outage }) => outage);
+  const describe = (verb: string, certainty: string): readonly string[] => {
+    const { length } = outages.filter((outage) => outage === certainty);
+    return length === 0 ? [] : [`${verb} ${formatCountWithNoun(length, "workload")} down`];
+  };
+  const parts = [...describe("takes", "certain"), ...describe("may take", "possible")];
+  return parts.length === 0 ? "" : `up ${joinWithAnd(parts)}`;
+}
+
+/**
+ * Says whether an effect, a warning or an unmet need means that `up` will or may fail, and otherwise returns "". With a
+ * baseline, only the new ones count.
+ */
+function describeUpFailure(report: GateReport, difference: BaselineDifference | undefined): string {
   const risks = difference?.impact.effects.filter(({ isWarning }) => isWarning) ?? [];
   const warnings = (difference ?? report).warnings.filter(isUpFailureWarning);
   if (warnings.some((warning) => warning.startsWith(UP_FAILURE_WORDS.certain))) return UP_FAILURE_WORDS.certain;
@@ -193,7 +214,7 @@ function listRemarks(report: GateReport, difference: BaselineDifference): string
  * Returns whether the change may open ports that the report's network flows don't show. The flows cover neither pods
  * nor the network interfaces of managed services. So the result is true in these cases:
  *
- * - A Kubernetes network policy or Gateway changes.
+ * - A Kubernetes network policy changes, or more of a Gateway than the names that it serves.
  * - The change affects one of the team's own resources, because a label, a prefix list or another security group can
  *   open ports.
  * - Flux applies other objects, or an add-on gets other Helm values.
@@ -202,7 +223,8 @@ function mayOpenPorts({ resources: { added, changed, removed }, impact }: Baseli
   if (impact.resourceEffects.some(({ urn }) => !isFromStackFile(urn))) return true;
   if (impact.effects.some(({ hasUnseenObjects, causes }) => hasUnseenObjects || causes.some(mayValuesOpenPorts)))
     return true;
-  return [...added, ...changed, ...removed].some((urn) => /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn));
+  const others = changed.filter((urn) => !impact.gatewaysWithSamePorts.includes(urn));
+  return [...added, ...others, ...removed].some((urn) => /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn));
 }
 
 /** Returns whether a change of an add-on's Helm values concerns more than its requests and limits. */

@@ -3,7 +3,8 @@ import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { UNKNOWN_VALUE_MARKER } from "../../../cli/offline/deployment";
 import { compareWithBaseline, parseBaselineReport } from "../../../cli/review/baseline";
 import type { GateReport } from "../../../cli/review/report";
-import { summarizeGateReport } from "../../../cli/review/summary";
+import { type GateSummary, summarizeGateReport } from "../../../cli/review/summary";
+import type { SettingsByKeyPath, SettingValue } from "../../../config/schema/change-conditions";
 import { createResource, type FixtureProperties } from "../../support/policy/fixture";
 import { createClusterResource, reportOf, toReportOfRelease5 } from "./reports";
 
@@ -11,11 +12,14 @@ const PLANNED = "palisade:index:Environment$palisade:kubernetes:AddOns$";
 const NAMESPACE = "kubernetes:core/v1:Namespace";
 const EMPTY_SNAPSHOT = { controlPlane: [], bastions: [], groups: [], loadBalancers: [], stores: [], permissions: [] };
 
-function summarize(before: object, now: GateReport): readonly string[] {
+function compare(before: object, now: GateReport): GateSummary {
   const baseline = parseBaselineReport(JSON.stringify(before), "test");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
-  const { sections } = summarizeGateReport(now, compareWithBaseline(now, baseline), { code: String, text: String });
-  return sections.flatMap(({ lines }) => lines);
+  return summarizeGateReport(now, compareWithBaseline(now, baseline), { code: String, text: String });
+}
+
+function summarize(before: object, now: GateReport): readonly string[] {
+  return compare(before, now).sections.flatMap(({ lines }) => lines);
 }
 
 describe.each([PLANNED, ""])("a Namespace below %j", (parents) => {
@@ -46,6 +50,81 @@ it("says that a workload which is deleted first is down, and not that its pods r
   const text = summarize(build("a"), build("b")).join();
   expect(text).toContain("deleted first, so it is down until its new pods are ready");
   expect(text).not.toContain("restart");
+});
+
+describe.each(["Deployment", "DaemonSet", "StatefulSet"])("the headline for a %s", (kind) => {
+  const build = (app: string, metadata: FixtureProperties = { name: "a" }, image = "web:1"): GateReport => {
+    const template = { spec: { containers: [{ name: "web", image }] } };
+    const claims = kind === "StatefulSet" ? { volumeClaimTemplates: [{ metadata: { name: "data" } }] } : {};
+    const spec = { selector: { matchLabels: { app } }, template, ...claims };
+    return reportOf([createClusterResource(`kubernetes:apps/v1:${kind}`, "a", { metadata, spec })]);
+  };
+
+  it("announces an outage", () => {
+    expect(compare(build("a"), build("b")).remarks).toMatch(/; up takes 1 workload down$/);
+  });
+
+  it("announces none for a rolling update, or if the new one is created first", () => {
+    expect(compare(build("a"), build("a", { name: "a" }, "web:2")).remarks).not.toContain("down");
+    expect(compare(build("a", {}), build("b", {})).remarks).not.toContain("down");
+  });
+});
+
+describe("a gateway", () => {
+  const WEB = { name: "https", hostname: "*.example.com", protocol: "HTTPS", port: 8443 };
+  const WWW = { ...WEB, name: "www", hostname: "example.org" };
+  const build = (settings: SettingsByKeyPath, listeners: readonly FixtureProperties[] = [WEB]): GateReport => ({
+    ...reportOf([
+      createClusterResource(`${PLANNED}kubernetes:gateway.networking.k8s.io/v1:Gateway`, "a", { spec: { listeners } }),
+    ]),
+    flows: ["worker to control-plane: tcp 6443"],
+    configuration: { ...EMPTY_SNAPSHOT, settings: { "applications.exposure": "internet", ...settings } },
+  });
+  const list = (...names: string[]) => names.map((name) => ({ name }));
+
+  it.each<[string, SettingValue, SettingValue, string]>([
+    ["additionalNames", list("a.org"), list("a.org", "b.org"), "exposes b.org to the internet"],
+    ["secondGateway.additionalNames", null, list("b.org"), "exposes b.org to internal networks"],
+    ["domain", "a.org", "b.org", "exposes *.b.org to the internet"],
+  ])("says who reaches a new name in %s", (key, before, after, expected) => {
+    const serve = (value: SettingValue): GateReport => build({ [`applications.${key}`]: value });
+    expect(summarize(serve(before), serve(after)).join()).toContain(expected);
+  });
+
+  it("opens no port only if its listeners are known to differ in nothing but their names", () => {
+    const serve = (name: string, ...more: FixtureProperties[]): GateReport =>
+      build({ "applications.additionalNames": list(name) }, [WEB, ...more]);
+    const old = serve("a.org");
+    expect(compare(old, serve("b.org", WWW)).allClear).toContain("no port is opened");
+    expect(compare(old, serve("b.org", { ...WWW, port: 9443 })).allClear).not.toContain("port");
+    expect(compare(old, serve("b.org", { ...WWW, protocol: "TLS" })).allClear).not.toContain("port");
+    const withoutDigest = { ...old, lifecycles: { other: {} } };
+    expect(compare(withoutDigest, serve("b.org", WWW)).allClear).not.toContain("port");
+  });
+});
+
+describe("the opened ports", () => {
+  const PUBLIC = [
+    "internet to web: tcp 443 by internet gateway for 0.0.0.0/0",
+    "internet to worker: tcp 8443 by internet gateway, load balancer web for 0.0.0.0/0",
+    "office to api: tcp 443 by internet gateway for 203.0.113.0/24",
+  ];
+  const OUT = "to internet: tcp 443 by NAT gateway for 0.0.0.0/0";
+  const open = (...added: string[]): readonly string[] =>
+    summarize({ ...reportOf([]), flows: PUBLIC }, { ...reportOf([]), flows: [...PUBLIC, ...added] });
+
+  it("share a line among sources, and count the public ports that come with the internet", () => {
+    const flows = [OUT, "to web: tcp 443", "to worker: tcp 8443 by load balancer web"];
+    expect(open(...flows.flatMap((flow) => [`admin ${flow}`, `function ${flow}`]))).toEqual([
+      `admin and function ${OUT}`,
+      "4 more from these sources, to ports that are open to the whole internet",
+    ]);
+  });
+
+  it.each(["admin to api: tcp 443", "admin to web: tcp 80", "admin to worker: tcp 8443", "function to web: tcp 443"])(
+    "still name %s",
+    (flow) => expect(open(`admin ${OUT}`, flow)).toContain(flow),
+  );
 });
 
 describe("a database", () => {

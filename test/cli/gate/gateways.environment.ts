@@ -86,5 +86,7 @@ it("more names and port 80 replace no node", async () => {
   const { secondGateway: _, ...applications } = both;
   const { shown } = await openPullRequest({ keys: { applications } }, { keys: { applications: first } });
   expect(shown).toContain("opens port 80");
+  expect(shown).toContain("exposes \\*.example.org, example.com to the internet");
+  expect(shown).not.toContain("no port is opened");
   expect(shown).not.toMatch(/replaces .*(?:workers|nodes)/i);
 });

@@ -21,6 +21,11 @@ it("removing a prefix list opens the gateway to everybody, and adding it opens n
   expect(shown).toMatch(/closes the public gateway to everybody else.*no port is opened/s);
 });
 
+it("a new host name becomes public, and opens no port", async () => {
+  const { shown } = await openPullRequest(serve({ additionalNames: [{ name: "example.com" }] }), PUBLIC);
+  expect(shown).toMatch(/exposes example.com to the internet.*no port is opened/s);
+});
+
 it("removing a host name takes permissions away after up", async () => {
   const { shown } = await openPullRequest(PUBLIC, serve({ additionalNames: [{ name: "example.com" }] }));
   expect(shown).toContain("which belongs after up");
@@ -73,6 +78,7 @@ it("a team's change shows who gets what, what is deleted first, and what the dep
   expect(shown).toContain(
     "Deployment `web`: may be deleted and created again, with an outage, because it uses an output of ConfigMap `web`",
   );
+  expect(shown).toMatch(/^### .*; up may take 1 workload down\n/);
   expect(section("Warnings")).toContain("no IAM permissions for your aws:sqs/queue:Queue");
 });
 
