@@ -15,6 +15,7 @@ import { isFromStackFile } from "../../policy/stack/origin";
 import { findOwningApplicationNamespace, isShownInGrants } from "./grants";
 import { describeImmutableChanges } from "./immutable-changes";
 import { resourceMayHoldData } from "./lifecycle";
+import { describeFateOfPvcs, describeFateOfVolume } from "./persistent-volumes";
 import type { BaselineResourceComparison, GateReportResourceData, ReplacementPrediction } from "./replacements";
 import { compareResourceInputWithBaseline, listChangedFields, predictReplacement } from "./replacements";
 import { addResourceOptionPrefix, listResourcesOfType, toShortTypeName } from "./resource-changes";
@@ -27,7 +28,6 @@ import {
   ROLLING_WORKLOAD_TYPES,
   toEffectKind,
 } from "./resource-types";
-import { describeFateOfPvcs, describeFateOfVolume } from "./stateful-sets";
 import {
   EASIER_TO_DELETE,
   findDeletionProtectionInput,

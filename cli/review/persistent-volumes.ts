@@ -1,4 +1,4 @@
-/** Says what becomes of the PVCs of a StatefulSet that a change deletes or replaces, and of a deleted PVC's volume. */
+/** Says what a change does to persistent storage: to the PVCs of a StatefulSet, and to the volume of a PVC. */
 import { getAtDottedPath, isObject } from "../../config/read/schema-walk";
 import { SCRATCH_STORAGE_CLASS_NAME, STORAGE_CLASS_NAME } from "../../model/kubernetes/volume-classes";
 import { isFromStackFile } from "../../policy/stack/origin";
