@@ -23,6 +23,8 @@ const configs = new Map<string, string>();
 const objects = new Map<string, string>();
 const deniedActions = new Set<string>();
 let variables: Readonly<Record<string, string>> | undefined;
+/** What the reconcile Lambda function returns. If undefined, it can't be invoked. */
+let result: object | undefined;
 let aws: AwsApi;
 
 const EMPTY_CLOUD: CloudFacts = {
@@ -38,7 +40,8 @@ const EMPTY_CLOUD: CloudFacts = {
 };
 
 beforeAll(async () => {
-  aws = await AwsApi.start(answerFrom(EMPTY_CLOUD));
+  const answer = answerFrom(EMPTY_CLOUD)["*"];
+  aws = await AwsApi.start({ "*": (call) => (result && call.path.endsWith("/invocations") ? result : answer(call)) });
   const secrets = await generateSecretsBundle(new Date());
   for (const node of plan.machines.controlPlanes) {
     configs.set(arnOf(node.identity), renderMachineConfig(plan.machines.cluster, node, secrets));
@@ -47,6 +50,7 @@ beforeAll(async () => {
 afterAll(() => aws.stop());
 beforeEach(() => {
   deniedActions.clear();
+  result = undefined;
   variables = { PALISADE_CLUSTER: JSON.stringify(target()) };
 });
 
@@ -100,6 +104,19 @@ test("without a permission it names the missing one: exit code 2", async () => {
     problem: { step: "find-instances", message: "AWS denied ec2:DescribeInstances (UnauthorizedOperation)" },
   });
   expect(code).toBe(2);
+});
+
+test.each([
+  ["the same problem as this machine", "AWS denied ec2:DescribeInstances (UnauthorizedOperation)"],
+  ["another problem", "AWS denied secretsmanager:GetSecretValue (AccessDeniedException)"],
+])("if the function has %s, each problem is printed once", async (_, message) => {
+  deniedActions.add("ec2:DescribeInstances");
+  result = { controlPlanes: [], problem: { message } };
+  const { stdout, stderr } = await run("staging", "--look");
+  const printed = `${stdout}${stderr}`.replaceAll(/\s+/g, " ");
+  expect(printed).toContain("Trying from this machine instead");
+  expect(printed.split(message)).toHaveLength(2);
+  expect(printed.split("AWS denied ec2:DescribeInstances")).toHaveLength(2);
 });
 
 test.each([
