@@ -61,6 +61,10 @@ export function renderPullRequestComment(
     (warning) => isUpFailureWarning(warning) && difference?.warnings.includes(warning) === false,
   );
   const knownRisk = hasKnownRisk ? "The base already has a warning that up may fail. " : "";
+  const counts = countPolicyOutcomes(report);
+  // The counts are those of the preview, which passes where only the comparison with the base fails.
+  const failsOnlyInComparison = !passed && difference !== undefined && counts.failed + counts.undecided === 0;
+  const scope = failsOnlyInComparison ? "Apart from the comparison with the base: " : "";
   const resources =
     difference === undefined ? Object.keys(report.resources).length : formatResourceChangeCounts(difference);
   return `${[
@@ -70,7 +74,7 @@ export function renderPullRequestComment(
     ...renderNeeds(UNMET_NEEDS_TITLE, fresh, report.stack),
     ...(passed ? [] : renderProposedSuppressions(report)),
     ...(allClear === "" ? [] : [allClear, ""]),
-    `<details><summary>${knownRisk}${formatPolicyOutcomeCounts(countPolicyOutcomes(report)).join(", ")}. Resources: ${resources}</summary>`,
+    `<details><summary>${knownRisk}${scope}${formatPolicyOutcomeCounts(counts).join(", ")}. Resources: ${resources}</summary>`,
     "",
     ...renderNeeds(
       "Known unmet needs",

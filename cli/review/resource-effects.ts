@@ -464,9 +464,11 @@ function describeRemainingChange(
   if (verb !== "removed" && NODE_DISRUPTING_TYPES.test(type)) return toEffects("nodes", "may terminate or drain nodes");
   if (verb !== "removed" && DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type)) {
     const text = describeHarmlessRetention(comparison, urn, fields);
-    return text === undefined
-      ? toEffects("data", "may expire existing data", { action: "unknown" })
-      : toEffects("in-place", text);
+    // Suspended versioning keeps the versions that exist.
+    const risk = type.includes(":BucketVersioning")
+      ? "objects that are written from now on can't be restored once they are overwritten or deleted"
+      : "may expire existing data";
+    return text === undefined ? toEffects("data", risk, { action: "unknown" }) : toEffects("in-place", text);
   }
   const isRendered = before.charts?.[urn]?.objects && now.charts?.[urn]?.objects;
   if (verb === "changed" && MANIFEST_GROUP_TYPES.test(type) && !isRendered) {

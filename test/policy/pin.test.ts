@@ -194,6 +194,7 @@ describe("a pull request", () => {
     const evaluation = evaluatePoliciesOnState(createPinnedState("0.2.0", "a", "b"), [OLD, NEW]);
     const result = { report: added, evaluation, difference: compare(known, added), passed: false, disposable: false };
     expect(renderGateReport("markdown", result)).toMatch(/\*\*Findings\*\*\n- .*`b`: .*only a new finding fails/);
+    expect(renderGateReport("markdown", result)).toMatch(/Apart from the comparison with the base: .* 0 failed/);
     expect(renderGateReport("junit", result)).toContain("<failure");
     const { results } = JSON.parse(renderGateReport("sarif", result)).runs[0];
     expect(results).toMatchObject([{ level: "note" }, { level: "error" }]);

@@ -184,13 +184,15 @@ describe("data", () => {
     expect(compare([], [bucket, rule], "Data")).toEqual([]);
   });
 
-  it("doesn't expire because versioning is enabled, but may if it is suspended", () => {
+  it("doesn't expire because of versioning, but loses its protection if that is suspended", () => {
     const stack = (status: string) => [
       create("aws:s3/bucketVersioning:BucketVersioning", "files", { versioningConfiguration: { status } }),
     ];
     expect(compare([], stack("Enabled"), "Data")).toEqual([]);
     expect(compare(stack("Suspended"), stack("Enabled"), "Data")).toEqual([]);
-    expect(compare(stack("Enabled"), stack("Suspended"), "Data")).toEqual([expect.stringContaining("may expire")]);
+    expect(compare(stack("Enabled"), stack("Suspended"), "Data")).toEqual([
+      expect.stringContaining("from now on can't be restored"),
+    ]);
   });
 
   it("stays if an alias renames its resource or the parent, unless that is replaced too", () => {
