@@ -7,7 +7,7 @@ import { PALISADE_ROOT } from "../../cli/lib/root";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { generateSecretsBundle } from "../../pki/new-bundle";
 import { answerFrom } from "../rigs/aws-api/answers";
-import { AwsApi } from "../rigs/aws-api/aws-api";
+import { AwsApi, reject } from "../rigs/aws-api/aws-api";
 import type { CloudFacts } from "../rigs/aws-api/cloud-facts";
 
 /** The sample stack files may change without the tests. */
@@ -40,8 +40,10 @@ const EMPTY_CLOUD: CloudFacts = {
 };
 
 beforeAll(async () => {
-  const answer = answerFrom(EMPTY_CLOUD)["*"];
-  aws = await AwsApi.start({ "*": (call) => (result && call.path.endsWith("/invocations") ? result : answer(call)) });
+  aws = await AwsApi.start({
+    ...answerFrom(EMPTY_CLOUD),
+    "lambda:POST": () => result ?? reject(404, "ResourceNotFoundException"),
+  });
   const secrets = await generateSecretsBundle(new Date());
   for (const node of plan.machines.controlPlanes) {
     configs.set(arnOf(node.identity), renderMachineConfig(plan.machines.cluster, node, secrets));
