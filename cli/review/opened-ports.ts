@@ -79,7 +79,7 @@ export function describeOpenedFlows(
   const count = flows.length - named.length;
   return count === 0
     ? lines
-    : [...lines, `${count} more from these sources, to ports that are open to the whole internet`];
+    : [...lines, `${count} more from the sources that gain the internet, to ports that are open to the whole internet`];
 }
 
 /** Checks whether a flow leads through a gateway endpoint to ports on which S3 and DynamoDB don't listen. */

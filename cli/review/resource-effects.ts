@@ -315,9 +315,10 @@ function describeReplacementOrder(type: string, replacement: ReplacementPredicti
   return toReplacementVerb(replacement) + (replacement.isDeletedFirst ? `, and deleted first${outage}` : "");
 }
 
-/** Marks the effect of a replacement as an outage, if the resource is a workload that is deleted first. */
+/** Marks the effect of a replacement as an outage, if it deletes a workload first. Deleting a Patch keeps the workload. */
 function markOutage(type: string, { is, isDeletedFirst }: ReplacementPrediction): Partial<ChangeEffectOnResource> {
-  return ROLLING_WORKLOAD_TYPES.test(type) && isDeletedFirst && is !== "none" ? { outage: is } : {};
+  const isWorkload = ROLLING_WORKLOAD_TYPES.test(type) && !type.endsWith("Patch");
+  return isWorkload && isDeletedFirst && is !== "none" ? { outage: is } : {};
 }
 
 /**
@@ -466,7 +467,7 @@ function describeRemainingChange(
     const text = describeHarmlessRetention(comparison, urn, fields);
     // Suspended versioning keeps the versions that exist.
     const risk = type.includes(":BucketVersioning")
-      ? "objects that are written from now on can't be restored once they are overwritten or deleted"
+      ? "objects that are written from now on may not be restorable once they are overwritten or deleted"
       : "may expire existing data";
     return text === undefined ? toEffects("data", risk, { action: "unknown" }) : toEffects("in-place", text);
   }

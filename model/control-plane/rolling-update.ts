@@ -360,5 +360,5 @@ type Problem = Omit<ReconcileLambdaFailure, "node"> & { readonly node?: string |
 
 /** Formats a problem that the `reconcile` Lambda function reported as one line, with its node, step and advice. */
 export function formatReconcileLambdaFailure({ node, step, message, next }: Problem): string {
-  return `${node === undefined ? "the reconcile Lambda function stopped at its step " : `control plane node ${node}: `}${step}: ${message}; ${next}`;
+  return `${node === undefined ? "the reconcile Lambda function reports a problem at its step " : `control plane node ${node}: `}${step}: ${message}; ${next}`;
 }

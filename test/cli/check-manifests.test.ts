@@ -48,7 +48,7 @@ describe("the rules", () => {
   });
 
   it("of an unknown namespace are refused with the list of the known ones", () => {
-    expect(() => createRules({}, "shoop")).toThrow(/got "shoop"; use one of shop/);
+    expect(() => createRules({}, "shoop")).toThrow(/has no namespace "shoop"; use one of shop/);
   });
 
   it.each([

@@ -117,7 +117,7 @@ describe("the opened ports", () => {
     const flows = [OUT, "to web: tcp 443", "to worker: tcp 8443 by load balancer web"];
     expect(open(...flows.flatMap((flow) => [`admin ${flow}`, `function ${flow}`]))).toEqual([
       `admin and function ${OUT}`,
-      "4 more from these sources, to ports that are open to the whole internet",
+      "4 more from the sources that gain the internet, to ports that are open to the whole internet",
     ]);
   });
 

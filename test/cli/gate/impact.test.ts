@@ -191,7 +191,7 @@ describe("data", () => {
     expect(compare([], stack("Enabled"), "Data")).toEqual([]);
     expect(compare(stack("Suspended"), stack("Enabled"), "Data")).toEqual([]);
     expect(compare(stack("Enabled"), stack("Suspended"), "Data")).toEqual([
-      expect.stringContaining("from now on can't be restored"),
+      expect.stringContaining("from now on may not be restorable"),
     ]);
   });
 
