@@ -75,7 +75,7 @@ describe.each(LATER_DAYS)("on %s", (day) => {
     expect([code, text.slice(0, 6)]).toEqual([1, "FAILED"]);
     const ended = day === IN_60_MONTHS ? "nodejs24.x ended 2028-04-30" : "Kubernetes 1.36 ended 2027-06-28";
     expect(text).toContain(ended);
-    if (day !== IN_60_MONTHS) expect(text).toMatch(/support of Talos 1\.13 [^(]*Raise talos\.version/);
+    if (day !== IN_60_MONTHS) expect(text).toMatch(/ nodes: support of Talos 1\.13 [^(]*Raise talos\.version/);
   });
 
   it("the report attests nothing, and the nightly run fails", async () => {

@@ -46,7 +46,7 @@ export function groupIdenticalFindings<GroupedFinding extends EvaluationFinding>
   return [...groups.values()].map((group) => {
     const [first] = group;
     const { what } = splitSubjectNameFromMessage(omitNeedFixes(first));
-    const all = group.map(({ urn, message }) => nameAffectedResource(urn, splitSubjectNameFromMessage(message).part));
+    const all = group.map(nameAffectedResource);
     const shared = all.every(({ part }) => part === all[0]?.part) ? all[0]?.part : undefined;
     const resources = [...groupByKey(all, ({ type, name }) => `${type} ${name}`).values()].map((same) => {
       const parts = [...new Set(same.flatMap(({ part }) => (part === shared ? [] : (part ?? []))))];
@@ -61,9 +61,13 @@ export function groupIdenticalFindings<GroupedFinding extends EvaluationFinding>
  * named after its nodes, such as "control plane nodes" or "pool general", because users don't know the secrets and
  * launch templates in which the configurations are stored.
  */
-function nameAffectedResource(urn: string, part: string | undefined): AffectedResource {
+function nameAffectedResource({ urn, message, id, endOfSupport }: EvaluationFinding): AffectedResource {
+  const { part } = splitSubjectNameFromMessage(message);
   const resource = { type: formatResourceType(urn), name: getResourceNameFromUrn(urn), part };
-  if (!isFromStackFile(urn) || part === undefined) return resource;
+  if (!isFromStackFile(urn)) return resource;
+  // An end of support of Talos or Kubernetes concerns all configurations in a resource, so it has no location.
+  if (endOfSupport && id === "K8S-20") return { type: "", name: "nodes" };
+  if (part === undefined) return resource;
   const location = `${resource.name}: ${part}`;
   if (/^(?:node-secrets-machine-config-.: secretString|machine-configs: control-plane-.)$/.test(location)) {
     return { type: "", name: "control plane nodes" };
