@@ -87,7 +87,7 @@ describe("an environment", () => {
       stdout: expect.stringContaining(POLICY),
     });
     for (const extension of ["md", "xml", "json", "sarif"]) expect(read(`out/staging.${extension}`)).toContain(POLICY);
-    expect(read("out/staging.md")).toContain("`company/rule` `invoices`: Rule. Ask @&#8203;team (index.js:3)");
+    expect(read("out/staging.md")).toMatch(/`invoices`: Rule\. Ask @&#8203;team \(index\.js:3\).*`company\/rule`\)$/m);
     const { results } = JSON.parse(read("out/staging.sarif")).runs[0];
     expect(results.find(({ ruleId }: { ruleId: string }) => ruleId === "company/rule")).toMatchObject({
       level: "error",
@@ -110,7 +110,7 @@ describe("an environment", () => {
       /1 removed or changed policy pack.*sets all from its default to disabled/s,
     ],
     ["policy/packs.yaml", "packs: []", 0, /1 removed or changed policy pack.*is no longer listed/s],
-    ["our, pack/index.js", 'throw new Error("canary")', 1, /policy-packs-must-run.*does not start/],
+    ["our, pack/index.js", 'throw new Error("canary")', 1, /does not start.*policy-packs-must-run/],
   ])("compares %s as %s with the baseline", (file, text, status, comment) => {
     put(file, text);
     const ran = runPalisade("gate staging --baseline out/staging.json --format markdown");

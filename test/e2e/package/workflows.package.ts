@@ -188,7 +188,7 @@ describe("gate", () => {
     const [, dev, prod] = read("summary.md").split("### Palisade: ");
     for (const comment of [dev, prod]) {
       expect(comment).toMatch(/^\w+ \*\*failed\*\* \(commit 0123456\)\n\n\*\*Findings/);
-      expect(comment).toMatch(/`company\/queues-are-registered` `orders`: .*Register the queue/);
+      expect(comment).toMatch(/`orders`: .*Register the queue.*`company\/queues-are-registered`\)$/m);
       expect(comment).toContain("- sqs.Queue `orders` (`name` orders → sales): replaced, without the data");
     }
     expect(prod).toContain(`- Kubernetes ${kubernetes} → ${patched}: replaces all 3 control plane nodes`);
