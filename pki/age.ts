@@ -214,7 +214,7 @@ function parseIdentityLines(text: string): readonly { readonly line: number; rea
   if (lines.length === 0 && /AGE-SECRET-KEY-(?:PQ-)?1/.test(text))
     throw new AgeError(
       "identity",
-      "has its key inside a comment, as when a password field joins the lines",
+      "has its key inside a comment, probably because its line breaks were lost in copying",
       "put the key (AGE-SECRET-KEY-1...) on a line of its own",
     );
   if (lines.length === 0)

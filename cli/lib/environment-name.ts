@@ -33,7 +33,7 @@ export function resolveEnvironment(
     if (configFile !== undefined || names.includes(stack)) return stack;
     if (names.length > 1) {
       throw new ExpectedError(
-        `PULUMI_STACK: names a stack that has no stack file in this project, got ${formatRedactedValue(variable)}`,
+        `PULUMI_STACK: this project has no stack file for that stack, got ${formatRedactedValue(variable)}`,
         {
           next: "name the environment on the command line, or correct the variable",
         },
@@ -70,7 +70,7 @@ export function unqualifyStackName(name: string, source: string): string {
   const own = readTextSetting(PROJECT_FOLDER, stack, "account.backend.organization") ?? SELF_MANAGED_ORGANIZATION;
   if (organization !== own) {
     throw new ExpectedError(
-      `${source}: ${name} names the wrong organization: in the backend of ${stack}, the organization is called ${formatRedactedValue(own)}`,
+      `${source}: ${name} has the wrong organization: in the backend of ${stack}, the organization is called ${formatRedactedValue(own)}`,
       {
         next: `use ${stack}, or set account.backend in Pulumi.${stack}.yaml`,
       },

@@ -71,7 +71,7 @@ function checkTarget(folder: string, target: string): void {
   }
   if (isAccessibleToOtherUsers(status)) {
     const fix = `remove that permission (chmod 700), or ${NEW_FOLDER_FIX}`;
-    throw createFolderError(folder, `can be read by others than its owner, got mode ${formatFileMode(status)}`, fix);
+    throw createFolderError(folder, `can be read by other users, got mode ${formatFileMode(status)}`, fix);
   }
   if (isSameFile(status, statSync(toAbsolutePathFromUserCwd("."), { throwIfNoEntry: false }))) {
     throw createFolderError(

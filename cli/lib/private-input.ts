@@ -44,7 +44,7 @@ export async function readSecretFileOrStdin(file: string): Promise<SecretInputCo
 export function listFilePermissionWarnings(file: string, { openMode }: SecretInputContent): readonly string[] {
   if (openMode === undefined) return [];
   const fix = "remove that permission (chmod 600), and consider who may have read it";
-  return [`${formatFileNameOrStdin(file)}: can be read by others than its owner, got mode ${openMode}; ${fix}`];
+  return [`${formatFileNameOrStdin(file)}: can be read by other users, got mode ${openMode}; ${fix}`];
 }
 
 async function readStandardInput(): Promise<SecretInputContent> {

@@ -10,7 +10,7 @@ export function readSupportDate(): Date {
   const day = process.env[VARIABLE];
   const date = day ? parseDay(day) : new Date();
   if (date !== undefined) return date;
-  throw new ExpectedError(`${VARIABLE}: must be a day, got ${formatRedactedValue(day ?? "")}`, {
+  throw new ExpectedError(`${VARIABLE}: must be a date, got ${formatRedactedValue(day ?? "")}`, {
     next: "write it as YYYY-MM-DD, or unset it",
   });
 }

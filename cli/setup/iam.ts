@@ -106,7 +106,7 @@ export async function planIamSteps(
       if (PolicyArn === undefined || policies.some(({ arn }) => arn === PolicyArn)) return [];
       if (await iam.getPolicy({ PolicyArn }).catch(ignoreMissingResource)) return [];
       throw new ExpectedError(`the IAM permissions boundary ${PolicyArn} does not exist`, {
-        next: `create it, or use the name from ${formatDocsPath("docs/guides/iam.md")}`,
+        next: `create it, or let bootstrap create it by using the policy name in ${formatDocsPath("docs/guides/iam.md")}`,
       });
     }),
   ]);

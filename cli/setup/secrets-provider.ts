@@ -78,7 +78,7 @@ async function findProviderInState(
   if (backend.location.kind === "cloud" && (state.secrets_providers?.type ?? "service") === "service")
     return { name: "default", warning: describeReaders("Pulumi Cloud, and whoever may read the stack there,") };
   throw new ExpectedError(
-    `${file.name}: names no secrets provider, but the stack ${backend.stack} already exists in ${backend.location.name}`,
+    `${file.name}: has no secrets provider, but the stack ${backend.stack} already exists in ${backend.location.name}`,
     {
       next: "put that stack's secretsprovider and encryptedkey, or its encryptionsalt, back into the file. If the stack is another project's, rename your project in Pulumi.yaml",
     },

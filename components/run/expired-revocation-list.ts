@@ -34,7 +34,7 @@ export async function listAllowedVpnEndpoints(
   const associated = deployed.associatedVpnEndpoints ?? [];
   if (associated.length === 0)
     await pulumi.log.warn(
-      `${EXPIRED}, so the new VPN endpoint is not associated with a subnet, and nobody can connect; ${RENEW}`,
+      `${EXPIRED}, so the new VPN endpoint would accept revoked certificates. To prevent that, it is not associated with a subnet, and nobody can connect; ${RENEW}`,
     );
   return associated;
 }

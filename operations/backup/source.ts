@@ -161,9 +161,12 @@ export async function findUsableBackup(
       report(`${backup.id} is ${state}, and is not used: ${error.message}`);
     }
   }
-  throw new NoBackupError(`no valid backup was found among those tried in the bucket ${store.bucket}`, {
-    next: "choose another backup with --backup, or a copy in another region with --region",
-  });
+  throw new NoBackupError(
+    `no valid backup was found in the bucket ${store.bucket}: each one that was tried failed its verification`,
+    {
+      next: "choose another backup with --backup, or a copy in another region with --region",
+    },
+  );
 }
 
 function listCandidates(

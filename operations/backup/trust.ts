@@ -97,7 +97,7 @@ export async function authenticateBackup(
   }
   if (manifest.id !== id)
     throw new UntrustedBackupError(
-      `the backup is a copy of ${manifest.id} under another ID, so its data is not from the time that its ID says`,
+      `the backup is a copy of ${manifest.id} under another ID, so the timestamp in its ID is wrong`,
     );
   // A valid signature doesn't prove that the backup is from this environment. An environment that replaces another
   // after the loss of a region has the same signing key as the lost one. So the environment name in the manifest is

@@ -162,7 +162,7 @@ export function planRecording(
     run: async () => {
       if ((await findFailoverRecord(cluster))?.started !== standby.record?.started || (await hasUnseenObjects())) {
         throw new ExpectedError(
-          `${environment}: contains data from another failover or rehearsal, found only after this run was confirmed`,
+          `${environment}: stopped, because the cluster contains data from another failover or rehearsal, which the confirmation prompt did not show`,
           {
             next: "run the command again to compare that data with the backup",
           },

@@ -63,7 +63,7 @@ export async function planNodeIsolation(
     const disk = await planDiskAccess(deployed, machines, isolated, folder);
     if (disk.uuid !== "" || disk.copy !== undefined) return planIsolationEnd(machines, isolated, disk);
     throw new ExpectedError(
-      `${formatNodeDisplayName(isolated)}: the snapshots of its encrypted disk would be unreadable, because its machine UUID, which unlocks the disk, could not be read from the node`,
+      `${formatNodeDisplayName(isolated)}: was not terminated, because its machine UUID could not be read. Without the UUID, the snapshots of its disk cannot be decrypted`,
       { next: "start the instance and try again, or add --discard-disk to give up the disk's contents" },
     );
   }

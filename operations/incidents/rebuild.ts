@@ -217,7 +217,8 @@ async function copyDatabases(
       const copy = await operations.copyData(node);
       // The database file's header is read again after the copy. If it has changed, etcd wrote to the file while it was
       // being read, so the copy may be inconsistent.
-      if ((await operations.readStamp(node)) !== stamp) throw new Error("etcd wrote to the file during the copy");
+      if ((await operations.readStamp(node)) !== stamp)
+        throw new Error("etcd wrote to its database file during the copy");
       disks.push({ node, copy, stamp, raftIndex: copy.raftIndex });
     } catch (error) {
       const problem = describeFailedCopy(node, error);
@@ -339,7 +340,7 @@ function rejectUnfitInstances(environment: string, observation: ControlPlaneObse
   }
   const nodes = listUsableNodes(observation);
   if (nodes.length === 0) {
-    throw new ExpectedError("no control plane node has an instance to restore to", {
+    throw new ExpectedError("no control plane node has an instance in EC2 to restore etcd to", {
       next: `create the instances with these commands in another terminal, and run rebuild again when up waits for a node:\n  ${formatCliCommand("shell", environment, "--")} pulumi refresh --target '**aws:ec2/instance:Instance::control-plane-*'\n  ${formatCliCommand("up", environment)}`,
     });
   }

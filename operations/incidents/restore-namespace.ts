@@ -160,7 +160,10 @@ export async function planNamespaceRestore(
     run: async (reportFailure) => {
       for (const restore of restores) await createPvcFromVolumeOrSnapshot(cluster, environment, restore);
       for (const problem of problems) reportFailure(problem);
-      if (problems.length > 0) reportFailure("workloads and custom resources are not restored while PVCs are missing");
+      if (problems.length > 0)
+        reportFailure(
+          "workloads and custom resources were not restored, because some of the namespace's PVCs are missing",
+        );
     },
   };
   // The step that creates the workloads is skipped if a missing PVC can't be restored, because a StatefulSet or an

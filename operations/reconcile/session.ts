@@ -63,7 +63,7 @@ export class ClusterSession {
   /** Opens a session with the CAs from the stored machine configuration of the first control plane node. */
   static async open(target: ClusterTarget, dependencies: ReconcileDependencies): Promise<ClusterSession> {
     const [first] = target.controlPlanes;
-    if (first === undefined) throw new InternalError("the cluster's description lists no control plane node");
+    if (first === undefined) throw new InternalError("the Lambda function's configuration lists no control plane node");
     const secret = await dependencies.cloud.secret(first.configSecret, first.identity);
     const identity = parseClusterIdAndSecrets(secret, target, first);
     return new ClusterSession(target, dependencies, identity, await signClientCertificates(identity, first));

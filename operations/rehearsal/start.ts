@@ -45,7 +45,7 @@ export function requireSuitableStage(
   }
   if (isRehearsal && stage !== "waiting" && stage !== "rehearsal") {
     throw new ExpectedError(
-      `--rehearse: needs a waiting standby, but palisade:standby.stage of ${environment} is ${stage}, so it may have real data`,
+      `--rehearse: ${environment} may have real data, because its palisade:standby.stage is ${stage} instead of waiting`,
       {
         next: "rehearse in another standby",
       },

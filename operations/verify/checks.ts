@@ -141,7 +141,7 @@ export function verifyTls12Rejected({ api: { server, name, authority } }: Verify
         socket.destroy();
       },
     );
-    socket.on("timeout", () => socket.destroy(new Error("the API does not answer")));
+    socket.on("timeout", () => socket.destroy(new Error("the Kubernetes API does not answer")));
     socket.on("error", (error: NodeJS.ErrnoException) =>
       error.code === "ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION"
         ? resolve([true, "alert: protocol version"])

@@ -85,7 +85,7 @@ export function chooseVolumeOrSnapshotForPvc(
   // be empty, because a controller may have recreated the PVC under the same name.
   if (new Set(usable.map(({ persistentVolume }) => persistentVolume)).size > 1) {
     throw new ExpectedError(
-      `${title}: several volumes belonged to a PVC of this name, and the newest may be empty if the PVC was recreated`,
+      `${title}: cannot tell which EBS volume to restore: several volumes belonged to a PVC of this name, and the newest may be empty if the PVC was recreated`,
       {
         next: `choose the volume or snapshot that has your data with --source (${listing})`,
       },

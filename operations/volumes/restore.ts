@@ -290,7 +290,7 @@ function compareExistingPvc(
 function requireUsableZone({ plan }: RunningEnvironment, zone: string, isForeign: boolean): void {
   if (!isForeign) {
     throw new ExpectedError(
-      "--zone: applies only to the data of another environment or region, but this data is the environment's own",
+      "--zone: applies only when you restore a volume or snapshot from another environment or region",
       {
         next: "omit the option",
       },

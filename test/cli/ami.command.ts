@@ -322,7 +322,7 @@ describe("creates nothing", () => {
     ["differs from --sha256", {}, ["--sha256", "2".repeat(64)], /instead of 2{64}/],
     ["has an unknown extension", {}, ["--extension", "siderolabs/gvisr"], /400 .*"siderolabs\/gvisr" is not available/],
     ["has an unknown schematic", {}, ["--schematic", "3".repeat(64)], /404 \(schematic not found\)/],
-    ["has another schematic", {}, ["--schematic", "4".repeat(64)], /whose SHA-256 is not 4{64}/],
+    ["has another schematic", {}, ["--schematic", "4".repeat(64)], /SHA-256 does not match the requested ID 4{64}/],
     ["has no key", {}, ["--kms-key", "alias/missing"], /--kms-key: must be an enabled symmetric key/],
   ])("for a download that %s", async (_, settings, args, message) => {
     Object.assign(factory, settings).schematics.set("4".repeat(64), "customization: {}\n");

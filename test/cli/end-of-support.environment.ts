@@ -209,8 +209,8 @@ describe("PALISADE_SUPPORT_DATE", () => {
     expect(readFileSync(out, "utf8")).toContain(`evaluated for ${FIXED_SUPPORT_DATE.PALISADE_SUPPORT_DATE}`);
   });
 
-  it.each(["tomorrow", "2027-02-30", "2027-04", "2027-04-01T10:00"])("must be a day, not %s", (day) => {
+  it.each(["tomorrow", "2027-02-30", "2027-04", "2027-04-01T10:00"])("must be a date, not %s", (day) => {
     process.env["PALISADE_SUPPORT_DATE"] = day;
-    expect(readSupportDate).toThrow("PALISADE_SUPPORT_DATE: must be a day");
+    expect(readSupportDate).toThrow("PALISADE_SUPPORT_DATE: must be a date");
   });
 });

@@ -184,8 +184,7 @@ const BAD: Readonly<Record<string, BadInput>> = {
       good();
       mkdirSync(join(files().folder, "out"), { mode: 0o755 });
     },
-    message:
-      /^--out: out can be read by others than its owner, got mode 0755; remove that permission \(chmod 700\), or /,
+    message: /^--out: out can be read by other users, got mode 0755; remove that permission \(chmod 700\), or /,
   },
   "a folder below none": {
     prepare: good,

@@ -100,7 +100,7 @@ describe("a folder is rejected, and nothing changes,", () => {
         chmodSync(at("out"), 0o755);
         return "out";
       },
-      `--out: out can be read by others than its owner, got mode 0755; remove that permission (chmod 700), or ${NEW}`,
+      `--out: out can be read by other users, got mode 0755; remove that permission (chmod 700), or ${NEW}`,
     ],
     [
       "can be entered by the group",
@@ -109,7 +109,7 @@ describe("a folder is rejected, and nothing changes,", () => {
         chmodSync(at("out"), 0o710);
         return "out";
       },
-      `--out: out can be read by others than its owner, got mode 0710; remove that permission (chmod 700), or ${NEW}`,
+      `--out: out can be read by other users, got mode 0710; remove that permission (chmod 700), or ${NEW}`,
     ],
     ["is below none", () => "no/out", "--out: no/out is in a folder that does not exist; create that folder first"],
     [

@@ -166,6 +166,6 @@ test.each([
 ])("says that the environment is missing: %j", async (words, command) => {
   const { code, stderr } = await runCliCommand("reach", ...words);
   expect(code).toBe(2);
-  expect(stderr).toContain('the first word must be an environment, and there is no stack file for "worker"');
+  expect(stderr).toContain('the first argument must be an environment, and there is no stack file for "worker"');
   expect(stderr).toContain(command);
 });

@@ -190,7 +190,7 @@ describe("a state that cannot be read", () => {
     ["a resource without a name", '{"deployment":{"resources":[{"hidden":1}]}}', "is not an exported state"],
     ["another stack", exportOf("urn:pulumi:prod::palisade::t::n"), "is the state of another stack, got prod"],
     ["another project", exportOf("urn:pulumi:staging::p::t::n"), "is the state of another project, got p"],
-    ["no URN", exportOf("bastion"), "has a resource whose URN names no stack or project, got bastion"],
+    ["no URN", exportOf("bastion"), "has a resource whose URN lacks the stack or the project, got bastion"],
     [
       "another stack later in the file",
       exportOf("urn:pulumi:staging::palisade::t::n", "urn:pulumi:prod::palisade::t::n"),

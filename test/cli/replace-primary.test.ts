@@ -47,7 +47,7 @@ it("stops before the prompt if the primary's stack file can't be edited, or is m
   writeFileSync(PRIMARY_FILE, `${PRIMARY}  palisade:protection: '{"disposable": false}'\n`);
   expect(() => plan(CONSENT)).toThrow("cannot be edited");
   rmSync(PRIMARY_FILE);
-  expect(() => plan(CONSENT)).toThrow("names no stack file");
+  expect(() => plan(CONSENT)).toThrow("is not an environment of this project");
   expect(plan({})).toEqual(PROCEDURE);
 });
 

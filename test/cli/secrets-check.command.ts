@@ -87,7 +87,7 @@ describe("secrets check", () => {
     copy("good.age", "a.age", 0o644);
     copy("key.txt", "key.txt", 0o604);
     const warning = (file: string, mode: string) =>
-      `${file}: can be read by others than its owner, got mode ${mode}; remove that permission (chmod 600), and consider who may have read it\n`;
+      `${file}: can be read by other users, got mode ${mode}; remove that permission (chmod 600), and consider who may have read it\n`;
     expect(await secrets("check", "a.yaml")).toMatchObject({ code: 0, stderr: warning("a.yaml", "0640") });
     expect(await secrets("check", "a.age", "--identity", "key.txt")).toMatchObject({
       code: 0,

@@ -42,7 +42,7 @@ it.each([CLOUD, DATABASE])("manages the key of a new stack in %s, also on the ne
 });
 
 it.each([CLOUD, DATABASE])("gives no new key to a stack in %s whose file has lost its own", async (url) => {
-  await expect(inspect(url, "", "passphrase")).rejects.toThrow("names no secrets provider");
+  await expect(inspect(url, "", "passphrase")).rejects.toThrow("has no secrets provider");
 });
 
 it("accepts no passphrase in Palisade's bucket", async () => {

@@ -289,7 +289,7 @@ it.each(["copy a", "keep a"])("wipes nothing if a database changes during %s", a
     if (event === moment) nodes = ["restarted:12"];
     return false;
   };
-  expect(await rebuild()).toMatch(/wrote to the file|has changed/);
+  expect(await rebuild()).toMatch(/wrote to its database file|has changed/);
   expect(listEvents("wipe")).toEqual([]);
 });
 

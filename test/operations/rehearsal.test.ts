@@ -200,7 +200,7 @@ describe("the commands", () => {
   );
 
   test("reject a stage that doesn't suit the run", () => {
-    expect(() => requireSuitableStage(atStage("active"), undefined, true)).toThrow("needs a waiting standby");
+    expect(() => requireSuitableStage(atStage("active"), undefined, true)).toThrow("is active instead of waiting");
     expect(() => requireSuitableStage(atStage("rehearsal"), undefined, false)).toThrow("set it to waiting");
   });
 

@@ -44,7 +44,10 @@ test.each([
   ["still attached", [buildSource("snap-1"), buildSource("vol-1", { state: "in-use" })]],
 ])("holds the workloads back: %s", async (problem, sources) => {
   expect(await restore(new MemoryCluster(), sources)).toEqual({
-    problems: [expect.stringContaining(problem), expect.stringContaining("not restored while PVCs are missing")],
+    problems: [
+      expect.stringContaining(problem),
+      expect.stringContaining("not restored, because some of the namespace's PVCs are missing"),
+    ],
     created: ["shop", "password"],
   });
 });

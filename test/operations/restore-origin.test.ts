@@ -138,7 +138,7 @@ describe("failover", () => {
     world.standbyState = "unreachable";
     expect(await succeed(failOver({ rehearse: true }))).toContain("does not answer");
     Object.assign(world, { standbyState: "unreachable", stage: "waiting" });
-    await expectStop(failOver(), /found only after this run was confirmed/, 1);
+    await expectStop(failOver(), /which the confirmation prompt did not show/, 1);
     expect(world.stage).toBe("waiting");
   });
 

@@ -134,7 +134,7 @@ describe("decryption", () => {
     [
       "lines joined into one",
       () => `# created: 2026-01-01 # public key: ${own.recipient} ${own.identity}`,
-      "has its key inside a comment, as when a password field joins the lines; put the key (AGE-SECRET-KEY-1...) on a line of its own",
+      "has its key inside a comment, probably because its line breaks were lost in copying; put the key (AGE-SECRET-KEY-1...) on a line of its own",
     ],
     [
       "a recipient",

@@ -152,7 +152,7 @@ export function listSubjects(
   const unused = [...charts.keys()].filter((name) => !releases.includes(name));
   if (unused.length > 0) {
     const next = releases.length === 0 ? "remove it" : `use one of ${[...new Set(releases)].join(", ")}`;
-    throw new ExpectedError(`--chart: names no HelmRelease of the manifests, got ${unused.join(", ")}`, { next });
+    throw new ExpectedError(`--chart: the manifests have no HelmRelease named ${unused.join(", ")}`, { next });
   }
   const byName = new Map<string, ResourceValue>(
     documents.map((one) => [`${String(getAtPath(one.value, "kind"))} ${getDocumentName(one)}`, one.value]),

@@ -178,7 +178,7 @@ class ManifestReader {
     if (build.remote.some(({ preventsBuild }) => preventsBuild)) return [];
     const outside = build.findOutsideFile();
     if (outside !== undefined) {
-      throw new ExpectedError(`${outside}: is named by a kustomization, but is outside the repository`, {
+      throw new ExpectedError(`${outside}: a kustomization refers to this path, which is outside the repository`, {
         next: "copy it into the repository",
       });
     }
@@ -201,7 +201,7 @@ class ManifestReader {
       throw new ExpectedError(
         hidden === undefined
           ? `${name}: ${result.failure}`
-          : `${folder.formatPath(hidden)}: is named by a kustomization, but Flux would not find it, because Flux leaves out ignored files and symbolic links; if it is a link, replace it with a copy; otherwise move it, or add a line !PATH to ${IGNORE_FILE}`,
+          : `${folder.formatPath(hidden)}: a kustomization refers to this path, but Flux would not find it, because Flux leaves out ignored files and symbolic links; if it is a link, replace it with a copy; otherwise move it, or add a line !PATH to ${IGNORE_FILE}`,
       );
     }
     const indexes = new Map<string, ReturnType<typeof indexDocuments>>();

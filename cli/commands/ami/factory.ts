@@ -101,7 +101,7 @@ export class ImageFactoryClient {
     const text = await this.#readText(`schematics/${id}`);
     if (createHash("sha256").update(text).digest("hex") !== id) {
       throw new ExpectedError(
-        `${this.#base}: returned an image definition (schematic) whose SHA-256 is not ${id}, the ID that was requested; an ID is its schematic's SHA-256, so this one is wrong or was altered`,
+        `${this.#base}: returned a wrong or altered image definition (schematic): its SHA-256 does not match the requested ID ${id}`,
         {
           next: "check that --factory names a Talos Image Factory that you trust, and that no proxy changes its answers",
         },

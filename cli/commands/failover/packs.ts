@@ -28,7 +28,7 @@ export async function requirePacksToPass(stackFile: StackFile, stage: StandbySta
   const outcome = await evaluateAtStage(stackFile, stage);
   if (outcome?.status !== "evaluated")
     return warn(
-      `the policy packs in ${PACK_LIST_FILE} could not be tried on the standby first, because the offline preview of your Pulumi program did not succeed`,
+      `the packs in ${PACK_LIST_FILE} could not be checked in advance, because your Pulumi program could not be previewed without AWS. The failover continues, and pulumi up runs them`,
     );
   const problems: string[] = [];
   for (const { pack, policy, urn, message } of listBlockingFindings(outcome.result.evaluation)) {

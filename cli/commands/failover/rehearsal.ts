@@ -86,7 +86,7 @@ async function importState(stack: PulumiStack, state: ExportedState): Promise<vo
     const code = await stack.run(["stack", "import", "--file", file]);
     if (code !== 0)
       throw new ExpectedError(
-        `the rehearsal's resources were not deleted, because the stack's state could not be prepared for that: pulumi stack import failed with exit code ${code}`,
+        `the rehearsal's resources were not deleted, because pulumi stack import failed with exit code ${code}`,
         { next: "Pulumi's output above has the cause" },
       );
   } finally {

@@ -41,7 +41,7 @@ export function addPrimaryReplacement(
   if (primary === undefined) {
     if (!options.replacePrimary) return procedure;
     throw new ExpectedError(
-      `--replace-primary: cannot mark the primary as replaced, because palisade:standby.of names no stack file of this project, got ${standby?.of ?? "none"}`,
+      `--replace-primary: cannot mark the primary as replaced, because palisade:standby.of is not an environment of this project, got ${standby?.of ?? "none"}`,
       {
         next: "leave out --replace-primary, and stop the old cluster yourself",
       },

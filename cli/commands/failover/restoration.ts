@@ -57,7 +57,7 @@ export function findPrimaryCluster({ account, standby }: StackConfig, options: F
   const region = options.region ?? (options.fromSnapshots ? nearest : home);
   if (region === home || options.fromSnapshots) return { config, region };
   throw new ExpectedError(
-    `--region: ${region} has only EBS snapshots of the PVCs, and their volumes in ${home} may have newer data`,
+    `--region: restoring the PVCs from their snapshots in ${region} may lose data, because their EBS volumes in ${home} may have newer data`,
     {
       next: "add --from-snapshots to restore without that newer data",
     },

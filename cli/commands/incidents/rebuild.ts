@@ -36,7 +36,7 @@ export function runRebuildCommand(environment: string, options: RebuildCommandOp
     (options.from ?? options.region ?? options.secondAccount ?? options.before) !== undefined;
   if (options.backup === SURVIVING_MEMBER_BACKUP_ID && selectsEarlierBackup) {
     throw new ExpectedError(
-      `--backup ${SURVIVING_MEMBER_BACKUP_ID}: uses a surviving etcd member's data, so no backup can be selected`,
+      `--backup ${SURVIVING_MEMBER_BACKUP_ID}: restores a surviving etcd member's data, so it cannot be combined with options that select a backup`,
       {
         next: "omit --before, --from, --region and --second-account",
       },

@@ -34,9 +34,12 @@ export function chooseBackend(options: InitOptions, folder: string, inherits: bo
   const known = others.find((config) => usesBackend(config, url))?.account.backend;
   const organization = options.organization ?? known?.organization;
   if (isPulumiCloudUrl(url) && organization === undefined) {
-    throw new ExpectedError(`init: ${source} names Pulumi Cloud, which needs an organization, so nothing was written`, {
-      next: "add --organization NAME",
-    });
+    throw new ExpectedError(
+      `init: ${source} selects Pulumi Cloud, which needs an organization, so nothing was written`,
+      {
+        next: "add --organization NAME",
+      },
+    );
   }
   const omitted = url === given ? "" : " Its credentials were left out.";
   return {

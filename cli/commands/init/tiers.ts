@@ -112,7 +112,7 @@ export async function assignSubnetsToTiers(
 async function askForSubnetIds(described: DescribedVpc, tier: ExistingVpcTier): Promise<readonly string[]> {
   const words = splitList(await promptUser(`${tier} (${EXISTING_VPC_TIER_SPECS[tier].purpose}): `));
   if (words.length === 0)
-    throw new ExpectedError(`init: your answer names no ${tier} subnets, so nothing was written`, {
+    throw new ExpectedError(`init: you selected no ${tier} subnets, so nothing was written`, {
       next: "run the command again, and enter row numbers from the table or subnet IDs",
     });
   const rows = sortSubnets(described);

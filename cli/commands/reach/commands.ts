@@ -70,7 +70,7 @@ function rejectMissingEnvironment(words: readonly string[]): void {
   const [environment = ""] = words;
   if (PROJECT_ENVIRONMENT_NAMES.includes(environment) || PROJECT_ENVIRONMENT_NAMES.length === 0) return;
   throw new ExpectedError(
-    `reach: the first word must be an environment, and there is no stack file for ${JSON.stringify(environment)}`,
+    `reach: the first argument must be an environment, and there is no stack file for ${JSON.stringify(environment)}`,
     { next: `write: ${formatCliCommand("reach", "ENVIRONMENT", ...words)}` },
   );
 }

@@ -43,7 +43,7 @@ export async function readEnvironmentPulumiState(
     const { stack, project } = parseStackAndProject(urn) ?? {};
     if (stack === undefined || project === undefined) {
       throw new ExpectedError(
-        `${name}: has a resource whose URN names no stack or project, got ${escapeControlCharacters(urn)}`,
+        `${name}: has a resource whose URN lacks the stack or the project, got ${escapeControlCharacters(urn)}`,
         {
           next: INVALID_STATE_FILE_ADVICE,
         },

@@ -98,7 +98,7 @@ function findIdToAdopt(
       ["--absent", label],
     ].map((words) => escapeControlCharacters(formatShellCommand(words)));
     throw new ExpectedError(
-      `${escapeControlCharacters(label)}: may have been created by the interrupted up, but is given with neither --found nor --absent`,
+      `${escapeControlCharacters(label)}: may have been created by the interrupted up, so you must say whether it exists`,
       {
         next: `run its lookup command (recover without -o shows it), and add ${options.join(" or ")}`,
       },

@@ -183,7 +183,10 @@ async function rewriteSecrets(plan: Plan): Promise<readonly string[]> {
 async function sendRotationRequest<T extends object>(plan: Plan, request: object): Promise<T> {
   const answer = (await invokeEnvironmentLambda(plan, plan.reconcile.name, request)) as T | ClusterStatus;
   if (!("cluster" in answer)) return answer;
-  throw new ExpectedError("the Lambda function is too old to rotate keys", {
-    next: `run ${formatCliCommand("up", plan.environment)} first`,
-  });
+  throw new ExpectedError(
+    "the cluster's Lambda function is from a release of Palisade that is too old to rotate keys",
+    {
+      next: `run ${formatCliCommand("up", plan.environment)} first`,
+    },
+  );
 }

@@ -101,7 +101,7 @@ export async function runUpgradeCommand(environment: string, options: UpgradeOpt
   const wanted = isPatchStep ? choosePatchReleases(current, reachable) : resolveRequest(current, available, request);
   if (wanted.talos === current.talos && request.images.size > 0) {
     throw new ExpectedError(
-      `--image: names the AMI for a new Talos release, but this upgrade keeps Talos ${current.talos}`,
+      `--image: is only for the AMI of a new Talos release, but this upgrade keeps Talos ${current.talos}`,
       {
         next: "add --talos with the AMI's release, or leave out --image",
       },

@@ -48,7 +48,7 @@ describe("a repaired state", () => {
   });
 
   it.each([
-    ["no answer", [], "is given with neither --found nor --absent; run its lookup command"],
+    ["no answer", [], "you must say whether it exists; run its lookup command"],
     [
       "two answers",
       ["--found", `${VPC}=${FOUND_VPC}`, "--absent", VPC],

@@ -73,7 +73,7 @@ it("adopts a stack with a passphrase, without knowing it", async () => {
   expectEnd(await palisade("deploy-role salted --state-bucket plain"), 2, "leave it out");
 
   account.edit("Pulumi.salted.yaml", (text) => text.replace(/^encryptionsalt.*\n/m, ""));
-  expectEnd(await palisade("bootstrap salted --yes"), 2, "names no secrets provider");
+  expectEnd(await palisade("bootstrap salted --yes"), 2, "has no secrets provider");
   expect(account.listWrites()).toEqual([]);
 });
 

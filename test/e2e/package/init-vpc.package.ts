@@ -201,7 +201,7 @@ describe("in a VPC without tags", () => {
     };
     const { subnets } = await assign("1", ids[1] ?? "", "4", "4");
     expect(subnets.map(({ id }) => ids.indexOf(id))).toEqual([0, 1, 2, 3, 3]);
-    await expect(assign("1", "")).rejects.toThrow("your answer names no provisioning subnets, so nothing was written");
+    await expect(assign("1", "")).rejects.toThrow("you selected no provisioning subnets, so nothing was written");
     write.mockRestore();
   });
 });
