@@ -62,6 +62,8 @@ export interface ReplacementPrediction {
    * its name.
    */
   readonly isDeletedFirst?: boolean;
+  /** True if Pulumi may delete the resource first, because it uses an output of a resource that is deleted first. */
+  readonly mayBeDeletedFirst?: boolean;
 }
 
 /**
@@ -296,6 +298,7 @@ export function predictReplacement(
     inputs: possible,
     changesRegion: possiblePaths.some(isRegionPath),
     ...(sources.length > 0 && sources.length === possible.length && { onlyFollows: sources }),
+    ...(sources.some((source) => earlier.get(source)?.isDeletedFirst) && { mayBeDeletedFirst: true }),
   };
 }
 

@@ -311,14 +311,17 @@ function toReplacementVerb({ is }: ReplacementPrediction): string {
 
 /** Says that a resource is or may be replaced, and what it means for a workload to be deleted first. */
 function describeReplacementOrder(type: string, replacement: ReplacementPrediction): string {
-  const outage = markOutage(type, replacement).outage ? ", so it is down until its new pods are ready" : "";
-  return toReplacementVerb(replacement) + (replacement.isDeletedFirst ? `, and deleted first${outage}` : "");
+  const { outage } = markOutage(type, replacement);
+  if (replacement.mayBeDeletedFirst) return `may be deleted and created again${outage ? ", with an outage" : ""}`;
+  if (!replacement.isDeletedFirst) return toReplacementVerb(replacement);
+  return `replaced, and deleted first${outage ? ", so it is down until its new pods are ready" : ""}`;
 }
 
 /** Marks the effect of a replacement as an outage, if it deletes a workload first. Deleting a Patch keeps the workload. */
-function markOutage(type: string, { is, isDeletedFirst }: ReplacementPrediction): Partial<ChangeEffectOnResource> {
+function markOutage(type: string, replacement: ReplacementPrediction): Partial<ChangeEffectOnResource> {
+  const { is, isDeletedFirst, mayBeDeletedFirst } = replacement;
   const isWorkload = ROLLING_WORKLOAD_TYPES.test(type) && !type.endsWith("Patch");
-  return isWorkload && isDeletedFirst && is !== "none" ? { outage: is } : {};
+  return isWorkload && (isDeletedFirst || mayBeDeletedFirst) && is !== "none" ? { outage: is } : {};
 }
 
 /**
@@ -350,15 +353,9 @@ function describeDisruption(
     return [createWarning(urn, text, inputs)];
   }
   if (hasData || DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type)) return [];
-  const kind = toEffectKind(type);
-  if (onlyFollows !== undefined && type.startsWith("kubernetes:")) {
-    const mark = markOutage(type, { ...replacement, is: "possible", isDeletedFirst: true });
-    const text = `may be deleted and created again${mark.outage ? ", with an outage" : ""}`;
-    return [createEffect(urn, kind, text, { inputs, deletedWith: onlyFollows, ...mark })];
-  }
-  return [
-    createEffect(urn, kind, describeReplacementOrder(type, replacement), { inputs, ...markOutage(type, replacement) }),
-  ];
+  const cause = onlyFollows !== undefined && type.startsWith("kubernetes:") ? { deletedWith: onlyFollows } : {};
+  const text = describeReplacementOrder(type, replacement);
+  return [createEffect(urn, toEffectKind(type), text, { inputs, ...cause, ...markOutage(type, replacement) })];
 }
 
 /** Returns what a certain or possible replacement does to the data of a resource. */

@@ -53,15 +53,27 @@ it("says that a workload which is deleted first is down, and not that its pods r
 });
 
 describe.each(["Deployment", "DaemonSet", "StatefulSet"])("the headline for a %s", (kind) => {
-  const build = (app: string, metadata: FixtureProperties = { name: "a" }, image = "web:1"): GateReport => {
+  const createWorkload = (app: string, metadata: FixtureProperties = { name: "a" }, image = "web:1") => {
     const template = { spec: { containers: [{ name: "web", image }] } };
     const claims = kind === "StatefulSet" ? { volumeClaimTemplates: [{ metadata: { name: "data" } }] } : {};
     const spec = { selector: { matchLabels: { app } }, template, ...claims };
-    return reportOf([createClusterResource(`kubernetes:apps/v1:${kind}`, "a", { metadata, spec })]);
+    return createClusterResource(`kubernetes:apps/v1:${kind}`, "a", { metadata, spec });
   };
+  const build = (...args: Parameters<typeof createWorkload>): GateReport => reportOf([createWorkload(...args)]);
 
   it("announces an outage", () => {
     expect(compare(build("a"), build("b")).remarks).toMatch(/; up takes 1 workload down$/);
+  });
+
+  it("announces a possible outage if it uses an output of a ConfigMap that is deleted first", () => {
+    const configure = (level: string): GateReport => {
+      const metadata = { name: "a" };
+      const settings = createClusterResource("kubernetes:core/v1:ConfigMap", "a", { metadata, data: { level } });
+      const options = { dependencies: [settings.urn], propertyDependencies: { spec: [settings.urn] } };
+      return reportOf([settings, { ...createWorkload("a"), ...options }]);
+    };
+    expect(compare(configure("info"), configure("debug")).remarks).toMatch(/; up may take 1 workload down$/);
+    expect(summarize(configure("info"), configure("debug")).join()).toContain("created again, with an outage");
   });
 
   it("announces none for a rolling update, or if the new one is created first", () => {
