@@ -12,7 +12,7 @@ import { KEY_ROTATION_RUNBOOK_LINK, parseKeyRotation } from "../config/schema/ke
 import { listGroupWarnings, listHostnameWarnings } from "../config/schema/namespace-args";
 import type { StackConfig } from "../config/schema/schema";
 import { NEWEST_REQUIREMENTS_PIN, REQUIREMENTS } from "../policy/requirements";
-import { formatDocsPath } from "../policy/spelling";
+import { formatDocsPath, UP_FAILURE_WORDS } from "../policy/spelling";
 import type { HelmReleaseOrObjectGroup } from "./add-ons/add-on";
 import { listEnvoyRestartWarnings } from "./add-ons/envoy-restart";
 import { type AddOnsPlan, listAddOnValueWarnings } from "./add-ons/plan";
@@ -129,7 +129,7 @@ function warnOfDnsServers(config: StackConfig): readonly Problem[] {
  */
 function warnOfTagNames({ backups, logs, tags }: StackConfig): readonly Problem[] {
   if (backups === undefined && logs.threatDetection !== "own") return [];
-  const message = "has a name that Data Lifecycle Manager and GuardDuty may reject";
+  const message = `has a name that Data Lifecycle Manager and GuardDuty may reject, so ${UP_FAILURE_WORDS.possible}`;
   return Object.keys(tags)
     .filter((name) => /[^\w+=.:/-]/.test(name))
     .map((name) => ({ path: formatConfigPath(["tags", name]), message, fix: "use ASCII letters, digits and _.:/=+-" }));

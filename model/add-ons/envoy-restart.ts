@@ -11,6 +11,7 @@
 import type { Problem } from "../../config/error";
 import { getNestedValue } from "../../config/read/schema-walk";
 import type { StackConfig, WorkerPool } from "../../config/schema/schema";
+import { UP_FAILURE_WORDS } from "../../policy/spelling";
 import { GATEWAY_DRAIN_SECONDS, planGateways } from "../applications";
 import { countMaxNodes, RESTRICTED_CONTAINER_SECURITY_CONTEXT } from "./placement";
 import type { ChartValues } from "./release";
@@ -150,7 +151,7 @@ function warnOfSlowRollout(config: StackConfig, rollout: Rollout): readonly Prob
   return [
     {
       path: `palisade:workers[${config.workers.indexOf(pool)}].min`,
-      message: `lets only one Envoy restart at a time, so with ${nodes} nodes an update of Cilium takes about ${Math.ceil(seconds / 60)} minutes, and up fails after ${MAX_ROLLOUT_SECONDS / 60}`,
+      message: `lets only one Envoy restart at a time, so with ${nodes} nodes an update of Cilium takes about ${Math.ceil(seconds / 60)} minutes, and ${UP_FAILURE_WORDS.possible}, because it waits only ${MAX_ROLLOUT_SECONDS / 60} minutes`,
       got: String(pool.min),
       fix: `raise it to ${min}, or lower the pools' max`,
     },

@@ -1,7 +1,7 @@
 /** Finds settings of the stack file that lead to IAM policies that AWS would reject or ignore. */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
-import { formatDocsPath } from "../../policy/spelling";
+import { formatDocsPath, UP_FAILURE_WORDS } from "../../policy/spelling";
 import { buildPodPermissionsBoundary } from "../deploy-role/pod-boundary";
 import { buildDeployRoleInlinePolicy } from "../deploy-role/team-permissions";
 import { getPhysicalName } from "../names";
@@ -20,7 +20,7 @@ export function warnOfOversizedTrustPolicies(config: StackConfig): readonly Prob
     if (size <= IAM_LIMITS.trust) return [];
     return {
       path: `palisade:access.talos.${role}`,
-      message: `exceeds IAM's default quota for a trust policy, ${IAM_LIMITS.trust} characters`,
+      message: `exceeds IAM's default quota for a trust policy, ${IAM_LIMITS.trust} characters, so ${UP_FAILURE_WORDS.possible}`,
       got: String(size),
       fix: 'have the quota "Role trust policy length" raised, shorten the ARNs with *, or name fewer here and in account.deployRoleArns',
     };

@@ -24,7 +24,9 @@ function readVolumeTags(config: StackConfig): unknown {
 
 it("warns of a tag name outside GuardDuty's pattern", () => {
   const config = load(["tags", { "Cost Center": "1", "cost-center2": "a b" }], ["logs.threatDetection", "own"]);
-  expect(buildPlan(config).warnings).toEqual([expect.stringMatching(/Cost Center.*GuardDuty may reject/)]);
+  expect(buildPlan(config).warnings).toEqual([
+    expect.stringMatching(/Cost Center.*GuardDuty may reject, so up may fail/),
+  ]);
 });
 
 describe("the volumes of PVCs", () => {

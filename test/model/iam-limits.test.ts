@@ -93,7 +93,9 @@ it.each(REGIONS.map((regions) => [regions]))(
 it("only warns of a trust policy above the default quota", () => {
   const config = { ...prodConfig, account: { ...prodConfig.account, deployRoleArns: Array(4).fill("r".repeat(500)) } };
   expect(planProblems(config)).toEqual([]);
-  expect(buildPlan(config).warnings).toContainEqual(expect.stringContaining("trust policy, 2048 characters"));
+  expect(buildPlan(config).warnings).toContainEqual(
+    expect.stringContaining("trust policy, 2048 characters, so up may fail"),
+  );
 });
 
 const entry = { actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] };

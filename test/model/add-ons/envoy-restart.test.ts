@@ -54,7 +54,12 @@ test.each([
 
 test("a rollout that up can't wait for causes a warning, which the suggested min removes", () => {
   expect(listEnvoyRestartWarnings(resizePools(3, 30, 20))).toMatchObject([
-    { path: "palisade:workers[0].min", got: "3", fix: expect.stringContaining("raise it to 4") },
+    {
+      path: "palisade:workers[0].min",
+      message: expect.stringContaining("up may fail"),
+      got: "3",
+      fix: expect.stringContaining("raise it to 4"),
+    },
   ]);
   expect(listEnvoyRestartWarnings(resizePools(4, 30, 20))).toEqual([]);
   expect(listEnvoyRestartWarnings(resizePools(2, 3, 40))).toEqual([]);
