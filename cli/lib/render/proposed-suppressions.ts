@@ -36,7 +36,9 @@ function describeProposedSuppression(proposal: ProposedSuppression): string {
   const { name, urn, findings, replaces, remainingPolicies } = proposal;
   const subject = `${isHelmResource(urn) ? "the chart" : "the resource"} ${name}`;
   const remaining =
-    remainingPolicies.length === 0 ? "" : ` It can't accept the findings of ${remainingPolicies.join(", ")}.`;
+    remainingPolicies.length === 0
+      ? ""
+      : ` It can't accept the other findings, which come from ${remainingPolicies.join(", ")}.`;
   if (replaces === undefined) {
     const count = formatCountWithNoun(findings.length, "finding");
     return `To accept ${subject} with ${count} as a deliberate choice, add this entry to ${SUPPRESSIONS_FILE}, with a reason and an owner.${remaining}`;
