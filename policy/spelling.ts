@@ -20,15 +20,15 @@ export function formatCliCommand(...parts: readonly string[]): string {
   return formatCommandWith("npm run", parts);
 }
 
-/**
- * Formats a Palisade command for a message. It starts with `npx palisade` for the installed npm package, and with
- * `npmRun`, such as "npm run", in a checkout of Palisade.
- */
 /** Formats a command for a project that has installed the package, such as one that `init` creates. */
 export function formatInstalledCliCommand(...parts: readonly string[]): string {
   return ["npx palisade", ...parts].join(" ");
 }
 
+/**
+ * Formats a Palisade command for a message. It starts with `npx palisade` for the installed npm package, and with
+ * `npmRun`, such as "npm run", in a checkout of Palisade.
+ */
 function formatCommandWith(npmRun: string, parts: readonly string[]): string {
   const [name, ...args] = parts.join(" ").split(" ");
   // `init` is always written with npx, because only the installed npm package, unlike a checkout of Palisade, has that
