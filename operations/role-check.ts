@@ -43,7 +43,12 @@ export async function findRoleProblems(
     report(true, `The deploy role ${role}`, listDeniedCreations(account, statements, resources), bootstrap);
     if (boundaryArn !== undefined) {
       const denied = listDeniedCreations(account, await readManagedPolicy(iam, boundaryArn), resources);
-      report(true, `The deploy role's boundary ${boundaryArn}`, denied, "ask its owner to allow that");
+      report(
+        true,
+        `The deploy role's permissions boundary ${boundaryArn}`,
+        denied,
+        "ask its owner to allow these actions",
+      );
     }
     // The remaining permissions are for the team's resources and for the running cluster, so this run may not need them.
     const inline = buildDeployRoleInlinePolicy(config);

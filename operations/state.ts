@@ -81,7 +81,7 @@ export async function exportPulumiStackState(request: StateExportOptions): Promi
  */
 export function parseExportedState(text: string, name: string): ExportedState {
   if (text.trim() === "") {
-    throw new ExpectedError(`${name}: is empty, so the command that should have written it failed`, {
+    throw new ExpectedError(`${name}: is empty, probably because exporting the Pulumi state failed`, {
       next: INVALID_STATE_FILE_ADVICE,
     });
   }

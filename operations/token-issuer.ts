@@ -25,7 +25,7 @@ export async function requestIssuerFile(config: StackConfig, path: string): Prom
   const url = `${getTokenIssuerUrl(config)}/${path}`;
   const response = await fetchWithProxyAndCa(url, { signal: AbortSignal.timeout(10_000) }).catch(() => {
     throw new ExpectedError(`the service account token issuer at ${url} cannot be reached from here`, {
-      next: "check that it answers on the internet, where AWS STS reads it",
+      next: "check that the URL is reachable from the internet, because AWS STS must read it",
     });
   });
   const json: unknown = await response

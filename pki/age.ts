@@ -158,7 +158,11 @@ const POST_QUANTUM_PREFIX = "age1pq1";
  */
 export function createAgeEncrypter(recipients: readonly string[]): AgeEncrypter {
   if (recipients.length === 0)
-    throw new AgeError("recipient", "is missing", "name at least one, as age-keygen prints it");
+    throw new AgeError(
+      "recipient",
+      "is missing",
+      "name at least one age public key (age1...), as age-keygen prints it",
+    );
   const encrypter = new (loadAgeLibrary().Encrypter)();
   for (const [index, recipient] of [...new Set(recipients)].entries()) {
     const fault = addRecipient(encrypter, recipient);

@@ -193,7 +193,11 @@ class BundleFieldReader {
   #reportUnknownKey(path: string, name: string, child: string): void {
     const known = child.toLowerCase();
     if (PLAIN_NAME.test(name))
-      this.#report(child, "is not part of a secrets bundle", KNOWN_PATHS.has(known) ? `write ${known}` : "remove it");
+      this.#report(
+        child,
+        "is not part of a secrets bundle",
+        KNOWN_PATHS.has(known) ? `rename it to ${known}` : "remove it",
+      );
     else
       this.#report(
         path,

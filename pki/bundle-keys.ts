@@ -123,7 +123,7 @@ class KeyPairValidator {
     if (!isKeyAlgorithmAccepted(purpose, algorithm)) {
       const fix = purpose === "serviceAccount" ? "use another key" : "use another CA";
       this.#report(reportedField, {
-        message: `must have a key of ${ACCEPTED_KEY_ALGORITHMS[purpose].text}`,
+        message: `must use the key algorithm ${ACCEPTED_KEY_ALGORITHMS[purpose].text}`,
         got: algorithm.name,
         fix,
       });

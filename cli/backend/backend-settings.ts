@@ -37,8 +37,8 @@ function findBackendConflict(config: StackConfig): ExpectedError | undefined {
   const organization = isPulumiCloudUrl(selected) ? ", organization: NAME" : "";
   const line = `backend: { url: ${JSON.stringify(toStackFileBackendUrl(selected))}${organization} }`;
   const place = account.stateBucket === undefined ? "under palisade:account" : "in place of stateBucket";
-  return new ExpectedError(`${settings.join(" and ")}, but the commands for ${environment} use only ${own}`, {
-    next: `remove the setting that selects the other backend, or, if the state of ${environment} is there, write ${line} ${place} in Pulumi.${environment}.yaml (${formatDocsPath("docs/guides/state.md")})`,
+  return new ExpectedError(`${settings.join(" and ")}, but Palisade's commands for ${environment} use only ${own}`, {
+    next: `remove the setting that selects the other backend. If that backend has the state of ${environment}, instead write ${line} ${place} in Pulumi.${environment}.yaml (${formatDocsPath("docs/guides/state.md")})`,
   });
 }
 

@@ -9,6 +9,6 @@ export function findUnsupportedEsc({ config, stackFile }: LoadedEnvironment): Ex
   if (stackFile.esc === undefined || kind === "cloud") return undefined;
   return new ExpectedError(
     `Pulumi.${config.environment}.yaml: environment: Pulumi ESC needs Pulumi Cloud as the backend (account.backend), but this stack's state is in ${name}`,
-    { next: `remove the top-level key environment, or see ${formatDocsPath("docs/guides/pulumi.md#esc")}` },
+    { next: `remove the top-level key "environment", or see ${formatDocsPath("docs/guides/pulumi.md#esc")}` },
   );
 }

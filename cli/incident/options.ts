@@ -24,7 +24,9 @@ function parseSigner(text: string): string {
   const { BACKUP_SIGNER_PUBLIC_KEY_PATTERN } =
     require("../../pki/backup-signature") as typeof import("../../pki/backup-signature");
   if (BACKUP_SIGNER_PUBLIC_KEY_PATTERN.test(text)) return text;
-  throw new InvalidArgumentError("Use the signing key that backups --now prints: ed25519- and 64 hexadecimal digits.");
+  throw new InvalidArgumentError(
+    'Must be the public key that verifies the backups, as in backups.signers: "ed25519-" followed by 64 hexadecimal digits. If backups.signers is not set, the backups command prints the key when run with --now.',
+  );
 }
 
 function parseTime(text: string): Date {

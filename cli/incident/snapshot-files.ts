@@ -67,7 +67,7 @@ export async function readSnapshotFile<T>(
       throw createInputFileError(
         file,
         "is encrypted",
-        "name the file with the age identity (private key) that decrypts it (--identity FILE)",
+        "add --identity FILE with the age identity (private key) that decrypts it",
       );
     return await open(decryptAgeStream(createReadStream(path), decrypter));
   } catch (error) {

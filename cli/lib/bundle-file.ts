@@ -37,11 +37,7 @@ export async function readBundleText(file: string, identityFile?: string): Promi
     return toPlainBundleText(file, read, unused);
   }
   if (identityFile === undefined) {
-    throw createInputFileError(
-      file,
-      "is encrypted",
-      "name the file with the identity that decrypts it (--identity FILE)",
-    );
+    throw createInputFileError(file, "is encrypted", "give the age key file that decrypts it (--identity FILE)");
   }
   const { identities, warnings } = await readAgeIdentities(identityFile);
   const text = await decryptAgeFile(read.bytes, identities).catch((error: unknown) => {

@@ -72,7 +72,7 @@ export function unqualifyStackName(name: string, source: string): string {
     throw new ExpectedError(
       `${source}: ${name} has the wrong organization: in the backend of ${stack}, the organization is called ${formatRedactedValue(own)}`,
       {
-        next: `use ${stack}, or set account.backend in Pulumi.${stack}.yaml`,
+        next: `use ${stack} alone as the name, or set account.backend in Pulumi.${stack}.yaml`,
       },
     );
   }

@@ -33,8 +33,8 @@ function decodeText(bytes: Buffer): string {
 export function readFileOrStandardInput(file: string, fix: string): string {
   const name = formatFileNameOrStdin(file);
   if (file === STANDARD_INPUT_ARGUMENT && isatty(0)) {
-    throw new ExpectedError(`${name}: is a terminal, but the file name "-" means that the input is piped in`, {
-      next: "pipe something into the command, or name its file",
+    throw new ExpectedError(`${name}: nothing is piped in, but "-" was given as the file name`, {
+      next: "pipe the file into the command, or replace - with its path",
     });
   }
   try {

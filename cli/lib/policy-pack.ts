@@ -39,7 +39,7 @@ export function preparePolicyPack({ silent = false, allowsExpired = false }: Pac
     throw new ExpectedError(
       `policy: ${missing.join(" and ")} ${missing.length === 1 ? "is" : "are"} missing from the policy pack's folder`,
       {
-        next: `\`${formatCliCommand("init")}\` creates them in a new project, from which you can copy them`,
+        next: `run \`${formatCliCommand("init")}\` in an empty folder, and copy what is missing from its policy/ folder`,
       },
     );
   }

@@ -22,12 +22,12 @@ export async function resolveCommit(revision: string, folder: string = PROJECT_F
       throw new ExpectedError("--against: git is not on PATH", { next: `install it, ${alternative}` });
     // Git's reason is quoted, because it also rejects a repository of another user, which is common in containers.
     const reason = escapeControlCharacters(error.stderr?.split("\n")[0] ?? "");
-    throw new ExpectedError(`--against: the project is in no Git repository that can be read (${reason})`, {
-      next: `commit it to one, ${alternative}`,
+    throw new ExpectedError(`--against: no Git repository could be read in the project's folder (${reason})`, {
+      next: `commit the project to Git, ${alternative}`,
     });
   });
   const id = await runGit(root, ["rev-parse", "--verify", "--end-of-options", `${revision}^{commit}`]).catch(() =>
-    rejectRevision(root, revision, "names no commit", "name a branch, a tag or a commit, or run git fetch"),
+    rejectRevision(root, revision, "no such revision", "name a branch, a tag or a commit, or run git fetch"),
   );
   return { root, id };
 }

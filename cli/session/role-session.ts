@@ -218,8 +218,8 @@ export async function askForMfaCode(
   if (devices.length > 1) throw new ExpectedError("--mfa-device: is needed", { next: `use ${devices.join(" or ")}` });
   const TokenCode = mfaCode ?? (process.stdin.isTTY === true ? await promptUser(`MFA code of ${SerialNumber}: `) : "");
   if (!/^\d{6}$/.test(TokenCode)) {
-    throw new ExpectedError(`the role needs the 6-digit code of the MFA device ${SerialNumber}`, {
-      next: "type it, or add --mfa-code",
+    throw new ExpectedError(`cannot assume the IAM role without a 6-digit code from the MFA device ${SerialNumber}`, {
+      next: "enter the code at the prompt in a terminal, or add --mfa-code",
     });
   }
   return { SerialNumber, TokenCode };

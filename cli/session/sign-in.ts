@@ -79,8 +79,8 @@ export async function signInWithRole(
       buildIdentityProofTextToSign(getTalosAssumedRoleArnPrefix(config), publicKey),
     );
   if (config.disabledParts?.includes("talos-access")) {
-    throw new ExpectedError("palisade:disabledParts: turns off talos-access, which issues users' certificates", {
-      next: "remove talos-access from that list",
+    throw new ExpectedError("palisade:disabledParts: cannot issue your client certificate while talos-access is off", {
+      next: `remove talos-access from that list, and run ${formatCliCommand("up", config.environment)}`,
     });
   }
   const caller = await showProgress(mfa, requireCallerInAccount(config.account));
@@ -121,9 +121,9 @@ export function invokeCertificateIssuer({ plan }: LoadedEnvironment, request: ob
   return invokeEnvironmentLambda(plan, name, request).catch((error: unknown) => {
     if (!(error instanceof LambdaFunctionError && error.message.includes(MALFORMED_CERT_REQUEST_MESSAGE))) throw error;
     throw new ExpectedError(
-      `the Lambda function ${name} rejected the certificate request, probably because it is from another release of Palisade`,
+      `the Lambda function ${name} rejected the certificate request, probably because the function is from another release of Palisade`,
       {
-        next: `run ${formatCliCommand("up", plan.environment)}`,
+        next: `run ${formatCliCommand("up", plan.environment)} to update it`,
       },
     );
   });

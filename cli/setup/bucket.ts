@@ -53,9 +53,9 @@ export async function planStateBucketSteps(
   if (config.account.stateBucket !== undefined && isInUse) {
     if (keyInUse !== undefined) return keySteps;
     throw new ExpectedError(
-      `account.stateBucket: the bucket is in use, but is not encrypted with a KMS key, got ${bucket.Bucket}`,
+      `account.stateBucket: must be an empty bucket, or one that is encrypted with a KMS key, got ${bucket.Bucket}`,
       {
-        next: `to use the bucket as it is, replace that line with backend: { url: "s3://${bucket.Bucket}" }`,
+        next: `to use the bucket as it is, replace stateBucket with backend: { url: "s3://${bucket.Bucket}" }`,
       },
     );
   }

@@ -92,7 +92,7 @@ export async function planIamSteps(
     throw new ExpectedError(
       `--trust: the GitHub environment ${config.environment}-patches must not get the deploy role, because any branch can use that environment`,
       {
-        next: `create a separate role for patches (${formatDocsPath("docs/guides/pull-requests.md#patches")})`,
+        next: `create a separate role for the workflow that proposes patch upgrades (${formatDocsPath("docs/guides/pull-requests.md#patches")})`,
       },
     );
   }
@@ -106,7 +106,7 @@ export async function planIamSteps(
       if (PolicyArn === undefined || policies.some(({ arn }) => arn === PolicyArn)) return [];
       if (await iam.getPolicy({ PolicyArn }).catch(ignoreMissingResource)) return [];
       throw new ExpectedError(`the IAM permissions boundary ${PolicyArn} does not exist`, {
-        next: `create it, or let bootstrap create it by using the policy name in ${formatDocsPath("docs/guides/iam.md")}`,
+        next: `create it, or change the ARN in the stack file to that of a boundary that bootstrap creates (${formatDocsPath("docs/guides/iam.md")})`,
       });
     }),
   ]);
@@ -317,7 +317,7 @@ async function checkAttachmentQuota(
   if (quota === undefined) return [`Warning: this fails unless the account allows ${total} managed policies per role.`];
   if (total <= quota) return [];
   throw new ExpectedError(
-    `${role}: would have ${total} managed policies (${attached} now), but the account allows ${quota} per role`,
+    `cannot attach policies to the deploy role ${role}: it would have ${total} managed policies (${attached} now), but the account allows ${quota} per role`,
     {
       next: `detach ${total - quota}, name another role in account.deployRoleArns, or raise IAM's quota L-0DA4ABF3 in Service Quotas`,
     },

@@ -89,9 +89,9 @@ export class IssuerDistribution {
       .find(({ DomainName }) => this.isNew || this.url === `https://${DomainName}`);
     if (found === undefined && !this.isNew) {
       throw new ExpectedError(
-        `${KEY}: must be the URL of an enabled CloudFront distribution with the origin ${origin}, got ${this.url}`,
+        `${KEY}: the account has no enabled CloudFront distribution with the origin ${origin} at ${this.url}`,
         {
-          next: `for a new environment, write "${NEW_CLOUDFRONT_ISSUER}" to have bootstrap create one. For a deployed one, see ${GUIDE}`,
+          next: `for a new environment, write "${NEW_CLOUDFRONT_ISSUER}" to have bootstrap create the distribution. For a deployed environment, see ${GUIDE}`,
         },
       );
     }

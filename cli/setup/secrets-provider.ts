@@ -34,7 +34,7 @@ export async function findTeamSecretsProvider(
     throw new ExpectedError(
       `${file.name}: secretsprovider must be an awskms:// URL with context_stack=${environment}, unless account.backend is set`,
       {
-        next: "to keep your own Pulumi backend and secrets provider, set account.backend. Otherwise, run pulumi stack change-secrets-provider if the stack is deployed, or remove secretsprovider, encryptionsalt and all secrets from the file if it is new",
+        next: "to keep your own Pulumi backend and secrets provider, set account.backend. Otherwise, for a deployed stack, run pulumi stack change-secrets-provider with such a URL. For a new stack, remove secretsprovider, encryptionsalt and all secrets from the file",
       },
     );
   }
@@ -43,9 +43,12 @@ export async function findTeamSecretsProvider(
     return { name, warning: describeReaders(`whoever can read the state and ${secret}`) };
   }
   if (kms.hasProfile) {
-    throw new ExpectedError(`${file.name}: secretsprovider names an AWS profile, but Pulumi runs as the deploy role`, {
-      next: "run pulumi stack change-secrets-provider with the same URL without profile=",
-    });
+    throw new ExpectedError(
+      `${file.name}: secretsprovider must not name an AWS profile, because Pulumi runs as the deploy role`,
+      {
+        next: "run pulumi stack change-secrets-provider with the same URL without profile=",
+      },
+    );
   }
   const [, , , region = kms.region ?? account.region, owner = account.id] = kms.key.split(":");
   // More context, such as a project, is a sign of a shared key. Limiting it would lock out other stacks of this name.

@@ -43,7 +43,7 @@ async function inspectIndirectBucket(backend: StateBackend): Promise<readonly st
   await backend.readState().catch((error: unknown) => {
     if (!(error instanceof StateExportError && error.reason && new URL(url).searchParams.has("endpoint"))) throw error;
     throw new ExpectedError(`${name}: ${error.message}`, {
-      next: "check the endpoint. If the store has keys of its own, name their AWS profile with profile= in the URL",
+      next: "check endpoint= in account.backend.url. If the S3-compatible store has access keys of its own, put them in an AWS profile, and add profile=NAME to the URL",
     });
   });
   if (findStoreProfile(url) !== undefined) return [];

@@ -174,7 +174,7 @@ function validateServiceAccount(name: string, args: PodRoleArgs): void {
   if (listedRole !== undefined && listedRole !== name) {
     throw new PalisadeError(
       `PodRole ${name}: the entry for ${namespace} in palisade:gitOps.repositories gives the service account ${serviceAccount} a different role, ${listedRole}`,
-      { next: `write ${serviceAccount}: ${name} in its podRoles` },
+      { next: `set podRoles.${serviceAccount} to "${name}" in that entry` },
     );
   }
   if (args.createServiceAccount !== false) return;
@@ -190,7 +190,7 @@ function validateServiceAccount(name: string, args: PodRoleArgs): void {
     throw new PalisadeError(
       `PodRole ${name}: createServiceAccount: false would delete the deployed service account ${namespace}/${serviceAccount}, which invalidates the tokens of its pods`,
       {
-        next: `first deploy with retainServiceAccount: true instead; see ${formatDocsPath("docs/guides/pod-roles.md")}`,
+        next: `first deploy with retainServiceAccount: true, and only then set createServiceAccount: false; see ${formatDocsPath("docs/guides/pod-roles.md")}`,
       },
     );
   }

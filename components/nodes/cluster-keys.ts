@@ -174,7 +174,7 @@ export function assertKeysMatchRunningCluster(
     throw createPulumiRunError(
       "palisade:talosAuthority: the running cluster's Talos CA differs from this stack's, so no node was changed",
       {
-        next: `if you ran palisade revoke, which replaces the CA, set palisade:talosAuthority to the output of revoke --print-authority (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
+        next: `if you ran palisade revoke, which replaces the CA, store the new CA in palisade:talosAuthority; palisade revoke ENVIRONMENT --print-authority prints the value and revokes nothing (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
       },
     );
   }
@@ -182,7 +182,7 @@ export function assertKeysMatchRunningCluster(
     throw createPulumiRunError(
       "palisade:talosAuthority: the running cluster's join tokens differ from this stack's, so no node was changed",
       {
-        next: "set palisade:talosAuthority to the whole output of revoke --print-authority. To rotate the tokens, run palisade revoke instead of editing them",
+        next: "this setting holds the Talos CA and the join tokens. Set it to the whole output of palisade revoke ENVIRONMENT --print-authority, which only prints the cluster's values. For new tokens and a new CA, run palisade revoke ENVIRONMENT",
       },
     );
   }

@@ -448,9 +448,9 @@ export class ClusterWatch {
     const changed = isSameStage ? listSecretPathsWithDifferentDigests(last.keys ?? {}, now.keys) : [];
     if (changed.length > 0) {
       throw createPulumiRunError(
-        `stopped, because something else has changed the cluster's keys during this run (${changed.join(", ")})`,
+        `the deployment stopped, because another process changed the cluster's Talos secrets during this run (${changed.join(", ")})`,
         {
-          next: `if somebody ran palisade revoke, set palisade:talosAuthority, so that up doesn't undo the revocation (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
+          next: `if somebody ran palisade revoke, store the new Talos CA and join tokens in palisade:talosAuthority, then deploy again (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
         },
       );
     }

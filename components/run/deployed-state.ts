@@ -51,7 +51,7 @@ export async function readDeployedState(): Promise<DeployedEnvironment | undefin
       );
     }
     await pulumi.log.warn(
-      `Destructive changes are not rejected in this run: the stack file is not compared with what is deployed, because ${message}`,
+      `This run continues without the check for destructive changes: the stack file is not compared with what is deployed, because ${message}`,
     );
     return undefined;
   }

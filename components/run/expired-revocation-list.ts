@@ -25,7 +25,7 @@ export async function listAllowedVpnEndpoints(
     // An offline preview has no state, and deploys nothing.
     if (process.env["PULUMI_NODEJS_MONITOR"] === undefined) return undefined;
     throw createPulumiRunError(
-      `${EXPIRED}, and without the stack's state Palisade cannot tell whether this run creates a VPN endpoint, which would accept revoked certificates`,
+      `${EXPIRED}, so a new VPN endpoint would accept revoked certificates. The run stopped, because Palisade could not read the stack's state to check whether it would create such an endpoint`,
       {
         next: RENEW,
       },

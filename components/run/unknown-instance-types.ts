@@ -24,7 +24,7 @@ export async function checkUnknownInstanceTypes({ unknownTypes, account }: Plan)
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
     await pulumi.log.warn(
-      `The stack file's instance types are not checked with EC2, and the run continues: ${error.message}`,
+      `Palisade could not look up the stack file's instance types in EC2, and continues without checking them: ${error.message}`,
     );
   } finally {
     client.destroy();

@@ -124,7 +124,7 @@ class YamlValueReader {
         this.#report(
           path,
           "has a YAML merge key",
-          "write the values out: the Pulumi CLI would merge them, but an offline preview does not",
+          "replace << with the values that it refers to, because Palisade does not support merge keys",
         );
       } else if (key.is !== "scalar" || typeof key.value !== "string") {
         const got = key.is === "scalar" && key.source !== "" ? key.source : undefined;

@@ -243,7 +243,8 @@ function checkPods(pods: Entry): readonly ValidationFault[] {
 
 function checkLabel(key: string, value: unknown): readonly ValidationFault[] {
   const report = (wrong: string, fix: string): readonly ValidationFault[] => [{ at: [key], wrong, fix }];
-  if (NAMESPACE_KEY.test(key)) return report("is not a pod label", 'write { namespace: "NAME", podLabels: {} }');
+  if (NAMESPACE_KEY.test(key))
+    return report("is not a pod label", 'write { namespace: "NAME", podLabels: {} } to select all pods of a namespace');
   if (typeof value !== "string") {
     return report("must be a string", 'write each pod label as a key with a quoted value, for example { app: "web" }');
   }

@@ -56,7 +56,7 @@ const UNSUPPORTED_CHARACTERS = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]|\p{Cs}
  */
 export const DOUBLE_DOLLAR_PATCH_KEY_AND_FIX = {
   key: "$$patch",
-  fix: "write $patch: only talhelper needs the second $",
+  fix: "write $patch (only talhelper needs the second $)",
 } as const;
 
 /**
@@ -155,10 +155,14 @@ class DocumentReader {
       return this.#report(
         node,
         "is a JSON patch (RFC 6902), which Talos does not apply to a configuration with several documents",
-        "write it as a strategic merge patch, with $patch: delete for op: remove",
+        'write it as a strategic merge patch, and use "$patch: delete" instead of "op: remove"',
       );
     if (node.is !== "map")
-      return this.#report(node, "is not a Talos document", "write a map with machine, cluster, or apiVersion and kind");
+      return this.#report(
+        node,
+        "is not a Talos document",
+        "write a map with a machine or cluster key, or with apiVersion and kind",
+      );
     const kind = getText(node, "kind") ?? V1ALPHA1_DOCUMENT_KIND;
     const apiVersion = getText(node, "apiVersion");
     const name = getText(node, "name");

@@ -62,7 +62,7 @@ export function findIncompleteDocuments(
       return [
         report(
           `is not a system volume of Talos ${contract}`,
-          `use one of ${volumes.join(", ")}, or a UserVolumeConfig`,
+          `set name to one of ${volumes.join(", ")}, or use a UserVolumeConfig for your own volume`,
         ),
       ];
     const isSet = (field: string): boolean => {

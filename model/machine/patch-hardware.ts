@@ -52,7 +52,7 @@ export function checkPatchedVolumesHaveDisks(patched: NodeWithPatchedConfig): Pa
   const report = (path: string, subject: string, effect: string): Problem => ({
     path,
     message: `${formatRedactedName(subject)} needs a second disk, which ${types.join(", ")} ${types.length === 1 ? "does" : "do"} not have, so ${effect}`,
-    fix: "use a type with an instance store, such as m6id.large, or put the volume on system_disk and limit the size of EPHEMERAL",
+    fix: "use an instance type with an instance store, such as m6id.large, or put the volume on system_disk and limit the size of EPHEMERAL",
   });
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
@@ -69,7 +69,11 @@ export function checkPatchedVolumesHaveDisks(patched: NodeWithPatchedConfig): Pa
     //   nodes of an Auto Scaling group.
     const isFatal = isNeeded && node.role === "worker" && types.length === instanceTypes.length;
     (isFatal ? problems : warnings).push(
-      report(step.where, formatTalosFieldPath(step, []), isNeeded ? "the node does not start" : "it is never created"),
+      report(
+        step.where,
+        formatTalosFieldPath(step, []),
+        isNeeded ? "the node does not start" : "the volume is never created",
+      ),
     );
   }
   const step = steps.findLast(
@@ -80,7 +84,7 @@ export function checkPatchedVolumesHaveDisks(patched: NodeWithPatchedConfig): Pa
     step !== undefined &&
     [readPatchedField(patched, { kind: V1ALPHA1_DOCUMENT_KIND }, "machine.disks") ?? []].flat().length > 0
   )
-    warnings.push(report(step.where, "machine.disks", "its partitions are never created"));
+    warnings.push(report(step.where, "machine.disks", "the listed partitions are never created"));
   return { problems, warnings };
 }
 

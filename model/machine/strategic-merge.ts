@@ -251,7 +251,7 @@ class StepMerger {
         this.#step,
         path,
         `is ${leftType}, and Talos cannot merge ${rightType} into it`,
-        `write ${leftType}, or remove it first with $patch: delete`,
+        `write ${leftType}, or remove the existing value first with $patch: delete`,
       );
     if (typeof right === "object")
       return this.merge(left, right, { is: isObject(right) ? "map" : "list", of: ANY_TALOS_TYPE }, path);

@@ -29,9 +29,9 @@ export async function requireApiAccessMethod(
   const hasVpn = plan.access.clientVpn !== undefined;
   if ((hasBastion || hasVpn) && otherMethods.length === 0 && !(await hasDirectRoute(config, plan))) {
     const fix = hasBastion ? install : "set access.bastion, since a pipeline cannot use the Client VPN";
-    const cause = hasBastion ? "it lacks a tool for the tunnel through the bastion" : "the stack has no bastion";
+    const cause = hasBastion ? "a tool for the bastion tunnel is not installed" : "the stack has no bastion";
     throw new ExpectedError(
-      `this machine will not reach the Kubernetes API, because ${cause}, so it cannot install the add-ons`,
+      `this machine will not reach the Kubernetes API, which it needs to install the add-ons: ${cause}`,
       { next: fix },
     );
   }

@@ -103,7 +103,7 @@ function listBackups(
     );
   return store.list().catch((error: unknown) => {
     throw new ExpectedError(
-      `cannot list the second account's copy, which only that account can read (pass its AWS profile with --profile): ${formatErrorMessage(error)}`,
+      `cannot list the backups in the second account: ${formatErrorMessage(error)}; only that account can read them, so pass its AWS profile with --profile`,
     );
   });
 }
@@ -153,7 +153,7 @@ export async function findUsableBackup(
     } catch (error) {
       if (error instanceof BackupSignerMismatchError) {
         throw new ExpectedError(`${backup.id}: ${error.message}`, {
-          next: "pass the signing key that you trust with --signer. Trust the oldest backup's key, unless you have since rotated the cluster's keys or replaced its secrets bundle",
+          next: "pass the signing key that you trust with --signer. A different key is expected only if you rotated the cluster's keys or replaced its secrets bundle after the oldest backup. If you did neither, pass the oldest backup's key",
         });
       }
       if (!(error instanceof DamagedError)) throw error;

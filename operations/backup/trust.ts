@@ -92,7 +92,7 @@ export async function authenticateBackup(
   if (manifest.version === 1) {
     if (isNamed || stored.getTime() < trust.unsignedBefore) return manifest;
     throw new UntrustedBackupError(
-      `the backup has no signature, so it may be forged; if your cluster did not sign its backups yet when this one was uploaded (${stored.toISOString()}), select it with --backup`,
+      `the backup has no signature, so it may be forged; it was uploaded at ${stored.toISOString()}. If your cluster only began signing backups after that, select it with --backup ${id}`,
     );
   }
   if (manifest.id !== id)

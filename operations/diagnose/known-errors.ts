@@ -59,7 +59,7 @@ export function explainKnownAwsError(environment: string, message: string): Diag
   return matchError(message, {
     "not authorized to use launch template": {
       summary: "Auto Scaling was denied permission to use the launch template",
-      next: `The deploy role needs ec2:RunInstances, ec2:CreateTags and iam:PassRole, which ${formatCliCommand("bootstrap", environment)} grants. If that changes nothing, ask your organization's administrators which service control policy denies them, for example for an instance type, AMI or missing tag.`,
+      next: `The deploy role needs ec2:RunInstances, ec2:CreateTags and iam:PassRole, so run ${formatCliCommand("bootstrap", environment)} to grant them. If the error remains, ask your organization's administrators which service control policy denies them, for example for an instance type, AMI or missing tag.`,
     },
     // EC2 also reports InvalidKMSKey, which suggests an invalid key state, when the KMS key policy denies the call. So
     // both errors get the same explanation.
@@ -94,8 +94,8 @@ export function explainKnownKubernetesError(message: string): DiagnosisFinding |
       next: "Find it with kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations. Check its pods, and that their network policy admits the API server. If it was uninstalled, delete its configuration.",
     },
     "Kubernetes API server.*already exists|exists and cannot be imported": {
-      summary: "the Kubernetes object exists, but this resource doesn't own it",
-      next: `Add an alias for a renamed resource, or remove the second owner (${formatDocsPath("docs/guides/pull-requests.md#kubernetes-objects")}). After an etcd restore, see ${formatDocsPath("docs/runbooks/lost-quorum.md")}.`,
+      summary: "the Kubernetes object exists, but this Pulumi resource doesn't own it",
+      next: `Add an alias if you renamed the resource. If two resources or charts create the object, remove the second owner (${formatDocsPath("docs/guides/pull-requests.md#kubernetes-objects")}). After an etcd restore, see ${formatDocsPath("docs/runbooks/lost-quorum.md")}.`,
     },
     "Apply failed with \\d+ conflict": {
       summary: "another field manager owns a field of the Kubernetes object",

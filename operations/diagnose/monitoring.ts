@@ -54,7 +54,7 @@ export async function diagnoseOidcIssuer({ config, plan }: DiagnosisContext): Pr
       return ignoreMissingResource(error) ?? reportMissingResource("the discovery document", plan);
     return warn(
       "the OIDC discovery document in S3 is missing or not public, so no pod can assume an IAM role",
-      `Let up finish. If it has, run ${formatCliCommand("doctor", plan.environment)} to check whether S3 Block Public Access is the cause.`,
+      `If a deployment is running, wait for it to finish. Otherwise run ${formatCliCommand("doctor", plan.environment)} to check whether S3 Block Public Access is the cause.`,
     );
   }
 }
@@ -163,7 +163,7 @@ export async function diagnoseNodeLogs(context: DiagnosisContext): Promise<Diagn
   const what = hasBooted ? "kernel lines" : "lines";
   if (isFound) return [{ status: "pass", summary: `${what} arrive` }];
   return warn(
-    `${group} has no ${what} from the last 24 hours`,
-    "Run kubectl -n kube-system logs daemonset/log-forwarder.",
+    `the CloudWatch log group ${group} has no ${what} from the last 24 hours`,
+    "Check the log forwarder for errors with kubectl -n kube-system logs daemonset/log-forwarder.",
   );
 }

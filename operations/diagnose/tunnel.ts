@@ -64,7 +64,7 @@ export class SharedKubernetesConnection {
       if (answer !== "api") {
         const detail =
           typeof answer === "string" ? HANDSHAKE_PROBLEMS[answer] : `the TLS handshake failed with ${answer.other}`;
-        throw new ExpectedError(`the Kubernetes API does not answer ${how} (${detail})`, {
+        throw new ExpectedError(`the Kubernetes API does not answer when contacted ${how} (${detail})`, {
           next: "check the load balancer's targets with aws elbv2 describe-target-health",
         });
       }

@@ -37,7 +37,9 @@ export async function createScratchFile(content: ByteStream): Promise<ScratchFil
   await pipeline(content, createCipher(0), createWriteStream(path, { fd, autoClose: false })).catch(
     (error: NodeJS.ErrnoException) => {
       throw error.code === "ENOSPC"
-        ? new ExpectedError(`${tmpdir()}: has no room for etcd's data`, { next: "set TMPDIR to another folder" })
+        ? new ExpectedError(`${tmpdir()}: has too little free space for a temporary copy of the etcd database`, {
+            next: "set TMPDIR to a folder with more space",
+          })
         : error;
     },
   );

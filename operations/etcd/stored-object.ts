@@ -88,7 +88,7 @@ export function decodeStoredObject(
     throw new ExpectedError(
       `the object ${JSON.stringify(key)} in the etcd snapshot cannot be decoded: it is damaged, or encrypted with a key that is not in the secrets bundle`,
       {
-        next: "use another backup, of the cluster that the bundle belongs to",
+        next: "check that the backup and the secrets bundle are from the same cluster, or use another backup",
       },
     );
   }

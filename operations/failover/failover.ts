@@ -103,7 +103,7 @@ export function planFailover(
   }
   if (operations.config.standby?.stage === "active" && choices.dns === false) {
     throw new ExpectedError(
-      `--no-dns: ${environment} is active already (palisade:standby.stage), so its DNS records cannot be held back: every up writes them`,
+      `--no-dns: ${environment} is active already (palisade:standby.stage), so its DNS records cannot be skipped: every deployment of an active environment writes them`,
       {
         next: "run the command without --no-dns",
       },

@@ -103,7 +103,7 @@ export async function downloadNodeFiles(
       )
       .catch((error: unknown) => {
         throw new ExpectedError(`could not copy ${path} of ${node.id} (${describeTalosError(error)})`, {
-          next: "check that the node runs, or give up its files with --end --discard-disk",
+          next: "check that the node is running, or run isolate with --end --discard-disk to terminate it without copying its files",
         });
       });
     await rename(`${file}.part`, file);

@@ -221,7 +221,9 @@ export async function detachVolume(
   });
   if (status === 409) return;
   if (status >= 300)
-    throw new Error(`the Kubernetes API refused the temporary VolumeAttachment needed for that (HTTP ${status})`);
+    throw new Error(
+      `the Kubernetes API refused the temporary VolumeAttachment that Palisade creates to detach a volume (HTTP ${status})`,
+    );
   await deleteVolumeAttachment(api, JSON.parse(text) as VolumeAttachment);
 }
 

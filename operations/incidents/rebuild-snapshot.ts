@@ -170,7 +170,7 @@ function rejectUnusable(config: StackConfig, name: string, isFromThisCluster: bo
   if (minorVersionsBehind !== 0 && minorVersionsBehind !== 1) {
     throw new ExpectedError(
       `${name}: is from Kubernetes ${kubernetes}, which cannot be restored to ${config.kubernetes.version}: a backup must be from the same minor version or the one before`,
-      { next: "use another backup, or an environment with that version" },
+      { next: "use another backup, or restore this one to an environment that runs its Kubernetes version" },
     );
   }
 }

@@ -127,9 +127,9 @@ export async function chooseRebuildSnapshot(
   // surviving member's data is used although its Raft index is lower, because a restore resets the Raft index.
   if (restoredAt !== undefined && newest.taken !== undefined && newest.taken < restoredAt) return undefined;
   throw new ExpectedError(
-    `${name}: cannot tell whether its etcd data or the newest backup is more recent. The node has counted fewer writes (Raft index ${survivor.raftIndex}, the backup's is ${newest.raftIndex}), but a restore resets that count`,
+    `${name}: cannot tell whether its etcd data (Raft index ${survivor.raftIndex}) or the latest backup (Raft index ${newest.raftIndex}) is newer, because a restore resets that index`,
     {
-      next: `choose with --backup ${SURVIVING_MEMBER_BACKUP_ID} or --backup ${newest.id}: the node's data is newer if the cluster was restored after that backup was taken, and older otherwise`,
+      next: `if the cluster was restored after that backup was taken, add --backup ${SURVIVING_MEMBER_BACKUP_ID} to use the node's data. Otherwise add --backup ${newest.id}`,
     },
   );
 }

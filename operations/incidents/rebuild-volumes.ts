@@ -200,7 +200,7 @@ async function readStorageWithRetries(
       return undefined;
     }),
   ).catch(() => {
-    throw new Error(`the volumes could not be compared with EBS: ${reason}`);
+    throw new Error(`the cluster's PersistentVolumes could not be compared with the volumes in EBS: ${reason}`);
   });
 }
 

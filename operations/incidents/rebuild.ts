@@ -332,7 +332,7 @@ function rejectUnfitInstances(environment: string, observation: ControlPlaneObse
   const unplanned = (observation.unplanned ?? []).flatMap(({ id, isIsolated }) => (isIsolated ? [] : id));
   if (unplanned.length > 0) {
     throw new ExpectedError(
-      `control plane instances that are left over from a scale-down may hold etcd's newest data: ${unplanned.join(", ")}`,
+      `cannot rebuild, because control plane instances that are left over from a scale-down may hold etcd's newest data: ${unplanned.join(", ")}`,
       {
         next: `to keep that data, set controlPlane.count to its earlier value and run ${formatCliCommand("up", environment)}. To give it up, terminate them: ${unplanned.map(formatTerminateCommands).join("; ")}`,
       },
@@ -341,13 +341,13 @@ function rejectUnfitInstances(environment: string, observation: ControlPlaneObse
   const nodes = listUsableNodes(observation);
   if (nodes.length === 0) {
     throw new ExpectedError("no control plane node has an instance in EC2 to restore etcd to", {
-      next: `create the instances with these commands in another terminal, and run rebuild again when up waits for a node:\n  ${formatCliCommand("shell", environment, "--")} pulumi refresh --target '**aws:ec2/instance:Instance::control-plane-*'\n  ${formatCliCommand("up", environment)}`,
+      next: `create the instances with these commands in another terminal. Once the second command is waiting for a node, leave it running and run rebuild again:\n  ${formatCliCommand("shell", environment, "--")} pulumi refresh --target '**aws:ec2/instance:Instance::control-plane-*'\n  ${formatCliCommand("up", environment)}`,
     });
   }
   const stopped = nodes.flatMap(({ instance }) => (instance?.isRunning === false ? instance.id : []));
   if (stopped.length > 0) {
     throw new ExpectedError(
-      `control plane instances that are not running may still hold etcd's data: ${stopped.join(", ")}`,
+      `cannot rebuild, because control plane instances that are not running may still hold etcd's data: ${stopped.join(", ")}`,
       {
         next: `start them, which may bring the cluster back, or terminate them: ${stopped.map(formatTerminateCommands).join("; ")}`,
       },

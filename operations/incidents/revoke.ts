@@ -56,7 +56,7 @@ export async function planTalosCaRevocation(
     throw new ExpectedError(
       `revoke: cannot run while the keys of ${environment} are being rotated, because nodes then trust two CAs`,
       {
-        next: `finish the rotation, which invalidates every credential of the old keys, or undo it with rotate --revert if it is still at its first stage, accept (${formatDocsPath("docs/runbooks/rotate-keys.md")})`,
+        next: `finish the rotation, which invalidates every credential of the old keys, or undo it with ${formatCliCommand("rotate", environment, "--revert")} if it is still at the "accept" stage (${formatDocsPath("docs/runbooks/rotate-keys.md")})`,
       },
     );
   }
@@ -209,7 +209,7 @@ class Revocation {
     );
     for (const node of nodes.filter(({ identity }) => identity !== undefined)) {
       await this.#advanceNode(node, stage).catch((error: unknown) => {
-        throw new ExpectedError(`${formatNodeDisplayName(node)}: ${formatErrorMessage(error)}`, {
+        throw new ExpectedError(`${formatNodeDisplayName(node)}: CA rotation failed: ${formatErrorMessage(error)}`, {
           next: "start the node, or cut it off with palisade isolate",
         });
       });
@@ -221,7 +221,7 @@ class Revocation {
         await this.#advanceNode(node, stage).catch((error: unknown) => {
           this.#failedWorkers.add(node.id);
           reportFailure(
-            `${formatNodeDisplayName(node)} may still accept the old CA: ${formatErrorMessage(error)}; terminate it`,
+            `${formatNodeDisplayName(node)} may still accept the old CA: ${formatErrorMessage(error)}; terminate its instance`,
           );
         });
       }

@@ -75,7 +75,7 @@ function findClusterProblem(observation: ControlPlaneObservation): StepError | u
   return new StepError(
     "bootstrap",
     start.node,
-    `etcd should have started on ${start.instance}, but that instance no longer exists, and no member was ever seen; to protect existing data, no other node may start a new etcd`,
+    `cannot bootstrap etcd: the instance chosen to start it, ${start.instance}, no longer exists, and no member was ever seen running. In case etcd did start and had data, Palisade does not bootstrap another node`,
     `if this environment never had data, delete the bootstrap records under cluster/ in the backups bucket and try again; otherwise restore a backup (${formatDocsPath("docs/guides/troubleshooting.md")}#no-member-was-ever-seen)`,
   );
 }

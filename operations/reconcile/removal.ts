@@ -226,10 +226,13 @@ async function deregister(
   await waitFor(
     ({ states }) =>
       states[address] !== "healthy" || Object.values(states).filter((state) => state === "healthy").length > 1,
-    `${address} is the only healthy target of a load balancer`,
+    `the node was not removed, because ${address} is the only healthy target of a load balancer`,
   );
   for (const { arn, states } of await targets.list()) if (address in states) await targets.deregister(arn, address);
-  await waitFor(({ states }) => states[address]?.endsWith("draining") !== true, `${address} is still draining`);
+  await waitFor(
+    ({ states }) => states[address]?.endsWith("draining") !== true,
+    `the node was not removed, because a load balancer is still draining its connections to ${address}`,
+  );
 }
 
 async function runStep(

@@ -233,7 +233,7 @@ async function signClientCertificates(
     throw new StepError(
       "read-configuration",
       node,
-      `cannot log in to the cluster, because signing a client certificate failed: a CA certificate or key is invalid in the Talos machine configuration in ${configSecret}`,
+      `cannot log in to the cluster: a CA certificate or key is invalid in the Talos machine configuration in ${configSecret}`,
       `check that each CA's key in the secrets bundle matches its certificate, and run ${formatCliCommand("up")} to write the machine configuration again`,
     );
   }

@@ -50,7 +50,7 @@ export async function runSoleControlPlaneUpdateStep(
     throw new StepError(
       "connect",
       identity,
-      "Talos does not answer",
+      "the new machine configuration was not applied, because Talos does not answer",
       `see ${formatDocsPath("docs/runbooks/lost-node.md")}`,
     );
   }

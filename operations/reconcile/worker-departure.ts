@@ -130,7 +130,8 @@ async function runDrainPass(
     const worker = workers.find(({ id }) => id === instance.id);
     if (worker === undefined) await release(instance, "the instance is terminated");
     else if (all.every(({ isRemoved }) => isRemoved)) await release(instance, "all pools are being removed");
-    else if (worker.isIsolated === true) report(`${worker.id} of ${worker.group} is isolated, so it is not drained`);
+    else if (worker.isIsolated === true)
+      report(`${worker.id} of ${worker.group} is not drained, because it was quarantined with the isolate command`);
     else {
       api ??= await connect(target, dependencies);
       const departure = {

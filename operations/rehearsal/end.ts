@@ -46,9 +46,12 @@ export async function planRehearsalEnd(operations: RehearsalOperations): Promise
   const interrupted = pending.map(({ resource }) => resource);
   const unknown = interrupted.filter((resource) => !isInCluster(resource));
   if (unknown.length > 0) {
-    throw new ExpectedError(`Pulumi was interrupted while it changed ${unknown.map(formatResource).join(", ")}`, {
-      next: `run ${formatCliCommand("recover", environment)} first`,
-    });
+    throw new ExpectedError(
+      `--end-rehearsal: an interrupted Pulumi run has left pending operations on ${unknown.map(formatResource).join(", ")}`,
+      {
+        next: `run ${formatCliCommand("recover", environment)} first`,
+      },
+    );
   }
   const rehearsal = await findRehearsal(cluster);
   const deletion = rehearsal && (await planDeletion(operations, rehearsal, state, interrupted));

@@ -47,7 +47,7 @@ export async function stopWorkloads(
     const skipped = finalizers.filter(isOperatorFinalizer);
     if (skipped.length > 0)
       report(
-        `${formatObject(object)}: deleted without waiting for the finalizer ${skipped.join(", ")}, whose controller may be stopped; what it would have cleaned up may remain`,
+        `${formatObject(object)}: deleted without waiting for the finalizer ${skipped.join(", ")}, whose controller may be stopped; check for leftover resources that this controller normally deletes`,
       );
   }
 }

@@ -39,13 +39,13 @@ export function requireSuitableStage(
         next:
           record === undefined
             ? "set it to waiting"
-            : "it has had a real failover, so use the stack file as that failover left it",
+            : "the cluster has had a real failover, so use the version of the stack file that the failover wrote",
       },
     );
   }
   if (isRehearsal && stage !== "waiting" && stage !== "rehearsal") {
     throw new ExpectedError(
-      `--rehearse: ${environment} may have real data, because its palisade:standby.stage is ${stage} instead of waiting`,
+      `--rehearse: cannot rehearse in ${environment}, which may have real data: its palisade:standby.stage is ${stage} instead of waiting`,
       {
         next: "rehearse in another standby",
       },
@@ -114,7 +114,7 @@ async function requireNoWorkloads({ config, readState }: RehearsalOperations): P
   const workloads = (await readState()).resources?.filter(isProgramWorkload) ?? [];
   if (workloads.length === 0) return;
   throw new ExpectedError(
-    `--rehearse: ${config.environment} may be in use, because its Pulumi state has workloads that no recorded rehearsal has created: ${abbreviateList(workloads.map(formatResource))}`,
+    `--rehearse: cannot rehearse in ${config.environment}, which may be in use: its Pulumi state has workloads that no recorded rehearsal has created: ${abbreviateList(workloads.map(formatResource))}`,
     { next: `rehearse in another standby, or remove this one (${formatDocsPath("docs/guides/removal.md")})` },
   );
 }

@@ -184,7 +184,9 @@ export async function verifySecretsEncrypted({
     if (found?.has(plainWord))
       return [!found.has(secretWord), `a new secret is ${found.has(secretWord) ? "" : "un"}readable there`];
   }
-  throw new Error("no control plane node returned a current etcd snapshot in which to look for the test Secret");
+  throw new Error(
+    "cannot check that Secrets are encrypted, because no control plane node returned a current etcd snapshot",
+  );
 }
 
 /** Returns the subset of `words` that occur in a stream. A word is also found if it is split across two chunks. */
@@ -232,7 +234,7 @@ export async function verifyDefaultDenyPolicy(context: VerifyContext): Promise<V
   const outcomes: VerifyCheckOutcome[] = [];
   if (open.length > 0) outcomes.push([false, `no such policy in ${open.join(", ")}`]);
   if (others.length > 0) {
-    const advice = `limit such rules to peers or ports, or label the Namespace or cluster-wide policy ${ACCEPTED_LABEL_TEXT}`;
+    const advice = `limit such rules to peers or ports, or accept them by labeling the Namespace (or cluster-wide policy) with ${ACCEPTED_LABEL_TEXT}`;
     outcomes.push(failOrWarn(config, `everything is allowed by ${others.join(", ")}; ${advice}`));
   }
   if (accepted.length > 0) outcomes.push([true, `accepted: everything is allowed by ${accepted.join(", ")}`]);

@@ -198,7 +198,9 @@ async function fulfillOrders(ec2: EC2, target: NewVolumeTarget, orders: readonly
       return USABLE_STATES.includes(state) ? [] : `${id} of ${claim.title} (${state})`;
     });
     if (failures.length > 0) {
-      throw new ExpectedError(`EC2 could not create ${abbreviateList(failures)}`, { next: KEY_ADVICE });
+      throw new ExpectedError(`EC2 could not create these EBS volumes: ${abbreviateList(failures)}`, {
+        next: KEY_ADVICE,
+      });
     }
     const done = orders.filter(({ id }) => states.get(id) === "available").length;
     if (done !== reported) target.report(`${done} of ${orders.length} volumes are available`);

@@ -120,7 +120,7 @@ export async function planVolumeRestore(
   const source = chooseVolumeOrSnapshotForPvc(unlisted ? [unlisted] : listed, { ...owner, title: pvc }, wanted, check);
   if (isForeign && options.profile === undefined) {
     throw new ExpectedError(
-      `--profile: is needed, because the deploy role may not read ${source.id}, which belongs to another cluster or region`,
+      `--profile: is needed, because the deploy role is not allowed to read ${source.id}, which belongs to another cluster or region`,
       {
         next: "name an administrator's AWS profile",
       },
@@ -256,9 +256,12 @@ function checkRecreatedPvc(
   if (earlier.length === 0) return [];
   const data = describeEarlierData(earlier, existing);
   if (isEstablishedPvc(config, existing)) return [`${claim.title}: DOES NOT GET ${data}`];
-  throw new ExpectedError(`${claim.title}: exists, but was created empty, and lacks ${data}`, {
-    next: `for the earlier data, use --replace --source ${listNewestIds(earlier).join(" or ")}. To roll the present volume back, name one of its snapshots (${formatCliCommand("volumes")} lists them)`,
-  });
+  throw new ExpectedError(
+    `${claim.title}: cannot tell which data to restore, because this PVC was recreated empty and lacks ${data}`,
+    {
+      next: `for the earlier data, use --replace --source ${listNewestIds(earlier).join(" or ")}. To roll the present volume back, name one of its snapshots (${formatCliCommand("volumes")} lists them)`,
+    },
+  );
 }
 
 /**

@@ -38,7 +38,11 @@ export function evaluateCelExpression(expression: string, scope: CelVariablesByN
   } catch (error) {
     // The CEL library's error messages are not passed on, because they can quote a value, which may be a secret.
     const isCausedByValue = error instanceof UnknownValueError;
-    return { obstacle: isCausedByValue ? error.message : "one of its expressions cannot be evaluated offline" };
+    return {
+      obstacle: isCausedByValue
+        ? error.message
+        : "a CEL expression of the admission policy cannot be evaluated offline",
+    };
   }
 }
 

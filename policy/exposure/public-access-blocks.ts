@@ -101,7 +101,7 @@ function checkBlocksAreOn({ props }: ResourceView, names: readonly string[]): Ch
   const off = names.filter((name) => (parseBooleanValue(props[name]) ?? false) === false);
   if (off.length > 0)
     return fail(
-      `leaves Block Public Access off for ${off.join(", ")}`,
+      `leaves these Block Public Access settings off: ${off.join(", ")}`,
       `Set ${off.join(", ")} to true. The default is false.`,
     );
   const unknown = names.find((name) => isUnknownOrSecret(props[name]));

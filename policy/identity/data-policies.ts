@@ -111,7 +111,7 @@ function checkStore(stack: StackView, store: ResourceView): readonly CheckResult
   if (statements === "absent")
     return [
       fail(
-        "must have a policy that denies requests without TLS and from other accounts",
+        "must have a policy that denies both requests without TLS and requests from other accounts",
         `${DENY_PLAIN_TEXT_ADVICE} ${DENY_OTHER_ACCOUNTS_ADVICE}`,
       ),
     ];

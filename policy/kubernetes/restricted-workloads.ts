@@ -156,7 +156,7 @@ function summarizeFindings(pod: WorkloadPodSpec, checks: readonly PodFieldCheck[
   const fieldNames = findings.map(({ field }) => /(?:(?:capabilities|seccompProfile|volumes)\.)?\w+$/.exec(field)?.[0]);
   const fields = [...new Set(fieldNames)].join(", ");
   const summary = fail(
-    `${object.field || object.kind} violates the restricted Pod Security Standard in ${fields}, which needs a review even in a privileged namespace`,
+    `${object.field || object.kind} violates the restricted Pod Security Standard in ${fields}; these fields need a review even in a privileged namespace`,
     "Correct the fields that the workload doesn't need, and accept the others with a suppression in policy/suppressions.yaml.",
   );
   // `toPolicyResults` merges these into one result with the choices of all fields.

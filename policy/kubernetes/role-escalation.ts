@@ -180,7 +180,7 @@ function checkRule(rule: ValueWithFieldPath, excepted: DangerousPermission | und
         offerChoices(
           fail(
             `${field} must have no wildcard`,
-            "Replace * with the values that are needed, or suppress the finding if the software needs all.",
+            "Replace * with the values that are needed, or suppress the finding if the software needs the wildcard.",
           ),
           { field },
         ),

@@ -133,7 +133,7 @@ export function checkRolePermissionsInBindingScope(
     return checks;
   const { field } = getObjectField(role, "aggregationRule");
   const aggregation = fail(
-    `${field} must match labels of your own, or the role can gain the permissions of built-in and add-on roles ${where}`,
+    `${field} might select ClusterRoles other than your own, so the role can gain the permissions of built-in and add-on roles ${where}`,
     "Set matchLabels in each of clusterRoleSelectors to a label that only your own ClusterRoles have.",
   );
   return [...checks, offerChoices(aggregation, { field })];

@@ -55,7 +55,7 @@ export const anonymousRequestsRejectedPolicy = defineMachineConfigPolicy({
     if (!isObjectValue(anonymous.value))
       return [fail(`${enabled.field} must be false: by default kube-apiserver accepts anonymous requests`)];
     if ((enabled.value ?? false) !== false)
-      return [fail(`${enabled.field} must be false, even if it is limited to certain paths`)];
+      return [fail(`${enabled.field} must be false, even if anonymous access is limited to certain paths`)];
     return [PASS];
   },
 });

@@ -213,7 +213,7 @@ export function checkDangerousSettings(config: MachineConfig): readonly CheckRes
     // values of a configuration.
     ...unknown.map((kind) =>
       fail(
-        `${/^[A-Za-z]{1,40}Config$/.test(kind) ? kind : "a document"} must not be set: Palisade can't check whether it is safe`,
+        `${/^[A-Za-z]{1,40}Config$/.test(kind) ? kind : "a document of an unknown kind"} must not be set: Palisade can't check whether it is safe`,
       ),
     ),
   ];

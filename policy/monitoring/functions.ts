@@ -71,7 +71,7 @@ export const lambdaRuntimeSupportedAndNotPublicPolicy = defineResourcePolicy({
     if (typeof runtime === "string" && isNewerThanKnownRuntimes(runtime))
       return [
         fail(
-          "runtime is newer than any that this version of Palisade knows, so it can't check that AWS maintains it",
+          "runtime is too new for this version of Palisade to check whether AWS maintains it",
           "Upgrade Palisade, or use the previous version of the runtime.",
         ),
       ];

@@ -193,7 +193,7 @@ function checkRuleRaisesAlarm(
         ? checkNotificationTarget(stack, target, ["arn"])
         : failWithOwnAdvice(
             denial,
-            `Allow ${EVENTBRIDGE_PRINCIPAL} sns:Publish in the topic's policy, and kms:GenerateDataKey* and kms:Decrypt in the policy of a customer-managed key for the topic.`,
+            `In the topic's policy, grant sns:Publish to ${EVENTBRIDGE_PRINCIPAL}. Encrypt the topic with a customer-managed key whose policy grants that service kms:GenerateDataKey* and kms:Decrypt.`,
           );
     });
 }

@@ -98,13 +98,13 @@ export function checkDestinationSubnetsAndPortsMatch(
         port !== undefined &&
           !isOpen &&
           fail(
-            `listens on ${port}/tcp, which the security group of ${name} blocks`,
+            `listens on ${port}/tcp, but its entry ${name} in network.destinations doesn't open that port`,
             `Add ${port} to ${key}.ports in the stack file.`,
           ),
         position === 0 &&
           unused.length > 0 &&
           fail(
-            `the entry ${name} in network.destinations opens ${unused.join(", ")}/${protocol}, but no resource with its security group listens there`,
+            `the entry ${name} in network.destinations opens ${unused.join(", ")}/${protocol}, on which no resource in that entry's security group listens`,
             `Remove ${unused.join(", ")} from ${key}.ports in the stack file.`,
           ),
       ];

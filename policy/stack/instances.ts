@@ -200,7 +200,7 @@ function checkVersion(stack: StackView, group: ResourceView, path: PropertyPath)
 
 const NO_ROOT_VOLUME_FAILURE = fail(
   "doesn't configure its root volume, so the AMI decides whether that is encrypted, and with which key",
-  "Configure the root volume with encrypted: true and a kmsKeyId: in rootBlockDevice of an instance, or in blockDeviceMappings of a launch template.",
+  "Set encrypted: true and kmsKeyId for the root volume, in an instance's rootBlockDevice or a launch template's blockDeviceMappings.",
 );
 /**
  * The names of the root device in Talos and Amazon Linux images. A mapping with any other name adds a second volume.

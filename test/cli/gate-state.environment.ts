@@ -92,7 +92,7 @@ describe("input that cannot be evaluated gives one line, exit code 2, and no fil
       'is the report of another stack, got "prod"; ',
     ],
     ["an empty baseline", ["--state", "staging", "--baseline", "blank"], "is empty; "],
-    ["an empty state", ["--state", "blank"], `is empty, so the command that should have written it failed; ${EXPORT}`],
+    ["an empty state", ["--state", "blank"], `is empty, probably because exporting the Pulumi state failed; ${EXPORT}`],
     ["a baseline that is none", ["--state", "staging", "--baseline", "text"], "is not JSON; "],
   ])("%s", async (_, args, message) => {
     file("text", "hello");

@@ -133,7 +133,7 @@ const BAD: Readonly<Record<string, BadInput>> = {
       put("bundle.yaml", renderBundle({ ...files().bundle, certs: { ...certs, etcd: certs.os } }));
     },
     message:
-      /^bundle\.yaml has \d problems?:\n {2}certs\.etcd\.crt: must have a key of ECDSA .*, got Ed25519; use another CA\n/,
+      /^bundle\.yaml has \d problems?:\n {2}certs\.etcd\.crt: must use the key algorithm ECDSA .*, got Ed25519; use another CA\n/,
   },
   "a missing part": {
     prepare: spoilt((text) => text.replace(/trustdinfo:\n.*\n/, "")),
@@ -164,7 +164,7 @@ const BAD: Readonly<Record<string, BadInput>> = {
   },
   "an encrypted bundle without an identity": {
     prepare: () => copy("good.age", "bundle.yaml"),
-    message: /^bundle\.yaml: is encrypted; name the file with the identity that decrypts it \(--identity FILE\)\n$/,
+    message: /^bundle\.yaml: is encrypted; give the age key file that decrypts it \(--identity FILE\)\n$/,
   },
   "a bundle that is not there": { prepare: () => {}, message: /^bundle\.yaml: .*ENOENT.*\n$/ },
   "a bundle that cannot be read": {

@@ -109,7 +109,7 @@ describe("secrets check", () => {
     [
       "an encrypted file without an identity",
       () => [at("good.age")],
-      "good.age: is encrypted; name the file with the identity that decrypts it (--identity FILE)",
+      "good.age: is encrypted; give the age key file that decrypts it (--identity FILE)",
     ],
     [
       "a missing identity",

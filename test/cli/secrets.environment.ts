@@ -49,7 +49,7 @@ describe("secrets new", () => {
       code: 0,
       stdout: "written: plain.yaml (plain text)\n",
       stderr:
-        "plain.yaml: holds every key of the cluster in plain text; encrypt it (npm run secrets -- encrypt), and remove it\n",
+        "plain.yaml: holds every key of the cluster in plain text; encrypt it (npm run secrets -- encrypt), then delete the unencrypted file\n",
     });
     expect(modeOf("plain.yaml")).toBe(0o600);
     expect(parseSecretsBundle(textOf("plain.yaml"), new Date())).toHaveProperty("bundle");
@@ -69,11 +69,15 @@ describe("secrets new", () => {
   const FORM =
     "--recipient: must be an age recipient (age1... or age1pq1...); use one that age-keygen prints; keys for SSH and plugins are not supported";
 
-  const STAYS = "--plain-text: needs a file; add -o FILE, because printed text stays in logs";
+  const STAYS = "--plain-text: needs a file; add -o FILE, because printed keys could be logged";
   const TAKEN = "already exists; name another file, or move this one away: existing files are never overwritten";
 
   it.each<[string, Partial<Parameters<typeof runSecretsNewCommand>[0]>, string]>([
-    ["no recipient", {}, "--recipient: is missing; name at least one, as age-keygen prints it"],
+    [
+      "no recipient",
+      {},
+      "--recipient: is missing; name at least one age public key (age1...), as age-keygen prints it",
+    ],
     ["a wrong recipient", { recipient: ["age1abc"] }, FORM],
     [
       "plain text and a recipient",

@@ -124,7 +124,7 @@ it("prints the ids of pinned subnets, their routes, and one ACL for tiers that s
   expect(text).toContain("\n  management, provisioning, endpoints:\n    Inbound");
   expect(text).not.toContain("send back");
   expect(() => runVpcRequestCommand({ environment: "prod", file: EXAMPLE }, "10.0.0.0/22")).toThrow(
-    '--cidr: is only for proposing subnets, but the stack file already has network.subnets, got "10.0.0.0/22"; leave out --cidr',
+    '--cidr: cannot be used when the stack file already lists the subnets in network.subnets, got "10.0.0.0/22"; leave out --cidr',
   );
 });
 
@@ -147,7 +147,7 @@ it("says when the range is too small for the pools, and reports the stack file's
   const pools = JSON.stringify([{ name: "general", instanceType: "m7i.large", size: 3, min: 3, max: 90 }]);
   const large = { ...prod, values: { ...prod.values, "palisade:workers": pools } };
   expect(() => planWithProposedSubnets(large, "10.60.0.0/23")).toThrow(
-    "--cidr: is too small for the max of the worker pools",
+    "--cidr: is too small for the worker pools at their max size",
   );
   expect(() => planWithProposedSubnets(change(prod, "network", { mode: "open" }), "10.60.0.0/22")).toThrow(
     "network.mode",

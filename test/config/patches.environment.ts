@@ -219,7 +219,7 @@ it.each([
   "machine: {certSANs: {$$patch: delete}}",
 ])("tells users of talhelper to write $patch: %s", (text) => {
   expect(listProblems(useFile(text))).toEqual([
-    expect.stringContaining("has $$patch, which Talos does not know; write $patch: only talhelper needs the second $"),
+    expect.stringContaining("has $$patch, which Talos does not know; write $patch (only talhelper needs the second $)"),
   ]);
 });
 

@@ -142,7 +142,7 @@ describe("values that the Pulumi CLI may read differently", () => {
 
   test("a merge key is reported in every namespace, and never used", () => {
     const merge = [
-      "palisade:tags: has a YAML merge key; write the values out: the Pulumi CLI would merge them, but an offline preview does not",
+      "palisade:tags: has a YAML merge key; replace << with the values that it refers to, because Palisade does not support merge keys",
     ];
     expect(settings("{<<: {a: b}, c: d}")).toEqual(merge);
     expect(listProblemMessages("config:\n  aws:defaultTags: {<<: {a: b}}\n")).toEqual([

@@ -177,14 +177,14 @@ it.each<[string, RebuildOptions, string, string]>([
 });
 
 it.each<[string, RebuildOptions, string, string]>([
-  ["survivor:4", {}, "", "--backup survivor or --backup old"],
+  ["survivor:4", {}, "", "--backup survivor to use the node's data. Otherwise add --backup old"],
   ["survivor:11", {}, "save a|keep a", "--discard-unsaved"],
   ["survivor:11", {}, "read a", "unreadable"],
   ["survivor:11", {}, "read manifest", "--backup survivor"],
   ["voter", REPLACE, "save live|copy a", "--discard-unsaved"],
   ["absent isolated absent", {}, "", "no control plane node has an instance"],
   ["survivor stopped absent", {}, "", "are not running may still hold etcd's data: i-b"],
-  ["restarted:4", {}, "", "--backup survivor or --backup old"],
+  ["restarted:4", {}, "", "--backup survivor to use the node's data. Otherwise add --backup old"],
   ["restarted absent", {}, "copy a", "--discard-unsaved"],
   ["restarted survivor:11", { backup: "old" }, "keep a", "--discard-unsaved"],
   ["silent empty", {}, "", "--discard-unsaved"],

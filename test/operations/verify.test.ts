@@ -230,7 +230,7 @@ describe("the check of default deny", () => {
   const verify = (pin: RequirementsVersion) => verifyDefaultDenyPolicy(buildContext(pinTo(pin)));
   const PROBED = "default deny works in a test namespace";
   const ADVICE =
-    "limit such rules to peers or ports, or label the Namespace or cluster-wide policy palisade/verify=accepted";
+    "limit such rules to peers or ports, or accept them by labeling the Namespace (or cluster-wide policy) with palisade/verify=accepted";
   const allowAll: StoredObject = { kind: "NetworkPolicy", metadata, spec: { egress: [{}] } };
   const FOUND = "everything is allowed by NetworkPolicy shop/all (egress)";
   const buildNamespace = (name: string, labels: object): StoredObject => ({

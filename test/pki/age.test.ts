@@ -67,7 +67,7 @@ describe("encryption", () => {
   const CHECKSUM = "has a wrong character: its checksum does not match; copy it again from its owner";
 
   it.each<[string, () => readonly string[], string]>([
-    ["nobody", () => [], "is missing; name at least one, as age-keygen prints it"],
+    ["nobody", () => [], "is missing; name at least one age public key (age1...), as age-keygen prints it"],
     ["an empty text", () => [""], FORM],
     ["a cut one", () => [own.recipient.slice(0, -1)], FORM],
     ["one in capitals", () => [own.recipient.toUpperCase()], FORM],

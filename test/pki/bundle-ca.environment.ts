@@ -4,8 +4,8 @@ import { CLIENT, createOddCa, ED25519, ecdsa, type Oddity, P256, rsa, SERVER } f
 
 beforeAll(prepareBundle);
 
-const CA_KEYS = "must have a key of ECDSA (P-256, P-384, P-521) or RSA of 3072 bits or more";
-const OS_KEYS = "must have a key of Ed25519, ECDSA (P-256, P-384, P-521) or RSA of 3072 bits or more";
+const CA_KEYS = "must use the key algorithm ECDSA (P-256, P-384, P-521) or RSA of 3072 bits or more";
+const OS_KEYS = "must use the key algorithm Ed25519, ECDSA (P-256, P-384, P-521) or RSA of 3072 bits or more";
 
 /** The bundle with another CA for one part. */
 async function createBundleWithCa(place: string, oddity: Oddity): Promise<string> {

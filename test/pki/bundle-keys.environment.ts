@@ -4,7 +4,7 @@ import { derOf, ecKey, pem, pkcs8 } from "./odd-ca";
 
 beforeAll(prepareBundle);
 
-const SERVICE_KEYS = "must have a key of RSA of 3072 bits or more, or ECDSA (P-256, P-384, P-521)";
+const SERVICE_KEYS = "must use the key algorithm RSA of 3072 bits or more, or ECDSA (P-256, P-384, P-521)";
 const AGAIN = "copy it again from the original";
 
 const inFile = (part: string, text: string) => fileWith({ [part]: encoded(text) });

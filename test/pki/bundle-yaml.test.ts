@@ -135,7 +135,7 @@ describe("parts", () => {
       "a part in capitals",
       "trustdinfo:\n",
       "Trustdinfo:\n",
-      "Trustdinfo: is not part of a secrets bundle; write trustdinfo",
+      "Trustdinfo: is not part of a secrets bundle; rename it to trustdinfo",
     ],
     [
       "a name that may be a secret",

@@ -201,7 +201,7 @@ class ManifestReader {
       throw new ExpectedError(
         hidden === undefined
           ? `${name}: ${result.failure}`
-          : `${folder.formatPath(hidden)}: a kustomization refers to this path, but Flux would not find it, because Flux leaves out ignored files and symbolic links; if it is a link, replace it with a copy; otherwise move it, or add a line !PATH to ${IGNORE_FILE}`,
+          : `${folder.formatPath(hidden)}: a kustomization refers to this path, but Flux would not find it, because Flux leaves out ignored files and symbolic links; if it is a link, replace it with a copy. If it is ignored, move it, or include it with a line "!<path>" in ${IGNORE_FILE}`,
       );
     }
     const indexes = new Map<string, ReturnType<typeof indexDocuments>>();

@@ -135,7 +135,7 @@ async function findOrPublishAmi(
     const deregisterCommand = `aws ec2 deregister-image --image-id ${ImageId}`;
     if (State !== "available") {
       throw new ExpectedError(
-        `${ImageId}: was already created from the same image and options, but its state is ${State}`,
+        `${ImageId}: was already created from the same image and options, but cannot be reused, because its state is ${State}`,
         {
           next: State === "pending" ? "try again when it is available" : `remove it first: ${deregisterCommand}`,
         },
@@ -193,7 +193,7 @@ async function publishAmi(
     throw new ExpectedError(
       `the AMI would have too many tags: an AMI can have at most ${MAX_EC2_TAGS} tags, including Palisade's own`,
       {
-        next: `remove ${excess} from palisade:tags`,
+        next: `remove ${excess} of the tags in palisade:tags`,
       },
     );
   const publication = new AmiUpload(plan.account, {

@@ -88,7 +88,7 @@ export class ImageFactoryClient {
     const { data } = z.object({ id: z.string().regex(SCHEMATIC_ID_PATTERN) }).safeParse(reply);
     if (data === undefined)
       throw new ExpectedError(
-        `${this.#base}: is not an Image Factory, Talos' service that builds disk images: its answer has no image ID`,
+        `${this.#base}: returned no image ID, so it is not an Image Factory (Talos' service that builds disk images)`,
         { next: "correct --factory, or leave it out to use the public one" },
       );
     return data.id;
@@ -168,7 +168,7 @@ export class ImageFactoryClient {
       throw this.#describeFailure(path, error);
     });
     if (!isHttpsOrLocalhost(new URL(response.url))) {
-      throw new ExpectedError(`${url}: redirects to an address without TLS`, {
+      throw new ExpectedError(`${url}: cannot be downloaded safely, because it redirects to an address without TLS`, {
         next: "download the image yourself, and use --file",
       });
     }

@@ -24,7 +24,7 @@ export async function restoreBackupToFile(environment: string, options: RestoreB
   if (isPiped && (!secrets || process.stdout.isTTY)) {
     throw new ExpectedError(
       secrets
-        ? "--out: - would show the secrets bundle's private keys on the screen"
+        ? "--out: writing to - (standard output) would show the secrets bundle's private keys on the screen"
         : "--out: an etcd snapshot cannot be written to - (standard output)",
       { next: secrets ? "pipe the output into another command, or name a new file" : "name a new file" },
     );

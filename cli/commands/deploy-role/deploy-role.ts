@@ -95,7 +95,7 @@ function parseBackendOptions(args: DeployRoleCommandOptions, config: StackConfig
     if (new RegExp(`^arn:${partition}:kms:[a-z0-9-]+:\\d{12}:key/[\\w-]+$`).test(value)) return value;
     throw new ExpectedError(
       `${option}: must be the ARN of a KMS key in partition ${partition}, got ${formatRedactedValue(value)}`,
-      { next: "aws kms describe-key --key-id <alias> prints it (IAM policies cannot use an alias)" },
+      { next: "get the ARN with aws kms describe-key --key-id <alias> (IAM policies cannot use an alias)" },
     );
   };
   return {

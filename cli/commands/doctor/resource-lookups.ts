@@ -162,7 +162,7 @@ export const checkBackupAccountBucketAndKmsKey: ReferencedAwsResourceCheck = asy
           : toDoctorResults("fail", `account ${id} has no such enabled key; ${deploy}`),
       warnOnAccessDenied(
         "AWS denied the lookup of the KMS key in the second account for backups",
-        `after the next backup, run ${formatCliCommand("backups", config.environment, "--second-account")}`,
+        `after the next backup, check that it was copied there with ${formatCliCommand("backups", config.environment, "--second-account")}`,
       ),
     );
 };
@@ -185,7 +185,7 @@ export const checkEcrRepositories: ReferencedAwsResourceCheck = async (source, {
     : checked.catch(
         warnOnAccessDenied(
           "AWS denied the lookup of another account's ECR repositories",
-          `confirm ${source} with its owner`,
+          `ask that account's owner whether ${source} exists`,
         ),
       );
 };

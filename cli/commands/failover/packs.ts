@@ -28,7 +28,7 @@ export async function requirePacksToPass(stackFile: StackFile, stage: StandbySta
   const outcome = await evaluateAtStage(stackFile, stage);
   if (outcome?.status !== "evaluated")
     return warn(
-      `the packs in ${PACK_LIST_FILE} could not be checked in advance, because your Pulumi program could not be previewed without AWS. The failover continues, and pulumi up runs them`,
+      `${stackFile.environment} could not be checked against the packs in ${PACK_LIST_FILE} in advance, because your Pulumi program could not be previewed without AWS access. The failover continues, and pulumi up will run the packs`,
     );
   const problems: string[] = [];
   for (const { pack, policy, urn, message } of listBlockingFindings(outcome.result.evaluation)) {

@@ -30,7 +30,7 @@ export function addPrimaryReplacement(
 ): IncidentProcedure {
   if (protection.replacedBy !== undefined) {
     throw new ExpectedError(
-      `${environment}: cannot take over: it is itself replaced by ${protection.replacedBy}, so it has no workers`,
+      `${environment}: cannot take over: its stack file says that it is itself replaced by ${protection.replacedBy}, so it runs no workers`,
       {
         next: "name the environment that takes over, or remove palisade:protection.replacedBy",
       },
@@ -81,6 +81,6 @@ function renderReplacedStackFile(folder: string, primary: string, standby: strin
   const { text } = applyStackFileEdits(original, [{ path: KEY_PATH, value: standby }], parse(original), project.name);
   if (readStackFileValue(parse(text), KEY_PATH) === standby) return text;
   throw new ExpectedError(`${name}: palisade:protection is in a form that cannot be edited, such as JSON in a string`, {
-    next: `set its key replacedBy to ${standby} yourself, to record that ${standby} takes over from ${primary}`,
+    next: `set palisade:protection.replacedBy to ${standby} yourself, to record that ${standby} takes over from ${primary}`,
   });
 }

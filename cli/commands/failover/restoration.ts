@@ -59,7 +59,7 @@ export function findPrimaryCluster({ account, standby }: StackConfig, options: F
   throw new ExpectedError(
     `--region: restoring the PVCs from their snapshots in ${region} may lose data, because their EBS volumes in ${home} may have newer data`,
     {
-      next: "add --from-snapshots to restore without that newer data",
+      next: "add --from-snapshots to accept that loss",
     },
   );
 }

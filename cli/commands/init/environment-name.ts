@@ -15,7 +15,7 @@ export function checkNewEnvironmentName(environment: string, folder: string): vo
   );
   if (other === undefined) return;
   throw new ExpectedError(
-    `init: ${environment} would share the AWS names ${getPhysicalName({ environment }, "*")} with ${other}, because resource names use a shortened environment name`,
+    `init: ${environment} would get the same AWS resource names (${getPhysicalName({ environment }, "*")}) as the existing environment ${other}, because those names use a shortened environment name`,
     {
       next: "use another name",
     },

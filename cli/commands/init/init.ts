@@ -175,7 +175,7 @@ function locateSchema(folder: string): string {
 export function validateVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZone, dnsZone }: InitOptions): void {
   if (vpc !== undefined && lookUp !== true) {
     throw new ExpectedError("--vpc: cannot be combined with --offline, because the VPC is looked up in AWS", {
-      next: "leave out --offline, or write network.subnets yourself",
+      next: "leave out --offline, or leave out --vpc and then set network.subnets in the new stack file",
     });
   }
   if (vpc === undefined && (subnets ?? endpointCidr ?? hostedZone ?? dnsZone) !== undefined) {
@@ -242,7 +242,7 @@ export function chooseUnusedVpcCidr(production: boolean, taken: readonly string[
   throw new ExpectedError(
     "init: found no free range for the VPC: every candidate /16 up to 10.95.0.0 overlaps an existing VPC or a range in this project's stack files",
     {
-      next: "to skip both checks, run init --offline in an empty folder, and then set network.vpcCidr yourself",
+      next: "to skip this check, run init --offline in a new project, and then set network.vpcCidr in its stack file to a free range",
     },
   );
 }

@@ -217,9 +217,12 @@ function checkOptions(options: InitStandbyOptions, folder: string): ReadonlyMap<
 function chooseRegion({ region }: InitStandbyOptions, { account, environment }: StackConfig): string {
   const chosen = region ?? account.backupRegions[0];
   if (chosen === undefined) {
-    throw new ExpectedError(`--region: is needed, because ${environment} has no account.backupRegions`, {
-      next: `add a backup region and deploy it, or use --region ${account.region} for a new cluster in the same region`,
-    });
+    throw new ExpectedError(
+      `--region: is needed, because ${environment} has no account.backupRegions to take the standby's region from`,
+      {
+        next: `add a region to that list and deploy ${environment}, or use --region ${account.region} for a standby in the same region`,
+      },
+    );
   }
   if (getArnPartition(chosen) === getArnPartition(account.region)) return chosen;
   throw new ExpectedError(

@@ -68,7 +68,7 @@ export async function addExistingVpcSettings(
   const { vpc: vpcId = "" } = options;
   if (!vpcIdSchema.safeParse(vpcId).success) {
     throw new ExpectedError(`--vpc: must be a VPC ID, got ${formatRedactedValue(vpcId)}`, {
-      next: "aws ec2 describe-vpcs lists yours",
+      next: "to list your VPCs, run aws ec2 describe-vpcs",
     });
   }
   const parse = (text: string) => parseStackFile(`Pulumi.${environment}.yaml`, environment, text, project);

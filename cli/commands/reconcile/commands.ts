@@ -82,6 +82,6 @@ function parseMinutes(text: string): number {
   const minutes = Number(count) * (unit === "h" ? 60 : 1);
   if (minutes >= 1 && minutes <= MAX_PAUSE_MINUTES) return minutes;
   throw new InvalidArgumentError(
-    `Must be whole minutes or hours from 1m to ${MAX_PAUSE_MINUTES / 60}h, such as 90m. To end a pause, use --resume. To turn healing off, set controlPlane.autoHeal: false, or a pool's autoHeal.`,
+    `Must be whole minutes or hours from 1m to ${MAX_PAUSE_MINUTES / 60}h, such as 90m. To end a pause, use --resume. To turn auto-healing off permanently, set autoHeal: false under controlPlane or a worker pool in the stack file.`,
   );
 }

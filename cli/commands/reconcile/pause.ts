@@ -34,9 +34,12 @@ export async function requestAutoHealPause(selection: EnvironmentSelection, minu
         { next: `run ${formatCliCommand("up", plan.environment)} to update the Lambda function` },
       );
     }
-    throw new ExpectedError(`the Lambda function ${name} did not confirm the change: ${problem?.message}`, {
-      next: `${problem?.next}`,
-    });
+    throw new ExpectedError(
+      `the Lambda function ${name} did not confirm the request to pause or resume auto-healing: ${problem?.message}`,
+      {
+        next: `${problem?.next}`,
+      },
+    );
   }
   process.stdout.write((await describeAutoHealPause(target)) || "healing: not paused\n");
 }

@@ -23,7 +23,7 @@ export function parseResourceIdFromLookupOutput(
   const where = escapeControlCharacters(label);
   if (printed === RESOURCE_ID_PLACEHOLDER || MISSING_VALUE_WORDS.has(printed)) {
     throw new ExpectedError(`${where}: needs the resource's real id in --found, got ${printed}`, {
-      next: "use the id that its lookup command prints, or --absent if that prints nothing (recover without -o shows the command)",
+      next: "use its id in AWS, or --absent if the resource doesn't exist. Run recover without -o to see how to look it up",
     });
   }
   const id = RESOURCE_LOOKUPS_BY_TYPE[type]?.idOf?.(printed) ?? printed;
@@ -40,7 +40,7 @@ export function parseResourceIdFromLookupOutput(
     throw new ExpectedError(
       `${where}: --found must give an id of this resource type, got ${escapeControlCharacters(id)}`,
       {
-        next: `use what its lookup command prints, such as ${known.example} (recover without -o shows the command)`,
+        next: `use an id such as ${known.example}. Run recover without -o to see how to look it up`,
       },
     );
   }

@@ -84,7 +84,7 @@ function parseFoundOptions(texts: readonly string[]): ReadonlyMap<string, string
   for (const [name, id] of texts.map(splitNameAndId)) {
     if (found.has(name)) {
       throw new ExpectedError(
-        `--found: ${escapeControlCharacters(name)} is given twice, also with ${escapeControlCharacters(id)}`,
+        `--found: ${escapeControlCharacters(name)} is given twice, the second time with the id ${escapeControlCharacters(id)}`,
         { next: "leave one of them out" },
       );
     }

@@ -100,7 +100,7 @@ function findIdToAdopt(
     throw new ExpectedError(
       `${escapeControlCharacters(label)}: may have been created by the interrupted up, so you must say whether it exists`,
       {
-        next: `run its lookup command (recover without -o shows it), and add ${options.join(" or ")}`,
+        next: `run recover without -o to see how to look it up, then add ${options.join(" or ")}`,
       },
     );
   }

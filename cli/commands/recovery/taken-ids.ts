@@ -40,7 +40,7 @@ export function rejectResourceIdAlreadyInState(
   throw new ExpectedError(
     `${escapeControlCharacters(operation.label)}: cannot have an id that already belongs to ${escapeControlCharacters(owner)}, got ${escapeControlCharacters(id)}`,
     {
-      next: "use another id that its lookup command prints, or --absent if there is none (recover without -o shows the command)",
+      next: "give this resource's own id with --found, or use --absent if it doesn't exist. Run recover without -o to see how to look it up",
     },
   );
 }

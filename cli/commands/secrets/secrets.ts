@@ -41,7 +41,9 @@ export async function runSecretsNewCommand(options: BundleWriteOptions): Promise
     throw new ExpectedError("--plain-text: cannot be combined with --recipient", { next: "leave one of them out" });
   }
   if (plainText && out === STANDARD_OUTPUT) {
-    throw new ExpectedError("--plain-text: needs a file", { next: "add -o FILE, because printed text stays in logs" });
+    throw new ExpectedError("--plain-text: needs a file", {
+      next: "add -o FILE, because printed keys could be logged",
+    });
   }
   if (!plainText) withRecipientErrors(() => validateAgeRecipients(recipients));
   if (out !== STANDARD_OUTPUT) rejectExistingFile(out);
@@ -50,7 +52,7 @@ export async function runSecretsNewCommand(options: BundleWriteOptions): Promise
   writeBundle(out, plainText ? text : await encryptTextWithAge(text, recipients), recipients);
   if (plainText) {
     warn(
-      `${escapeControlCharacters(out)}: holds every key of the cluster in plain text; encrypt it (${formatCliCommand("secrets encrypt")}), and remove it`,
+      `${escapeControlCharacters(out)}: holds every key of the cluster in plain text; encrypt it (${formatCliCommand("secrets encrypt")}), then delete the unencrypted file`,
     );
   }
   return ExitCode.passed;

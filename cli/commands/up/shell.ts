@@ -28,7 +28,7 @@ export async function runShellCommand(
   warnOfConflictingBackend(config);
   if (program === undefined && process.stdin.isTTY !== true) {
     throw new ExpectedError("shell: an interactive shell needs a terminal, but standard input is not one", {
-      next: "name the command to run after --, as in -- pulumi stack output",
+      next: `pass a command to run instead, such as ${formatCliCommand("shell", environment, "-- pulumi stack output")}`,
     });
   }
   const caller = await withProgress(requireCallerInAccount(config.account));

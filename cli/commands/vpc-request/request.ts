@@ -43,7 +43,7 @@ export function runVpcRequestCommand(selection: EnvironmentSelection, range: str
   const isProposal = readRawStackFileSection(stackFile, "network")["subnets"] === undefined;
   if (!isProposal && range !== undefined) {
     throw new ExpectedError(
-      `--cidr: is only for proposing subnets, but the stack file already has network.subnets, got ${formatRedactedValue(range)}`,
+      `--cidr: cannot be used when the stack file already lists the subnets in network.subnets, got ${formatRedactedValue(range)}`,
       {
         next: "leave out --cidr",
       },
@@ -139,7 +139,7 @@ export function planWithProposedSubnets(stackFile: StackFile, given: string | un
     // told that the CIDR range is too small.
     const subnetKeys = subnets.map((_, index) => formatConfigPath(["network", "subnets", index]));
     const own = error.problems.filter(({ path }) => !subnetKeys.some((key) => isAtOrBelowConfigKey(path, key)));
-    throw own.length > 0 ? new ConfigError(error.subject, own) : tooSmall("the max of the worker pools");
+    throw own.length > 0 ? new ConfigError(error.subject, own) : tooSmall("the worker pools at their max size");
   }
 }
 

@@ -72,7 +72,7 @@ function readEntries(project: string): readonly unknown[] {
   const list = listSchema.safeParse(readStackYaml(PACK_LIST_FILE, read.text, (path) => path.join(".")).value);
   if (!list.success)
     throw createPackListError([
-      "must have a single key, packs, with a list of policy packs; write packs: [{ path: FOLDER }]",
+      "must have a single key, packs, that lists the policy packs; for example, packs: [{ path: FOLDER }]",
     ]);
   return list.data?.packs ?? [];
 }

@@ -118,7 +118,7 @@ it("does not pass a program that exits with 0 before it is evaluated", async () 
 
 it("writes a comment for a revision that is missing", async () => {
   expect((await start("gate --all --against trunk --reports out").ended).code).toBe(2);
-  expect(readFileSync(at("out/all.md"), "utf8")).toContain("--against: names no commit");
+  expect(readFileSync(at("out/all.md"), "utf8")).toContain("--against: no such revision");
 });
 
 it("runs the base beside the head, and leaves no process, checkout or report after Ctrl-C", async () => {

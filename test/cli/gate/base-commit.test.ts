@@ -25,7 +25,7 @@ it("compares a branch that is behind with its merge base, which a shallow clone 
   expect((await resolveCommit("main", root)).id).toBe(tip);
   expect((await resolveMergeBase("main", root)).id).toBe(start);
   expect(stderr).toHaveBeenCalledWith(expect.stringContaining("HEAD is behind main"));
-  await expect(resolveMergeBase("--all", root)).rejects.toThrow(/names no commit.*name a branch/);
+  await expect(resolveMergeBase("--all", root)).rejects.toThrow(/no such revision.*name a branch/);
   git(root, "clone", "--depth=1", "--no-single-branch", `file://${root}`, "clone");
   for (const revision of ["origin/main", "HEAD^"])
     await expect(resolveMergeBase(revision, join(root, "clone"))).rejects.toThrow(/in this shallow clone.*--unshallow/);

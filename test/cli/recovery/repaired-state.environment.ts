@@ -48,7 +48,7 @@ describe("a repaired state", () => {
   });
 
   it.each([
-    ["no answer", [], "you must say whether it exists; run its lookup command"],
+    ["no answer", [], "you must say whether it exists; run recover without -o to see how to look it up"],
     [
       "two answers",
       ["--found", `${VPC}=${FOUND_VPC}`, "--absent", VPC],

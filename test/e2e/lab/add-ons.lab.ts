@@ -340,7 +340,7 @@ test("verify names a missing default deny and what allows everything, and passes
   });
   const allowAll = "everything is allowed by NetworkPolicy shop/all (egress), CiliumNetworkPolicy shop/all (ingress)";
   const advice =
-    "limit such rules to peers or ports, or label the Namespace or cluster-wide policy palisade/verify=accepted";
+    "limit such rules to peers or ports, or accept them by labeling the Namespace (or cluster-wide policy) with palisade/verify=accepted";
   const probed = "default deny works in a test namespace";
   const seen = `${allowAll}; ${advice}; ${probed}`;
   expect(await verify()).toMatchObject({ result: "FAIL", seen: `no such policy in open; ${seen}` });

@@ -138,7 +138,7 @@ it("bootstrap counts the policies of a team's role before it changes anything", 
   const { Role } = await iam.createRole({ RoleName: "team", AssumeRolePolicyDocument: '{"Statement":[]}' });
   await iam.attachRolePolicy({ RoleName: "team", PolicyArn: `arn:aws:iam::${ID}:policy/palisade-dev-boundary` });
   configure("account.deployRoleArns", [Role?.Arn]);
-  expectStop(await enter(BOOTSTRAP), "team: would have 11 managed policies", "allows 10 per role; detach 1");
+  expectStop(await enter(BOOTSTRAP), "team: it would have 11 managed policies", "allows 10 per role; detach 1");
   expect(account.listWrites()).toEqual([]);
   account.intercept = (call) => (call.action === "iam:GetAccountSummary" ? reject(call, "AccessDenied") : undefined);
   expectStop(await enter("npx palisade bootstrap dev"), "unless the account allows 11", "add --yes");

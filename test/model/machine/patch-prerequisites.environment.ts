@@ -198,7 +198,9 @@ describe("disks", () => {
     'disk.model.contains("Instance Storage")',
   ])("warns of a volume for %s, unless the type has an instance store", (match) => {
     expect(check(forWorkers(select(match)))).toEqual([
-      warning("UserVolumeConfig\\[data\\] needs a second disk, which m7i.xlarge does not have, so it is never created"),
+      warning(
+        "UserVolumeConfig\\[data\\] needs a second disk, which m7i.xlarge does not have, so the volume is never created",
+      ),
     ]);
     expect(check(WITH_STORE, forWorkers(select(match)))).toEqual([]);
   });

@@ -270,7 +270,7 @@ describe("a namespace that is privileged on purpose", () => {
     expect(find(["K8S-09", "K8S-10"], namespace)).toEqual([expect.stringContaining("enforce must be")]);
     expect(find(["K8S-09", "K8S-10"], namespace, pod)).toEqual([
       expect.stringContaining(
-        "Pod violates the restricted Pod Security Standard in hostNetwork, hostPID, allowPrivilegeEscalation, capabilities.drop, seccompProfile.type, runAsNonRoot, which needs a review even in a privileged namespace",
+        "Pod violates the restricted Pod Security Standard in hostNetwork, hostPID, allowPrivilegeEscalation, capabilities.drop, seccompProfile.type, runAsNonRoot; these fields need a review even in a privileged namespace",
       ),
     ]);
   });

@@ -89,7 +89,7 @@ test("a PodRole for every bucket, an open bucket and a wider worker role fail, o
     new aws.iam.RolePolicyAttachment("shop", { role: "palisade-prod-worker", policyArn }, options);
   });
   expect(listFindings(recorded)).toEqual([
-    "public-access-blocks-must-stay-on shop: leaves Block Public Access off for blockPublicPolicy, restrictPublicBuckets",
+    "public-access-blocks-must-stay-on shop: leaves these Block Public Access settings off: blockPublicPolicy, restrictPublicBuckets",
     "pod-roles-must-name-their-resources shop: allows s3:GetObject on every bucket",
     "roles-of-the-cluster-must-not-be-widened shop: changes the permissions of Palisade's role roles-worker",
   ]);

@@ -82,7 +82,7 @@ describe("buckets and secrets", () => {
     expect(bucket(foreign())).toEqual(toFailedReport(NO_TLS));
     expect(bucket(plain)).toEqual(toFailedReport(NO_ACCOUNT));
     expect(getReport(SECRET, undefined)).toEqual(
-      toFailedReport("made: must have a policy that denies requests without TLS and from other accounts"),
+      toFailedReport("made: must have a policy that denies both requests without TLS and requests from other accounts"),
     );
   });
 

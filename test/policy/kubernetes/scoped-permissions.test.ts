@@ -170,7 +170,7 @@ describe("aggregation", () => {
     "by %j may include roles that are not in the stack",
     (selector) => {
       expect(getPolicyReport(noRbacEscalationPolicy, aggregate("all", selector), bind("all")).findings).toEqual([
-        expect.stringContaining("aggregationRule must match labels of your own"),
+        expect.stringContaining("aggregationRule might select ClusterRoles other than your own"),
       ]);
     },
   );

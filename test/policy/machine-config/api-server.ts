@@ -4,7 +4,7 @@ import { argument, argumentRow, type MachineConfigMutation, mutations, ONLY_113,
 const DEFAULT_ANSWERS =
   "KubeAuthenticationConfig.configuration.anonymous.enabled must be false: by default kube-apiserver accepts anonymous requests";
 const PATHS =
-  "KubeAuthenticationConfig.configuration.anonymous.enabled must be false, even if it is limited to certain paths";
+  "KubeAuthenticationConfig.configuration.anonymous.enabled must be false, even if anonymous access is limited to certain paths";
 const anonymous = mutations("anonymous-requests-must-be-refused", [
   ...["true", true, "T", "", null, "0ff"].map((value) =>
     argumentRow("apiServer", "anonymous-auth", value, "must be false", ONLY_113),

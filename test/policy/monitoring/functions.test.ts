@@ -42,9 +42,7 @@ describe("what a function runs on and who may call it", () => {
 
   test.each(["nodejs98.x", "python3.99", "provided.al2099"])("says that %s needs a newer Palisade", (runtime) => {
     expect(judged(FUNCTION, { runtime })).toEqual(
-      toFailedReport(
-        "made: runtime is newer than any that this version of Palisade knows, so it can't check that AWS maintains it",
-      ),
+      toFailedReport("made: runtime is too new for this version of Palisade to check whether AWS maintains it"),
     );
   });
 

@@ -213,12 +213,12 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
     [
       "a database on another port",
       (draft) => draft.change(draft.first(RDS), { port: 5433 }),
-      "listens on 5433/tcp, which the security group of orders-db blocks",
+      "listens on 5433/tcp, but its entry orders-db in network.destinations doesn't open that port",
     ],
     [
       "a port that nothing listens on",
       (draft) => draft.change(draft.first(RDS), { engine: "mysql", port: undefined }),
-      "the entry orders-db in network.destinations opens 5432/tcp, but no resource with its security group listens there",
+      "the entry orders-db in network.destinations opens 5432/tcp, on which no resource in that entry's security group listens",
     ],
     [
       "a database in the workers' subnets",
