@@ -450,7 +450,7 @@ export class ClusterWatch {
       throw createPulumiRunError(
         `the deployment stopped, because another process changed the cluster's Talos secrets during this run (${changed.join(", ")})`,
         {
-          next: `if somebody ran palisade revoke, store the new Talos CA and join tokens in palisade:talosAuthority, then deploy again (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
+          next: `if somebody ran palisade revoke, store the new Talos CA and the new join tokens in palisade:talosAuthority, then deploy again (${formatDocsPath("docs/runbooks/leaked-talosconfig.md")})`,
         },
       );
     }

@@ -51,5 +51,7 @@ it.each([
 
 it("rejects a name whose AWS resources would be named like another environment's", async () => {
   await init("prod-eu-west-1");
-  await expect(init("prodew1okdy8")).rejects.toThrow("palisade-prodew1okdy8-* with prod-eu-west-1");
+  await expect(init("prodew1okdy8")).rejects.toThrow(
+    "(palisade-prodew1okdy8-*) as the existing environment prod-eu-west-1",
+  );
 });

@@ -28,7 +28,7 @@ export async function requirePacksToPass(stackFile: StackFile, stage: StandbySta
   const outcome = await evaluateAtStage(stackFile, stage);
   if (outcome?.status !== "evaluated")
     return warn(
-      `${stackFile.environment} could not be checked against the packs in ${PACK_LIST_FILE} in advance, because your Pulumi program could not be previewed without AWS access. The failover continues, and pulumi up will run the packs`,
+      `${stackFile.environment} could not be checked against the packs in ${PACK_LIST_FILE} in advance, because your Pulumi program could not be previewed without AWS access. This command continues, and its deployment runs the packs`,
     );
   const problems: string[] = [];
   for (const { pack, policy, urn, message } of listBlockingFindings(outcome.result.evaluation)) {

@@ -81,6 +81,6 @@ function renderReplacedStackFile(folder: string, primary: string, standby: strin
   const { text } = applyStackFileEdits(original, [{ path: KEY_PATH, value: standby }], parse(original), project.name);
   if (readStackFileValue(parse(text), KEY_PATH) === standby) return text;
   throw new ExpectedError(`${name}: palisade:protection is in a form that cannot be edited, such as JSON in a string`, {
-    next: `set palisade:protection.replacedBy to ${standby} yourself, to record that ${standby} takes over from ${primary}`,
+    next: `set replacedBy to ${standby} inside palisade:protection yourself, to record that ${standby} takes over from ${primary}`,
   });
 }

@@ -242,7 +242,7 @@ export function chooseUnusedVpcCidr(production: boolean, taken: readonly string[
   throw new ExpectedError(
     "init: found no free range for the VPC: every candidate /16 up to 10.95.0.0 overlaps an existing VPC or a range in this project's stack files",
     {
-      next: "to skip this check, run init --offline in a new project, and then set network.vpcCidr in its stack file to a free range",
+      next: "to skip this check, run init --offline in an empty folder, and then set network.vpcCidr in the new stack file to a free range",
     },
   );
 }

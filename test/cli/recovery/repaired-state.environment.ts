@@ -100,7 +100,7 @@ describe("a repaired state", () => {
         [`${A}=${NEW}\n${NEW}`, `${B}=${NEW}`],
         `${A}: --found must give an id of this resource type, got ${NEW}\\u000a`,
       ],
-      ["one id for two", [`${A}=${NEW}`, `${B}=${NEW}`], `::control-plane-a, got ${NEW}; use another id`],
+      ["one id for two", [`${A}=${NEW}`, `${B}=${NEW}`], `::control-plane-a, got ${NEW}; give this resource's own id`],
       ["two ids for one", [`${A}=${NEW}`, `${A}=i-0123456789abcdef0`], `--found: ${A} is given twice`],
     ])("is not written with %s", async (_, found, message) => {
       const { code, stderr } = await repair(exported(staging, both()), ...found.flatMap((one) => ["--found", one]));

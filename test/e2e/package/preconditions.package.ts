@@ -175,5 +175,5 @@ it("a stale role stops a change of the running environment until bootstrap has r
   expectEnd(await enter(BOOTSTRAP), 0);
   const cured = await enter("npx palisade shell dev -- pulumi preview");
   expectEnd(cured, 0, "aws:route53:Record");
-  expect(cured.text).not.toMatch(/doesn't allow|are not checked/);
+  expect(cured.text).not.toMatch(/doesn't allow|are not checked|without checking them/);
 });
