@@ -70,7 +70,7 @@ export async function runRotateCommand(environment: string, options: RotateOptio
   const now = new Date();
   if (options.revert && findSettingToRevertKeyRotation(config.keys?.rotation) === undefined)
     return reportRejectedStackFileEdit(source, [
-      `--revert: only a key rotation at the stage "accept" or "issue" can be reverted, but keys.rotation is ${config.keys?.rotation ?? "not set"}; if the last change to keys.rotation is not deployed yet, undo it by restoring the previous stack file (${KEY_ROTATION_RUNBOOK_LINK})`,
+      `--revert: only a key rotation at the stage "accept" or "issue" can be reverted, but keys.rotation is ${config.keys?.rotation ?? "not set"}; if you have not deployed the last change, restore the stack file (${KEY_ROTATION_RUNBOOK_LINK})`,
     ]);
   const keys = chooseNextKeyRotationSettings(config, options, now);
   const key = options.renew ? "renewedOn" : "rotation";
@@ -183,10 +183,7 @@ async function rewriteSecrets(plan: Plan): Promise<readonly string[]> {
 async function sendRotationRequest<T extends object>(plan: Plan, request: object): Promise<T> {
   const answer = (await invokeEnvironmentLambda(plan, plan.reconcile.name, request)) as T | ClusterStatus;
   if (!("cluster" in answer)) return answer;
-  throw new ExpectedError(
-    "the cluster's Lambda function is from a release of Palisade that is too old to rotate keys",
-    {
-      next: `run ${formatCliCommand("up", plan.environment)} first`,
-    },
-  );
+  throw new ExpectedError("the Lambda function is too old to rotate keys", {
+    next: `run ${formatCliCommand("up", plan.environment)} first`,
+  });
 }
