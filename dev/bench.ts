@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { ExitCode, ExpectedError } from "../cli/lib/exit";
 import { PALISADE_ROOT } from "../cli/lib/root";
 import { clearProgressLine, formatHeading, renderTerminalTable, showProgressLine } from "../cli/lib/terminal";
+import { listReleasedSampleArguments, locateReleasedSample } from "../test/support/stack/released-samples";
 import { benchmarkAmiUpload } from "./bench/ami";
 import { benchmarkApplicationPreviews } from "./bench/applications";
 import { benchmarkBackups } from "./bench/backups";
@@ -71,7 +72,7 @@ async function benchmarkPreviews(runs: number): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "palisade-bench-"));
   try {
     const large = join(folder, "Pulumi.bench.yaml");
-    const staging = readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8");
+    const staging = readFileSync(locateReleasedSample("staging"), "utf8");
     writeFileSync(large, buildLargeStackFile(staging, LARGE_STACK_RESOURCES - RESOURCES_BESIDE_POOLS));
     const commands = listTimedCommands(large);
     const measured = new Map(commands.map((command) => [command, [] as TimedProcessResult[]]));
@@ -99,10 +100,9 @@ function parseRunCount(text: string): number {
 }
 
 function listTimedCommands(large: string): readonly TimedCommand[] {
-  const preview = (environment: string, ...rest: readonly string[]) => [
+  const preview = (...rest: readonly string[]) => [
     join(PALISADE_ROOT, "cli", "start.mjs"),
     "preview",
-    environment,
     "--json",
     ...rest,
   ];
@@ -113,9 +113,9 @@ function listTimedCommands(large: string): readonly TimedCommand[] {
     ...rest,
   ];
   return [
-    { title: "preview staging", args: preview("staging") },
+    { title: "preview staging", args: preview(...listReleasedSampleArguments("staging")) },
     { title: "staging under Pulumi's mocks", args: mocks("staging") },
-    { title: "preview prod", args: preview("prod") },
+    { title: "preview prod", args: preview(...listReleasedSampleArguments("prod")) },
     { title: "prod under Pulumi's mocks", args: mocks("prod") },
     { title: "preview of many pools", args: preview("bench", "--config", large) },
     { title: "many pools under Pulumi's mocks", args: mocks("bench", large) },

@@ -13,13 +13,14 @@ import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, renderTerminalTable } from "../../cli/lib/terminal";
 import { readSampleDisk } from "../../test/rigs/ami/disk";
 import { AwsApi, nest } from "../../test/rigs/aws-api/aws-api";
+import { listReleasedSampleArguments, selectReleasedSample } from "../../test/support/stack/released-samples";
 import { timeNodeProcess } from "./process-run";
 
 const SECTOR_BYTES = 512;
 const MIB = 1024 ** 2;
 
 export async function benchmarkAmiUpload(): Promise<string> {
-  const { id } = loadEnvironment({ environment: "staging" }).config.account;
+  const { id } = loadEnvironment(selectReleasedSample("staging")).config.account;
   let uploaded = 0;
   const aws = await AwsApi.start({
     "sts:GetCallerIdentity": () => nest("Response GetCallerIdentityResult Arn", `arn:aws:iam::${id}:user/bench`),
@@ -41,7 +42,16 @@ export async function benchmarkAmiUpload(): Promise<string> {
       writeDisk(file, gib * BYTES_PER_GIB);
       uploaded = 0;
       const { milliseconds } = await timeNodeProcess(
-        [join(PALISADE_ROOT, "cli", "start.mjs"), "ami", "staging", "--talos", "v1.14.1", "--file", file, "--json"],
+        [
+          join(PALISADE_ROOT, "cli", "start.mjs"),
+          "ami",
+          ...listReleasedSampleArguments("staging"),
+          "--talos",
+          "v1.14.1",
+          "--file",
+          file,
+          "--json",
+        ],
         {
           ...aws.variables,
           NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "peak-memory.cjs"))}`,

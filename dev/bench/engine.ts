@@ -2,12 +2,12 @@
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadEnvironment } from "../../cli/lib/environment";
 import { compilePolicyPack } from "../../cli/lib/policy-pack";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, showProgressLine } from "../../cli/lib/terminal";
 import { type EngineRun, EngineStack, engineFailure } from "../../test/rigs/engine/engine-stack";
 import { findPulumi } from "../../test/rigs/engine/pulumi-command";
+import { listReleasedSampleArguments, readReleasedSample } from "../../test/support/stack/released-samples";
 import { computeMinMedianMax, timeNodeProcess } from "./process-run";
 import { renderTimingTable } from "./timing-table";
 
@@ -40,7 +40,7 @@ export async function measureEngineTimes(runs: number): Promise<EngineBenchmarkT
   let lifecycle: readonly number[] = [];
   for (const environment of ENVIRONMENTS) {
     const folder = mkdtempSync(join(tmpdir(), "palisade-bench-engine-"));
-    const stack = await EngineStack.create(folder, pulumi, loadEnvironment({ environment }).stackFile);
+    const stack = await EngineStack.create(folder, pulumi, readReleasedSample(environment));
     try {
       const usage = join(folder, "usage.jsonl");
       const variables = { NODE_OPTIONS: `--require ${USAGE_HOOK}`, PALISADE_BENCH_USAGE: usage };
@@ -48,7 +48,12 @@ export async function measureEngineTimes(runs: number): Promise<EngineBenchmarkT
       const engine: number[] = [];
       for (let round = 0; round <= runs; round++) {
         showProgressLine(`${environment} on the engine, round ${round} of ${runs} ...`);
-        const ours = await timeNodeProcess([join(PALISADE_ROOT, "cli", "start.mjs"), "preview", environment, "--json"]);
+        const ours = await timeNodeProcess([
+          join(PALISADE_ROOT, "cli", "start.mjs"),
+          "preview",
+          ...listReleasedSampleArguments(environment),
+          "--json",
+        ]);
         const theirs = requireDuration(await stack.preview({ variables }));
         // The first round only fills caches, and isn't counted.
         if (round === 0) continue;

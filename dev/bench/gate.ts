@@ -22,6 +22,7 @@ const MAX_OVERHEAD = 1.2;
 const PROGRAM_WITH_SDKS = `import * as aws from "@pulumi/aws";
 import * as k8s from "@pulumi/kubernetes";
 import { ApplicationNamespace, deploy } from "palisade";
+import { locateReleasedSample } from "../../test/support/stack/released-samples";
 
 export = async () => {
   const cluster = await deploy();
@@ -63,8 +64,8 @@ function installProject(folder: string): string {
   writeFileSync(join(project, ".npmrc"), "yes=false\n");
   for (const file of ["index.ts", "Pulumi.yaml"])
     cpSync(join(PALISADE_ROOT, "examples", "minimal", file), join(project, file));
-  for (const path of ["Pulumi.staging.yaml", "policy/config"])
-    cpSync(join(PALISADE_ROOT, path), join(project, path), { recursive: true });
+  cpSync(locateReleasedSample("staging"), join(project, "Pulumi.staging.yaml"));
+  cpSync(join(PALISADE_ROOT, "policy/config"), join(project, "policy/config"), { recursive: true });
   npm(project, "install", "--ignore-scripts", join(folder, npm(PALISADE_ROOT, "pack", "--pack-destination", folder)));
   writeFileSync(join(project, ".gitignore"), "node_modules\n.palisade\n");
   const settings = ["user.name=bench", "user.email=bench@example.com", "commit.gpgSign=false"];

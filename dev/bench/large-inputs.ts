@@ -8,7 +8,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { parseDocument } from "yaml";
-import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, renderTerminalTable, showProgressLine } from "../../cli/lib/terminal";
 import { ConfigError } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
@@ -18,6 +17,7 @@ import { planProblems } from "../../model/plan";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { detectSecretsInText } from "../../policy/keys/plain-secrets";
 import { matchesIamWildcard } from "../../policy/stack/wildcard";
+import { locateReleasedSample } from "../../test/support/stack/released-samples";
 import { computeMinMedianMax, measureCpuMilliseconds } from "./process-run";
 
 /** Prefixes that partially match a pattern for secrets. Repeating them exposes backtracking in the patterns. */
@@ -97,7 +97,7 @@ function createHostDocument(index: number): string {
 }
 
 function checkPatch(documents: number, create: (index: number) => string): void {
-  const stack = parseDocument(readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8"));
+  const stack = parseDocument(readFileSync(locateReleasedSample("staging"), "utf8"));
   stack.setIn(["config", "palisade:talos", "patches"], ["@a.yaml"]);
   const { environment, values } = parseStackFile("Pulumi.staging.yaml", "staging", stack.toString());
   const directory = mkdtempSync(join(tmpdir(), "palisade-bench-"));

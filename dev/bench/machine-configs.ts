@@ -9,6 +9,7 @@ import { renderMachineConfig } from "../../model/machine/documents";
 import { listAllMachinePlans } from "../../model/machine/plan";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { generateSecretsBundle } from "../../pki/new-bundle";
+import { selectReleasedSample } from "../../test/support/stack/released-samples";
 
 const TALOSCTL = join(PALISADE_ROOT, ".palisade", "tools", "talosctl");
 /**
@@ -34,7 +35,9 @@ export async function measureMachineConfigTimes(runs: number): Promise<MachineCo
   if (!existsSync(TALOSCTL)) return undefined;
   const bundle = await generateSecretsBundle(new Date());
   const secrets = renderBundle(bundle);
-  const plans = ["staging", "prod"].map((environment) => loadEnvironment({ environment }).plan.machines);
+  const plans = ["staging", "prod"].map(
+    (environment) => loadEnvironment(selectReleasedSample(environment)).plan.machines,
+  );
   const ours: number[] = [];
   const talosctl: number[] = [];
   for (let round = 0; round <= runs; round++) {

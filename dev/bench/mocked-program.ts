@@ -7,12 +7,13 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { PALISADE_ROOT } from "../../cli/lib/root";
-import { parseStackFile, readStackFile } from "../../config/read/stack-file";
+import { parseStackFile } from "../../config/read/stack-file";
+import { readReleasedSample } from "../../test/support/stack/released-samples";
 
 async function run(environment: string, file: string | undefined): Promise<void> {
   const stackFile =
     file === undefined
-      ? readStackFile(PALISADE_ROOT, environment)
+      ? readReleasedSample(environment)
       : parseStackFile(basename(file), environment, readFileSync(file, "utf8"));
   let resources = 0;
   await pulumi.runtime.setMocks(

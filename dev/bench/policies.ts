@@ -9,6 +9,7 @@ import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, renderTerminalTable, showProgressLine } from "../../cli/lib/terminal";
 import { POLICIES } from "../../policy/catalog";
+import { locateReleasedSample } from "../../test/support/stack/released-samples";
 import { type CheckovFinding, ensureCheckovInstalled, runCheckov, writeCheckovInput } from "./checkov";
 import { enlargeStateWithCopies } from "./copied-state";
 import { buildLargeStackFile } from "./large-stack";
@@ -93,10 +94,7 @@ function measureGrowth(state: PulumiStateForPolicies): string {
 /** Times the gate on an exported state, and finds the peak memory of its processes. */
 async function measureLargeStack(folder: string, runs: number): Promise<string> {
   const file = join(folder, "Pulumi.bench.yaml");
-  writeFileSync(
-    file,
-    buildLargeStackFile(readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8"), LARGE_POOL_RESOURCES),
-  );
+  writeFileSync(file, buildLargeStackFile(readFileSync(locateReleasedSample("staging"), "utf8"), LARGE_POOL_RESOURCES));
   const written = join(PALISADE_ROOT, ".palisade", "bench");
   try {
     showProgressLine("recording a stack of 5,000 resources ...");

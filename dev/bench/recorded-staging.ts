@@ -5,16 +5,16 @@
 
 import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { recordProgramResourcesOffline } from "../../cli/evaluate/program";
-import { loadEnvironment } from "../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { showProgressLine } from "../../cli/lib/terminal";
 import { PreviewPrivateKeyGenerator } from "../../cli/offline/throw-away-keys";
+import { readReleasedSample } from "../../test/support/stack/released-samples";
 
 let recorded: PulumiStateForPolicies | undefined;
 
 export async function recordStagingState(): Promise<PulumiStateForPolicies> {
   showProgressLine("recording staging ...");
-  const { stackFile } = loadEnvironment({ environment: "staging" });
+  const stackFile = readReleasedSample("staging");
   recorded ??= (
     await recordProgramResourcesOffline(stackFile, "recorded", new PreviewPrivateKeyGenerator(), PALISADE_ROOT)
   ).withSecrets;

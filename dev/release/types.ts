@@ -10,7 +10,13 @@ import ts from "typescript";
 import { listExportTypeDifferences } from "./type-differences";
 
 /** The commits of the releases that were an npm package, and so exported types. */
-const RELEASES = { "0.2.0": "7b8e0db", "0.3.0": "2c7d39eb", "0.4.0": "61c245cf", "0.5.0": "2214802d" };
+const RELEASES = {
+  "0.2.0": "7b8e0db",
+  "0.3.0": "2c7d39eb",
+  "0.4.0": "61c245cf",
+  "0.5.0": "2214802d",
+  "0.6.0": "e869deef",
+};
 const RELEASED_PROGRAMS = "test/e2e/released/*/*.ts.txt";
 const ENTRY_POINTS = { palisade: "program/deploy.ts", "palisade/components": "program/components.ts" };
 /**

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { runCliCommand } from "../support/cli/command";
+import { listReleasedSampleArguments } from "../support/stack/released-samples";
 
 const KEY = "arn:aws:kms:eu-central-1:111122223333:key/11111111-2222-3333-4444-555555555555";
 const BACKEND = ["--state-bucket", "example-pulumi-state", "--state-key", KEY, "--config-key", KEY];
@@ -24,7 +25,14 @@ it("prints the role and its policies as JSON, and writes the same documents", as
   const above = mkdtempSync(join(tmpdir(), "palisade-deploy-role-"));
   try {
     const folder = join(above, "policies");
-    const { code, stdout, stderr } = await runCliCommand("deploy-role", "prod", ...BACKEND, "--json", "--out", folder);
+    const { code, stdout, stderr } = await runCliCommand(
+      "deploy-role",
+      ...listReleasedSampleArguments("prod"),
+      ...BACKEND,
+      "--json",
+      "--out",
+      folder,
+    );
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     const { trust, policies: attached, boundary, podBoundary } = JSON.parse(stdout) as Printed;
     expect(trust).toEqual({
@@ -40,7 +48,13 @@ it("prints the role and its policies as JSON, and writes the same documents", as
     for (const { name, document } of policies) {
       expect(JSON.parse(readFileSync(join(folder, `${name}.json`), "utf8"))).toEqual(document);
     }
-    const again = await runCliCommand("deploy-role", "prod", ...BACKEND, "--out", folder);
+    const again = await runCliCommand(
+      "deploy-role",
+      ...listReleasedSampleArguments("prod"),
+      ...BACKEND,
+      "--out",
+      folder,
+    );
     expect(again.code).toBe(2);
     expect(again.stderr).toContain("is not empty");
   } finally {

@@ -7,6 +7,7 @@ import { formatEvaluationSummary, renderPolicyEvaluation } from "../../cli/lib/r
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import type { RecordedResource } from "../../cli/offline/deployment";
 import { CachedThrowAwayKeys } from "../support/stack/cached-keys";
+import { locateReleasedSample } from "../support/stack/released-samples";
 
 const NAME = "test-failed";
 
@@ -45,7 +46,7 @@ it("exits with 1, names the rule, the resource and what to do, and shows no valu
   });
   const { runPreviewCommand } =
     require("../../cli/commands/preview/preview") as typeof import("../../cli/commands/preview/preview");
-  const file = join(PALISADE_ROOT, "Pulumi.staging.yaml");
+  const file = locateReleasedSample("staging");
   const code = await runPreviewCommand({
     environment: NAME,
     file,

@@ -1,7 +1,7 @@
 /** What `init --standby-of` derives and rejects. standby.command.ts runs the previews of its results. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { parseDocument } from "yaml";
 import { runInitCommand } from "../../cli/commands/init/init";
 import type { InitStandbyOptions } from "../../cli/commands/init/options";
@@ -16,6 +16,7 @@ import { NEW_CLUSTER_VERSIONS } from "../../config/schema/releases";
 import { POLICIES } from "../../policy/catalog";
 import { findSuppression, listUnusedSuppressions } from "../../policy/suppression-matching";
 import { formatUtcDay, readProjectSuppressions } from "../../policy/suppressions";
+import { locateReleasedSample } from "../support/stack/released-samples";
 
 let folder: string;
 let printed: string;
@@ -46,7 +47,9 @@ function put(name: string, content: string | Buffer): void {
 /** `changes`: by path below `config`. A path without a namespace is Palisade's. */
 function writePrimary(source: string, changes: Readonly<Record<string, unknown>> = {}): void {
   cpSync(join(PALISADE_ROOT, "examples/production/Pulumi.yaml"), join(folder, "Pulumi.yaml"));
-  const document = parseDocument(readFileSync(join(PALISADE_ROOT, source), "utf8").replaceAll("-staging-", "-prod-"));
+  const document = parseDocument(
+    readFileSync(resolve(PALISADE_ROOT, source), "utf8").replaceAll("-staging-", "-prod-"),
+  );
   for (const [path, value] of Object.entries(changes)) {
     const keys = ["config", ...(path.includes(":") ? path : `palisade:${path}`).split(".")];
     if (value === undefined) document.deleteIn(keys);
@@ -74,7 +77,7 @@ async function expectRejection(options: Partial<InitStandbyOptions>, message: Re
 }
 
 it("moves the prod sample to its backup region, and names the primary's region only as that", async () => {
-  writePrimary("Pulumi.prod.yaml");
+  writePrimary(locateReleasedSample("prod"));
   const { config } = await derive();
   expect(config.standby).toEqual({ of: "prod", region: "eu-central-1", stage: "waiting", overrides: [] });
   expect(config.account).toMatchObject({
@@ -113,7 +116,7 @@ it.each(["dev", "prod"])("derives a standby of init's own %s, with its levels", 
 });
 
 it("names no number of vCPUs if an instance type doesn't reveal it", async () => {
-  writePrimary("Pulumi.prod.yaml", { "workers.0.instanceType": "m7i.metal-24xl" });
+  writePrimary(locateReleasedSample("prod"), { "workers.0.instanceType": "m7i.metal-24xl" });
   await derive();
   expect(prose()).toContain("It needs an EC2 quota for the vCPUs of its instances in eu-west-1.");
 });
@@ -187,7 +190,7 @@ it("names the new region's ECR in values, and allows and verifies images of both
 });
 
 it("keeps what is regional in the primary's own region, but not its GuardDuty detector", async () => {
-  writePrimary("Pulumi.prod.yaml", { "logs.threatDetection": "own" });
+  writePrimary(locateReleasedSample("prod"), { "logs.threatDetection": "own" });
   const { config } = await derive({ region: "eu-central-1" });
   expect(config.access.clientVpn).toBeDefined();
   expect(config.talos.image).toEqual({ id: "ami-0f1e2d3c4b5a69788" });
@@ -205,7 +208,7 @@ it("moves to another account with new age identities", async () => {
 });
 
 it("adds a bastion in place of a Client VPN, or keeps the VPN with new certificates", async () => {
-  writePrimary("Pulumi.prod.yaml", { "access.bastion": undefined });
+  writePrimary(locateReleasedSample("prod"), { "access.bastion": undefined });
   expect((await derive()).config.access).toMatchObject({ bastion: { instanceType: "t3.micro" } });
   const arn = "arn:aws:acm:eu-west-1:444455556666:certificate/0f1e2d3c-4b5a-4978-8765-43210fedcba9";
   const set = ["server", "clientCa"].map((name) => `access.clientVpn.${name}CertificateArn=${arn}`);

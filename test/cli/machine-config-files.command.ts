@@ -4,13 +4,17 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { join } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { PALISADE_ROOT } from "../../cli/lib/root";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { listAllMachinePlans } from "../../model/machine/plan";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { generateSecretsBundle } from "../../pki/new-bundle";
 import { type CommandOutput, runCliCommand, runCommandInChildProcess } from "../support/cli/command";
 import { findBundleSecretsInText, listBundleSecretPaths } from "../support/components/secret-texts";
+import {
+  listReleasedSampleArguments,
+  locateReleasedSample,
+  selectReleasedSample,
+} from "../support/stack/released-samples";
 import { at, copy, files, inFolder, modeOf, textOf, useFiles } from "./secrets-files";
 
 useFiles();
@@ -32,9 +36,9 @@ describe("complete configurations", () => {
     "of %s are written for each node as the model renders them, readable only by their owner",
     async (environment) => {
       copy("good.yaml", "bundle.yaml");
-      const ended = await machineConfigs(environment, ...PLAIN, ...OUT);
+      const ended = await machineConfigs(...listReleasedSampleArguments(environment), ...PLAIN, ...OUT);
       expect({ code: ended.code, stderr: ended.stderr }).toEqual({ code: 0, stderr: "" });
-      const { machines } = loadEnvironment({ environment }).plan;
+      const { machines } = loadEnvironment(selectReleasedSample(environment)).plan;
       const nodes = listAllMachinePlans(machines);
       expect(inFolder()).toEqual(["bundle.yaml", "out"]);
       expect(readdirSync(join(files().folder, "out")).sort()).toEqual(nodes.map(({ name }) => `${name}.yaml`).sort());
@@ -64,7 +68,7 @@ describe("complete configurations", () => {
 
   it("are listed in a table of 80 columns, with sizes and addresses and no secret", async () => {
     copy("good.yaml", "bundle.yaml");
-    const { stdout } = await machineConfigs("prod", ...PLAIN, ...OUT);
+    const { stdout } = await machineConfigs(...listReleasedSampleArguments("prod"), ...PLAIN, ...OUT);
     expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
     const bytes = Buffer.byteLength(textOf("out/control-plane-b.yaml"));
     expect(stdout).toMatch(new RegExp(`^control-plane-b\\.yaml +10\\.40\\.18\\.11 +${bytes} +never user data$`, "m"));
@@ -89,7 +93,7 @@ describe("complete configurations", () => {
 
   it("come from another stack file if one is named, with a warning if others can read the bundle", async () => {
     copy("good.yaml", "bundle.yaml", 0o644);
-    const stack = parse(readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8")) as {
+    const stack = parse(readFileSync(locateReleasedSample("staging"), "utf8")) as {
       config: Record<string, unknown>;
     };
     stack.config["palisade:workers"] = [{ name: "only", instanceType: "m7i.large", size: 1, min: 1, max: 1 }];

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { SUPPORT_DATE_WARNING } from "../support/setup/support-date";
+import { locateReleasedSample } from "../support/stack/released-samples";
 
 /** Names of stacks that only these tests have. */
 const NAMES = ["test-where", "test-ended"] as const;
@@ -14,7 +15,7 @@ let file: string;
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), "palisade-test-"));
   file = join(folder, "stack.yaml");
-  writeFileSync(file, readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml")));
+  writeFileSync(file, readFileSync(locateReleasedSample("staging")));
 });
 
 afterAll(() => {

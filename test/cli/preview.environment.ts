@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { PolicySummary } from "../../cli/evaluate/evaluation";
 import { runCliCommand } from "../support/cli/command";
 import { SUPPORT_DATE_WARNING } from "../support/setup/support-date";
+import { listReleasedSampleArguments, locateReleasedSample } from "../support/stack/released-samples";
 import { stackCopies } from "./stack-copies";
 
 const { stackFile, written } = stackCopies(["test-good", "team-platform-ap-southeast-1-b", "test-span"]);
@@ -16,7 +17,7 @@ describe("a valid configuration", () => {
       "preview",
       "test-good",
       "--config",
-      stackFile(() => {}, "Pulumi.prod.yaml"),
+      stackFile(() => {}, locateReleasedSample("prod")),
       "--json",
     );
     expect(ended.stderr).toBe(SUPPORT_DATE_WARNING);
@@ -34,7 +35,7 @@ describe("a valid configuration", () => {
   });
 
   it("has the most important facts on one screen", async () => {
-    const { code, stdout } = await runCliCommand("preview", "staging");
+    const { code, stdout } = await runCliCommand("preview", ...listReleasedSampleArguments("staging"));
     expect(code).toBe(0);
     const lines = stdout.trimEnd().split("\n");
     expect(lines.length).toBeLessThan(40);
@@ -52,7 +53,7 @@ describe("a valid configuration", () => {
 });
 
 it("prints everything within 80 columns, and without colours outside a terminal", async () => {
-  const { code, stdout } = await runCliCommand("preview", "staging", "--full");
+  const { code, stdout } = await runCliCommand("preview", ...listReleasedSampleArguments("staging"), "--full");
   expect(code).toBe(0);
   expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
   expect(stdout).not.toContain("\u001b");

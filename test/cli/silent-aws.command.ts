@@ -7,6 +7,7 @@ import { generateIdentity } from "age-encryption";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { readSampleDisk } from "../rigs/ami/disk";
 import { AwsApi, staySilent } from "../rigs/aws-api/aws-api";
+import { listReleasedSampleArguments } from "../support/stack/released-samples";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-silent-"));
 const identity = join(folder, "identity.txt");
@@ -37,7 +38,12 @@ beforeAll(async () => {
   const env = { ...process.env, ...aws.variables };
   // All at once, because each mostly waits.
   for (const [name = "", ...words] of COMMANDS) {
-    const args = [join(PALISADE_ROOT, "cli", "start.mjs"), ...name.split(" "), "staging", ...words];
+    const args = [
+      join(PALISADE_ROOT, "cli", "start.mjs"),
+      ...name.split(" "),
+      ...listReleasedSampleArguments("staging"),
+      ...words,
+    ];
     const ended = new Promise<{ code: unknown; output: string }>((resolve) =>
       execFile(process.execPath, args, { cwd: PALISADE_ROOT, env, timeout: 200_000 }, (error, stdout, stderr) =>
         resolve({ code: error === null ? 0 : error.code, output: `${stdout}${stderr}` }),

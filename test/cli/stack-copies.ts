@@ -1,9 +1,10 @@
 /** Copies of stack files with changes, and what previews of them write. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
 import { PALISADE_ROOT } from "../../cli/lib/root";
+import { locateReleasedSample } from "../support/stack/released-samples";
 
 export type Settings = Record<string, unknown>;
 
@@ -23,8 +24,8 @@ export function stackCopies(names: readonly string[]) {
   });
 
   /** `source`: the file to copy, from the repository's folder. Each copy replaces the one before. */
-  function stackFile(change: (config: Settings) => void, source = "Pulumi.staging.yaml"): string {
-    const content = parse(readFileSync(join(PALISADE_ROOT, source), "utf8")) as { config: Settings };
+  function stackFile(change: (config: Settings) => void, source = locateReleasedSample("staging")): string {
+    const content = parse(readFileSync(resolve(PALISADE_ROOT, source), "utf8")) as { config: Settings };
     change(content.config);
     const file = join(folder, "stack.yaml");
     writeFileSync(file, stringify(content));

@@ -41,8 +41,8 @@ const UNSEEN =
 
 test("the standby of the prod sample passes, and lacks only its secret", () => {
   project = copyExampleProject("production");
-  for (const name of ["Pulumi.prod.yaml", "policy/config/prod.json"])
-    cpSync(join(PALISADE_ROOT, name), join(project, name));
+  cpSync(locateReleasedSample("prod"), join(project, "Pulumi.prod.yaml"));
+  cpSync(join(PALISADE_ROOT, "policy/config/prod.json"), join(project, "policy/config/prod.json"));
   run("init prod2 --standby-of prod --offline");
   expect(run("preview prod2")).toMatch(/^PASSED prod2.*^Standby +Secrets that only prod has: palisade:alarmWebhook/ms);
 });
@@ -83,6 +83,7 @@ const UNPREPARED = `import * as aws from "@pulumi/aws";
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { ApplicationNamespace, deploy } from "palisade";
+import { locateReleasedSample } from "../support/stack/released-samples";
 
 export = async () => {
   const cluster = await deploy();
@@ -115,7 +116,7 @@ test("the gate names what an unprepared program would lack, and applies the prim
   project = copyExampleProject("production");
   writeFileSync(join(project, "index.ts"), UNPREPARED);
   const registry = "111122223333.dkr.ecr.eu-central-1.amazonaws.com";
-  const secret = /secure: .*/.exec(readFileSync(join(PALISADE_ROOT, "Pulumi.prod.yaml"), "utf8"))?.[0];
+  const secret = /secure: .*/.exec(readFileSync(locateReleasedSample("prod"), "utf8"))?.[0];
   const keys = `  shop:queueRegion: eu-central-1\n  shop:apiKey:\n    ${secret}\n  palisade:applications:\n    images: [${registry}/shop/, ghcr.io/example/]\n`;
   edit("Pulumi.prod.yaml", /^config:\n/m, `config:\n${keys}`);
   const day = formatUtcDay(new Date());

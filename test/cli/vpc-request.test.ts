@@ -5,17 +5,18 @@ import { planWithProposedSubnets, runVpcRequestCommand } from "../../cli/command
 import { renderVpcRequest } from "../../cli/commands/vpc-request/request-text";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../cli/lib/root";
-import { parseStackFile, readStackFile, type StackFile } from "../../config/read/stack-file";
+import { parseStackFile, type StackFile } from "../../config/read/stack-file";
 import { REQUIRED_SUBNET_TIERS } from "../../config/schema/vpc-schema";
 import { computeAclAllowedTrafficByTier } from "../../model/network/acl-openings";
 import { cidrContains } from "../../model/network/cidr";
 import { planAclsRequestedFromVpcOwner } from "../../model/network/requested-acls";
 import { choosePodOrServiceCidr, proposeSubnets } from "../../model/network/vpc-layout";
+import { readReleasedSample } from "../support/stack/released-samples";
 
 const EXAMPLE = join(PALISADE_ROOT, "examples", "existing-vpc", "Pulumi.prod.yaml");
 const example = parseStackFile("Pulumi.prod.yaml", "prod", readFileSync(EXAMPLE, "utf8"));
-const staging = readStackFile(PALISADE_ROOT, "staging");
-const sample = readStackFile(PALISADE_ROOT, "prod");
+const staging = readReleasedSample("staging");
+const sample = readReleasedSample("prod");
 const prod = { ...sample, values: { ...sample.values, "palisade:applications": "{}" } };
 
 function change(stackFile: StackFile, section: string, keys: object): StackFile {

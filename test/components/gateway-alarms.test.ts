@@ -2,9 +2,10 @@ import { loadEnvironment } from "../../cli/lib/environment";
 import { HealthAlarms } from "../../components/monitoring/health-alarms";
 import { WebLoadBalancer } from "../../components/network/web-load-balancer";
 import { ProgramRecording } from "../support/components/recording";
+import { selectReleasedSample } from "../support/stack/released-samples";
 
 test("a gateway's alarms read its target group, and an empty one breaches", async () => {
-  const { plan } = loadEnvironment({ environment: "prod", file: "Pulumi.prod.yaml" });
+  const { plan } = loadEnvironment(selectReleasedSample("prod"));
   const recording = await ProgramRecording.of(() => {
     const place = { vpcId: "vpc-1", subnetIds: ["subnet-1"], securityGroupId: "sg-1", after: [], tags: plan.tags };
     const web = plan.gateways.map((applications) => new WebLoadBalancer(applications.kind, { applications, ...place }));

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { loadConfig, pulumiConfigSource } from "../../config/load";
-import { readStackFile } from "../../config/read/stack-file";
+import { readReleasedSample } from "../support/stack/released-samples";
 
 const WEBHOOK = "https://hooks.example.com/T000/very-secret";
 
@@ -23,7 +23,7 @@ beforeAll(async () => {
 });
 
 test("the running program's stack file loads, and its secret stays a secret output outside the configuration", async () => {
-  const { values, secretKeys } = readStackFile(process.cwd(), "prod");
+  const { values, secretKeys } = readReleasedSample("prod");
   pulumi.runtime.setAllConfig({ ...values, "palisade:alarmWebhook": WEBHOOK }, [...secretKeys]);
   const { config, secrets } = loadConfig(pulumiConfigSource(), () => []);
   expect(config.environment).toBe("prod");
@@ -32,7 +32,7 @@ test("the running program's stack file loads, and its secret stays a secret outp
 });
 
 test("a secret key that isn't a Pulumi secret is rejected", () => {
-  const { values } = readStackFile(process.cwd(), "prod");
+  const { values } = readReleasedSample("prod");
   pulumi.runtime.setAllConfig({ ...values, "palisade:alarmWebhook": WEBHOOK }, []);
   expect(() => loadConfig(pulumiConfigSource(), () => [])).toThrow(
     'configuration of stack "prod" has 1 problem:\n  palisade:alarmWebhook: is a secret in plain text; run pulumi config set --secret palisade:alarmWebhook, and replace the secret if the file was shared',
@@ -40,7 +40,7 @@ test("a secret key that isn't a Pulumi secret is rejected", () => {
 });
 
 test("without a secret key there is no secret", () => {
-  const { values } = readStackFile(process.cwd(), "staging");
+  const { values } = readReleasedSample("staging");
   pulumi.runtime.setAllConfig({ ...values }, []);
   expect(loadConfig(pulumiConfigSource(), () => []).secrets).toEqual({});
 });

@@ -5,6 +5,7 @@ import { ConfigError, formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
 import { listEnvironmentsInFolder, parseStackFile, readStackFile } from "../../config/read/stack-file";
+import { readReleasedSample } from "../support/stack/released-samples";
 
 function messages(run: () => unknown): readonly string[] {
   try {
@@ -17,11 +18,11 @@ function messages(run: () => unknown): readonly string[] {
 }
 
 function load(environment: string) {
-  const file = readStackFile(process.cwd(), environment);
+  const file = readReleasedSample(environment);
   return checkConfig({ ...file, isSecret: (key) => file.secretKeys.includes(key) });
 }
 
-test("the repository's stack files load, and only the names of secrets are known", () => {
+test("the released samples load, and only the names of secrets are known", () => {
   const { config: staging } = load("staging");
   const { config: prod, secretKeys } = load("prod");
   expect([staging.environment, prod.environment]).toEqual(["staging", "prod"]);

@@ -425,3 +425,108 @@
 2214802d-monitoring/dev/control-plane-a:
   meaning: 9ccf68916735bf00
   bytes: 9d6ecdaf61550af0
+e869deef/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+e869deef/prod/worker-general:
+  meaning: bdd37a480fe12938
+  bytes: 1248925ee0c8c529
+e869deef/prod/worker-ingress:
+  meaning: b4afc690f3f4abe6
+  bytes: 85c455f616d6606e
+e869deef/prod/control-plane-a:
+  meaning: e53e83875ce2d1c5
+  bytes: c9a50814f991b2df
+e869deef/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+e869deef/staging/worker-general:
+  meaning: 4d585f4da0e2fac7
+  bytes: 5478f9e163a39ac9
+e869deef/staging/control-plane-a:
+  meaning: e530f77ac5bb42cb
+  bytes: 974a37ffc72e07cd
+e869deef-init/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+e869deef-init/dev/worker-general:
+  meaning: 84e039a0c889e37c
+  bytes: 18383a13eae050ff
+e869deef-init/dev/control-plane-a:
+  meaning: a74961d80ad3efee
+  bytes: bc34033a6fd50395
+e869deef-init/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+e869deef-init/prod/worker-general:
+  meaning: be8f038e905ec9fd
+  bytes: 7bd53a4d2d5fcc12
+e869deef-init/prod/control-plane-a:
+  meaning: 00784a90fa8ac645
+  bytes: 72c9ae2187fdaf90
+e869deef-air-gapped/prod/boot-firewall:
+  meaning: 08a0515e39cd2e8e
+  bytes: a286fe3b5367f58a
+e869deef-air-gapped/prod/worker-general:
+  meaning: 18d68505c8147e03
+  bytes: 64d4a0de3e145017
+e869deef-air-gapped/prod/control-plane-a:
+  meaning: d057b9e7e1a3845f
+  bytes: 390dec388d80b219
+e869deef-minimal/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+e869deef-minimal/dev/worker-general:
+  meaning: 64e2bc4a430d85d6
+  bytes: 865c96a190597499
+e869deef-minimal/dev/control-plane-a:
+  meaning: 490bafd079fda1f5
+  bytes: c13ca0c1c6b26db6
+e869deef-production/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+e869deef-production/prod/worker-general:
+  meaning: a444feed947ae172
+  bytes: 7eb21ad82d7f5f45
+e869deef-production/prod/worker-batch:
+  meaning: 42beacaf4c00e219
+  bytes: 853fee9cfbd97bab
+e869deef-production/prod/control-plane-a:
+  meaning: 0dd928a080972d8b
+  bytes: 16de1919e5ba758c
+e869deef-shop/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+e869deef-shop/staging/worker-general:
+  meaning: 5fb9a47a6543df74
+  bytes: 76c1b1c49e8d63f9
+e869deef-shop/staging/control-plane-a:
+  meaning: 18bbd7f139e1b032
+  bytes: 869d4fad28e25392
+e869deef-existing-vpc/prod/boot-firewall:
+  meaning: e11f05899021f131
+  bytes: d66420e9a6b5238d
+e869deef-existing-vpc/prod/worker-general:
+  meaning: 3aa37eb10b213dac
+  bytes: 4b71f27186963735
+e869deef-existing-vpc/prod/control-plane-a:
+  meaning: f6e99fa9a48127ae
+  bytes: 63131b8c61b517b8
+e869deef-external-secrets/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+e869deef-external-secrets/dev/worker-general:
+  meaning: 64e2bc4a430d85d6
+  bytes: 865c96a190597499
+e869deef-external-secrets/dev/control-plane-a:
+  meaning: 490bafd079fda1f5
+  bytes: c13ca0c1c6b26db6
+e869deef-monitoring/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+e869deef-monitoring/dev/worker-general:
+  meaning: 6a54dc771a8c568c
+  bytes: bd24ac424cda42d2
+e869deef-monitoring/dev/control-plane-a:
+  meaning: 9ccf68916735bf00
+  bytes: 9d6ecdaf61550af0

@@ -2,10 +2,11 @@ import { loadEnvironment } from "../../cli/lib/environment";
 import { listAlarmNames } from "../../model/monitoring/alarm-names";
 import { type DashboardWidget, planDashboard } from "../../model/monitoring/dashboard";
 import type { Plan } from "../../model/plan";
+import { locateReleasedSample } from "../support/stack/released-samples";
 
 const load = (environment: string, file: string): Plan => loadEnvironment({ environment, file }).plan;
 const PLANS = {
-  prod: load("prod", "Pulumi.prod.yaml"),
+  prod: load("prod", locateReleasedSample("prod")),
   minimal: load("dev", "examples/minimal/Pulumi.dev.yaml"),
   isolated: load("prod", "examples/air-gapped/Pulumi.prod.yaml"),
 };

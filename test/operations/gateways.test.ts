@@ -5,11 +5,12 @@ import { planGatewayObjects } from "../../model/kubernetes/gateway";
 import { AwsTargetGroups } from "../../operations/reconcile/api-targets";
 import { readStatusRows } from "../../operations/status";
 import { type VerifyContext, verifyGatewayHealthAndAccessLogs } from "../../operations/verify/checks";
+import { selectReleasedSample } from "../support/stack/released-samples";
 
 jest.mock("@aws-sdk/client-cloudwatch-logs", () => ({ paginateFilterLogEvents: () => [] }));
 jest.mock("../../operations/aws-client", () => ({ createClient: () => ({}) }));
 
-const { config, plan } = loadEnvironment({ environment: "prod", file: "Pulumi.prod.yaml" });
+const { config, plan } = loadEnvironment(selectReleasedSample("prod"));
 const secondGateway = { ...config.applications, domain: "second.example.com" };
 const planBoth = (exposure: "networks" | "internet") =>
   planGateways({ ...config, applications: { ...config.applications, exposure, secondGateway } });

@@ -19,6 +19,7 @@ import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { linkCheckoutAsPackage, PALISADE_NODE_ARGS } from "../../../dev/example-project";
 import { commitAll, git } from "../../support/git";
 import { writeCompanyPack } from "../../support/policy/company-pack";
+import { locateReleasedSample } from "../../support/stack/released-samples";
 
 jest.setTimeout(300_000);
 
@@ -30,7 +31,8 @@ beforeEach(() => {
   root = realpathSync(mkdtempSync(join(tmpdir(), "palisade-against-")));
   mkdirSync(at("tmp"), { recursive: true });
   linkCheckoutAsPackage(at("."));
-  for (const name of ["Pulumi.staging.yaml", "policy/config/staging.json"]) cpSync(join(PALISADE_ROOT, name), at(name));
+  cpSync(locateReleasedSample("staging"), at("Pulumi.staging.yaml"));
+  cpSync(join(PALISADE_ROOT, "policy/config/staging.json"), at("policy/config/staging.json"));
   writeFileSync(at("Pulumi.yaml"), "name: shop\nruntime: nodejs\n");
   writeFileSync(at("index.ts"), PROGRAM);
   writeFileSync(at(".gitignore"), "node_modules\ntmp\n");

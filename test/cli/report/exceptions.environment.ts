@@ -5,12 +5,11 @@ import { buildOscalAssessmentResults } from "../../../cli/commands/report/oscal"
 import { renderReportPage } from "../../../cli/commands/report/page";
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { buildGateReport, type GateReport } from "../../../cli/review/report";
 import { getNestedValue } from "../../../config/read/schema-walk";
-import { readStackFile } from "../../../config/read/stack-file";
 import { EditableState } from "../../support/policy/recorded-states";
 import { getLogicalResourceName, recordStackFile } from "../../support/stack/recorded-environment";
+import { readReleasedSample } from "../../support/stack/released-samples";
 
 const made = new Date("2026-12-17T08:00:00Z");
 let resources: readonly UntypedStateResource[];
@@ -36,7 +35,7 @@ function findRow(id: string): string {
 }
 
 beforeAll(async () => {
-  const { withSecrets } = await recordStackFile(readStackFile(PALISADE_ROOT, "prod"));
+  const { withSecrets } = await recordStackFile(readReleasedSample("prod"));
   prod = withSecrets;
   const stack = new EditableState(prod);
   const labels = { "app.kubernetes.io/managed-by": "palisade", "pod-security.kubernetes.io/enforce": "baseline" };

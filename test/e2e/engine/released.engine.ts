@@ -20,6 +20,7 @@ import {
   STACKS_OF_7B8E0DB,
   STACKS_OF_61C245CF,
   STACKS_OF_2214802D,
+  STACKS_OF_E869DEEF,
   writeReleasedProgram,
 } from "../released/projects";
 import { expectHeldBack, expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
@@ -219,21 +220,24 @@ test("a first deployment of 27369fb that stopped at the aggregator CA is complet
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([]);
 });
 
-test.each([...STACKS_OF_7B8E0DB, ...STACKS_OF_2C7D39EB, ...STACKS_OF_61C245CF, ...STACKS_OF_2214802D])(
-  "%s updates %s with the policy pack, and keeps its nodes",
-  async (project, environment) => {
-    const { stack } = await onEngine(readReleasedStack(project, environment));
-    installRelease(stack, project);
-    succeeded(await stack.up(NO_POLICIES));
+test.each([
+  ...STACKS_OF_7B8E0DB,
+  ...STACKS_OF_2C7D39EB,
+  ...STACKS_OF_61C245CF,
+  ...STACKS_OF_2214802D,
+  ...STACKS_OF_E869DEEF,
+])("%s updates %s with the policy pack, and keeps its nodes", async (project, environment) => {
+  const { stack } = await onEngine(readReleasedStack(project, environment));
+  installRelease(stack, project);
+  succeeded(await stack.up(NO_POLICIES));
 
-    installCurrent(stack, project);
-    await expectNetworksRejected(stack, readReleasedStack(project, environment));
-    const updated = await stack.up();
-    expect(listLosses(updated)).toEqual([]);
-    // A new version of a launch template replaces workers.
-    expect(updated.log.changes.filter(({ urn }) => /:(?:Instance|LaunchTemplate)::/.test(urn))).toEqual([]);
-  },
-);
+  installCurrent(stack, project);
+  await expectNetworksRejected(stack, readReleasedStack(project, environment));
+  const updated = await stack.up();
+  expect(listLosses(updated)).toEqual([]);
+  // A new version of a launch template replaces workers.
+  expect(updated.log.changes.filter(({ urn }) => /:(?:Instance|LaunchTemplate)::/.test(urn))).toEqual([]);
+});
 
 test("the applications of 27369fb keep their resources, and the update warns of the one that changes", async () => {
   const project = "27369fb-applications";

@@ -4,8 +4,6 @@ import { writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { readStackFile } from "../../../config/read/stack-file";
 import { CLUSTER_TARGET_ENV_VARIABLE, parseClusterStatus } from "../../../model/control-plane/cluster-target";
 import { HARDENED_SYSCTLS } from "../../../model/machine/host";
 import type { Plan } from "../../../model/plan";
@@ -31,6 +29,7 @@ import { checkHost } from "../../rigs/vm/boot-files";
 import { Instance } from "../../rigs/vm/instance";
 import { createMirrorKeys, MIRROR_HOST, type MirrorKeys } from "../../rigs/vm/mirror";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { readReleasedSample } from "../../support/stack/released-samples";
 
 /** For each step. It only ends a hang: emulation on a busy machine is many times slower than on an idle one. */
 const LIMIT_MINUTES = 30;
@@ -48,7 +47,7 @@ afterAll(async () => {
 
 /** Changes only keys of the stack file that an isolated environment would set too. The signer is a certificate. */
 function planProduction({ server, signer }: MirrorKeys): Plan {
-  const sample = applyLabVersions(readStackFile(PALISADE_ROOT, "prod"));
+  const sample = applyLabVersions(readReleasedSample("prod"));
   const stackFile = changeStackFileSection(sample, "access", { singleSignOn: undefined });
   const talos = {
     ...(JSON.parse(stackFile.values["palisade:talos"] ?? "{}") as object),

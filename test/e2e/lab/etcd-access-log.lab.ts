@@ -2,12 +2,11 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import { parse } from "yaml";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { readStackFile } from "../../../config/read/stack-file";
 import { readBlocks } from "../../docs/pages";
 import type { LabCluster } from "../../rigs/lab/lab-cluster";
 import { builtProgram } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
+import { readReleasedSample } from "../../support/stack/released-samples";
 import { stagingCluster, stagingPlan } from "./staging";
 
 const MEASURED_SECONDS = 40;
@@ -16,7 +15,7 @@ let cluster: LabCluster;
 
 beforeAll(async () => {
   const block = readBlocks("docs/guides/monitoring.md", "yaml").find((text) => text.includes("etcd:")) ?? "";
-  const sample = JSON.parse(readStackFile(PALISADE_ROOT, "staging").values["palisade:controlPlane"] ?? "{}");
+  const sample = JSON.parse(readReleasedSample("staging").values["palisade:controlPlane"] ?? "{}");
   const controlPlane = { ...sample, count: 1, ...parse(block)["palisade:controlPlane"] };
   cluster = await stagingCluster("etcd-access-log", 1, stagingPlan(1, { controlPlane }));
 });

@@ -1,16 +1,15 @@
 /** Staging's cluster in the lab, in the size that a suite needs. */
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { readStackFile } from "../../../config/read/stack-file";
 import type { Plan } from "../../../model/plan";
 import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { LabCluster } from "../../rigs/lab/lab-cluster";
 import { reconcile } from "../../rigs/lab/lab-function";
 import { applyLabVersions } from "../../rigs/lab/versions";
+import { readReleasedSample } from "../../support/stack/released-samples";
 
 /** `changes`: sections of the stack file, as values. */
 export function stagingPlan(controlPlanes: 1 | 3 | 5, changes: Readonly<Record<string, object>> = {}): Plan {
-  const stackFile = applyLabVersions(readStackFile(PALISADE_ROOT, "staging"));
+  const stackFile = applyLabVersions(readReleasedSample("staging"));
   const controlPlane = JSON.parse(stackFile.values["palisade:controlPlane"] ?? "{}") as object;
   const values = {
     ...stackFile.values,

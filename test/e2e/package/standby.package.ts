@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { saveDownloadAtomically } from "../../../cli/lib/chart-downloads";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
@@ -11,6 +11,7 @@ import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-pro
 import { listLocalChartFiles } from "../../../model/add-ons/release";
 import { PINNED_DOWNLOADS } from "../../../model/downloads";
 import type { AwsCall } from "../../rigs/drills/moto";
+import { locateReleasedSample } from "../../support/stack/released-samples";
 import { Account, type Ended, expectEnd, ID, NEWEST_BASTION, reject } from "./account";
 import { buildRequest } from "./company-vpc";
 
@@ -27,7 +28,7 @@ function useExample(name: string, stackFile: string): void {
   rmSync(account.project, { recursive: true });
   cpSync(example, account.project, { recursive: true });
   rmSync(example, { recursive: true });
-  const text = readFileSync(join(PALISADE_ROOT, stackFile), "utf8").replaceAll(/111122223333|444455556666/g, ID);
+  const text = readFileSync(resolve(PALISADE_ROOT, stackFile), "utf8").replaceAll(/111122223333|444455556666/g, ID);
   writeFileSync(join(account.project, stackFile.replace(/.*\//, "")), text);
 }
 
@@ -50,7 +51,7 @@ it("bootstrap resolves what init has marked offline in the shop's standby", asyn
 });
 
 it("init looks up the AMIs of the prod sample's standby", async () => {
-  useExample("production", "Pulumi.prod.yaml");
+  useExample("production", locateReleasedSample("prod"));
   expectEnd(await palisade("init prod2 --standby-of prod"), 0, "were looked up in the account");
   expect(account.listWrites()).toEqual([]);
   expect(account.read("Pulumi.prod2.yaml")).toContain(NEWEST_BASTION);

@@ -1,8 +1,7 @@
-/** A stack file and a program with every optional feature that can be combined. */
-import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { readStackFile, type StackFile } from "../../../config/read/stack-file";
+import type { StackFile } from "../../../config/read/stack-file";
 import type { SourceEdit } from "../../rigs/engine/project";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { readReleasedSample } from "../../support/stack/released-samples";
 
 const IAM = "arn:aws:iam::444455556666";
 
@@ -24,7 +23,7 @@ export function describeGateways(hostedZoneId: string): Sections[string] {
   };
 }
 
-export const EVERY_FEATURE: StackFile = changeSections(readStackFile(PALISADE_ROOT, "prod"), {
+export const EVERY_FEATURE: StackFile = changeSections(readReleasedSample("prod"), {
   account: {
     podPermissions: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-receipts/*"] }],
   },

@@ -1,8 +1,5 @@
-/** The first preview with real providers: every feature at once, and values that a provider hides. */
-
-import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { readStackFile } from "../../../config/read/stack-file";
 import { getPhysicalName } from "../../../model/names";
+import { readReleasedSample } from "../../support/stack/released-samples";
 import { EVERY_FEATURE, TEAM_RESOURCES } from "./every-feature";
 import { createStack, expectPassed, listViolations, removeAccount } from "./first-preview";
 import { compareWithRecording } from "./provider-behavior";
@@ -33,7 +30,7 @@ test("every feature passes with the longest name of an environment", async () =>
 });
 
 test("weakened values fail although the provider hides or defaults them", async () => {
-  const stack = await createStack(readStackFile(PALISADE_ROOT, "staging"));
+  const stack = await createStack(readReleasedSample("staging"));
   stack.edit({
     file: "model/backups/backups.ts",
     find: 'TALOS_ROLE: "os:etcd:backup"',

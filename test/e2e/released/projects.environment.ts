@@ -46,6 +46,7 @@ test.each([
   ["61c245cf-existing-vpc", "prod", [], []],
   ["61c245cf-shop", "staging", [], []],
   ["2214802d-init", "dev", [], []],
+  ["e869deef-init", "dev", [], []],
 ] as const)("%s runs %s unchanged, and fails only %j", async (project, environment, failures, warnings) => {
   const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, environment));
   const { resources } = state.deployment;

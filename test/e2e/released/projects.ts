@@ -49,6 +49,17 @@ export const STACKS_OF_2214802D = [
   ["2214802d-shop", "staging"],
 ] as const;
 
+export const STACKS_OF_E869DEEF = [
+  ["e869deef", "prod"],
+  ["e869deef", "staging"],
+  ["e869deef-init", "dev"],
+  ["e869deef-init", "prod"],
+  ["e869deef-air-gapped", "prod"],
+  ["e869deef-minimal", "dev"],
+  ["e869deef-production", "prod"],
+  ["e869deef-shop", "staging"],
+] as const;
+
 /**
  * Projects that were written from a release's manual. `typed-helpers`, `helm-charts`, `shared-vpc` and `typed-catalog`
  * have the repairs that CHANGELOG.md asks for.
@@ -78,12 +89,14 @@ export type ReleasedProject =
   | "2214802d-findings"
   | `27369fb-${"init" | "applications" | "ecr" | "subnet"}`
   | `7b8e0db-${"own-aws" | "own-kubernetes" | "small-control-plane" | "worker-role"}`
-  | `${"2c7d39eb" | "61c245cf" | "2214802d"}-${"existing-vpc" | "monitoring"}`
+  | `${"2c7d39eb" | "61c245cf" | "2214802d" | "e869deef"}-${"existing-vpc" | "monitoring"}`
+  | "e869deef-external-secrets"
   | (
       | typeof STACKS_OF_7B8E0DB
       | typeof STACKS_OF_2C7D39EB
       | typeof STACKS_OF_61C245CF
       | typeof STACKS_OF_2214802D
+      | typeof STACKS_OF_E869DEEF
       | typeof STACKS_OF_TEAMS
     )[number][0];
 

@@ -19,6 +19,7 @@ import {
   STACKS_OF_7B8E0DB,
   STACKS_OF_61C245CF,
   STACKS_OF_2214802D,
+  STACKS_OF_E869DEEF,
 } from "../../e2e/released/projects";
 
 interface Trigger {
@@ -44,6 +45,10 @@ const STACKS = [
   ...STACKS_OF_2214802D,
   ["2214802d-existing-vpc", "prod"],
   ["2214802d-monitoring", "dev"],
+  ...STACKS_OF_E869DEEF,
+  ["e869deef-existing-vpc", "prod"],
+  ["e869deef-external-secrets", "dev"],
+  ["e869deef-monitoring", "dev"],
 ] as const;
 
 function digest(text: string): string {

@@ -2,9 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { stagingPlan } from "../../e2e/lab/staging";
 import { runCliCommand } from "../../support/cli/command";
+import { locateReleasedSample } from "../../support/stack/released-samples";
 import { Lab } from "../lab/lab";
 import { plannedNetwork } from "../lab/planned-cluster";
 import { KUBERNETES, TALOS } from "../lab/programs";
@@ -18,7 +18,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 it("a release that the lab does not have is rejected, and the message names the lab's release", async () => {
   const file = join(folder, "Pulumi.staging.yaml");
-  const text = readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8");
+  const text = readFileSync(locateReleasedSample("staging"), "utf8");
   const changed = text.replace(/(kubernetes:\n\s+version: )"[\d.]+"/, '$1"1.35.0"');
   expect(changed).not.toBe(text);
   writeFileSync(file, changed);

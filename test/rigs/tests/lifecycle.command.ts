@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { runCliCommand } from "../../support/cli/command";
+import { locateReleasedSample } from "../../support/stack/released-samples";
 import { getLifecycleTestFolder } from "../engine/stack-folder";
 
 let folder: string;
@@ -47,7 +47,7 @@ it.each<[string, () => readonly string[], string]>([
 
 it("a stack file with mistakes is rejected with a list of them, and nothing is written", async () => {
   const file = join(folder, "Pulumi.wrong.yaml");
-  const text = readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8");
+  const text = readFileSync(locateReleasedSample("staging"), "utf8");
   writeFileSync(file, text.replace(/^ {2}palisade:talos:/m, "  palisade:talks:"));
   const { code, stdout, stderr } = await runCliCommand("rehearse", NONE, "--config", file);
   expect({ code, stdout }).toEqual({ code: 2, stdout: "" });

@@ -5,6 +5,7 @@ import type { RecordedResource } from "../../../cli/offline/deployment";
 import { readStackFile } from "../../../config/read/stack-file";
 import { changeStackFileSection } from "./changed-settings";
 import { getRedactedResources, recordStackFile, TEST_ENVIRONMENT_NAMES } from "./recorded-environment";
+import { readReleasedSample } from "./released-samples";
 
 export async function recordAwsResources(): Promise<readonly RecordedResource[]> {
   // The environments are recorded one after the other, because a recording uses the SDK's global state.
@@ -12,7 +13,7 @@ export async function recordAwsResources(): Promise<readonly RecordedResource[]>
   for (const name of TEST_ENVIRONMENT_NAMES) resources.push(...(await getRedactedResources(name)));
   // Neither environment creates the account's GuardDuty detector, or a metric filter.
   const guarded = await recordStackFile(
-    changeStackFileSection(readStackFile(PALISADE_ROOT, "staging"), "logs", {
+    changeStackFileSection(readReleasedSample("staging"), "logs", {
       threatDetection: "own",
       trail: { mode: "own", signInAlarms: true },
     }),
@@ -22,7 +23,7 @@ export async function recordAwsResources(): Promise<readonly RecordedResource[]>
   );
   // Neither environment creates a weighted DNS record.
   const shared = await recordStackFile(
-    changeStackFileSection(readStackFile(PALISADE_ROOT, "prod"), "applications", { dnsRecord: "shared" }),
+    changeStackFileSection(readReleasedSample("prod"), "applications", { dnsRecord: "shared" }),
   );
   resources.push(...shared.deployment.deployment.resources.filter(({ inputs }) => "setIdentifier" in inputs));
   resources.push(...(await recordDnsFirewall()));

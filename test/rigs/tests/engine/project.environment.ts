@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { validateAndPlanEnvironment } from "../../../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../../../cli/lib/root";
-import { readStackFile } from "../../../../config/read/stack-file";
+import { readReleasedSample } from "../../../support/stack/released-samples";
 import { copyProgram, editSource } from "../../engine/project";
 import { EDITS } from "../../lifecycle/edits";
 import { ownFolder } from "../mock-cloud/cloud-folder";
@@ -52,7 +52,7 @@ it.each([
 
 it("accepts every edit of a lifecycle test, one after the other", () => {
   copyProgram(copy());
-  const stackFile = readStackFile(PALISADE_ROOT, "prod");
+  const stackFile = readReleasedSample("prod");
   const loadedProd = validateAndPlanEnvironment(stackFile);
   const sources = EDITS.flatMap((edit) => {
     const prepared = edit.prepare({ ...loadedProd, first: loadedProd });
