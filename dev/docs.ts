@@ -1,5 +1,6 @@
 /**
- * The `docs` command generates the reference pages in docs/. Each page depends only on the source that it describes.
+ * The `docs` command generates the reference pages in docs/, and the sample stack files. Each page depends only on the
+ * source that it describes.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,6 +12,7 @@ import { generateCommandReference } from "./command-docs";
 import { renderConfigurationReference } from "./config-docs";
 import { renderPortMatrixPage } from "./port-docs";
 import { renderRequirementsPage } from "./requirement-docs";
+import { updateSample } from "./samples";
 import { wrapMarkdownProse } from "./wrap-prose";
 
 const PAGES: readonly (readonly [string, () => string])[] = [
@@ -22,12 +24,18 @@ const PAGES: readonly (readonly [string, () => string])[] = [
   ["docs/reference/requirements.md", renderRequirementsPage],
 ];
 
+const FILES: readonly (readonly [string, (current: string | undefined) => string])[] = [
+  ...PAGES.map(([page, render]) => [page, () => wrapMarkdownProse(render())] as const),
+  ["Pulumi.staging.yaml", (current) => updateSample("staging", current)],
+  ["Pulumi.prod.yaml", (current) => updateSample("prod", current)],
+];
+
 /** Writes the generated pages, and returns the exit code. With `check`, it only lists the pages that are outdated. */
 export function generateDocs(options: { readonly check: boolean }): number {
-  const stale = PAGES.filter(([page, render]) => {
+  const stale = FILES.filter(([page, render]) => {
     const file = join(PALISADE_ROOT, page);
     const current = existsSync(file) ? readFileSync(file, "utf8") : undefined;
-    const text = wrapMarkdownProse(render());
+    const text = render(current);
     if (current === text) return false;
     if (!options.check) writeFileSync(file, text);
     return true;

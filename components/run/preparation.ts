@@ -11,6 +11,8 @@ import { listDownloads } from "../../model/downloads";
 import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
 import { listDnsRecordDeletionErrors } from "../../model/replaced-primary";
+import { describeSampleOverDeployment, isSample } from "../../model/sample-stack-file";
+import { toIssuerSetting } from "../../model/token-issuer";
 import { getLambdaBundlePath } from "../../operations/bundle-file";
 import { isChartIntact } from "../../operations/downloads";
 import { createPulumiRunError } from "../nodes/imported-secrets";
@@ -49,6 +51,9 @@ export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
   if (hasEngine) throwIfDeploymentRejected(listSettingsFromEsc(pulumiConfigSource()));
   const missingCharts = hasEngine ? listDownloads(plan).filter((chart) => !isChartIntact(chart)) : [];
+  const deployed = hasEngine ? await readDeployedState() : undefined;
+  if (deployed?.isEmpty === false && isSample(toIssuerSetting(plan.machines.cluster.issuer), plan.backups?.recipients))
+    throwIfDeploymentRejected([describeSampleOverDeployment(plan.environment)]);
   if (hasEngine) rejectSampleBackupRecipients(plan);
   if (hasEngine && !pulumi.runtime.isDryRun()) rejectPlaceholderIssuer(plan);
   if (hasEngine) await warnWithoutPolicyPack(plan.environment);
@@ -60,7 +65,6 @@ export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment
   }
   if (hasEngine) await checkUnknownInstanceTypes(plan);
   if (missingCharts.length > 0) await downloadHelmCharts(missingCharts);
-  const deployed = hasEngine ? await readDeployedState() : undefined;
   if (hasEngine) reportWarnings(warnOfActiveStandbys(plan, pulumiConfigSource().directory ?? process.cwd()));
   if (plan.replacedBy !== undefined) {
     const records = deployed?.unretainedDnsRecords ?? [];

@@ -8,11 +8,13 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { listDeployRoleArns } from "../../../model/arns";
 import { buildDeployRoleInlinePolicy } from "../../../model/deploy-role/team-permissions";
 import { getStateBucketName } from "../../../model/names";
+import { describeSampleOverDeployment } from "../../../model/sample-stack-file";
 import { AwsError, retryUntilConsistent } from "../../../operations/aws-error";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { StateBackend } from "../../backend/backend";
+import { findMissingState } from "../../backend/missing-state";
 import { requirePulumiCli } from "../../backend/pulumi";
 import { type LoadedEnvironment, loadEnvironment, loadEnvironmentFromText } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -42,10 +44,10 @@ import { applyStackFileEdits } from "../../stack-file/stack-edits";
 import { StackFileText } from "../../stack-file/stack-text";
 import { applyVerifiedValues } from "../../stack-file/standby/fallbacks";
 import { formatYamlValue } from "../../stack-file/unverified-values";
+import { completeSample, type SampleOptions } from "./sample";
 
-export interface BootstrapOptions {
+export interface BootstrapOptions extends SampleOptions {
   readonly trust?: readonly string[];
-  readonly alarmEmail?: string;
   readonly skipIam?: true;
   readonly print?: true;
   readonly yes?: true;
@@ -56,18 +58,24 @@ export interface BootstrapOptions {
  * code.
  */
 export async function runBootstrapCommand(environment: string, options: BootstrapOptions): Promise<number> {
-  const initialConfig = loadEnvironment({ environment }).config;
-  const { named, pipelines } = parseTrustOption(initialConfig, options.trust ?? []);
+  const written = loadEnvironment({ environment });
   const file = new StackFileText(environment);
+  const sample = await completeSample(file, written.config, options);
+  const initial = sample.text === file.text ? written : loadEnvironmentFromText(file.name, environment, sample.text);
+  const initialConfig = initial.config;
+  const { named, pipelines } = parseTrustOption(initialConfig, options.trust ?? []);
   const caller = await withProgress(requireCallerInAccount(initialConfig.account));
   printNotice(
     `Inspecting ${environment} (account ${caller.account}, ${initialConfig.account.region}) as ${caller.name}`,
   );
+  // AWS is asked instead of the state, because a sample may name another backend than the deployed environment has.
+  if (sample.values.size > 0 && (await withProgress(findMissingState(initial, new StateBackend(initialConfig)))))
+    throw new ExpectedError(`${describeSampleOverDeployment(environment)}\nNothing was changed.`);
   const { values, problems } = await withProgress(
-    verifyStackFileValuesInAws(file.text, initialConfig, options.alarmEmail),
+    verifyStackFileValuesInAws(sample.text, initialConfig, options.alarmEmail),
   );
   if (problems.length > 0) throw new ExpectedError([...problems, "Nothing was changed."].join("\n"));
-  const text = applyVerifiedValues(file.text, values, PROJECT_FOLDER);
+  const text = applyVerifiedValues(sample.text, values, PROJECT_FOLDER);
   const loaded = loadEnvironmentFromText(file.name, environment, text);
   const { config } = loaded;
   if (options.alarmEmail !== undefined && !config.logs.alarmEmails.includes(options.alarmEmail)) {
@@ -111,7 +119,7 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   }
   if (!survey.hasStack) await requirePulumiCli();
   const edits = [
-    ...[...values].map(([key, value]) => `${key}: ${formatYamlValue(value)}`),
+    ...[...values, ...sample.values].map(([key, value]) => `${key}: ${formatYamlValue(value)}`),
     ...(issuer.isNew ? [ISSUER_KEY_PATH.join(".")] : []),
     ...(survey.newSecretsProvider === undefined ? [] : ["secretsprovider"]),
   ];
@@ -119,6 +127,7 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
     file.save(issuer.isNew ? writeIssuerUrl(file.name, loaded, text, issuer.url) : text, survey.newSecretsProvider);
   const steps = [
     ...issuerSteps.first,
+    ...sample.steps,
     // The stack file is written at this point, so that the file names its `secretsprovider` before the Pulumi stack is
     // created. Pulumi saves the provider only after it has created the stack, and would otherwise ask for a passphrase.
     ...(edits.length > 0 ? [{ text: `Write into ${file.name}`, details: edits, run: save }] : []),
@@ -139,6 +148,7 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
     if (!options.yes) await confirmByEnvironmentName(environment);
     await runSteps(steps);
   }
+  for (const note of sample.notes) printNotice(note);
   const next = options.skipIam
     ? formatCliCommand("bootstrap", environment, "--print")
     : formatCliCommand("doctor", environment);

@@ -15,6 +15,8 @@ export function addBootstrapCommand(program: Command): void {
       collectRepeatedOption,
     )
     .option("--alarm-email <address>", "who gets alarms, if init did not know")
+    .option("--account <id>", "your AWS account, for a sample stack file")
+    .option("--admin <arn>", "IAM user or role that administers the cluster, for a sample stack file")
     .option("--print", "change nothing, and print the policy documents as JSON")
     .addOption(new Option("--skip-iam", "leave out the role and the managed policies").conflicts(["print", "trust"]))
     .option("--yes", "do not ask")

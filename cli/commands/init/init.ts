@@ -34,6 +34,7 @@ import type { InitOptions } from "./options";
 import { configurePnpmHoisting } from "./pnpm";
 import {
   AGE_IDENTITIES_FOLDER,
+  describeAgeIdentities,
   type FileContentsByPath,
   renderEnvironmentFiles,
   renderPackageJson,
@@ -359,10 +360,7 @@ function renderSummary(
     "",
     ...notes.flatMap((note) => wrapText(note, OUTPUT_COLUMNS)),
     "",
-    ...wrapText(
-      `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt backups. Git ignores them: move them to a safe place, such as your password manager.`,
-      OUTPUT_COLUMNS,
-    ),
+    ...wrapText(describeAgeIdentities(environment), OUTPUT_COLUMNS),
     "",
     ...(names.includes("package.json") ? ["Next: npm install"] : []),
     ...(needsPnpm ? ["Next: pnpm install"] : []),

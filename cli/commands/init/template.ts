@@ -82,6 +82,11 @@ export function renderAgeIdentityFiles(
   };
 }
 
+/** Tells the user to keep the files of `renderAgeIdentityFiles`. */
+export function describeAgeIdentities(environment: string): string {
+  return `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt backups. Git ignores them: move them to a safe place, such as your password manager.`;
+}
+
 /** Returns the files of one environment: its age identities, its stack file and its enforcement levels. */
 export function renderEnvironmentFiles(values: EnvironmentTemplateValues): FileContentsByPath {
   const levels = { "outgoing-traffic-must-be-listed": values.production ? "mandatory" : "advisory" };

@@ -14,6 +14,7 @@ import { printNotice, withProgress } from "../../lib/terminal";
 import { locateKubeconfig } from "../../session/credential-log";
 import { runAsDeployRole } from "../../session/role-process";
 import { assumeDeployRole, type MfaOptions } from "../../session/role-session";
+import { rejectSample } from "../../stack-file/sample";
 
 /**
  * Runs the user's shell or the given command as the deploy role, and returns its exit code. It doesn't read the state,
@@ -25,6 +26,7 @@ export async function runShellCommand(
   mfa: MfaOptions,
 ): Promise<number> {
   const { config } = loadEnvironmentLeniently({ environment });
+  rejectSample(config);
   warnOfConflictingBackend(config);
   if (program === undefined && process.stdin.isTTY !== true) {
     throw new ExpectedError("shell: an interactive shell needs a terminal, but standard input is not one", {

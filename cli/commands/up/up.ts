@@ -36,6 +36,7 @@ import { printWarningWithCiAnnotation } from "../../lib/warning";
 import { runAsDeployRole } from "../../session/role-process";
 import { assumeDeployRole, IAM_PROPAGATION_SECONDS, type MfaOptions } from "../../session/role-session";
 import { describeStandbysNeedingDownloads } from "../../setup/standby-downloads";
+import { rejectSample } from "../../stack-file/sample";
 import { StackFileText } from "../../stack-file/stack-text";
 import { requireDeployableAccount } from "../doctor/doctor";
 import { saveFindingsIfSuppressionExpired } from "./expired-suppressions";
@@ -83,6 +84,7 @@ export async function runUpCommand(
   rejectUnsafePulumiOptions(pulumiArgs);
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
+  rejectSample(config);
   rejectConflictingBackend(config);
   const levels = findEnforcementLevelsFile(environment, PROJECT_FOLDER, config.requirements.version);
   const { packArgs, otherArgs } = buildPackOptions(pulumiArgs, levels);
