@@ -133,9 +133,14 @@ describe.each(PAGES)("%s", (page) => {
   });
 });
 
-it("links each page from the README, the changelog or the list of runbooks", () => {
+it("keeps the README under 1,000 words", () => {
+  expect(readPage("README.md").trim().split(/\s+/).length).toBeLessThan(1000);
+});
+
+it("links each page from the README, the index, the changelog or the list of runbooks", () => {
   const runbooks = readPage("docs/runbooks/README.md").replaceAll("](", "](docs/runbooks/");
-  const index = readPage("README.md") + readPage("CHANGELOG.md") + runbooks;
+  const manual = readPage("docs/README.md").replaceAll("](", "](docs/");
+  const index = readPage("README.md") + manual + readPage("CHANGELOG.md") + runbooks;
   expect(DOCS.filter((page) => !index.includes(`](${page}`))).toEqual([]);
 });
 

@@ -1,5 +1,4 @@
 /** Every stack file and TypeScript sample of the manual compiles, and passes the gate. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
@@ -8,7 +7,6 @@ import { PALISADE_ROOT } from "../../cli/lib/root";
 import type { RecordedStack } from "../../cli/offline/recorder";
 import { parseStackFile } from "../../config/read/stack-file";
 import { POLICIES } from "../../policy/catalog";
-import { NEWEST_REQUIREMENTS_PIN } from "../../policy/requirements";
 import { NO_SUPPRESSIONS } from "../../policy/suppressions";
 import { CachedThrowAwayKeys } from "../support/stack/cached-keys";
 import { PAGES } from "./pages";
@@ -42,16 +40,9 @@ async function recordSample({ page, stackFile, program }: Sample): Promise<Recor
   });
 }
 
-it("finds the samples of the README and the guides", () => {
-  expect(SAMPLES.map(({ page }) => page)).toEqual(expect.arrayContaining(["README.md", "docs/guides/access.md"]));
+it("finds the samples of the guides", () => {
+  expect(SAMPLES.map(({ page }) => page)).toContain("docs/guides/access.md");
   expect(SAMPLES.some(({ program }) => program.includes("new PodRole("))).toBe(true);
-});
-
-it("has the newest pin in the README's stack file, which is a complete one", () => {
-  const stackFile = SAMPLES.find(({ page }) => page === "README.md")?.stackFile ?? "";
-  const { values } = parseStackFile("README.md", ENVIRONMENT, stackFile);
-  expect(JSON.parse(values["palisade:requirements"] ?? "{}")).toEqual({ version: NEWEST_REQUIREMENTS_PIN });
-  expect(readFileSync(join(PALISADE_ROOT, "README.md"), "utf8")).toContain(`version: "${NEWEST_REQUIREMENTS_PIN}"`);
 });
 
 it("compiles every program", () => {

@@ -1,0 +1,91 @@
+/**
+ * The README's commands deploy both samples from a fresh clone, with the Pulumi CLI and without an edit. AWS is a
+ * hardened account on moto. Only the Kubernetes provider is a mock. The clone has the checkout's last commit, and links
+ * its node_modules instead of installing them. The transcripts go to .palisade/samples-*.txt.
+ */
+import { statSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { identityToRecipient } from "age-encryption";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { chooseBackupRegion } from "../../../cli/stack-file/defaults";
+import { readBlocks } from "../../docs/pages";
+import { Account, expectEnd, REGION } from "./account";
+import { prepareDeployment } from "./deployment";
+import { done, run } from "./team";
+
+const BLOCK = readBlocks("README.md", "sh").find((block) => block.includes("pulumi up")) ?? "";
+
+describe.each(["staging", "prod"])("the sample %s", (environment) => {
+  const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION)] });
+  const { enter } = prepareDeployment(account, `samples-${environment}`, ["aws", "tls", "random"]);
+  const commands = BLOCK.replaceAll(/\\\n */g, "").replaceAll("staging", environment).trim().split("\n");
+  const [bootstrap, policy = "", shell, preview, up] = commands;
+  const stackFile = `Pulumi.${environment}.yaml`;
+  const git = (...args: readonly string[]): string => done(run(account.project, ["git", ...args]));
+
+  async function succeed(line: string, ...parts: readonly string[]): Promise<string> {
+    const ended = await enter(line);
+    expect(account.listViolations()).toEqual([]);
+    expectEnd(ended, 0, ...parts);
+    return ended.output;
+  }
+
+  it("is cloned", () => {
+    expect(commands).toHaveLength(5);
+    // `git clone` would reject the folder, which already has the mock charts.
+    git("init", "--quiet");
+    git("fetch", "--quiet", "--depth=1", PALISADE_ROOT, "HEAD");
+    git("checkout", "--quiet", "FETCH_HEAD");
+    symlinkSync(join(PALISADE_ROOT, "node_modules"), join(account.project, "node_modules"));
+  });
+
+  it("names the three values before anything calls AWS", async () => {
+    expectEnd(await enter(`npm run bootstrap -- ${environment} --yes`), 2, "--account", "--admin", "--alarm-email");
+    expect(account.calls).toEqual([]);
+  });
+
+  it("bootstrap writes the three values, and backup keys that Git ignores", async () => {
+    await succeed(`${bootstrap} --yes`, "move them to a safe place");
+    const text = account.read(stackFile);
+    expect(text).not.toMatch(/# unverified|111122223333|444455556666|your-administrator|example\.invalid/);
+    for (const [key, name] of Object.entries({ recipients: "snapshots", secretsRecipients: "secrets" })) {
+      const file = `identities/${environment}/${name}.txt`;
+      const [identity = ""] = /^AGE-SECRET-KEY-\w+/m.exec(account.read(file)) ?? [];
+      expect(text).toContain(` ${key}: [${await identityToRecipient(identity)}]`);
+      expect(statSync(join(account.project, file)).mode & 0o077).toBe(0);
+    }
+    expect(git("status", "--porcelain", "--", ".", ":!node_modules")).toBe(` M ${stackFile}\n`);
+  });
+
+  it("compiles the policy pack", () => succeed(policy));
+
+  // A test has no terminal for an interactive shell, so it passes each of Pulumi's commands to `shell`.
+  it("pulumi preview passes the policy pack", async () => {
+    expect(await succeed(`${shell} -- ${preview}`, "to create", "palisade@v")).not.toContain("Invalid 'main' field");
+  });
+
+  it("pulumi up creates the environment", () => succeed(`${shell} -- ${up} --yes`, " created", "palisade@v"));
+
+  it("a second run changes nothing", async () => {
+    const before = account.read(stackFile);
+    await succeed(`${bootstrap} --yes`, "Nothing to change");
+    await succeed(`${shell} -- ${up} --yes --expect-no-changes`, "unchanged");
+    expect(account.read(stackFile)).toBe(before);
+  });
+
+  it("stops before any change if a pull brings the sample back", async () => {
+    // The file changes in a shell that is already open. Without a secrets provider, Pulumi asks for a passphrase.
+    const line = `git checkout ${stackFile} && PULUMI_CONFIG_PASSPHRASE=any ${up} --yes`;
+    const ended = await account.run([...`${shell} -- sh -c`.split(" "), line]);
+    expect(ended.text).toContain("keep your own stack file");
+    expect(ended.text).not.toContain("Updating (");
+    expect(ended.code).not.toBe(0);
+    git("checkout", stackFile);
+    run(account.project, ["rm", "-r", "identities"]);
+    for (const command of [`${bootstrap} --yes`, `${shell} -- ${up} --yes`, `npm run up -- ${environment} --yes`]) {
+      expectEnd(await enter(command), 2, "keep your own stack file");
+      expect(account.listWrites()).toEqual([]);
+    }
+    expect(git("status", "--porcelain", "--ignored", "--", stackFile, "identities")).toBe("");
+  });
+});
