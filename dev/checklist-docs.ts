@@ -49,7 +49,7 @@ Each measure has its document and field in the machine configuration, for each T
 the document without a kind. "No setting" means that Talos does this by itself, and that setting the field would have no
 effect or break the node. A measure followed by a stack file key applies only if that key turns it on.
 \`npx palisade preview dev --full\` prints an environment's values. Some other settings
-[look like hardening, but fail on Talos](../design/architecture.md#hardening-settings-that-fail-on-talos).
+[look like hardening, but fail on Talos](../design/hardening-guide.md#settings-that-fail-on-talos).
 `;
 
 const KUBE_BENCH_RESULTS = `## kube-bench

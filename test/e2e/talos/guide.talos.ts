@@ -1,4 +1,4 @@
-/** The hardening guide's wrong examples, each shown to fail or to do nothing: docs/design/architecture.md has some. */
+/** The hardening guide's wrong examples, each shown to fail or to do nothing: docs/design/hardening-guide.md has some. */
 import { X509Certificate } from "node:crypto";
 import { parse, stringify } from "yaml";
 import { argumentRules, merged, sourceRows } from "./arguments";
