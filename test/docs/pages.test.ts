@@ -145,7 +145,7 @@ it("links each page from the README, the index, the changelog or the list of run
 });
 
 it("lets the shell command select Pulumi's backend and organization, except where a page explains the login", () => {
-  const pages = DOCS.filter((page) => !/design\/|getting-started|state\.md/.test(page));
+  const pages = DOCS.filter((page) => !/design\/|pulumi\.md|state\.md/.test(page));
   expect(pages.flatMap((page) => readPage(page).match(/pulumi [a-z -]+ (?:-s|--stack) .*/g) ?? [])).toEqual([]);
 });
 
