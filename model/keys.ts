@@ -67,6 +67,12 @@ export function planSnapshotCopyKmsKey(config: StackConfig, region: string): Kms
   return { ...planKey(config, "volumes", buildSnapshotKeyPolicy(config, region)), description };
 }
 
+/** Plans the KMS key of a network without an environment, whose only log group is that of the flow log. */
+export function planFlowLogKmsKey(config: StackConfig): KmsKeyPlan {
+  const description = `palisade ${config.environment}: VPC flow logs`;
+  return { ...planKey(config, "logs", buildLogsKeyPolicy(config)), description };
+}
+
 /** Plans the home region's KMS encryption keys, one for each `KmsKeyPurpose`. */
 export function planKmsKeys(config: StackConfig): readonly KmsKeyPlan[] {
   return [

@@ -1,7 +1,8 @@
 /**
- * This entry point exports `Environment` and its components, for programs that assemble a cluster without `deploy()`.
- * The components' arguments come from the result of `buildPlan`, whose types (`NetworkPlan` and so on) are not
- * described here. `opts` are Pulumi's `ComponentResourceOptions`.
+ * This entry point exports Palisade's [components](../guides/components.md). `SegmentedNetwork` and `TalosSecrets` stand
+ * alone. The others are for programs that assemble an environment without `deploy()`. Their arguments come from the
+ * result of `buildPlan`, whose types (`NetworkPlan` and so on) are not described here. `opts` are Pulumi's
+ * `ComponentResourceOptions`.
  */
 // The components have their own entry point, so that a program that only calls `deploy()` loads none of their types.
 import "./node-version";
@@ -13,6 +14,7 @@ export { Roles, type RolesArgs } from "../components/access/roles";
 export { Component } from "../components/component";
 export { DestroyGuard, type DestroyGuardArgs } from "../components/destroy-guard";
 export { Environment, type EnvironmentArgs } from "../components/environment";
+export { AddOns, type AddOnsArgs } from "../components/kubernetes/add-ons";
 export { Alarms, type AlarmsArgs } from "../components/monitoring/alarms";
 export { LogGroups, type LogGroupsArgs } from "../components/monitoring/log-groups";
 export { Trail, type TrailArgs } from "../components/monitoring/trail";
@@ -22,6 +24,7 @@ export { InterfaceEndpoints, type InterfaceEndpointsArgs } from "../components/n
 export { Network, type NetworkArgs } from "../components/network/network";
 export { NetworkAcls, type NetworkAclsArgs } from "../components/network/network-acls";
 export { SecurityGroups, type SecurityGroupsArgs } from "../components/network/security-groups";
+export { SegmentedNetwork } from "../components/network/segmented-network";
 export { ControlPlane, type ControlPlaneArgs } from "../components/nodes/control-plane";
 export { MachineConfigs, type MachineConfigsArgs } from "../components/nodes/machine-configs";
 export { Machines, type MachinesArgs } from "../components/nodes/machines";
@@ -34,4 +37,5 @@ export { Keys, type KeysArgs } from "../components/storage/keys";
 export { Storage, type StorageArgs } from "../components/storage/storage";
 export { ConfigError } from "../config/error";
 export { loadConfig, pulumiConfigSource } from "../config/load";
+export type { SegmentedNetworkArgs } from "../config/schema/segmented-network-args";
 export { buildPlan, type Plan, planProblems } from "../model/plan";

@@ -44,7 +44,7 @@ export class Roles extends Component {
     const policies: Partial<Record<IamRoleShortName, readonly pulumi.Resource[]>> = {};
     for (const plan of args.roles) {
       const tags = tagged(args.tags, plan.name, { "palisade:role": plan.key });
-      const role = this.createRole(plan, tags);
+      const role = new iam.Role(`${name}-${plan.key}`, roleArgs(plan, tags), this.child());
       arns[plan.key] = role.arn;
       policies[plan.key] = plan.policies.map((policy) => this.createInlinePolicy(plan, policy, role));
       if (plan.instanceProfile !== undefined) {
@@ -72,20 +72,6 @@ export class Roles extends Component {
     });
   }
 
-  private createRole(plan: RolePlan, tags: Record<string, string>): iam.Role {
-    return new iam.Role(
-      `${this.name}-${plan.key}`,
-      {
-        name: plan.name,
-        description: plan.description,
-        assumeRolePolicy: JSON.stringify(plan.trust),
-        ...omitUndefined({ permissionsBoundary: plan.permissionsBoundary }),
-        tags,
-      },
-      this.child(),
-    );
-  }
-
   private createInlinePolicy(plan: RolePlan, policy: RolePlan["policies"][number], role: iam.Role): iam.RolePolicy {
     return new iam.RolePolicy(
       `${this.name}-${plan.key}-${policy.name}`,
@@ -93,6 +79,17 @@ export class Roles extends Component {
       this.child(),
     );
   }
+}
+
+/** Returns the `iam.Role` inputs for a planned role. */
+export function roleArgs(plan: RolePlan, tags: Readonly<Record<string, string>>): iam.RoleArgs {
+  return {
+    name: plan.name,
+    description: plan.description,
+    assumeRolePolicy: JSON.stringify(plan.trust),
+    ...omitUndefined({ permissionsBoundary: plan.permissionsBoundary }),
+    tags,
+  };
 }
 
 export function createIamRoles(plan: Plan, opts: pulumi.ComponentResourceOptions): Roles {

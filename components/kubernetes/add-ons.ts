@@ -13,6 +13,7 @@ import { CertificateApprover } from "./certificate-approver";
 import type { KubernetesProvider } from "./kubernetes-provider";
 
 export interface AddOnsArgs {
+  /** The plan of the add-ons, from `plan.addOns`. */
   readonly addOns: AddOnsPlan;
   /** The Kubernetes provider for the cluster, which is registered once the API answers. */
   readonly provider: pulumi.ProviderResource;

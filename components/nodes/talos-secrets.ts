@@ -7,6 +7,7 @@ import {
   SERVICE_ACCOUNT_KEY_BITS,
   type SecretsBundle,
 } from "../../pki/bundle";
+import { renderBundle } from "../../pki/bundle-yaml";
 import { Component } from "../component";
 
 export interface TalosSecretsArgs {
@@ -72,6 +73,11 @@ export class TalosSecrets extends Component {
         .apply((bundle): SecretsBundle => bundle),
     );
     this.registerOutputs({});
+  }
+
+  /** The bundle as the file `secrets.yaml`, which `talosctl gen config --with-secrets` reads. It is a secret output. */
+  get secretsYaml(): pulumi.Output<string> {
+    return this.bundle.apply(renderBundle);
   }
 
   private createPrivateKey(part: string, args: tls.PrivateKeyArgs): tls.PrivateKey {

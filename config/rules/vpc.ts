@@ -30,7 +30,7 @@ const RESERVED_ADDRESSES = 5;
  * The prefix length of the smallest VPC that Palisade creates. In a smaller VPC, a zone's subnet is too small for
  * endpoints and load balancers.
  */
-const MAX_OWN_VPC_PREFIX = 20;
+export const MAX_OWN_VPC_PREFIX = 20;
 
 interface SubnetEntry {
   readonly path: readonly PropertyKey[];

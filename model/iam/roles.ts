@@ -116,6 +116,15 @@ export function planWorkerRole(config: StackConfig): RolePlan {
   });
 }
 
+/** Plans the IAM role with which the VPC's flow log writes to its log group. */
+export function planFlowLogRole(config: StackConfig): RolePlan {
+  return planRole(config, "flow-logs", {
+    description: "VPC flow logs to their log group",
+    sourceArn: buildArn(config, "ec2", "vpc-flow-log/*"),
+    policies: { deliver: buildFlowLogPolicy(config) },
+  });
+}
+
 /** Plans the IAM roles that the configuration uses. */
 export function planRoles(config: StackConfig): readonly RolePlan[] {
   const forwardings = planEventForwardingRules(config);
@@ -130,12 +139,7 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
         description: "Bastion: the SSM agent and its session log",
         policies: { "session-agent": buildSsmAgentPolicy(config), "node-secrets": buildNodeSecretsDenyPolicy() },
       }),
-    config.network.vpcId === undefined &&
-      planRole(config, "flow-logs", {
-        description: "VPC flow logs to their log group",
-        sourceArn: buildArn(config, "ec2", "vpc-flow-log/*"),
-        policies: { deliver: buildFlowLogPolicy(config) },
-      }),
+    config.network.vpcId === undefined && planFlowLogRole(config),
     hasOwnCloudTrail(config) &&
       planRole(config, "trail", {
         description: "CloudTrail to its log group",

@@ -109,6 +109,8 @@ it.each(examples)("the example %s compiles, passes the gate, and pays for no unu
   done(run(project, [bin("tsc"), "--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "index.ts"]));
   // These need a chart, so `npm run test:charts` and `npm run test:providers -- migration` run their gates.
   if (name === "monitoring" || name === "external-secrets") return;
+  // This one has no stack file, so components.package.ts runs the pack on it.
+  if (name === "components") return;
   expect(done(run(project, [bin("palisade"), "gate"]))).toMatch(/^PASSED /m);
   expect(done(run(project, [bin("palisade"), "preview"]))).not.toMatch(/are\s+faster\s+than/);
 });
