@@ -1,4 +1,15 @@
+const { mkdtempSync, rmSync } = require("node:fs");
+const { tmpdir } = require("node:os");
+const { join } = require("node:path");
+
 const ES_MODULES = "(?:age-encryption|@marcbachmann|@noble|@scure)";
+
+// The folder of test/support/setup/run-cache.ts is created here, because every suite's configuration loads this file.
+if (process.env.JEST_RUN_FOLDER === undefined) {
+  const folder = mkdtempSync(join(tmpdir(), "palisade-tests-"));
+  process.env.JEST_RUN_FOLDER = folder;
+  process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
+}
 
 /** Types are a gate of their own (tsc --noEmit): swc only strips them. */
 module.exports = {
@@ -23,8 +34,10 @@ module.exports = {
       "<rootDir>/test/support/setup/unused-module.ts",
   },
   transformIgnorePatterns: [`/node_modules/(?!${ES_MODULES}/)`],
-  // A recorded stack holds megabytes per file. A worker that is started again has to record the environments again.
+  // A recorded stack holds megabytes per file.
   workerIdleMemoryLimit: "2GB",
+  // A worker with that much memory can need more than Jest's half second to exit on a busy machine.
+  workerGracefulExitTimeout: 10_000,
   maxWorkers: 2,
   // A cold cache on a busy machine is no failure: only a test that hangs is.
   testTimeout: 120_000 * (process.env.PALISADE_RUNS ?? 1),

@@ -1,7 +1,6 @@
 /** Sets up an account on moto for `up`, and keeps a transcript of the commands. */
-import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { ADD_ON_CHARTS } from "../../../model/add-ons/catalog";
 import { listLocalChartFiles } from "../../../model/add-ons/release";
@@ -13,6 +12,7 @@ import { ClusterModel } from "../../rigs/mock-cloud/cluster-model";
 import { type ProviderName, writeRealPlugins } from "../../rigs/providers/plugins";
 import { type Account, type Ended, expectEnd, PULUMI } from "./account";
 import { HELM } from "./shop";
+import { pack } from "./team";
 
 interface ProjectTerminal {
   /** Runs a command line in the project. `watch` gets the output so far. */
@@ -61,11 +61,7 @@ export function prepareDeployment(account: Account, name: string, real: readonly
   }
 
   async function install(): Promise<void> {
-    const packed = execFileSync("npm", ["pack", "--silent", "--pack-destination", account.folder], {
-      cwd: PALISADE_ROOT,
-      env: account.variables,
-    });
-    expectEnd(await enter(`npm install --prefix . --no-audit ../${String(packed).trim()}`), 0);
+    expectEnd(await enter(`npm install --prefix . --no-audit ../${basename(pack(account.folder))}`), 0);
   }
 
   return { enter, install };

@@ -1,7 +1,9 @@
 /** Runs commands as a team does, and installs the package from its tarball. */
 import { spawnSync } from "node:child_process";
+import { copyFileSync, readdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { RUN_FOLDER } from "../../support/setup/run-cache";
 
 export const INIT = [
   "npx",
@@ -45,8 +47,11 @@ export function done({ code, stdout, stderr }: Ran): string {
   return stdout;
 }
 
-/** Returns the path of the tarball. */
+/** Copies the tarball into a folder, and returns its path there. The tarball is packed once for all files of a run. */
 export function pack(destination: string): string {
-  const packed = done(run(PALISADE_ROOT, ["npm", "pack", "--json", "--pack-destination", destination]));
-  return join(destination, (JSON.parse(packed) as [{ readonly filename: string }])[0].filename);
+  const findTarball = (): string | undefined => readdirSync(RUN_FOLDER).find((name) => name.endsWith(".tgz"));
+  if (findTarball() === undefined) done(run(PALISADE_ROOT, ["npm", "pack", "--pack-destination", RUN_FOLDER]));
+  const name = findTarball() as string;
+  copyFileSync(join(RUN_FOLDER, name), join(destination, name));
+  return join(destination, name);
 }

@@ -9,7 +9,7 @@ module.exports = {
   rootDir: "../../..",
   roots: ["<rootDir>/test/e2e/package"],
   testMatch: ["**/*.package.ts"],
-  // The tests run one at a time, because packing writes dist/.
+  // The files run one at a time, because they share the tarball that the first of them packs.
   maxWorkers: 1,
   // The timeout is long, because an install from Git also installs the package's build tools.
   testTimeout: 1_200_000,

@@ -15,12 +15,6 @@ import { detectSecretKind } from "./secret-text";
 Object.assign(process.env, FIXED_SUPPORT_DATE);
 
 /**
- * The cache of test/support/setup/worker-cache.ts. It is here because this module stays loaded while a worker runs one
- * test file after another.
- */
-const KEPT_TEXTS = new Map<string, string>();
-
-/**
  * Jest's global object is a proxy, so each use of a global is a slow call. Constants that shadow the globals avoid it.
  * Date and the timers are omitted, because fake timers must be able to replace them.
  */
@@ -36,7 +30,6 @@ export default class SecretScanEnvironment extends NodeEnvironment {
 
   constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
     super(config, context);
-    this.global["keptTexts"] = KEPT_TEXTS;
     runInContext(`const { ${BUILT_INS} } = this;`, this.getVmContext() as Context);
     for (const method of METHODS) {
       const print = context.console[method].bind(context.console);

@@ -4,7 +4,7 @@ import type { RecordedResource } from "../../../cli/offline/deployment";
 import type { RecordedStack, RecordingOptions } from "../../../cli/offline/recorder";
 import type { PreviewPrivateKeyGenerator } from "../../../cli/offline/throw-away-keys";
 import type { StackFile } from "../../../config/read/stack-file";
-import { cachePerJestWorker } from "../setup/worker-cache";
+import { cachePerJestRun } from "../setup/run-cache";
 import { CachedThrowAwayKeys } from "./cached-keys";
 import { readTestStackFile } from "./test-environments";
 
@@ -29,7 +29,7 @@ export async function recordStackFile(
 }
 
 /**
- * Returns the recording of a test environment. It is recorded once for all test files that a Jest worker runs. Throws
+ * Returns the recording of a test environment. It is recorded once for all test files of a Jest run. Throws
  * under a fake clock, whose certificates would not be valid for the other files.
  */
 export async function getRecordedEnvironment(
@@ -37,7 +37,7 @@ export async function getRecordedEnvironment(
   ids: RecordingOptions["ids"] = "recorded",
 ): Promise<RecordedStack> {
   if ("isFake" in Date) throw new Error("getRecordedEnvironment: the clock is fake; call it before useFakeTimers");
-  return await cachePerJestWorker(`${name} with ids ${ids}`, () => recordStackFile(readTestStackFile(name), ids));
+  return await cachePerJestRun(`${name} with ids ${ids}`, () => recordStackFile(readTestStackFile(name), ids));
 }
 
 /** Returns a test environment's resources as they are written, without the values of secrets. */
