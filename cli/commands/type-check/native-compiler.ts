@@ -33,7 +33,7 @@ export function checkWithNativeCompiler(settings: CompilerSettings, folder: stri
   if (entries.length === 0 || !ts.version.startsWith(MATCHING_VERSIONS.pulumi)) return undefined;
   // The two compilers infer different types from JavaScript files (CHANGES.md of microsoft/typescript-go).
   if (settings.options.allowJs || settings.options.checkJs) return undefined;
-  const binary = tryOrUndefined(findBinary);
+  const binary = tryOrUndefined(findNativeCompiler);
   const options = formatOptions(settings);
   if (binary === undefined || options === undefined) return undefined;
   // Each file of the program is named, because the compiler doesn't follow `require` calls.
@@ -45,7 +45,8 @@ export function checkWithNativeCompiler(settings: CompilerSettings, folder: stri
   return tryOrUndefined(() => runCompiler(binary, [...roots, ...options], folder));
 }
 
-function findBinary(): string | undefined {
+/** Returns the path of the native compiler. Throws if this platform has none. */
+export function findNativeCompiler(): string | undefined {
   const manifest = require.resolve(`@typescript/typescript-${process.platform}-${process.arch}/package.json`);
   const { version }: { readonly version: string } = require(manifest);
   return version.startsWith(MATCHING_VERSIONS.native) ? join(dirname(manifest), "lib", "tsc") : undefined;
