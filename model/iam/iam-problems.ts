@@ -57,7 +57,7 @@ export function warnOfIdentityCenterRoles({ access, account }: StackConfig): rea
  *
  * The size is checked only for the policies that grow with `account.podPermissions`, `account.deployPermissions` and
  * `applications.images`. Unless `warnOfOversizedTrustPolicies` warns, the other policies fit even with the longest
- * values that the schema accepts, as test/model/iam-limits.test.ts verifies.
+ * values that the schema accepts, as test/model/iam-limits.environment.ts verifies.
  */
 export function findIamProblems(config: StackConfig): readonly Problem[] {
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn, podPermissions = [] } = config.account;

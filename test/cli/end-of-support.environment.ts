@@ -17,6 +17,7 @@ import {
   toAnalyzeRequest,
   toAnalyzeStackRequest,
 } from "../support/policy/sdk-handlers";
+import { stopClock } from "../support/setup/clock";
 import { FIXED_SUPPORT_DATE, LATER_DAYS } from "../support/setup/support-date";
 import { getRecordedEnvironment } from "../support/stack/recorded-environment";
 import { type Commit, openPullRequest, record } from "./gate/pull-request";
@@ -31,21 +32,7 @@ const folder = mkdtempSync(join(tmpdir(), "palisade-support-"));
 /** Sets the system clock, and leaves the timers alone. */
 function setClock(day: string): void {
   delete process.env["PALISADE_SUPPORT_DATE"];
-  jest.useFakeTimers({
-    now: new Date(`${day}T12:00:00Z`),
-    doNotFake: [
-      "hrtime",
-      "nextTick",
-      "performance",
-      "queueMicrotask",
-      "setImmediate",
-      "clearImmediate",
-      "setInterval",
-      "clearInterval",
-      "setTimeout",
-      "clearTimeout",
-    ],
-  });
+  stopClock(new Date(`${day}T12:00:00Z`));
 }
 
 // The state is recorded before the clock moves, because other test files share the recording and its certificates.

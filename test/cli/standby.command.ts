@@ -119,9 +119,9 @@ test("the gate names what an unprepared program would lack, and applies the prim
   const secret = /secure: .*/.exec(readFileSync(locateReleasedSample("prod"), "utf8"))?.[0];
   const keys = `  shop:queueRegion: eu-central-1\n  shop:apiKey:\n    ${secret}\n  palisade:applications:\n    images: [${registry}/shop/, ghcr.io/example/]\n`;
   edit("Pulumi.prod.yaml", /^config:\n/m, `config:\n${keys}`);
-  const day = formatUtcDay(new Date());
+  const [created, expires] = [-1, 1].map((days) => formatUtcDay(new Date(Date.now() + days * 86_400_000)));
   const urn = "urn:pulumi:prod::*::aws:efs/fileSystem:FileSystem::images";
-  const entry = { id: "INF-24", urn, reason: "moves to an encrypted one", owner: "shop", created: day, expires: day };
+  const entry = { id: "INF-24", urn, reason: "moves to an encrypted one", owner: "shop", created, expires };
   mkdirSync(join(project, "policy"));
   writeFileSync(join(project, "policy/suppressions.yaml"), JSON.stringify({ suppressions: [entry] }));
   run("init prod2 --standby-of prod --region eu-north-1 --offline --set kubernetes.version=1.35.0");

@@ -14,6 +14,7 @@ import type { StatusRow } from "../../operations/status";
 import { signBackupManifest } from "../../pki/backup-signature";
 import { AwsApi, type Call, nest, type Reply, reject } from "../rigs/aws-api/aws-api";
 import { runCliCommand } from "../support/cli/command";
+import { stopClock } from "../support/setup/clock";
 import { FIXED_SUPPORT_DATE, LATER_DAYS, SUPPORT_DATE_WARNING } from "../support/setup/support-date";
 
 const config = join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml");
@@ -59,7 +60,7 @@ const HEALTHY = {
   /** For each PVC, the age in hours of its volume, and of its snapshots in both regions. */
   pvcs: {} as Readonly<Record<string, Ages>>,
 };
-const START = Date.now();
+const START = Date.UTC(2026, 11, 1, 12);
 const secretboxEncryptionSecret = randomBytes(32).toString("base64");
 let aws = HEALTHY;
 
@@ -119,6 +120,7 @@ function answer({ service, action, headers, path, body }: Call): Reply {
 
 let server: AwsApi;
 beforeAll(async () => {
+  stopClock(new Date(START));
   server = await AwsApi.start({ "*": answer });
   delete process.env["AWS_PROFILE"];
   Object.assign(process.env, server.variables);

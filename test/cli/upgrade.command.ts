@@ -9,6 +9,7 @@ import { AMAZON_LINUX_OWNER_ACCOUNT_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../..
 import { findSupportedMinorVersion } from "../../config/schema/releases";
 import { AwsApi, type Call, nest, type Reply, reject } from "../rigs/aws-api/aws-api";
 import { type CommandOutput, runCliCommand } from "../support/cli/command";
+import { stopClock } from "../support/setup/clock";
 
 const ACCOUNT = "111122223333";
 const folder = mkdtempSync(join(tmpdir(), "palisade-upgrade-"));
@@ -105,18 +106,7 @@ beforeAll(async () => {
   server = await AwsApi.start({ "*": answer });
   delete process.env["AWS_PROFILE"];
   Object.assign(process.env, server.variables);
-  const timers = [
-    "setTimeout",
-    "clearTimeout",
-    "setInterval",
-    "clearInterval",
-    "setImmediate",
-    "clearImmediate",
-  ] as const;
-  jest.useFakeTimers({
-    now: new Date("2026-12-01"),
-    doNotFake: [...timers, "nextTick", "queueMicrotask", "hrtime", "performance"],
-  });
+  stopClock(new Date("2026-12-01"));
 });
 afterAll(async () => {
   await server.stop();

@@ -5,6 +5,7 @@ import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
 import { decideNamespacePvcs } from "../../operations/volumes/namespace-pvcs";
 import { type EbsVolumeOrSnapshot, listEbsVolumesAndSnapshots } from "../../operations/volumes/sources";
 import { prodConfig } from "../support/model/environments";
+import { stopClock } from "../support/setup/clock";
 import { buildSource, MemoryCluster } from "./memory-cluster";
 import { saveDatabase } from "./saved-database";
 
@@ -12,6 +13,7 @@ jest.mock("../../operations/kubernetes/api");
 jest.mock("../../operations/volumes/sources");
 
 const database = saveDatabase(["eu-central-1a"], {});
+stopClock();
 const NOW = Date.now();
 
 /** Each word, such as "wal-26" or "data-2-pending", is a snapshot with its age in hours. */

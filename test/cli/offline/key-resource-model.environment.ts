@@ -11,6 +11,8 @@ import { unwrapSecrets } from "../../../cli/offline/secret-marks";
 import { PreviewPrivateKeyGenerator } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
 
+const LOADED_AT = Date.now();
+
 const CA_USES = ["cert_signing", "digital_signature", "server_auth", "client_auth"];
 const CLIENT_USES = ["digital_signature", "client_auth"];
 
@@ -118,7 +120,8 @@ byOpenssl("a CA", () => {
     expect(below("X509v3 Subject Key Identifier:")).toMatch(/^(?:[0-9A-F]{2}:){19}[0-9A-F]{2}$/);
     const { validFromDate, validToDate, serialNumber } = new X509Certificate(pem);
     expect(validToDate.getTime() - validFromDate.getTime()).toBe(87600 * 3600 * 1000);
-    expect(Math.abs(Date.now() - validFromDate.getTime())).toBeLessThan(120_000);
+    expect(validFromDate.getTime()).toBeGreaterThan(LOADED_AT - 120_000);
+    expect(validFromDate.getTime()).toBeLessThanOrEqual(Date.now());
     expect(serialNumber.length).toBeGreaterThanOrEqual(28);
     expect(pem).toMatch(/^-----BEGIN CERTIFICATE-----\n[\s\S]*-----END CERTIFICATE-----\n$/);
   });

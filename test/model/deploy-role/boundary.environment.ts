@@ -136,7 +136,7 @@ function allowedBy(statements: readonly Omit<IamPolicyStatement, "Sid">[]): read
 }
 
 function expectBoundary(config: StackConfig): void {
-  // test/iam/stolen-credentials.test.ts evaluates the statements for volumes and snapshots.
+  // test/iam/stolen-credentials.environment.ts evaluates the statements for volumes and snapshots.
   const forVolumes = buildVolumeStatements(config);
   const ofRoles = planRoles(config)
     .flatMap(({ policies }) => policies.flatMap((policy) => policy.document.Statement))

@@ -329,11 +329,9 @@ it("gives a standby, and the standby of that, the primary's suppressions", async
   await derive();
   await derive({ environment: "prod3", standbyOf: "prod2" });
   const locate = (stack: string) => `urn:pulumi:${stack}::shop::aws:efs/fileSystem:FileSystem::images`;
-  const [finding, day] = [
-    { id: "INF-24", policy: "data-must-be-encrypted-at-rest" } as const,
-    formatUtcDay(new Date()),
-  ];
-  const entry = { ...finding, reason: "moves to an encrypted one", owner: "shop", created: day, expires: day };
+  const finding = { id: "INF-24", policy: "data-must-be-encrypted-at-rest" } as const;
+  const [created, expires] = [-1, 1].map((days) => formatUtcDay(new Date(Date.now() + days * 86_400_000)));
+  const entry = { ...finding, reason: "moves to an encrypted one", owner: "shop", created, expires };
   const listAccepted = (stack: string) => {
     put("policy/suppressions.yaml", JSON.stringify({ suppressions: [{ ...entry, urn: locate(stack) }] }));
     const suppressions = readProjectSuppressions(folder, POLICIES);
