@@ -55,7 +55,7 @@ export function createCheckoutCommandLine(): Command {
   program
     .command("release-check")
     .description("list what keeps this commit from being a release; tags and publishes nothing")
-    .option("--suites", "also run .ci/run and .ci/long, which take hours")
+    .option("--suites", "also run what has not yet passed of .ci/run and .ci/long, which take hours")
     .option("--tag <name>", "the tag of the release, which must be that of the version")
     .addHelpText("after", "\nExamples:\n  npm run release-check\n  npm run release-check -- --suites")
     .action(async (options: ReleaseCheckOptions) => {

@@ -1,4 +1,4 @@
-# The job `run` is what every change must pass. `test` answers sooner, and has the files of its suites that .ci/run skips.
+# Runs each part of .ci/run in a job of its own. Every change must pass all of them.
 name: CI
 
 on:
@@ -13,33 +13,32 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
+  parts:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 5
+    permissions:
+      contents: read
+    outputs:
+      list: ${{ steps.list.outputs.list }}
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          list=$(.ci/run --list)
+          echo "list=$list" >>"$GITHUB_OUTPUT"
+
+  run:
+    needs: parts
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
     permissions:
       contents: read
     strategy:
       fail-fast: false
       matrix:
-        script: [test, check, "test:environments", "test:commands"]
-    steps:
-      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: 24
-          cache: npm
-      - name: Run the script, which installs the dependencies first
-        env:
-          SCRIPT: ${{ matrix.script }}
-        run: npm run "$SCRIPT"
-
-  run:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    permissions:
-      contents: read
+        include: ${{ fromJSON(needs.parts.outputs.list) }}
     container:
       image: golang:1.26-bookworm
       options: --init
@@ -56,4 +55,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
-      - run: .ci/run
+      - name: Run the part
+        env:
+          PART: ${{ matrix.part }}
+        run: .ci/run "$PART"

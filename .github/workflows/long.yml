@@ -34,7 +34,24 @@ jobs:
           npm run gate --silent -- staging
           npm run gate --silent -- prod
 
+  parts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions:
+      contents: read
+    outputs:
+      list: ${{ steps.list.outputs.list }}
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          list=$(.ci/long --list)
+          echo "list=$list" >>"$GITHUB_OUTPUT"
+
   long:
+    needs: parts
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     permissions:
@@ -42,23 +59,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part:
-          - offline
-          - properties
-          - engine
-          - engine-changes
-          - providers
-          - package
-          - lab
-          - lab-recovery
-          - drills-recovery
-          - drills-upgrades
-          - boot
-          - cilium
-          - first-up
-          - migration
-          - drills-populated
-          - agents
+        include: ${{ fromJSON(needs.parts.outputs.list) }}
     # The lab needs root and Debian 12. It gets root on the runner too, so use only disposable runners.
     container:
       image: golang:1.26-bookworm
@@ -85,16 +86,16 @@ jobs:
         with:
           init-shell: none
       - name: Install QEMU
-        if: ${{ matrix.part == 'boot' }}
+        if: ${{ matrix.needs == 'qemu' }}
         run: apt-get install -y --no-install-recommends qemu-system-x86 squashfs-tools dnsmasq-base gdisk cpio kmod binutils
       - name: Install Fluent Bit and kube-bench
-        if: ${{ matrix.part == 'agents' }}
+        if: ${{ matrix.needs == 'agents' }}
         run: |
           .github/install-agents.sh /opt/agents
           echo PALISADE_AGENTS=/opt/agents >>"$GITHUB_ENV"
       # Only for these parts, because test:lab then builds every add-on.
       - name: Allow real Cilium
-        if: ${{ contains(fromJSON('["cilium", "first-up", "migration", "drills-populated"]'), matrix.part) }}
+        if: ${{ matrix.needs == 'privileges' }}
         run: echo PALISADE_LAB_PRIVILEGED=1 >>"$GITHUB_ENV"
       - name: Run the part
         env:

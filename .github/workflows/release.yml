@@ -24,10 +24,7 @@ jobs:
           node-version: 24
           package-manager-cache: false
       - run: npm run release-check -- --tag "$GITHUB_REF_NAME"
-      - run: npm run check
-      - run: npm test
-      - run: npm run test:environments
-      - run: npm run test:commands
+      - run: .ci/run test check environments commands
       - run: npm pack
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:

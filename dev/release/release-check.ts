@@ -19,7 +19,8 @@ export interface ReleaseCheckOptions {
 const SUITES = [".ci/run", ".ci/long"];
 
 export function checkRelease({ tag, suites }: ReleaseCheckOptions): number {
-  const fails = (suite: string): boolean => spawnSync(join(PALISADE_ROOT, suite), { stdio: "inherit" }).status !== 0;
+  const fails = (suite: string): boolean =>
+    spawnSync(join(PALISADE_ROOT, suite), ["--resume"], { stdio: "inherit" }).status !== 0;
   const problems = [
     ...findReleaseProblems({ root: PALISADE_ROOT, now: new Date(), tag }),
     ...(generateDocs({ check: true }) === ExitCode.passed

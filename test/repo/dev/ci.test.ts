@@ -1,6 +1,6 @@
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync } from "node:fs";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { listCiCommands } from "./ci-parts";
 
 const SCRIPTS = {
   command: "test:commands",
@@ -12,11 +12,17 @@ const SCRIPTS = {
   providers: "test:providers",
   review: "test:charts",
 };
-const ci = ["run", "long"].map((name) => readFileSync(join(PALISADE_ROOT, ".ci", name), "utf8")).join("\n");
+const RUN = listCiCommands("run");
+const ci = [...RUN, ...listCiCommands("long")].join("\n");
+
+it("runs the offline suites whole in .ci/run", () => {
+  const suites = ["npm test", "npm run test:environments", "npm run test:commands"];
+  expect(RUN).toEqual(expect.arrayContaining(suites.map((suite) => `${suite} --silent`)));
+});
 
 it.each(Object.entries(SCRIPTS))("runs every *.%s.ts in .ci/run or .ci/long", (suffix, script) => {
   const calls = [...ci.matchAll(new RegExp(`npm run ${script} --silent(?: -- ([\\w ./-]*\\w))?`, "g"))];
-  const patterns = calls.flatMap(([, words = ""]) => (words.startsWith("--testPathIgnore") ? [] : words.split(" ")));
+  const patterns = calls.flatMap(([, words = ""]) => words.split(" "));
   const files = globSync(`test/**/*.${suffix}.ts`, { cwd: PALISADE_ROOT });
   expect(files).not.toEqual([]);
   expect(files.filter((file) => !patterns.some((pattern) => file.includes(pattern)))).toEqual([]);

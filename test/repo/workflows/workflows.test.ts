@@ -76,17 +76,6 @@ test("npx downloads no package if Palisade is not installed", () => {
   expect(withNpx.map(({ workflow }) => workflow.env?.["npm_config_yes"])).toEqual(["false", "false", "false", "false"]);
 });
 
-test("this repository's workflow runs tests, types and lint with scripts that exist", () => {
-  const { scripts } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
-    readonly scripts: object;
-  };
-  const { job } = jobs.find(({ file }) => file === "ci.yml") ?? {};
-  const { script } =
-    (job?.["strategy"] as { readonly matrix: { readonly script: string[] } } | undefined)?.matrix ?? {};
-  expect(script).toEqual(expect.arrayContaining(["test", "check"]));
-  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(script ?? []));
-});
-
 test("deployments of an environment run one at a time, and none is cancelled", () => {
   const ups = jobs.filter(({ job }) => job.steps.some(({ run }) => run?.includes("palisade up ")));
   expect(ups).toHaveLength(1);

@@ -1,0 +1,184 @@
+/**
+ * Lists the parts of .ci/run and .ci/long, in the order in which they run. The workflows get their jobs from it too.
+ *
+ * A part has `commands`, whose results are recorded one by one. `prepare` installs what they need, so it is never
+ * skipped before them. `needs` names what the machine must provide (test/rigs/README.md).
+ */
+
+/** The lab unpacks Debian packages, and a new machine has no package lists. */
+const PACKAGE_LISTS = "apt-get download --print-uris runc >/dev/null 2>&1 || apt-get update -qq";
+
+/** The samples are previewed for the tests' fixed day, so that the calendar fails no change. */
+const FIXED_DAY = `PALISADE_SUPPORT_DATE=$(sed -n 's/.*PALISADE_SUPPORT_DATE: "\\(.*\\)".*/\\1/p' test/support/setup/support-date.ts)`;
+
+/** The lifecycle test runs no `bootstrap`, so it needs a stack file that can be deployed without one. */
+const RELEASED_STAGING = "staging --config test/e2e/released/e869deef/Pulumi.staging.yaml";
+
+function build(programs) {
+  return `node dev/tools/build.mjs ${programs}`;
+}
+
+/** Returns one command for each selection of a suite's files. */
+function select(suite, ...selections) {
+  return selections.map((selection) => `npm run test:${suite} --silent -- ${selection}`);
+}
+
+export const PARTS = {
+  run: {
+    // These parts need only Node.
+    test: { commands: ["npm test --silent"] },
+    check: { commands: ["npm run check --silent"] },
+    samples: {
+      commands: [
+        "npm run policy --silent",
+        `${FIXED_DAY} npm run preview --silent -- prod`,
+        "npm run images --silent -- staging >/dev/null",
+        "npm run images --silent -- prod >/dev/null",
+      ],
+    },
+    environments: { commands: ["npm run test:environments --silent"] },
+    commands: { commands: ["npm run test:commands --silent"] },
+
+    // These parts run programs that others wrote, and first build them with Go.
+    talos: { commands: ["npm run test:talos --silent"] },
+    install: { commands: select("package", "install.package") },
+    parity: { commands: select("engine", "parity-staging changes.engine standby.engine") },
+    "first-preview": { commands: select("providers", "preview.providers test/iam") },
+  },
+
+  long: {
+    // These two parts repeat suites of .ci/run with other generated values.
+    offline: {
+      commands: [
+        "npm test --silent",
+        "npm run test:environments --silent",
+        "npm run test:commands --silent",
+        "PALISADE_RUNS=5 npm run test:talos --silent",
+      ],
+    },
+    properties: {
+      commands: [
+        "PALISADE_RUNS=20 npm test --silent -- property",
+        "PALISADE_RUNS=20 npm run test:environments --silent -- property",
+        "PALISADE_SEEDS=50 npm run test:environments --silent -- last-copy",
+      ],
+    },
+
+    // These parts run the real engine with mock providers.
+    engine: {
+      commands: [
+        ...select(
+          "engine",
+          "levels rules kubernetes monitor.engine",
+          "policies interruption released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
+          "replaced-primary deferrals company-packs",
+        ),
+        ...select("lifecycle", RELEASED_STAGING),
+      ],
+    },
+    "engine-changes": { commands: ["PALISADE_PAIRS=all npm run test:engine --silent -- changes.engine rejections"] },
+
+    // These parts run the real AWS provider and the installed package on moto.
+    providers: {
+      commands: select(
+        "providers",
+        "samples.providers tls.providers rotation.providers domain-move additions.providers",
+        "create existing-vpc.providers dns-firewall issuer-upgrade member-guard shop.providers charts.providers instance-sizes",
+        "diagnose.providers change-tables replacing-inputs doctor-network",
+        "optional-parts",
+      ),
+    },
+    package: {
+      commands: [
+        ...select(
+          "package",
+          "git-url editor.package toolchains compilers",
+          "five-commands getting-started accounts company.package vpc.package contents team-permissions workflows.package standby.package",
+          "upgrade.package preconditions released.package",
+          "backends.package adoption.package",
+        ),
+        // This suite downloads the published charts.
+        "npm run test:charts --silent",
+      ],
+    },
+
+    // The remaining parts run real Talos nodes.
+    lab: {
+      prepare: [PACKAGE_LISTS],
+      commands: select(
+        "lab",
+        "api-server objects kubeconfigs offboarding flux-suspension",
+        "admission.lab sign-on.lab",
+        "admission-changes etcd-access-log",
+        "restore-test reconcile drain incidents watched users health",
+        "identity.lab",
+        "diagnose.lab",
+        "single-node",
+      ),
+    },
+    "lab-recovery": {
+      prepare: [PACKAGE_LISTS, build("helm pulumi pulumi-resource-kubernetes")],
+      commands: select(
+        "lab",
+        "backups",
+        "restore.lab maintenance",
+        "volumes kept-disk",
+        "rehearsal.lab dead-workers existing-objects",
+      ),
+    },
+    "drills-recovery": {
+      prepare: [PACKAGE_LISTS, build("talosctl")],
+      commands: select(
+        "drill",
+        "lost-node",
+        "lost-quorum",
+        "lost-zone",
+        "lost-everything",
+        "new-cluster",
+        "hung-node",
+        "stopped-kubelet",
+        "full-etcd",
+      ),
+    },
+    "drills-upgrades": {
+      prepare: [PACKAGE_LISTS, build("talosctl")],
+      commands: [
+        ...select(
+          "drill",
+          "upgrade",
+          "version-upgrade",
+          "failed-upgrade",
+          "failed-scheduler",
+          "rotate-keys",
+          "renew-cas",
+          "single-node",
+        ),
+        ...select("lifecycle", `${RELEASED_STAGING} --nodes`),
+      ],
+    },
+    boot: { needs: "qemu", prepare: [PACKAGE_LISTS], commands: select("lab", "boot") },
+    cilium: { needs: "privileges", prepare: [PACKAGE_LISTS], commands: select("lab", "add-ons", "shop", "gateway") },
+    "first-up": {
+      needs: "privileges",
+      prepare: [PACKAGE_LISTS, build("lab talosctl add-ons workloads helm")],
+      commands: select("providers", "first-up"),
+    },
+    migration: {
+      needs: "privileges",
+      prepare: [PACKAGE_LISTS, build("lab add-ons flux external-secrets helm")],
+      commands: select("providers", "migration.providers"),
+    },
+    "drills-populated": {
+      needs: "privileges",
+      prepare: [PACKAGE_LISTS],
+      commands: select(
+        "drill",
+        "lost-region",
+        "busy-cluster --phase restore",
+        "busy-cluster --phase replace",
+        "busy-cluster --phase rotate",
+      ),
+    },
+    agents: { needs: "agents", prepare: [PACKAGE_LISTS], commands: select("lab", "agents") },
+  },
+};
