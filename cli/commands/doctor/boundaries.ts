@@ -1,6 +1,6 @@
 /**
- * Implements the `doctor` check that permissions boundaries which are managed outside Palisade allow what their IAM
- * roles need.
+ * Implements the `doctor` check that a permissions boundary limits the roles that the deploy role creates, and that
+ * boundaries which are managed outside Palisade allow what their IAM roles need.
  */
 import { IAM } from "@aws-sdk/client-iam";
 import { getArnPartition } from "../../../config/schema/regions";
@@ -16,8 +16,9 @@ import {
   type IamRequestContext,
 } from "../../../model/iam/policy-coverage";
 import { parseIdentityPolicy } from "../../../model/iam/policy-statements";
+import { buildArn, getPhysicalName } from "../../../model/names";
 import { ignoreMissingResource } from "../../../operations/aws-error";
-import { formatCliCommand } from "../../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { createRetryingAwsClient } from "../../lib/aws/client";
 import {
   listDeployRolePermissions,
@@ -40,7 +41,10 @@ import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./res
  */
 const MAX_LISTED_ACTIONS = 12;
 
-/** Reads each external permissions boundary from IAM, and checks that it allows what its roles need. */
+/**
+ * Warns if the stack file has no permissions boundary. Reads each external boundary from IAM, and checks that it allows
+ * what its roles need.
+ */
 export function checkPermissionsBoundaries(
   config: StackConfig,
   policies: readonly ManagedIamPolicy[],
@@ -66,8 +70,21 @@ export function checkPermissionsBoundaries(
     return arn === undefined ? [] : check({ key: "the deploy role's boundary", arn, roles: [role] });
   };
   return collectDoctorResults(
-    [...listExternalPermissionsBoundaries(config, policies).map(check), ...unnamed.map(checkUnnamed)],
+    [
+      Promise.resolve(warnOfMissingBoundary(config)),
+      ...listExternalPermissionsBoundaries(config, policies).map(check),
+      ...unnamed.map(checkUnnamed),
+    ],
     "no permissions boundary other than those that bootstrap creates",
+  );
+}
+
+function warnOfMissingBoundary(config: StackConfig): DoctorResults {
+  if (config.account.permissionsBoundaryArn !== undefined) return [];
+  const arn = buildArn(config, "iam", `policy/${getPhysicalName(config, "boundary")}`, "");
+  return toDoctorResults(
+    "warn",
+    `account.permissionsBoundaryArn: is not set, so the deploy role can become an administrator of the account; set it to ${arn} in a change of its own, and run ${formatCliCommand("bootstrap", config.environment)} before up (${formatDocsPath("docs/guides/iam.md#permissions-boundaries")})`,
   );
 }
 
