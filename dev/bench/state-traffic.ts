@@ -10,7 +10,8 @@ import { getStateBucketName } from "../../model/names";
 import { MotoProject } from "../../test/rigs/providers/moto-project";
 
 const ENVIRONMENT = "dev";
-const STACK_FILE = join(PALISADE_ROOT, "examples", "minimal", `Pulumi.${ENVIRONMENT}.yaml`);
+/** The released copy of the example, which keeps the figures comparable. */
+const STACK_FILE = join(PALISADE_ROOT, "test/e2e/released/e869deef-minimal", `Pulumi.${ENVIRONMENT}.yaml`);
 
 interface Traffic {
   readonly uploads: number;

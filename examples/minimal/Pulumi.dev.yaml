@@ -8,12 +8,18 @@ config:
     podBoundaryArn: arn:aws:iam::111122223333:policy/palisade-dev-pod-boundary
   palisade:requirements:
     version: "0.6.0"
+    advice: [secret-variables, short-log-retention]
   palisade:network:
     vpcCidr: 10.20.0.0/16
+    podCidr: 100.96.0.0/16
+    serviceCidr: 100.97.0.0/20
+    workloadEndpoints: []
     nat: single
     # Calls to other AWS services go through the NAT gateway, which saves the interface endpoints.
     endpoints: s3
   palisade:access:
+    # Keeps the issuer's bucket private. bootstrap writes the URL here.
+    serviceAccountIssuer: cloudfront
     bastion:
       image:
         owner: "137112412989"
@@ -46,7 +52,9 @@ config:
   palisade:logs:
     retentionDays: 30
     alarmEmails: [platform-alarms@example.com]
+    auditWrites: true
     admissionAlarm: true
+    trail: { mode: own, signInAlarms: true }
   palisade:protection:
     # Allows a single control plane node and zone. Nothing is protected from deletion.
     disposable: true

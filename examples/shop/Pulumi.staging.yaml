@@ -71,8 +71,12 @@ config:
         resources: ["arn:aws:secretsmanager:eu-central-1:111122223333:secret:rds!db-*"]
   palisade:requirements:
     version: "0.6.0"
+    advice: [secret-variables, short-log-retention]
   palisade:network:
     vpcCidr: 10.20.0.0/16
+    podCidr: 100.96.0.0/16
+    serviceCidr: 100.97.0.0/20
+    workloadEndpoints: []
     nat: single
     # shop: the bucket and the database.
     workloadBuckets: [example-shop-uploads-eu-central-1]
@@ -90,6 +94,8 @@ config:
       serviceAccount: prometheus
       components: [etcd, kube-controller-manager, kube-scheduler, cilium]
   palisade:access:
+    # Keeps the issuer's bucket private. bootstrap writes the URL here.
+    serviceAccountIssuer: cloudfront
     bastion:
       image:
         owner: "137112412989"
@@ -125,7 +131,9 @@ config:
   palisade:logs:
     retentionDays: 90
     alarmEmails: [shop-team@example.com]
+    auditWrites: true
     admissionAlarm: true
+    trail: { mode: own, signInAlarms: true }
   palisade:tags:
     owner: shop-team
     cost-center: "4711"

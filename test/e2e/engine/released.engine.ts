@@ -11,7 +11,7 @@ import { netChanges } from "../../rigs/engine/operations";
 import { copyProgram, type SourceEdit } from "../../rigs/engine/project";
 import type { CloudResource } from "../../rigs/mock-cloud/cloud";
 import { ClusterModel } from "../../rigs/mock-cloud/cluster-model";
-import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { changeStackFileSection, fillInIssuerUrl } from "../../support/stack/changed-settings";
 import {
   addBackups,
   type ReleasedProject,
@@ -227,12 +227,13 @@ test.each([
   ...STACKS_OF_2214802D,
   ...STACKS_OF_E869DEEF,
 ])("%s updates %s with the policy pack, and keeps its nodes", async (project, environment) => {
-  const { stack } = await onEngine(readReleasedStack(project, environment));
+  const stackFile = fillInIssuerUrl(readReleasedStack(project, environment));
+  const { stack } = await onEngine(stackFile);
   installRelease(stack, project);
   succeeded(await stack.up(NO_POLICIES));
 
   installCurrent(stack, project);
-  await expectNetworksRejected(stack, readReleasedStack(project, environment));
+  await expectNetworksRejected(stack, stackFile);
   const updated = await stack.up();
   expect(listLosses(updated)).toEqual([]);
   // A new version of a launch template replaces workers.

@@ -24,7 +24,7 @@ const project = new MotoProject("dev");
 let entry = "";
 
 beforeAll(async () => {
-  await project.start(readFileSync(join(PALISADE_ROOT, "examples/minimal/Pulumi.dev.yaml"), "utf8"), [
+  await project.start(readFileSync(join(PALISADE_ROOT, "test/e2e/released/e869deef-minimal/Pulumi.dev.yaml"), "utf8"), [
     "aws",
     "tls",
     "random",

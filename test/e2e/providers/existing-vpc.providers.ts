@@ -10,11 +10,12 @@ import type { Moto, Observer } from "../../rigs/drills/moto";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
 import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
+import { fillInIssuerUrl } from "../../support/stack/changed-settings";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 import { changeSections } from "./every-feature";
 import { createHostedZone } from "./moto-stack";
 
-const EXAMPLE = readStackFile(join(PALISADE_ROOT, "examples", "existing-vpc"), "prod");
+const EXAMPLE = fillInIssuerUrl(readStackFile(join(PALISADE_ROOT, "examples", "existing-vpc"), "prod"));
 const { config } = validateAndPlanEnvironment(EXAMPLE);
 const observed: Parameters<Observer>[] = [];
 let moto: Moto;

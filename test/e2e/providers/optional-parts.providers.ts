@@ -44,7 +44,7 @@ let project: MotoProject;
 
 beforeEach(async () => {
   project = new MotoProject("dev");
-  await project.start(readFileSync(join(PALISADE_ROOT, "examples/minimal/Pulumi.dev.yaml"), "utf8"), [
+  await project.start(readFileSync(join(PALISADE_ROOT, "test/e2e/released/e869deef-minimal/Pulumi.dev.yaml"), "utf8"), [
     "aws",
     "tls",
     "random",

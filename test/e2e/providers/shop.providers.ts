@@ -17,7 +17,7 @@ import {
   simulatePolicySet,
   simulateSinglePolicy,
 } from "../../support/model/iam-evaluator";
-import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { changeStackFileSection, fillInIssuerUrl } from "../../support/stack/changed-settings";
 import { removeStacks, succeeded } from "../engine/engine-run";
 import { createMotoStack, type MotoStack } from "./moto-stack";
 
@@ -36,7 +36,7 @@ beforeAll(async () => {
   // The mock account has a transit gateway, which needs a network behind it.
   // The replicas are left out, because moto can't replicate the backups of a database.
   const stackFile = changeStackFileSection(
-    changeStackFileSection(readStackFile(EXAMPLE, "staging"), "account", { backupRegions: [] }),
+    changeStackFileSection(fillInIssuerUrl(readStackFile(EXAMPLE, "staging")), "account", { backupRegions: [] }),
     "access",
     {
       adminCidrs: ["10.200.10.0/24"],

@@ -19,6 +19,7 @@ it.each([
   ["Pulumi.staging.yaml", 10],
   ["Pulumi.prod.yaml", 100],
   ["examples/production/Pulumi.prod.yaml", undefined],
+  ["examples/company/Pulumi.prod.yaml", undefined],
   ["examples/shop/Pulumi.staging.yaml", undefined],
 ])("%s", async (file, precision) => {
   const { code, stdout, stderr } = await runCliCommand(

@@ -1,18 +1,23 @@
 /** `npm run test:lifecycle`: an environment on the real engine, step by step. */
 import { relative } from "node:path";
-import { type EnvironmentSelection, loadEnvironment } from "../../../cli/lib/environment";
+import {
+  type EnvironmentSelection,
+  readSelectedStackFile,
+  validateAndPlanEnvironment,
+} from "../../../cli/lib/environment";
 import { ExitCode } from "../../../cli/lib/exit";
 import { compilePolicyPack } from "../../../cli/lib/policy-pack";
 import { toAbsolutePathFromUserCwd } from "../../../cli/lib/root";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
 import { clearProgressLine, showProgressLine } from "../../../cli/lib/terminal";
 import { omitUndefined } from "../../../model/optional-properties";
+import { fillInIssuerUrl } from "../../support/stack/changed-settings";
 import { installMoto } from "../drills/moto";
 import { EngineStack } from "../engine/engine-stack";
 import { findPulumi } from "../engine/pulumi-command";
 import { getLifecycleTestFolder } from "../engine/stack-folder";
 import { buildLab, rejectUnsupportedVersions } from "../lab/run";
-import { loadLabEnvironment } from "../lab/versions";
+import { applyLabVersions } from "../lab/versions";
 import { LifecycleTest, type Watcher } from "./lifecycle-test";
 import { NodesLifecycleTest } from "./nodes/nodes-lifecycle-test";
 import type { StepResult } from "./step-result";
@@ -27,7 +32,8 @@ export async function runLifecycleTest(
   },
 ): Promise<number> {
   const start = performance.now();
-  const loaded = selection.nodes ? loadLabEnvironment(selection) : loadEnvironment(selection);
+  const stackFile = fillInIssuerUrl(readSelectedStackFile(selection));
+  const loaded = validateAndPlanEnvironment(selection.nodes ? applyLabVersions(stackFile) : stackFile);
   if (selection.nodes) prepareLab(loaded.plan.versions);
   const pulumi = await findPulumi("PATH", selection.download).finally(clearProgressLine);
   showProgressLine("compiling the policy pack ...");
