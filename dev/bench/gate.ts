@@ -9,6 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, showProgressLine } from "../../cli/lib/terminal";
+import { locateReleasedSample } from "../../test/support/stack/released-samples";
 import { ensureCheckovInstalled, runCheckov, writeCheckovInput } from "./checkov";
 import { computeMinMedianMax, timeNodeProcess } from "./process-run";
 import { recordStagingState } from "./recorded-staging";
@@ -22,7 +23,6 @@ const MAX_OVERHEAD = 1.2;
 const PROGRAM_WITH_SDKS = `import * as aws from "@pulumi/aws";
 import * as k8s from "@pulumi/kubernetes";
 import { ApplicationNamespace, deploy } from "palisade";
-import { locateReleasedSample } from "../../test/support/stack/released-samples";
 
 export = async () => {
   const cluster = await deploy();

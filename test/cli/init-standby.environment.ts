@@ -16,7 +16,7 @@ import { NEW_CLUSTER_VERSIONS } from "../../config/schema/releases";
 import { POLICIES } from "../../policy/catalog";
 import { findSuppression, listUnusedSuppressions } from "../../policy/suppression-matching";
 import { formatUtcDay, readProjectSuppressions } from "../../policy/suppressions";
-import { locateReleasedSample } from "../support/stack/released-samples";
+import { locateReleasedSample, RELEASED_SAMPLE_VERSIONS } from "../support/stack/released-samples";
 
 let folder: string;
 let printed: string;
@@ -89,7 +89,7 @@ it("moves the prod sample to its backup region, and names the primary's region o
   expect(config.network).toMatchObject({ vpcCidr: "10.41.0.0/16", dnsZone: "prod2.palisade.internal" });
   expect(config.talos.image).toEqual({
     owner: TALOS_AMI_OWNER_ACCOUNT_ID,
-    name: `talos-${NEW_CLUSTER_VERSIONS.talos}-eu-west-1-amd64`,
+    name: `talos-${RELEASED_SAMPLE_VERSIONS.talos}-eu-west-1-amd64`,
   });
   expect(config.access.clientVpn).toBeUndefined();
   expect(read().match(/eu-central-1/g)).toHaveLength(1);

@@ -99,13 +99,12 @@ it("names all ten changes of six months, and init then gives the settings of a n
 
 it("changes only the value, and keeps comments, the stage, secrets and what bootstrap wrote", async () => {
   simulateBootstrap();
-  edit(PRIMARY, "  palisade:access:\n", "$&    serviceAccountIssuer: cloudfront\n");
   edit(
     PRIMARY,
     /$/,
     "  palisade:protection: { replacedBy: staging2, confirmRemoval: staging, disposable: true, deletionProtection: false }\n",
   );
-  edit(STANDBY, "  palisade:access:\n", "$&    serviceAccountIssuer: https://d111111abcdef8.cloudfront.net\n");
+  edit(STANDBY, "Issuer: cloudfront", "Issuer: https://d111111abcdef8.cloudfront.net");
   edit(STANDBY, "stage: waiting", "stage: workloads");
   edit(STANDBY, "max: 4", "max: 4 # the quota");
   edit(

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { copyExampleProject, PALISADE_NODE_ARGS } from "../../dev/example-project";
 import { formatUtcDay } from "../../policy/suppressions";
+import { locateReleasedSample } from "../support/stack/released-samples";
 
 let project: string;
 afterEach(() => rmSync(project, { recursive: true }));
@@ -83,7 +84,6 @@ const UNPREPARED = `import * as aws from "@pulumi/aws";
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { ApplicationNamespace, deploy } from "palisade";
-import { locateReleasedSample } from "../support/stack/released-samples";
 
 export = async () => {
   const cluster = await deploy();

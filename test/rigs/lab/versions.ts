@@ -7,14 +7,21 @@ import {
 } from "../../../cli/lib/environment";
 import type { StackFile } from "../../../config/read/stack-file";
 import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
+import { RELEASED_SAMPLE_VERSIONS } from "../../support/stack/released-samples";
 import { KUBERNETES, TALOS } from "./programs";
 
 /**
- * Returns a stack file in which the releases that `init` writes are replaced by those of the lab's go.mod files, also in
- * the names of AMIs. Other releases are left unchanged.
+ * Returns a stack file in which the releases of `init` and of the released samples are replaced by those of the lab's
+ * go.mod files, also in the names of AMIs. Other releases are left unchanged.
  */
 export function applyLabVersions(stackFile: StackFile): StackFile {
-  const { talos, kubernetes } = NEW_CLUSTER_VERSIONS;
+  return replaceVersions(replaceVersions(stackFile, NEW_CLUSTER_VERSIONS), RELEASED_SAMPLE_VERSIONS);
+}
+
+function replaceVersions(
+  stackFile: StackFile,
+  { talos, kubernetes }: Record<"talos" | "kubernetes", string>,
+): StackFile {
   const replace = (key: string, text: string): string => {
     if (key === "palisade:kubernetes") return text.replace(`"${kubernetes}"`, `"${KUBERNETES.slice(1)}"`);
     return key === "palisade:talos" || key === "palisade:workers" ? text.replaceAll(talos, TALOS) : text;

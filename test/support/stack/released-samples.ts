@@ -9,6 +9,8 @@ import { readStackFile, type StackFile } from "../../../config/read/stack-file";
 
 const FOLDER = join(PALISADE_ROOT, "test", "e2e", "released", "e869deef");
 
+export const RELEASED_SAMPLE_VERSIONS = { talos: "v1.14.8", kubernetes: "1.36.8" } as const;
+
 export function locateReleasedSample(environment: string): string {
   return join(FOLDER, `Pulumi.${environment}.yaml`);
 }
