@@ -173,7 +173,7 @@ it("updates a standby of an earlier release only once it has declared its overri
 
 it.each([true, false])("keeps an immutable setting if the standby is bootstrapped: %s", async (isBootstrapped) => {
   if (isBootstrapped) simulateBootstrap();
-  edit(PRIMARY, "    nat: single\n", "$&    podCidr: 10.200.0.0/16\n");
+  edit(PRIMARY, /podCidr: .*/, "podCidr: 10.200.0.0/16");
   edit(PRIMARY, "max: 4", "max: 6");
   expect((await init()).includes("network.podCidr: up would reject the change")).toBe(isBootstrapped);
   expect(listKeys()).toEqual(isBootstrapped ? ["network.podCidr"] : []);
@@ -184,7 +184,7 @@ it.each([
   ["Pulumi Cloud", /palisade:account:/, '$&\n    backend: { url: "https://pulumi.invalid", organization: acme }'],
 ])("keeps an immutable setting of a standby whose secrets %s encrypts", async (_, find, replacement) => {
   edit(STANDBY, find, replacement);
-  edit(PRIMARY, "    nat: single\n", "$&    podCidr: 10.200.0.0/16\n");
+  edit(PRIMARY, /podCidr: .*/, "podCidr: 10.200.0.0/16");
   expect(await init()).toContain("network.podCidr: up would reject the change");
 });
 

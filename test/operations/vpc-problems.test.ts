@@ -55,7 +55,7 @@ it.each<[string, Partial<DescribedVpc>]>([
   ["attributes and route tables that can't be read", { dnsSupport: undefined, routeTables: [] }],
   ["no DNS hostnames, with an existing hosted zone", { dnsHostnames: false }],
   ["a route to a deleted internet gateway", routeFirst({ ...INTERNET, State: "blackhole" })],
-  ["a removed block that overlapped the pods", addBlock("10.244.0.0/20", "disassociated")],
+  ["a removed block that overlapped the pods", addBlock("100.96.0.0/20", "disassociated")],
   [
     "vpcCidr as a secondary block",
     { vpc: { ...addBlock("10.60.0.0/22", "associated").vpc, CidrBlock: "10.10.0.0/16" } },
@@ -83,8 +83,8 @@ it.each<[Partial<DescribedVpc>, string]>([
   [routeFirst(INTERNET), "its route table rtb-own leads to igw-1"],
   [routeFirst({ DestinationIpv6CidrBlock: "::/0", GatewayId: "igw-1" }), "its route table rtb-own leads to igw-1"],
   [{ vpc: { ...GOOD.vpc, CidrBlock: "10.60.0.0/16" } }, "vpcCidr: is not a CIDR block of"],
-  [addBlock("10.244.16.0/20", "associated"), "podCidr: overlaps 10.244.16.0/20"],
-  [addBlock("10.100.0.0/16", "associated"), "serviceCidr: overlaps 10.100.0.0/16"],
+  [addBlock("100.96.16.0/20", "associated"), "podCidr: overlaps 100.96.16.0/20"],
+  [addBlock("100.97.0.0/16", "associated"), "serviceCidr: overlaps 100.97.0.0/16"],
   [{ dnsSupport: false }, "vpcId: has enableDnsSupport turned off"],
 ])("rejects case %#", (changes, message) => {
   expect(list(changes)).toEqual([expect.stringContaining(message)]);

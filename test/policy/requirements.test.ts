@@ -46,7 +46,7 @@ test("a policy after the default pin is a stack policy that corrects nothing: on
 test.each(globSync("{.,examples/*,test/support/stack/files}/Pulumi.*.yaml", { cwd: ROOT }))(
   "%s has the newest pin",
   (file) => {
-    expect(parse(read(file)).config["palisade:requirements"]).toEqual({ version: NEWEST_REQUIREMENTS_PIN });
+    expect(parse(read(file)).config["palisade:requirements"].version).toBe(NEWEST_REQUIREMENTS_PIN);
   },
 );
 

@@ -91,10 +91,7 @@ async function findDifferences(file: string): Promise<Readonly<Record<string, un
   return Object.fromEntries(differences);
 }
 
-// The program of examples/components creates no environment.
-const FILES = globSync("{.,examples/*}/Pulumi.*.yaml", { cwd: PALISADE_ROOT }).filter(
-  (file) => dirname(file) !== "examples/components",
-);
+const FILES = globSync("{.,examples/*}/Pulumi.*.yaml", { cwd: PALISADE_ROOT });
 
 test.each(FILES)("%s has every protection that init writes", async (file) => {
   expect(await findDifferences(file)).toEqual(DIFFERENCES[file] ?? {});
