@@ -16,7 +16,12 @@ import { PLACEHOLDER_ADMINISTRATOR } from "../../stack-file/sample";
 import type { StackFileText } from "../../stack-file/stack-text";
 import { findUnverifiedValues, replaceUnverifiedValues, type StringOrList } from "../../stack-file/unverified-values";
 import { writeNewFiles } from "../init/init";
-import { AGE_IDENTITIES_FOLDER, describeAgeIdentities, renderAgeIdentityFiles } from "../init/template";
+import {
+  AGE_IDENTITIES_FOLDER,
+  describeAgeIdentities,
+  type FileContentsByPath,
+  renderAgeIdentityFiles,
+} from "../init/template";
 
 /** The options of `bootstrap` that replace a sample's placeholders. */
 export interface SampleOptions {
@@ -48,6 +53,7 @@ export async function completeSample(
   file: StackFileText,
   config: StackConfig,
   options: SampleOptions,
+  project: string = PROJECT_FOLDER,
 ): Promise<CompletedSample> {
   const marks = findUnverifiedValues(file.text).filter(({ key }) =>
     [ADMIN_KEY, SNAPSHOTS_KEY, SECRETS_KEY].includes(key),
@@ -97,21 +103,20 @@ export async function completeSample(
   if (needsKeys) {
     const [snapshots, secrets] = await Promise.all([generateAgeIdentity(), generateAgeIdentity()]);
     values.set(SNAPSHOTS_KEY, [snapshots.recipient]).set(SECRETS_KEY, [secrets.recipient]);
-    steps.push(
-      planIdentitiesStep(config.environment, renderAgeIdentityFiles(config.environment, { snapshots, secrets })),
-    );
+    const files = renderAgeIdentityFiles(config.environment, { snapshots, secrets });
+    steps.push(planIdentitiesStep(project, config.environment, files));
     notes.push(describeAgeIdentities(config.environment));
   }
   // The account's ID is also in the ARNs of the boundaries.
   return { text: replaceUnverifiedValues(file.text.replaceAll(id, account), values), values, steps, notes };
 }
 
-function planIdentitiesStep(environment: string, files: Readonly<Record<string, string>>): BootstrapStep {
+function planIdentitiesStep(project: string, environment: string, files: FileContentsByPath): BootstrapStep {
   const folder = `${AGE_IDENTITIES_FOLDER}${environment}`;
-  if (Object.keys(files).some((name) => existsSync(join(PROJECT_FOLDER, name)))) {
+  if (Object.keys(files).some((name) => existsSync(join(project, name)))) {
     throw new ExpectedError(`${folder}: exists already, and may have the only keys to existing backups`, {
       next: `if you have deployed ${environment} before, ${KEEP_OWN_FILE_ADVICE}. Otherwise, move the folder away`,
     });
   }
-  return { text: `Create the backup keys in ${folder}`, run: async () => writeNewFiles(PROJECT_FOLDER, files) };
+  return { text: `Create the backup keys in ${folder}`, run: async () => writeNewFiles(project, files) };
 }

@@ -18,7 +18,10 @@ const BLOCK = readBlocks("README.md", "sh").find((block) => block.includes("pulu
 describe.each(["staging", "prod"])("the sample %s", (environment) => {
   const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION)] });
   const { enter } = prepareDeployment(account, `samples-${environment}`, ["aws", "tls", "random"]);
-  const commands = BLOCK.replaceAll(/\\\n */g, "").replaceAll("staging", environment).trim().split("\n");
+  const commands = BLOCK.replaceAll(/\\\n */g, "")
+    .replaceAll("staging", environment)
+    .trim()
+    .split("\n");
   const [bootstrap, policy = "", shell, preview, up] = commands;
   const stackFile = `Pulumi.${environment}.yaml`;
   const git = (...args: readonly string[]): string => done(run(account.project, ["git", ...args]));
