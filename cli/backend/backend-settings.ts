@@ -11,6 +11,7 @@ import { formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../lib/exit";
 import { PROJECT_FOLDER } from "../lib/root";
 import { printNotice } from "../lib/terminal";
+import { resolveBackendUrl } from "./relative-folder";
 
 /**
  * Returns a message that names the settings with which plain `pulumi` would use a backend other than the stack's,
@@ -20,13 +21,18 @@ export function describeConflictingBackend(config: StackConfig): string | undefi
   return findBackendConflict(config)?.message;
 }
 
+/** Returns whether the URL is that of the stack's backend. */
+export function usesBackend(config: StackConfig, url: string): boolean {
+  return identifyBackend(resolveBackendUrl(locateBackend(config).url)) === identifyBackend(resolveBackendUrl(url));
+}
+
 function findBackendConflict(config: StackConfig): ExpectedError | undefined {
   const { environment, account } = config;
   const own = identifyBackend(locateBackend(config).url);
   const conflicts = [
     { name: `backend.url in ${PROJECT_FILE_NAME}`, url: readProjectFile(PROJECT_FOLDER).backendUrl ?? "" },
     { name: "PULUMI_BACKEND_URL", url: process.env["PULUMI_BACKEND_URL"] ?? "" },
-  ].filter(({ url }) => url !== "" && identifyBackend(url) !== own);
+  ].filter(({ url }) => url !== "" && !usesBackend(config, url));
   // Pulumi prefers the variable, which comes last.
   const selected = conflicts.at(-1)?.url;
   if (selected === undefined) return undefined;

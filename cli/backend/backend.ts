@@ -11,6 +11,7 @@ import { ExpectedError } from "../lib/exit";
 import { readProjectName } from "../lib/project";
 import { PROJECT_FOLDER } from "../lib/root";
 import { StateBucket } from "./bucket";
+import { findUnusedStateFolder, resolveBackendUrl } from "./relative-folder";
 
 /**
  * The environment variables that make Pulumi compress the state. Palisade enables gzip only if none of them is set,
@@ -31,9 +32,13 @@ export class StateBackend {
   /** The AWS credentials, unless they are those of this process. */
   readonly credentials: TemporaryCredentials | undefined;
   readonly #region: string;
+  /** The URL as the stack file has it, which may be relative. */
+  readonly #writtenUrl: string;
 
   constructor(config: StackConfig, credentials?: TemporaryCredentials) {
-    this.location = locateBackend(config);
+    const location = locateBackend(config);
+    this.location = { ...location, url: resolveBackendUrl(location.url) };
+    this.#writtenUrl = location.url;
     this.stack = qualifyStackName(this.location.organization, readProjectName(), config.environment);
     this.bucket = this.location.bucket && new StateBucket(config, this.location.bucket, credentials);
     this.credentials = credentials;
@@ -51,6 +56,11 @@ export class StateBackend {
     const { kind, url } = this.location;
     const compresses = kind === "default" && !COMPRESSION_VARIABLES.some((name) => process.env[name]);
     return { PULUMI_BACKEND_URL: url, ...(compresses && { PULUMI_DIY_BACKEND_GZIP: "true" }) };
+  }
+
+  /** The folder that `bootstrap` must prepare, if the backend is a relative folder that has no stack yet. */
+  get unusedFolder(): string | undefined {
+    return findUnusedStateFolder(this.#writtenUrl);
   }
 
   /** Builds all environment variables for a short Pulumi command. Their AWS credentials aren't renewed. */
@@ -90,8 +100,8 @@ export class StateBackend {
    * the environment doesn't exist: see `rejectMissingState`.
    */
   async readState(signal?: AbortSignal): Promise<ExportedState["deployment"] | undefined> {
-    // S3 is asked first, because Pulumi fails on a missing bucket, and writes to an empty one (pkg/backend/diy/meta.go).
-    if ((await this.bucket?.hasStack(signal)) === false) return undefined;
+    // Pulumi fails on a missing folder or bucket, and writes to an empty one (pkg/backend/diy/meta.go).
+    if (this.unusedFolder !== undefined || (await this.bucket?.hasStack(signal)) === false) return undefined;
     try {
       return (await this.exportState(signal)).deployment;
     } catch (error) {

@@ -53,12 +53,14 @@ export async function createPulumiStack(backend: StateBackend, provider: string)
   const args = ["stack", "init", backend.stack, "--secrets-provider", provider, "--no-select", "--non-interactive"];
   const isPropagationDelay = (error: unknown) =>
     /NotFoundException|NoSuchBucket|AccessDeniedException/.test(formatErrorMessage(error));
-  await retryUntilConsistent(() => execute("pulumi", args, { env }), isPropagationDelay, 60).catch((error: unknown) => {
-    const message = formatErrorMessage(error);
-    // This pattern extracts the service, the operation and the error code from an error message of the AWS SDK for Go.
-    const [, service, call, name] =
-      /operation error (\w+): (\w+),.*RequestID: .*?, (?:HostID: .*?, )?(?:api error )?(\w+):/.exec(message) ?? [];
-    const failure = new AwsError(`${service?.toLowerCase()}:${call}`, { name, message });
-    throw isAwsErrorOfKind(failure, "credentials", "denied", "throttled") ? failure : error;
-  });
+  await retryUntilConsistent(() => execute("pulumi", args, { cwd: PROJECT_FOLDER, env }), isPropagationDelay, 60).catch(
+    (error: unknown) => {
+      const message = formatErrorMessage(error);
+      // This pattern extracts the service, the operation and the error code from an error message of the AWS SDK for Go.
+      const [, service, call, name] =
+        /operation error (\w+): (\w+),.*RequestID: .*?, (?:HostID: .*?, )?(?:api error )?(\w+):/.exec(message) ?? [];
+      const failure = new AwsError(`${service?.toLowerCase()}:${call}`, { name, message });
+      throw isAwsErrorOfKind(failure, "credentials", "denied", "throttled") ? failure : error;
+    },
+  );
 }

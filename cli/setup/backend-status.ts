@@ -3,14 +3,17 @@
  * before the first `up`. This changes nothing in AWS, and both `bootstrap` and `doctor` use it.
  */
 
+import { relative } from "node:path";
 import type { StateStorage } from "../../model/deploy-role/state-grants";
 import type { StateBackend } from "../backend/backend";
 import { rejectConflictingBackend } from "../backend/backend-settings";
 import { rejectMissingState } from "../backend/missing-state";
 import { createPulumiStack } from "../backend/pulumi";
+import { createStateFolder } from "../backend/relative-folder";
 import type { LoadedEnvironment } from "../lib/environment";
 import { ExpectedError } from "../lib/exit";
 import { readProjectName } from "../lib/project";
+import { PROJECT_FOLDER } from "../lib/root";
 import type { StackFileText } from "../stack-file/stack-text";
 import { planStateBucketSteps } from "./bucket";
 import { BootstrapKmsKey } from "./kms-key";
@@ -47,7 +50,7 @@ export async function inspectStateBackend(
   const { config } = loaded;
   rejectConflictingBackend(config);
   const { environment, account } = config;
-  const { bucket, location } = backend;
+  const { bucket, location, unusedFolder } = backend;
   const isDefault = location.kind === "default";
   const bucketWarnings = !isDefault && location.url.startsWith("s3:") ? await inspectTeamBucket(config, backend) : [];
   const teamProvider = await findTeamSecretsProvider(config, backend, file);
@@ -70,6 +73,15 @@ export async function inspectStateBackend(
   if (!hasStack) await rejectMissingState(loaded, backend);
   const current = teamProvider?.name ?? file.provider;
   const provider = current ?? `awskms://${configKey?.alias}?region=${account.region}&context_stack=${environment}`;
+  const folderSteps =
+    unusedFolder === undefined
+      ? []
+      : [
+          {
+            text: `Create the folder ${relative(PROJECT_FOLDER, unusedFolder)}, which Git ignores`,
+            run: async () => createStateFolder(unusedFolder),
+          },
+        ];
   const initSteps = planBootstrapStepIfNeeded(
     !hasStack,
     `Initialize the Pulumi stack ${backend.stack}${isDefault ? "" : ` in ${location.name}`}`,
@@ -88,6 +100,6 @@ export async function inspectStateBackend(
     }),
     warnings: [...bucketWarnings, ...(teamProvider ? [teamProvider.warning] : [])],
     hasStack,
-    steps: [...keySteps, ...bucketSteps, ...stackSteps, ...downloadSteps],
+    steps: [...keySteps, ...bucketSteps, ...folderSteps, ...stackSteps, ...downloadSteps],
   };
 }
