@@ -153,17 +153,19 @@ export async function listMetricAlarms(plan: Plan): Promise<readonly MetricAlarm
 }
 
 /**
- * The errors to show when the response to a health request has no `errors` field. That happens if the reconcile Lambda
- * function was deployed by an earlier Palisade release, which has no health check and rejects the request.
+ * Returns the errors to show when the response to a health request has no `errors` field. That happens if the reconcile
+ * Lambda function was deployed by an earlier Palisade release, which has no health check and rejects the request.
  */
-const OUTDATED_LAMBDA_ERRORS = [`the reconcile function has no health check; run ${formatCliCommand("up")}`];
+function listOutdatedLambdaErrors(): readonly string[] {
+  return [`the reconcile function has no health check; run ${formatCliCommand("up")}`];
+}
 
 /** Converts the result of the health check to status rows. Whatever the check couldn't read gets an unknown row. */
 export function buildHealthRows(
   health: Partial<HealthCheckResult>,
   support: SupportCheck = { now: new Date(), isEnforced: false },
 ): readonly StatusRow[] {
-  const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED_LAMBDA_ERRORS } = health;
+  const { status, nodes, addOnOutages, metrics = {}, errors = listOutdatedLambdaErrors() } = health;
   const readings = health.readings ?? computeBasicHealthMetrics(nodes, addOnOutages, metrics.EtcdQuotaPercent);
   const unread =
     status !== undefined && health.readings === undefined ? `run ${formatCliCommand("up")} to add this check` : "";
@@ -362,7 +364,7 @@ const LAMBDA_TIMEOUT_MINUTES = 15;
 
 function describeRestoreTest(record: RestoreTestRecord | undefined): StatusRow {
   const name = "restore test";
-  if (record === undefined) return markUnknown(name, "none yet; run palisade backups with --test");
+  if (record === undefined) return markUnknown(name, `none yet; run ${formatCliCommand("backups --test")}`);
   const minutes = (Date.now() - Date.parse(record.at)) / 60_000;
   if (record.state === "started" && minutes < LAMBDA_TIMEOUT_MINUTES) return markUnknown(name, "running");
   const days = Math.floor(minutes / (24 * 60));

@@ -11,10 +11,45 @@
 declare const PALISADE_IS_PACKAGE: true | undefined;
 const IS_PACKAGE: boolean = typeof PALISADE_IS_PACKAGE !== "undefined";
 
+/** The commands whose first argument is the environment, and that don't run without it. */
+export const COMMANDS_THAT_REQUIRE_ENVIRONMENT: readonly string[] = [
+  ..."admission-rules ami backups bootstrap deploy-role destroy diagnose doctor failover isolate".split(" "),
+  ..."kubeconfig machine-configs raise-quota rebuild reconcile recover restore restore-namespace".split(" "),
+  ..."restore-volume revoke rotate shell status up upgrade volumes vpc-request".split(" "),
+];
+
+const ENVIRONMENT_PLACEHOLDER = "ENVIRONMENT";
+
+/**
+ * The environment that this process works on, if it is known. Pulumi sets the variable before it starts a program or a
+ * policy pack. Commands and Lambda functions call `setEnvironmentForHints`.
+ */
+let currentEnvironment: string | undefined = process.env["PULUMI_NODEJS_STACK"];
+
+/** Sets the environment that suggested commands name from now on. */
+export function setEnvironmentForHints(environment: string | undefined): void {
+  currentEnvironment = environment;
+}
+
+/** Runs synchronous work whose suggested commands are about `environment`, which needn't be that of the process. */
+export function withEnvironmentForHints<Result>(environment: string, work: () => Result): Result {
+  const before = currentEnvironment;
+  currentEnvironment = environment;
+  try {
+    return work();
+  } finally {
+    currentEnvironment = before;
+  }
+}
+
 /**
  * Returns a Palisade command as the user has to type it. For example, `formatCliCommand("up", "prod")` gives `npx
  * palisade up prod` with the installed npm package, and `npm run up -- prod` in a checkout of Palisade. Each argument
  * may contain several words.
+ *
+ * The environment of the process is filled in if a command lacks its required environment, as in "up --refresh", or
+ * has the word ENVIRONMENT in its place. That word stays if the environment is unknown. So pass the environment if the
+ * message may be about another one, such as a standby's primary, and don't use this function to merely name a command.
  */
 export function formatCliCommand(...parts: readonly string[]): string {
   return formatCommandWith("npm run", parts);
@@ -30,11 +65,21 @@ export function formatInstalledCliCommand(...parts: readonly string[]): string {
  * `npmRun`, such as "npm run", in a checkout of Palisade.
  */
 function formatCommandWith(npmRun: string, parts: readonly string[]): string {
-  const [name, ...args] = parts.join(" ").split(" ");
+  const [name = "", ...given] = parts.join(" ").split(" ");
+  const args = fillInEnvironment(name, given);
   // `init` is always written with npx, because only the installed npm package, unlike a checkout of Palisade, has that
   // command.
-  if (IS_PACKAGE || name === "init") return formatInstalledCliCommand(...parts);
+  if (IS_PACKAGE || name === "init") return formatInstalledCliCommand(name, ...args);
   return [npmRun, name, ...(args.length === 0 ? [] : ["--", ...args])].join(" ");
+}
+
+function fillInEnvironment(command: string, args: readonly string[]): readonly string[] {
+  // The name may be what the user has mistyped, so it is used only if a shell reads it as one plain word.
+  const environment = /^\w[\w.-]*$/.exec(currentEnvironment ?? "")?.[0] ?? ENVIRONMENT_PLACEHOLDER;
+  const [first, ...rest] = args;
+  if (first === ENVIRONMENT_PLACEHOLDER) return [environment, ...rest];
+  const isMissing = first === undefined || first.startsWith("-");
+  return isMissing && COMMANDS_THAT_REQUIRE_ENVIRONMENT.includes(command) ? [environment, ...args] : args;
 }
 
 /**

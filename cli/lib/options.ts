@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { omitUndefined } from "../../model/optional-properties";
 import { SERVICE_ACCOUNT_KEY_BITS } from "../../pki/bundle";
+import { setEnvironmentForHints } from "../../policy/spelling";
 import type { PreviewPrivateKeyGenerator } from "../offline/throw-away-keys";
 import type { EnvironmentSelection } from "./environment";
 import { resolveEnvironment } from "./environment-name";
@@ -71,12 +72,17 @@ export interface ConfigFileOption {
   readonly config?: string | undefined;
 }
 
-/** Returns the environment and the stack file that a command's argument and `--config` select. */
+/**
+ * Returns the environment and the stack file that a command's argument and `--config` select. Suggested commands then
+ * name that environment, even if it is a default.
+ */
 export function toEnvironmentSelection(
   argument: string | undefined,
   { config }: ConfigFileOption,
 ): EnvironmentSelection {
-  return { environment: resolveEnvironment(argument, config), ...omitUndefined({ file: config }) };
+  const environment = resolveEnvironment(argument, config);
+  setEnvironmentForHints(environment);
+  return { environment, ...omitUndefined({ file: config }) };
 }
 
 export interface StateOrConfigFileOptions extends ConfigFileOption {

@@ -3,6 +3,7 @@
  * with the problems that were found.
  */
 
+import { withEnvironmentForHints } from "../../policy/spelling";
 import { ConfigError, type Problem } from "../error";
 import { ACCESS_VALIDATION_RULES } from "../rules/access";
 import { ACCOUNT_VALIDATION_RULES } from "../rules/account";
@@ -311,6 +312,11 @@ function removeDuplicateProblems(
  * `planProblems` runs only if the configuration has no problems outside its Talos patches.
  */
 export function checkConfig(source: RawStackConfigValues, planProblems: PlanValidator = () => []): ValidatedConfig {
+  // A command may also read the stack file of another environment, such as a standby's primary.
+  return withEnvironmentForHints(source.environment, () => validateConfig(source, planProblems));
+}
+
+function validateConfig(source: RawStackConfigValues, planProblems: PlanValidator): ValidatedConfig {
   const subject = `configuration of stack ${formatRedactedValue(source.environment)}`;
   const { input, secretKeys, problems: keyProblems, unreadable } = parseKeys(source);
   const plainText = findPlainTextSecrets(input);

@@ -121,7 +121,7 @@ export const checkAmiContentsMatchNodeNeeds = (sections: ValidConfigSections): r
     if (contents === undefined) return [];
     const pool = imagePath[0] === "workers" ? workers[Number(imagePath[1])] : undefined;
     const poolOption = pool === undefined ? "" : ` --pool ${pool.name ?? "<name>"}`;
-    const command = `${formatCliCommand("ami <environment>")}${poolOption} --pin`;
+    const command = `${formatCliCommand("ami")}${poolOption} --pin`;
     const hasWorkers =
       pool !== undefined || workers.some((worker) => worker !== undefined && worker.image === undefined);
     const differs = (have: string | undefined, need: string | undefined): boolean =>

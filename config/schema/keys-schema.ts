@@ -144,7 +144,7 @@ export const keyRotationSettingsSchema = z.strictObject({
         "rejected",
         "skips a stage of the key rotation, or reverts one unsafely",
         IF_STAGE_OUT_OF_ORDER,
-        `restore the value, and let ${formatCliCommand("rotate")} write each stage and each revert`,
+        "restore the value, and let the rotate command write each stage and each revert",
       ),
       {
         ...defineAccessChangeEffect(""),

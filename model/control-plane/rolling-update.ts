@@ -62,7 +62,9 @@ export interface RollingUpdatePlan {
  */
 export const NODE_STATUS_UNREADABLE = "status unreadable";
 
-const RETRY_ADVICE = `Run ${formatCliCommand("up")} again when every control plane node votes in etcd and is Ready`;
+function adviseRetry(): string {
+  return `Run ${formatCliCommand("up")} again when every control plane node votes in etcd and is Ready`;
+}
 
 /**
  * Returns the rolling update for a cluster that doesn't exist yet: all nodes in the given order, and none held back.
@@ -81,7 +83,7 @@ export function planRollingUpdate(
   planned: readonly PlannedControlPlaneNode[],
 ): RollingUpdatePlan {
   if (status.controlPlanes.length === 0)
-    return planUpdateWithoutNodeChanges(planned, `${describeOutage(status)}. ${RETRY_ADVICE}`);
+    return planUpdateWithoutNodeChanges(planned, `${describeOutage(status)}. ${adviseRetry()}`);
   // Only a node without a machine configuration counts as empty. A configured node may have the data of a cluster that
   // users bootstrapped themselves.
   const isEmpty = ({ state }: ControlPlaneNodeStatus): boolean => ["absent", "booting", "waiting"].includes(state);
@@ -149,7 +151,7 @@ function findReasonToHoldNodes(
   if (unavailable !== undefined)
     return `control plane node ${unavailable.identity} is in account.unavailableZone. Remove that key when the zone has returned`;
   if (!status.settled || !existing.every(({ identity }) => isHealthy(findNodeStatus(status, identity))))
-    return `${describeOutage(status)}. ${RETRY_ADVICE}`;
+    return `${describeOutage(status)}. ${adviseRetry()}`;
   // A run of `up` that changes the number of control plane nodes from or to one makes no other node changes. A
   // cluster's only control plane node can't be replaced, because the `reconcile` Lambda function reaches etcd only
   // through planned nodes, and there would be no other. That node is changed in place instead.

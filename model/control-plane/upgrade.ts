@@ -23,7 +23,7 @@ export function listUpgradeRejections(status: ClusterStatus, planned: ClusterVer
       .filter(({ isolated }) => isolated)
       .map(
         ({ identity }) =>
-          `control plane node ${identity}: is isolated, and this run could connect it again; first run ${formatCliCommand("isolate --end")} (${formatDocsPath("docs/runbooks/compromised-node.md")})`,
+          `control plane node ${identity}: is isolated, and this run could connect it again; first run ${formatCliCommand("isolate ENVIRONMENT", identity, "--end")} (${formatDocsPath("docs/runbooks/compromised-node.md")})`,
       ),
   ];
 }

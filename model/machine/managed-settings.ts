@@ -10,7 +10,7 @@ import { getOwnProperty, isObject } from "../../config/read/schema-walk";
 import type { MetricsScrapeTarget } from "../../config/schema/applications-schema";
 import { formatTalosFieldPath, type TalosPatchOperation } from "../../config/talos/patch-reader";
 import { V1ALPHA1_DOCUMENT_KIND } from "../../config/talos/types";
-import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { formatDocsPath } from "../../policy/spelling";
 import { ROTATION_STAGE_ANNOTATION } from "../control-plane/key-rotation";
 import { isArgumentDeniedByTalos, type KubernetesComponentName } from "./arguments";
 import { AUTHENTICATION_FOLDER } from "./authentication";
@@ -159,7 +159,7 @@ const MANAGED_FIELD_GROUPS: readonly ManagedFieldGroup[] = [
   },
   {
     fields: "machine.install UnattendedInstallConfig",
-    fix: `the AMI has Talos installed already; extensions and kernel arguments need a custom AMI from ${formatCliCommand("ami")} (${formatDocsPath("docs/guides/nodes.md")})`,
+    fix: `the AMI has Talos installed already; extensions and kernel arguments need a custom AMI from the ami command (${formatDocsPath("docs/guides/nodes.md")})`,
   },
   {
     fields: "machine.registries.config.*.auth RegistryAuthConfig",

@@ -44,7 +44,10 @@ export interface RestoreTestResult {
 }
 
 const ETCD_START_TIMEOUT_SECONDS = 300;
-const NEW_BACKUP_ADVICE = `create and test a new backup with ${formatCliCommand("backups --now --test")}`;
+
+function adviseNewBackup(): string {
+  return `create and test a new backup with ${formatCliCommand("backups --now --test")}`;
+}
 
 /**
  * Runs the restore test, and records its outcome in the bucket for the `status` command. Throws a `StepError` if the
@@ -79,7 +82,7 @@ async function restoreNewest(context: RestoreTestContext): Promise<RestoreTestRe
   // the newest, and fail every test until it expires.
   const backup = all.find(({ isWhole, taken }) => isWhole && taken.getTime() <= start);
   if (backup === undefined)
-    throw new StepError("restore", undefined, `the bucket ${store.bucket} has no complete backup`, NEW_BACKUP_ADVICE);
+    throw new StepError("restore", undefined, `the bucket ${store.bucket} has no complete backup`, adviseNewBackup());
   // The scratch folder may be left over from an earlier run, because Lambda can reuse the disk of an invocation that it
   // stopped.
   await rm(scratch, { recursive: true, force: true });
@@ -98,7 +101,7 @@ async function restoreNewest(context: RestoreTestContext): Promise<RestoreTestRe
   } catch (error) {
     if (error instanceof StepError) throw error;
     const reason = getLastLine((error as Error).message);
-    throw new StepError("restore", undefined, `${backup.id} cannot be restored: ${reason}`, NEW_BACKUP_ADVICE);
+    throw new StepError("restore", undefined, `${backup.id} cannot be restored: ${reason}`, adviseNewBackup());
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -168,8 +171,8 @@ async function checkWrite(url: string): Promise<void> {
   if (response.ok) return;
   const { message = "" } = (await response.json()) as { readonly message?: string };
   const next = /space exceeded|corrupt cluster/.test(message)
-    ? `follow ${formatDocsPath("docs/runbooks/full-etcd.md")}, then ${NEW_BACKUP_ADVICE}`
-    : NEW_BACKUP_ADVICE;
+    ? `follow ${formatDocsPath("docs/runbooks/full-etcd.md")}, then ${adviseNewBackup()}`
+    : adviseNewBackup();
   throw new StepError(
     "restore",
     undefined,

@@ -42,6 +42,8 @@ export interface BackupSelection {
 
 /** The backups in one bucket, with the signers that are trusted for them. */
 export interface BackupCatalog {
+  /** The environment that wrote the backups. */
+  readonly environment: string;
   readonly store: BackupStore;
   /** All backups in the bucket, newest first. */
   readonly all: readonly Backup[];
@@ -91,7 +93,7 @@ export function createBackupStore(config: StackConfig, options: BackupBucketOpti
 
 /** Lists the backups in the store, newest first, without authenticating them. */
 function listBackups(
-  { account }: StackConfig,
+  { account, environment }: StackConfig,
   store: BackupStore,
   { region = account.region, profile, secondAccount }: BackupBucketOptions,
 ): Promise<readonly Backup[]> {
@@ -100,6 +102,7 @@ function listBackups(
       { id: account.id, region, profile },
       `s3:ListBucket of ${store.bucket}`,
       store.list(),
+      environment,
     );
   return store.list().catch((error: unknown) => {
     throw new ExpectedError(
@@ -125,7 +128,7 @@ export async function openBackupCatalog(config: StackConfig, options: BackupBuck
       `backups.signers is not set (${formatDocsPath("docs/guides/backups.md#signatures")}), so the key of the bucket's oldest signed backup is trusted: ${trust.signers[0]}`,
     );
   }
-  return { store, all, trust, warnings };
+  return { environment: config.environment, store, all, trust, warnings };
 }
 
 /**
@@ -170,7 +173,7 @@ export async function findUsableBackup(
 }
 
 function listCandidates(
-  { store, all }: BackupCatalog,
+  { environment, store, all }: BackupCatalog,
   { backup: wanted, since, before }: BackupSelection,
 ): readonly Backup[] {
   const candidates = all
@@ -180,7 +183,7 @@ function listCandidates(
   const which = wanted === undefined ? "" : ` ${JSON.stringify(wanted)}`;
   const when = before === undefined ? "" : ` from before ${before.toISOString()}`;
   throw new NoBackupError(`${store.bucket}: has no complete backup${which}${when}`, {
-    next: `list the backups with ${formatCliCommand("backups")}`,
+    next: `list the backups with ${formatCliCommand("backups", environment)}`,
   });
 }
 

@@ -100,7 +100,7 @@ export async function issueClientCertificate(
   try {
     const { data } = requestSchema.safeParse(payload);
     if (data === undefined)
-      throw createRejection(MALFORMED_CERT_REQUEST_MESSAGE, `use ${formatCliCommand("talosconfig <environment>")}`);
+      throw createRejection(MALFORMED_CERT_REQUEST_MESSAGE, `use ${formatCliCommand("talosconfig ENVIRONMENT")}`);
     const { api = "talos", role, hours, publicKey } = data;
     const [userArn, session] = await Promise.all(
       [data.person, data.session].map((proof) => provenBy(proof, buildIdentityProofTextToSign(rolePrefix, publicKey))),

@@ -146,7 +146,7 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
   if (/Image/.test(reason)) {
     return {
       what: `cannot pull ${container?.image}`,
-      next: `Check that the registry or mirror has the image, and that nodes reach it. ${formatCliCommand("images <environment>")} lists what a mirror must contain, and pins.images overrides a wrong digest.`,
+      next: `Check that the registry or mirror has the image, and that nodes reach it. ${formatCliCommand("images ENVIRONMENT")} lists what a mirror must contain, and pins.images overrides a wrong digest.`,
       isBroken: true,
     };
   }

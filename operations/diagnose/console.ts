@@ -61,14 +61,18 @@ const PULL_CAUSES: readonly (readonly [RegExp, NodeFailureCauseFromConsole])[] =
     /not found/i,
     {
       summary: "the registry or mirror lacks an image",
-      next: `${formatCliCommand("images <environment>")} lists what a mirror must contain.`,
+      get next() {
+        return `${formatCliCommand("images ENVIRONMENT")} lists what a mirror must contain.`;
+      },
     },
   ],
   [
     /no such host|server misbehaving|timeout|deadline exceeded|connection refused|no route to host|network is unreachable/,
     {
       summary: "it cannot reach the registry or mirror",
-      next: `Check the NAT gateways, and run ${formatCliCommand("doctor <environment>")}, which reads VPC Block Public Access. For a mirror, check its name, and the cidrs of its entry in registryMirrors.`,
+      get next() {
+        return `Check the NAT gateways, and run ${formatCliCommand("doctor")}, which reads VPC Block Public Access. For a mirror, check its name, and the cidrs of its entry in registryMirrors.`;
+      },
       isTransient: true,
     },
   ],

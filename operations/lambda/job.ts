@@ -5,7 +5,7 @@
 import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
 import type { SecretsBundle } from "../../pki/bundle";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
-import { formatCliCommand } from "../../policy/spelling";
+import { formatCliCommand, setEnvironmentForHints } from "../../policy/spelling";
 import { callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
@@ -15,6 +15,8 @@ import { StepError } from "../step-error";
  * rethrown with its step and advice in the message.
  */
 export async function runLambdaJob<T>(work: () => Promise<T>): Promise<T> {
+  // The `talosconfig` function lacks this variable, because the CAs need nearly all of Lambda's 4 KB.
+  setEnvironmentForHints(process.env["ENVIRONMENT"]);
   try {
     return await work();
   } catch (error) {

@@ -8,7 +8,7 @@ import {
   ClusterTargetError,
   parseClusterTarget,
 } from "../../model/control-plane/cluster-target";
-import { formatCliCommand } from "../../policy/spelling";
+import { formatCliCommand, setEnvironmentForHints } from "../../policy/spelling";
 import { logToStandardOutput } from "../log";
 import { getDirectHostAndPort } from "../reach";
 import { AwsCloudOperations } from "../reconcile/aws-cloud";
@@ -19,6 +19,7 @@ import { StepError } from "../step-error";
 export function handler(payload: unknown): Promise<ReconcileResponse> {
   return dispatchInvocation(payload, () => {
     const target = readClusterTarget();
+    setEnvironmentForHints(target.environment);
     return [target, { cloud: new AwsCloudOperations(target), reach: getDirectHostAndPort, log: logToStandardOutput }];
   });
 }

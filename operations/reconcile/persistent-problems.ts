@@ -93,7 +93,7 @@ function findNodeProblem(
       "connect",
       identity,
       `${instance.id} is isolated from the cluster by palisade isolate`,
-      `when the investigation is over, run ${formatCliCommand("isolate --end")}`,
+      `when the investigation is over, run ${formatCliCommand("isolate ENVIRONMENT", instance.id, "--end")}`,
     );
   if (talos === "silent" && isInstanceOlderThan(node, now, STARTUP_MINUTES)) {
     if (instance.isRunning) {

@@ -25,7 +25,9 @@ export type RemovalDecision =
    */
   | { readonly do: "leave" | "evict"; readonly member: EtcdMember; readonly via: string };
 
-const WAIT_ADVICE = `check the cluster with ${formatCliCommand("status")}, and try again when every member votes`;
+function adviseWaiting(): string {
+  return `check the cluster with ${formatCliCommand("status")}, and try again when every member votes`;
+}
 
 /** Decides whether the node at `address` may be removed from etcd now, and how. */
 export function decideMemberRemoval(observation: ControlPlaneObservation, address: string): RemovalDecision {
@@ -33,7 +35,10 @@ export function decideMemberRemoval(observation: ControlPlaneObservation, addres
   const node = nodes.find(({ target }) => target.address === address);
   const instance = node?.instance ?? observation.unplanned?.find((candidate) => candidate.address === address);
   if (instance?.isIsolated === true)
-    return rejectRemoval("it is isolated, and its disk is evidence", `first run ${formatCliCommand("isolate --end")}`);
+    return rejectRemoval(
+      "it is isolated, and its disk is evidence",
+      `first run ${formatCliCommand("isolate ENVIRONMENT", instance.id, "--end")}`,
+    );
   if (members === undefined) {
     if (!hadMembers && start === undefined && nodes.every(({ etcd }) => etcd === undefined)) return { do: "nothing" };
     return rejectRemoval(
@@ -52,7 +57,7 @@ export function decideMemberRemoval(observation: ControlPlaneObservation, addres
   const others = voters.filter((candidate) => candidate !== address);
   const [via] = others;
   if (via === undefined || !hasVotingMajority(observation, members))
-    return rejectRemoval(`only ${voters.length} of ${members.length} etcd members vote`, WAIT_ADVICE);
+    return rejectRemoval(`only ${voters.length} of ${members.length} etcd members vote`, adviseWaiting());
   if (member === undefined) return { do: "nothing" };
   // An etcd alarm blocks the removal, with two exceptions. A corrupt member may be removed. A member that is down or
   // doesn't vote may be removed despite NOSPACE, because the other members have its data.
@@ -66,17 +71,17 @@ export function decideMemberRemoval(observation: ControlPlaneObservation, addres
   }
   if (!voters.includes(address)) return { do: "evict", member, via };
 
-  if (voters.length < members.length) return rejectRemoval("another etcd member does not vote", WAIT_ADVICE);
+  if (voters.length < members.length) return rejectRemoval("another etcd member does not vote", adviseWaiting());
   if (isMembershipChanging(observation, members))
-    return rejectRemoval("another node has yet to join etcd", WAIT_ADVICE);
+    return rejectRemoval("another node has yet to join etcd", adviseWaiting());
   // The removal is rejected if etcd has fewer voting members than there are planned nodes. Only the numbers are
   // compared, and not the addresses, because a node whose planned address has changed still votes at its old address.
-  if (voters.length < nodes.length) return rejectRemoval("another planned node is missing from etcd", WAIT_ADVICE);
+  if (voters.length < nodes.length) return rejectRemoval("another planned node is missing from etcd", adviseWaiting());
   if (
     node?.apiRelease !== undefined &&
     nodes.every((candidate) => candidate === node || candidate.apiRelease === undefined)
   )
-    return rejectRemoval("it has the only API server that is ready", WAIT_ADVICE);
+    return rejectRemoval("it has the only API server that is ready", adviseWaiting());
   // A node whose API server is ready is not removed while the API server of another voting member isn't ready. This
   // protects against a mistake by `up`, which may have concluded from a single failed probe that this node is down. A
   // node whose planned address has changed is ignored in this check, because it has no etcd member at its new address

@@ -1,5 +1,4 @@
 /** Chooses the volume or snapshot from which a PVC is restored. */
-import { formatCliCommand } from "../../policy/spelling";
 import { formatBackupAge } from "../backup/source";
 import { ExpectedError } from "../expected-error";
 import type { SavedPvc } from "./pvcs";
@@ -48,7 +47,8 @@ export function chooseVolumeOrSnapshotForPvc(
     if (!["available", "completed"].includes(source.state)) return `has the state ${source.state}`;
     return source.kind === "volume" ? checkVolume(source) : undefined;
   };
-  const listing = `${formatCliCommand("volumes")} lists them`;
+  // No command line is suggested, because the sources may be those of another environment or region.
+  const listing = "the volumes command lists them";
   if (wanted !== undefined) {
     const source = sources.find(({ id }) => id === wanted);
     const problem = source === undefined ? "was not found" : check(source);

@@ -48,7 +48,7 @@ export function planPvcReplacement(
 ): { readonly before: readonly ProcedureStep[]; readonly after: ProcedureStep } {
   const { title } = replacement.claim;
   const name = toGuardName(title);
-  const message = `${title} is being restored; if that was interrupted, run the same command again, or ${formatCliCommand("restore-volume")} --replace`;
+  const message = `${title} is being restored; if that was interrupted, run the same command again, or ${formatCliCommand("restore-volume ENVIRONMENT", title, "--replace")}`;
   return {
     before: [
       {

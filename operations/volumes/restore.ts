@@ -259,7 +259,7 @@ function checkRecreatedPvc(
   throw new ExpectedError(
     `${claim.title}: cannot tell which data to restore, because this PVC was recreated empty and lacks ${data}`,
     {
-      next: `for the earlier data, use --replace --source ${listNewestIds(earlier).join(" or ")}. To roll the present volume back, name one of its snapshots (${formatCliCommand("volumes")} lists them)`,
+      next: `for the earlier data, use --replace --source ${listNewestIds(earlier).join(" or ")}. To roll the present volume back, name one of its snapshots (${formatCliCommand("volumes --pvc", claim.title)} lists them)`,
     },
   );
 }

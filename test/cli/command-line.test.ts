@@ -1,5 +1,8 @@
 /** What a Pulumi user types. */
+import { execFileSync } from "node:child_process";
 import { createCommandLine } from "../../cli/commands/index";
+import { toEnvironmentSelection } from "../../cli/lib/options";
+import { COMMANDS_THAT_REQUIRE_ENVIRONMENT, formatCliCommand, setEnvironmentForHints } from "../../policy/spelling";
 import { runCliCommand } from "../support/cli/command";
 
 /** The arguments that the command's action would get. */
@@ -7,6 +10,8 @@ async function parse(line: string): Promise<unknown> {
   const program = createCommandLine().hook("preAction", (_, command) => Promise.reject(command.processedArgs));
   return await program.parseAsync(line.split(" "), { from: "user" }).catch((args: unknown) => args);
 }
+
+afterEach(() => setEnvironmentForHints(undefined));
 
 it.each([
   ["preview -s prod", ["prod"]],
@@ -31,6 +36,8 @@ it.each([
   ["preview -s", "argument missing"],
   ["gate -s prod --state file", "cannot be combined with an environment"],
   ["destroy", "missing required argument 'environment'"],
+  ["isolate prod", "missing required argument 'node'"],
+  ["isolate -s other", "missing required argument 'node'"],
   ["stack output", "shell -- ENVIRONMENT -- pulumi stack"],
   ["isolat", "Did you mean isolate?"],
 ])("rejects %s", async (line, part) => {
@@ -48,4 +55,59 @@ it("lists the commands for daily work and recovery, and all with --all", async (
   for (const line of ["--help --all", "--all -h", "help --all"])
     expect(await list(line)).toEqual(expect.arrayContaining(all));
   expect(await list("secrets --help")).toContain("check");
+});
+
+describe("a missing environment", () => {
+  it.each([
+    ["status", "status -- %"],
+    ["backups --now --test", "backups -- % --now --test"],
+    ["up --refresh --target urn", "up -- % --refresh --target urn"],
+    ["isolate b --end", "isolate -- % b --end"],
+    ["cluster-access check", "cluster-access -- check %"],
+  ])("shows %s for each environment", async (line, completed) => {
+    const commands = ["prod", "staging"].map((name) => `  npm run ${completed.replace("%", name)}\n`).join("");
+    expect(await runCliCommand(...line.split(" "))).toEqual({
+      code: 2,
+      stdout: "",
+      stderr: `error: missing required argument 'environment'; run one of these:\n${commands}(run with --help for examples)\n`,
+    });
+  });
+
+  it("quotes the words so that a shell reads them as they were typed", async () => {
+    const words = ["--replace", "**control-plane-a", "--message", "it's  $HOME", ""];
+    const [, line] = /npm run up -- (prod.*)/.exec((await runCliCommand("up", ...words)).stderr) ?? [];
+    expect(execFileSync("sh", ["-c", `printf '%s|' ${line}`], { encoding: "utf8" })).toBe(`prod|${words.join("|")}|`);
+  });
+
+  it("doesn't repeat an age identity", async () => {
+    const { stderr } = await runCliCommand("rebuild", "--identity", `AGE-SECRET-KEY-1${"Q".repeat(58)}`);
+    expect(stderr).toContain("npm run rebuild -- prod --identity");
+    expect(stderr).not.toContain("QQQQ");
+  });
+});
+
+describe("a suggested command", () => {
+  it("gets an environment exactly if the command requires one", () => {
+    const names = createCommandLine()
+      .commands.filter(({ registeredArguments: [first] }) => first?.name() === "environment" && first.required)
+      .map((command) => command.name());
+    expect([...COMMANDS_THAT_REQUIRE_ENVIRONMENT].sort()).toEqual(names.sort());
+  });
+
+  it.each([
+    ["status prod", "prod"],
+    ["up --refresh -s organization/prod", "prod"],
+    ["gate --worker -- prod", "prod"],
+    ["gate --all", "ENVIRONMENT"],
+    ["secrets check prod", "ENVIRONMENT"],
+  ])("during %s names %s", async (line, name) => {
+    setEnvironmentForHints("earlier");
+    await parse(line);
+    expect(formatCliCommand("up")).toBe(`npm run up -- ${name}`);
+  });
+
+  it("names an environment that was chosen by default", () => {
+    toEnvironmentSelection(undefined, { config: "other/Pulumi.prod.yaml" });
+    expect(formatCliCommand("up")).toBe("npm run up -- prod");
+  });
 });

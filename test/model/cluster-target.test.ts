@@ -37,8 +37,12 @@ test("a target and a status are read as they were written", () => {
 });
 
 test("the error for a missing or invalid target says what writes it", () => {
-  expect(() => parseClusterTarget(undefined)).toThrow("PALISADE_CLUSTER is empty; run npm run up to write it");
-  expect(() => parseClusterTarget("{")).toThrow("PALISADE_CLUSTER is not JSON; run npm run up to write it");
+  expect(() => parseClusterTarget(undefined)).toThrow(
+    "PALISADE_CLUSTER is empty; run npm run up -- ENVIRONMENT to write it",
+  );
+  expect(() => parseClusterTarget("{")).toThrow(
+    "PALISADE_CLUSTER is not JSON; run npm run up -- ENVIRONMENT to write it",
+  );
 });
 
 test("all problems of a target are reported at once", () => {

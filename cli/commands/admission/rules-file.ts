@@ -5,7 +5,6 @@
 import { z } from "zod";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { clusterFactsSchema } from "../../../policy/needs/facts";
-import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { formatFileNameOrStdin, readFileOrStandardInput } from "../../lib/input-text";
 
@@ -70,7 +69,7 @@ export type FluxRules = NonNullable<NamespaceAdmissionRules["flux"]>;
 
 /** Reads and validates a file that the `admission-rules` command wrote. Throws ExpectedError if it is invalid. */
 export function readAdmissionRulesFile(file: string): NamespaceAdmissionRules {
-  const fix = `name a file that ${formatCliCommand("admission-rules")} wrote`;
+  const fix = "name a file that the admission-rules command wrote";
   const text = readFileOrStandardInput(file, fix);
   const json: unknown = tryOrUndefined(() => JSON.parse(text));
   const parsed = admissionRulesSchema.safeParse(json);

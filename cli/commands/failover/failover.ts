@@ -85,7 +85,7 @@ export async function runFailoverCommand(environment: string, options: FailoverO
     throw new ExpectedError(
       `you are using the deploy role (${caller.arn}), which may not read another environment's snapshots`,
       {
-        next: `exit the shell that ${formatCliCommand("shell")} opened, and run this command as an administrator`,
+        next: "exit the shell that the shell command opened, and run this command as an administrator",
       },
     );
   }

@@ -8,7 +8,6 @@ import { groupByKey } from "../../../model/grouping";
 import type { NamespaceExport } from "../../../operations/incidents/export-namespace";
 import type { ExportedObject } from "../../../operations/incidents/export-rules";
 import type { SavedPvc } from "../../../operations/volumes/pvcs";
-import { formatCliCommand } from "../../../policy/spelling";
 
 /**
  * The maximum number of names that the summary lists for each reason why objects were left out of the export. The YAML
@@ -75,7 +74,7 @@ function describeVolumes({ claims: pvcs }: NamespaceExport): readonly string[] {
     volumeId === undefined
       ? `  PVC ${metadata.name}: had no EBS volume; copy any data yourself`
       : `  PVC ${metadata.name}: ${volumeId}, StorageClass ${spec.storageClassName}, ${spec.volumeMode === "Block" ? "block device" : fsType}`;
-  const heading = `Volumes. ${formatCliCommand("failover")} restores them, and must run before you apply the file:`;
+  const heading = "Volumes. The failover command restores them, and must run before you apply the file:";
   return pvcs.length === 0 ? [] : ["", heading, ...pvcs.map(describe)];
 }
 

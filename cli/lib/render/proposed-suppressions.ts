@@ -111,7 +111,7 @@ export function listSuppressionProposals(
       newFindings: [...newFindings, ...formerFindings.map((finding) => `No longer found: ${finding}`)],
       lines: [
         ...formatProposedSuppression(proposal, now),
-        ...(isCut ? [`  # ${formatCliCommand("preview --full")} prints ${more}.`] : []),
+        ...(isCut ? [`  # ${formatCliCommand("preview ENVIRONMENT --full")} prints ${more}.`] : []),
       ],
     };
   });

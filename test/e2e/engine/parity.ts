@@ -58,5 +58,7 @@ function line({ policy, urn, level, severity, message }: Violation): string {
 /** As policy/pack.ts reports it. */
 function violationOf({ outcome, message, ...finding }: EvaluationFinding): Violation {
   const told = outcome === "inconclusive" ? `could not be checked: ${message}` : message;
-  return { ...finding, message: `${TITLES.get(finding.policy)}\n${told}\n${finding.remediation}` };
+  // Pulumi tells the pack its stack, so suggested commands name it. The test's process has no environment.
+  const advice = finding.remediation.replaceAll("-- ENVIRONMENT", `-- ${finding.urn.split(":")[2]}`);
+  return { ...finding, message: `${TITLES.get(finding.policy)}\n${told}\n${advice}` };
 }

@@ -3,12 +3,15 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { checkConfig } from "../../../config/read/check";
+import { requireEnvironmentVariable, runLambdaJob } from "../../../operations/lambda/job";
 import * as inCheckout from "../../../policy/spelling";
 
 const SHIPPED = globSync("{pki,config,model,components,operations,program,policy,cli}/**/*.ts", {
   cwd: PALISADE_ROOT,
 }).filter((file) => file !== "policy/spelling.ts");
-const BY_HAND = /npm run\b|\bnpx\b|(?<![\w/])docs\/(?:guides|runbooks|reference|design)|node_modules\/palisade\/docs/;
+const BY_HAND =
+  /npm run\b|\brun palisade |\bnpx\b|(?<![\w/])docs\/(?:guides|runbooks|reference|design)|node_modules\/palisade\/docs/;
 /** Descriptions of keys, which only the configuration reference shows. */
 const FOR_THE_MANUAL = ["meaning", "absent"];
 
@@ -54,7 +57,8 @@ it.each(['"run npx palisade up"', "`npm run up`", '["npm", "run", "up"]', '"see 
 );
 
 it.each([
-  [["up"], "npm run up", "npx palisade up"],
+  [["policy"], "npm run policy", "npx palisade policy"],
+  [["up"], "npm run up -- ENVIRONMENT", "npx palisade up ENVIRONMENT"],
   [["up", "prod", "--refresh --diff"], "npm run up -- prod --refresh --diff", "npx palisade up prod --refresh --diff"],
   [["shell dev -- kubectl"], "npm run shell -- dev -- kubectl", "npx palisade shell dev -- kubectl"],
   [["init dev"], "npx palisade init dev", "npx palisade init dev"],
@@ -71,4 +75,64 @@ it("keeps npm's banner out of a pipe", () => {
 it("gives a page's path from the project's folder", () => {
   expect(inCheckout.formatDocsPath("docs/guides/iam.md")).toBe("docs/guides/iam.md");
   expect(loadAsPackage().formatDocsPath("docs/guides/iam.md")).toBe("node_modules/palisade/docs/guides/iam.md");
+});
+
+describe("the environment of a suggested command", () => {
+  beforeEach(() => inCheckout.setEnvironmentForHints("standby"));
+  afterEach(() => {
+    inCheckout.setEnvironmentForHints(undefined);
+    jest.restoreAllMocks();
+  });
+
+  it.each([
+    ["up --refresh", "up -- standby --refresh"],
+    ["isolate ENVIRONMENT b --end", "isolate -- standby b --end"],
+    ["preview ENVIRONMENT --full", "preview -- standby --full"],
+    ["up primary --refresh", "up -- primary --refresh"],
+    ["gate --all", "gate -- --all"],
+  ])("makes %s into %s", (given, expected) => {
+    expect(inCheckout.formatCliCommand(given)).toBe(`npm run ${expected}`);
+  });
+
+  it.each(["", "--yes", "a b", "a;b", "a\n"])("is never %j", (name) => {
+    inCheckout.setEnvironmentForHints(name);
+    expect(inCheckout.formatCliCommand("up")).toBe("npm run up -- ENVIRONMENT");
+  });
+
+  it("is that of the stack file that has the problem", () => {
+    const values = { "palisade:backups": JSON.stringify({ signers: [] }) };
+    const check = () => checkConfig({ environment: "primary", values, isSecret: () => false });
+    expect(check).toThrow("npm run backups -- primary --now");
+    expect(inCheckout.formatCliCommand("up")).toBe("npm run up -- standby");
+  });
+
+  it("is the stack for which Pulumi starts a program or a policy pack", () => {
+    jest.replaceProperty(process, "env", { PULUMI_NODEJS_STACK: "prod" });
+    expect(loadAsPackage().formatCliCommand("ami --pin")).toBe("npx palisade ami prod --pin");
+  });
+
+  it("is that of a Lambda function", async () => {
+    jest.replaceProperty(process, "env", { ENVIRONMENT: "prod" });
+    await expect(runLambdaJob(async () => requireEnvironmentVariable("BUCKET"))).rejects.toThrow(/up -- prod$/);
+  });
+
+  // A policy's texts must be constants. Pulumi and the commands know the environment before they load the policies.
+  it("is not left to a constant, which may be evaluated before it is known", () => {
+    const found = SHIPPED.filter((file) => !file.startsWith("policy/")).flatMap((file) => {
+      const text = readFileSync(join(PALISADE_ROOT, file), "utf8");
+      if (!text.includes("CliCommand(")) return [];
+      const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest);
+      const visit = (node: ts.Node): readonly string[] => {
+        if (ts.isFunctionLike(node)) return [];
+        if (!ts.isCallExpression(node) || !/^format\w*CliCommand$/.test(node.expression.getText(source)))
+          return node.getChildren(source).flatMap(visit);
+        const hint = inCheckout.formatCliCommand(
+          ...node.arguments.map((part) => (ts.isStringLiteral(part) ? part.text : "x")),
+        );
+        return hint.includes("-- standby") ? [`${file}: ${hint}`] : [];
+      };
+      return visit(source);
+    });
+    expect(found).toEqual([]);
+  });
 });
