@@ -75,11 +75,11 @@ const vpcCidrSchema = createCidrSchema({
   reason: "AWS allows no larger VPC, and a smaller one has no room for the subnets",
 });
 
-// Four arguments have their own examples, because the hints of their stack file keys name other keys.
+// Some arguments have their own examples for errors, because those of their keys describe a whole stack file.
 const argsSchema = z.strictObject({
   name: defineStackFileKey(nameSchema, { meaning: "Name in AWS.", example: "shop-dev" }),
   accountId: accountSchema.shape.id,
-  region: accountSchema.shape.region,
+  region: defineStackFileKey(accountSchema.shape.region, { meaning: "Region.", example: "eu-central-1" }),
   zones: defineStackFileKey(zonesSchema, { meaning: "Zones.", example: ["eu-central-1a", "eu-central-1b"] }),
   vpcCidr: defineStackFileKey(vpcCidrSchema, { meaning: "Address block.", example: "10.20.0.0/16" }),
   nat: networkSchema.shape.nat.unwrap().exclude(["transit-gateway"]).default("per-zone"),

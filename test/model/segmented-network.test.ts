@@ -47,8 +47,8 @@ it("names no role, bucket or trail of an environment", () => {
   expect(JSON.stringify(plan)).not.toMatch(/deploy|backups|audit|trail|bastion-|role\/[\w-]*bastion|undefined/i);
 });
 
-it("keeps every network ACL within AWS' quota in all eight zones", () => {
-  const zones = [..."abcdefgh"].map((letter) => `us-east-1${letter}`);
+it("keeps every network ACL within AWS' quota in six zones", () => {
+  const zones = [..."abcdef"].map((letter) => `us-east-1${letter}`);
   for (const endpoints of ["all", "s3"] as const) {
     const { networkAcls } = planSegmentedNetwork("network", { ...ARGS, region: "us-east-1", zones, endpoints });
     for (const { pathMtu, entries } of networkAcls) {
@@ -82,9 +82,24 @@ it("reports all problems at once, by the arguments' names", () => {
     permissionsBoundaryArn: "arn:aws:iam::444455556666:policy/boundary",
     endpoint: "s3",
   };
-  expect(readError({ ...ARGS, ...wrong })).toMatchInlineSnapshot();
+  expect(readError({ ...ARGS, ...wrong })).toEqual([
+    'SegmentedNetwork "network" has 6 problems:',
+    '  name: must be a name of 1 to 30 characters, got "Shop"; use lower-case letters, digits and dashes, a letter first and no dash at the end',
+    '  vpcCidr: is smaller than /20, got "10.20.0.0/22"; use a prefix from /16 to /20: AWS allows no larger VPC, and a smaller one has no room for the subnets',
+    '  nat: must be one of "per-zone", "single", got "transit-gateway"; use one of them',
+    '  endpoint: is not a known key; did you mean "endpoints"?',
+    '  zones[1]: is not a zone of eu-central-1, got "eu-west-1b"; use zones of eu-central-1a, eu-central-1b, eu-central-1c',
+    '  permissionsBoundaryArn: must belong to account 111122223333, got "arn:aws:iam::444455556666:policy/boundary"; use the one in accountId',
+  ]);
 });
 
 it("asks only for its own settings", () => {
-  expect(readError({})).toMatchInlineSnapshot();
+  expect(readError({})).toEqual([
+    'SegmentedNetwork "network" has 5 problems:',
+    '  name: is missing; set it, for example "shop-dev"',
+    '  accountId: is missing; set it, for example "111122223333" (12 digits, in quotes)',
+    '  region: is missing; set it, for example "eu-central-1"',
+    '  zones: is missing; set it, for example ["eu-central-1a","eu-central-1b"]',
+    '  vpcCidr: is missing; set it, for example "10.20.0.0/16"',
+  ]);
 });

@@ -1,6 +1,7 @@
 /** examples/components, recorded offline without a stack file. components.package.ts deploys it with real providers. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { specialSecretSig, specialSigKey } from "@pulumi/pulumi/runtime";
 import ts from "typescript";
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { loadEnforcementLevels } from "../../../cli/evaluate/policy-settings";
@@ -60,7 +61,7 @@ it("passes with the cheaper settings, and beside a second network", async () => 
 it("has the bundle as a secret secrets.yaml, which the pack keeps out of the outputs", async () => {
   const state = await record(PROGRAM.replace("vpcId: network.vpcId", "file: secrets.secretsYaml"));
   const file = state.deployment.resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs?.["file"];
-  const text = JSON.parse((file as { readonly plaintext: string }).plaintext) as string;
-  expect(parseBundleFields(text)).toMatchObject({ problems: [] });
+  expect(file).toHaveProperty([specialSigKey], specialSecretSig);
+  expect(parseBundleFields((file as { readonly value: string }).value)).toMatchObject({ problems: [] });
   expect(listFindings(state)).toEqual(["private-key-must-not-be-in-outputs: file holds a private key"]);
 });
