@@ -94,7 +94,7 @@ export const PARTS = {
           "package",
           "git-url editor.package toolchains compilers",
           "five-commands getting-started accounts company.package vpc.package contents team-permissions workflows.package standby.package",
-          "upgrade.package preconditions released.package",
+          "upgrade.package preconditions released.package components.package",
           "backends.package adoption.package",
         ),
         // This suite downloads the published charts.
