@@ -12,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 it("an environment passes, in a file, with the line of the stack file that each advice is about", async () => {
   const out = join(folder, "staging.sarif");
-  // Unlike the sample, it gets advice to set a key. Locations are still in the project's stack file.
+  // It gets advice to set `talos.imageVerification`. Locations are still in the project's stack file.
   const file = "test/support/stack/files/Pulumi.staging.yaml";
   expect(
     await runCliCommand("gate", "staging", "--config", join(PALISADE_ROOT, file), "--format", "sarif", "--out", out),
@@ -28,6 +28,6 @@ it("an environment passes, in a file, with the line of the stack file that each 
     expect(place?.artifactLocation?.uri).toBe("Pulumi.staging.yaml");
   }
   const lines = readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8").split("\n");
-  expect(places.map((place) => lines[(place?.region?.startLine ?? 0) - 1])).toContain("    imageVerification:");
+  expect(places.map((place) => lines[(place?.region?.startLine ?? 0) - 1])).toContain("  palisade:talos:");
   expect(readdirSync(folder)).toEqual(["staging.sarif"]);
 });

@@ -19,7 +19,8 @@ const keys = new CachedThrowAwayKeys();
 async function record(program: string): Promise<RecordedStack["withSecrets"]> {
   // The SDK keeps the state of a run in its modules.
   jest.resetModules();
-  const { recordResources } = require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
+  const { recordResources } =
+    require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
   const { outputText } = ts.transpileModule(program, { compilerOptions: { module: ts.ModuleKind.NodeNext } });
   const load = (name: string): unknown =>
     require(name === "palisade/components" ? "../../../program/components" : name);
