@@ -11,7 +11,7 @@ const PACKAGE_LISTS = "apt-get download --print-uris runc >/dev/null 2>&1 || apt
 /** The samples are previewed for the tests' fixed day, so that the calendar fails no change. */
 const FIXED_DAY = `PALISADE_SUPPORT_DATE=$(sed -n 's/.*PALISADE_SUPPORT_DATE: "\\(.*\\)".*/\\1/p' test/support/setup/support-date.ts)`;
 
-/** The lifecycle test runs no `bootstrap`, so it needs a stack file that can be deployed without one. */
+/** The lifecycle test edits an admin network, which needs the transit gateway of this stack file. */
 const RELEASED_STAGING = "staging --config test/e2e/released/e869deef/Pulumi.staging.yaml";
 
 function build(programs) {

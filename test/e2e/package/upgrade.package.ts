@@ -34,7 +34,8 @@ const { enter } = prepareDeployment(account, "upgrade");
 
 /** The code blocks of the changelog's newest release, each as its commands for the environment `dev`. */
 function readChangelogSteps(): readonly (readonly string[])[] {
-  const [, release = ""] = readFileSync(join(PALISADE_ROOT, "CHANGELOG.md"), "utf8").split(/^## /m);
+  const sections = readFileSync(join(PALISADE_ROOT, "CHANGELOG.md"), "utf8").split(/^## /m);
+  const release = sections.find((section) => section.startsWith(`${VERSION} `)) ?? "";
   return [...release.matchAll(/^```sh\n(.*?)\n```/gms)].map(([, block = ""]) =>
     block
       .replaceAll('"$ENVIRONMENT"', "dev")
