@@ -63,7 +63,11 @@ it("keeps every network ACL within AWS' quota in six zones", () => {
 it("passes on the optional arguments", () => {
   const permissionsBoundaryArn = "arn:aws:iam::111122223333:policy/boundary";
   const optional = { flowLogRetentionDays: 30, protect: false, workloadBuckets: ["images"], tags: { owner: "shop" } };
-  const { flowLog, endpoints, tags } = planSegmentedNetwork("network", { ...ARGS, ...optional, permissionsBoundaryArn });
+  const { flowLog, endpoints, tags } = planSegmentedNetwork("network", {
+    ...ARGS,
+    ...optional,
+    permissionsBoundaryArn,
+  });
   expect(flowLog).toMatchObject({
     logGroup: { retentionDays: 30 },
     role: { permissionsBoundary: permissionsBoundaryArn },
