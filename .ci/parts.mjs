@@ -71,7 +71,7 @@ export const PARTS = {
           "engine",
           "levels rules kubernetes monitor.engine",
           "policies interruption released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
-          "replaced-primary deferrals company-packs",
+          "replaced-primary deferrals company-packs relative-backend",
         ),
         ...select("lifecycle", RELEASED_STAGING),
       ],
@@ -96,6 +96,7 @@ export const PARTS = {
           "five-commands getting-started accounts company.package vpc.package contents team-permissions workflows.package standby.package",
           "upgrade.package preconditions released.package components.package",
           "backends.package adoption.package",
+          "samples.package",
         ),
         // This suite downloads the published charts.
         "npm run test:charts --silent",
