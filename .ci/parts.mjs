@@ -69,7 +69,7 @@ export const PARTS = {
       commands: [
         ...select(
           "engine",
-          "levels rules kubernetes monitor.engine",
+          "levels rules own-stack kubernetes monitor.engine",
           "policies interruption released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
           "replaced-primary deferrals company-packs relative-backend",
         ),

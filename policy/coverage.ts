@@ -3,7 +3,10 @@
  * pass isn't mistaken for a full check.
  */
 import { collectKubernetesObjects, findPodSpec, getApiGroup, isKind } from "./kubernetes/kubernetes-objects";
-import { isFromStackFile } from "./stack/origin";
+import { CONFIGURATION_APPLY } from "./machine-config/talos-provider";
+import { SECURITY_GROUP } from "./stack/aws-types";
+import { findResourceRepresentingCluster } from "./stack/cluster";
+import { hasPalisadeCluster, isFromStackFile } from "./stack/origin";
 import type { StackView } from "./stack/stack";
 
 export interface TypesWithoutPolicies {
@@ -75,7 +78,9 @@ export function findTypesWithoutPolicies(stack: StackView): TypesWithoutPolicies
     (object) =>
       !isFromStackFile(object.resource.urn) && !isKind(object, ...COVERED_KINDS) && findPodSpec(object) === undefined,
   );
-  const others = resources.filter(({ type, isComponent }) => isComponent !== true && !KNOWN_PROVIDERS.test(type));
+  const others = resources.filter(
+    ({ type, isComponent }) => isComponent !== true && type !== CONFIGURATION_APPLY && !KNOWN_PROVIDERS.test(type),
+  );
   return {
     types: sortUnique(others.map(({ type }) => type)),
     generalChecksOnly: sortUnique([
@@ -85,6 +90,17 @@ export function findTypesWithoutPolicies(stack: StackView): TypesWithoutPolicies
       ),
     ]),
   };
+}
+
+/**
+ * Returns a sentence, without a full stop, that names what only a Palisade environment can provide. Returns undefined
+ * if the stack has one, or has neither nodes nor security groups.
+ */
+export function describeInapplicableChecks(stack: StackView): string | undefined {
+  if (hasPalisadeCluster(stack)) return undefined;
+  if (stack.ofType(SECURITY_GROUP).length === 0 && findResourceRepresentingCluster(stack) === undefined)
+    return undefined;
+  return "Not applicable without a Palisade environment: its lists of allowed networks, port matrix, scheduled jobs and stored secrets bundle";
 }
 
 function sortUnique(names: readonly string[]): readonly string[] {

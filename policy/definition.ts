@@ -38,10 +38,11 @@ export interface PolicyResult {
 
 /**
  * A limit on what a pass attests. An `exception` is something that the policy accepts although its statement forbids
- * it. An `assumption` is a fact outside the stack on which the statement depends.
+ * it. An `assumption` is a fact outside the stack on which the statement depends. An `omission` is a check that was
+ * left out, so that the policy doesn't count as passed.
  */
 export interface Caveat {
-  readonly kind: "exception" | "assumption";
+  readonly kind: "exception" | "assumption" | "omission";
   /** The reason for the exception, or the assumed fact, as a sentence without a full stop. Reports group by it. */
   readonly reason: string;
   /** The part of the resource that is meant, such as an object of a Helm chart. */
@@ -177,6 +178,8 @@ export interface ResourceScopedPolicy extends PolicyMetadata {
   /** The resource types that the policy evaluates. Undefined means every type. */
   readonly types?: readonly string[];
   evaluate(resource: ResourceView): readonly PolicyResult[];
+  /** Returns further results, which need outputs or other resources. */
+  readonly evaluateStack?: (stack: StackView) => readonly PolicyResult[];
 }
 
 /** A policy that evaluates all resources of a stack together. */
@@ -223,7 +226,9 @@ export function defineResourcePolicy({
   types,
   check,
   ...metadata
-}: Omit<PerResourcePolicyArgs<[]>, "types"> & Partial<PerResourcePolicyArgs<[]>>): ResourceScopedPolicy {
+}: Omit<PerResourcePolicyArgs<[]>, "types"> &
+  Partial<PerResourcePolicyArgs<[]>> &
+  Pick<ResourceScopedPolicy, "evaluateStack">): ResourceScopedPolicy {
   const evaluate = (resource: ResourceView) => toPolicyResultsIfApplicable(resource, check(resource));
   return { level: "mandatory", references: [], ...metadata, scope: "resource", ...(types && { types }), evaluate };
 }
@@ -326,6 +331,11 @@ export function exemptFailures(checks: readonly CheckResult[], reason: string): 
 /** Returns a pass that depends on a fact outside the stack. Reports show its checklist item as assumed. */
 export function assume(fact: string, part?: string): CheckResult {
   return { ...PASS, caveats: [{ kind: "assumption", reason: fact, ...(part !== undefined && { part }) }] };
+}
+
+/** Returns the result of a check that doesn't apply to this stack. It is no finding, and doesn't count as passed. */
+export function omit(reason: string): CheckResult {
+  return { ...PASS, caveats: [{ kind: "omission", reason }] };
 }
 
 /** Returns the result of a check that failed. */

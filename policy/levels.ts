@@ -1,7 +1,8 @@
 /**
  * Reads the enforcement level of each policy for one environment, from CrossGuard's own configuration files
  * (`--policy-pack-config`). The offline preview and the `gate` command apply the levels as the Pulumi engine does.
- * Unlike the engine, Palisade rejects a file that names an unknown policy or lowers a critical one.
+ * Unlike the engine, Palisade rejects a file that names an unknown policy or lowers a critical one. Only a team's own
+ * stack, which has no Palisade component, may make critical policies advisory.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -87,12 +88,13 @@ export function readEnforcementLevels(
   environment: string,
   definitions: readonly PolicyDefinition[],
   pin = DEFAULT_REQUIREMENTS_PIN,
+  isOwnStack = false,
 ): EnforcementLevelsOrProblems {
   const name = `${environment}.json`;
   // The file name is looked up in the folder's listing before it is used in a path. It is built from the environment's
   // name, which may come from an exported Pulumi state and so can be any text.
   if (!existsSync(folder) || !readdirSync(folder).includes(name)) return DEFAULT_ENFORCEMENT_LEVELS;
-  const parsed = parseEnforcementLevels(readFileSync(join(folder, name), "utf8"), definitions, pin);
+  const parsed = parseEnforcementLevels(readFileSync(join(folder, name), "utf8"), definitions, pin, isOwnStack);
   return "problems" in parsed
     ? { problems: parsed.problems.map((problem) => `${ENFORCEMENT_LEVELS_FOLDER}/${name}: ${problem}`) }
     : parsed;
@@ -101,13 +103,27 @@ export function readEnforcementLevels(
 /**
  * Returns the problems of every enforcement levels file in the folder. All files are validated, because the Pulumi
  * engine tells a policy pack neither which file is in use nor what is wrong with it.
+ *
+ * @param mayBeOwnStack Tells whether an environment may be a stack without Palisade's components.
  */
-export function findLevelsFileProblems(folder: string, definitions: readonly PolicyDefinition[]): readonly string[] {
+export function findLevelsFileProblems(
+  folder: string,
+  definitions: readonly PolicyDefinition[],
+  mayBeOwnStack: (environment: string) => boolean = () => false,
+): readonly string[] {
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".json")) : [];
   return names.sort().flatMap((name) => {
-    const parsed = readEnforcementLevels(folder, name.slice(0, -".json".length), definitions);
+    const environment = name.slice(0, -".json".length);
+    const parsed = readEnforcementLevels(folder, environment, definitions, undefined, mayBeOwnStack(environment));
     return "problems" in parsed ? parsed.problems : [];
   });
+}
+
+/** Returns whether an environment's stack file in a project's folder exists, and has a key of Palisade. */
+export function hasPalisadeStackFile(project: string, environment: string): boolean {
+  const file = join(project, `Pulumi.${environment}.yaml`);
+  // Without its zero bytes, a file in UTF-16 can be searched too.
+  return existsSync(file) && /^[^#\n]*\bpalisade:\w/m.test(readFileSync(file, "latin1").replaceAll("\0", ""));
 }
 
 /**
@@ -116,12 +132,15 @@ export function findLevelsFileProblems(folder: string, definitions: readonly Pol
  * @param text `{"<policy>": "<level>" | {"enforcementLevel": "<level>"}, "all": ...}` in JSON.
  * @param definitions All policies of the pack.
  * @param pin The stack's requirements pin. `all` may lower a critical policy that is newer than the pin.
+ * @param isOwnStack Whether the stack has no Palisade component. A critical policy may then be advisory, but not
+ * disabled, because the pack must run in order to notice a component.
  * @returns The levels, or every problem, with what is wrong, the given value and what to do.
  */
 export function parseEnforcementLevels(
   text: string,
   definitions: readonly PolicyDefinition[],
   pin = DEFAULT_REQUIREMENTS_PIN,
+  isOwnStack = false,
 ): EnforcementLevelsOrProblems {
   const json = tryParseJson(text);
   if (json === undefined) return { problems: ['is not JSON; write {"<policy>": "<level>"}'] };
@@ -131,6 +150,10 @@ export function parseEnforcementLevels(
   );
   const policies = new Map<string, PolicyEnforcementLevel>();
   const problems: string[] = [];
+  const isForbidden = (definition: PolicyDefinition, level: PolicyEnforcementLevel): boolean =>
+    definition.severity === "critical" &&
+    isEnforcementLevelLowered(definition, level) &&
+    !(isOwnStack && level === "advisory");
   for (const [name, given] of Object.entries(json)) {
     // Palisade's policies have no setting but `enforcementLevel`, so an object with any other key is a mistake.
     const stated = isObjectValue(given) && Object.keys(given).length === 1 ? given["enforcementLevel"] : given;
@@ -145,7 +168,7 @@ export function parseEnforcementLevels(
         `${name}: must be an enforcement level, got ${JSON.stringify(given)}; use ${ENFORCEMENT_LEVELS.join(", ")}`,
       );
     else policies.set(name, level);
-    if (level !== undefined && definition?.severity === "critical" && isEnforcementLevelLowered(definition, level))
+    if (level !== undefined && definition !== undefined && isForbidden(definition, level))
       problems.push(`${name}: is critical and cannot be lowered, got "${level}"; use mandatory`);
   }
   const all = policies.get("all");
@@ -155,8 +178,7 @@ export function parseEnforcementLevels(
     (definition) =>
       isEnforcedUnderRequirementsPin(definition.since, pin) &&
       !policies.has(definition.name) &&
-      definition.severity === "critical" &&
-      isEnforcementLevelLowered(definition, getEnforcementLevel(levels, definition)),
+      isForbidden(definition, getEnforcementLevel(levels, definition)),
   );
   if (lowered.length > 0) {
     const names = lowered.map(({ name }) => name).join(", ");

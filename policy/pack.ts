@@ -10,7 +10,7 @@ import type {
 import { isAdvice, mayBeAdvice } from "./acceptance/advice";
 import { listLastingSuppressions } from "./acceptance/lasting-suppressions";
 import { describeNetworkAssumptions, listNetworkAssumptions } from "./assumptions";
-import { describeTypesWithoutPolicies, findTypesWithoutPolicies } from "./coverage";
+import { describeInapplicableChecks, describeTypesWithoutPolicies, findTypesWithoutPolicies } from "./coverage";
 import {
   evaluateSafely,
   type PolicyDefinition,
@@ -26,7 +26,8 @@ import { formatResourceLabel } from "./resource-label";
 import { formatCliCommand } from "./spelling";
 import { readRequirementsPin } from "./stack/environment";
 import { buildStackView } from "./stack/existing-vpc";
-import { memoizePerStack, type ResourceView, type StackView, toCanonicalType } from "./stack/stack";
+import { isInPalisadeComponent, isOwnStack } from "./stack/origin";
+import { appendToMapList, memoizePerStack, type ResourceView, type StackView, toCanonicalType } from "./stack/stack";
 import { mergeInputsAndOutputs } from "./stack/stated-values";
 import { omitComputedOutputs, toResourceProperties } from "./stack/value";
 import { chooseAdvice } from "./stack-file-advice";
@@ -40,7 +41,7 @@ import { createSuppressionsFilePolicy, NO_SUPPRESSIONS, type Suppressions } from
  */
 type InputsByUrn = Map<string, ResourceValidationArgs["props"]>;
 
-const NO_COSTS_NOTICE = `No costs: ${formatCliCommand("preview <environment>")} estimates them`;
+const NO_COSTS_NOTICE = `No costs: ${formatCliCommand("preview ENVIRONMENT")} estimates them`;
 
 /**
  * Converts policy definitions to CrossGuard policies.
@@ -56,7 +57,8 @@ export function toCrossGuardPolicies(
   definitions: readonly PolicyDefinition[],
   suppressions: Suppressions = NO_SUPPRESSIONS,
   notify: (notice: string) => void = () => {},
-  loadLevels: (environment: string, pin: RequirementsVersion) => EnforcementLevels = () => DEFAULT_ENFORCEMENT_LEVELS,
+  loadLevels: (environment: string, pin: RequirementsVersion, isOwnStack: boolean) => EnforcementLevels = () =>
+    DEFAULT_ENFORCEMENT_LEVELS,
 ): Policies {
   const all =
     suppressions === NO_SUPPRESSIONS ? definitions : [...definitions, createSuppressionsFilePolicy(suppressions)];
@@ -64,14 +66,17 @@ export function toCrossGuardPolicies(
   let currentSuppressions = suppressions;
   const getStackView = cacheViewPerRequest(inputs, (stack) => {
     const types = describeTypesWithoutPolicies(findTypesWithoutPolicies(stack));
-    if (types.length > 0) notify(`Not evaluated by Palisade: ${[...types, NO_COSTS_NOTICE].join(". ")}.`);
+    const costs = isOwnStack(stack) ? [] : [NO_COSTS_NOTICE];
+    if (types.length > 0) notify(`Not evaluated by Palisade: ${[...types, ...costs].join(". ")}.`);
+    const inapplicable = describeInapplicableChecks(stack);
+    if (inapplicable !== undefined) notify(`${inapplicable}.`);
     const assumed = describeNetworkAssumptions(listNetworkAssumptions(stack));
     if (assumed.length > 0) notify(`Assumed by Palisade, not checked: ${assumed.join(". ")}.`);
     for (const warning of listLegacyDigestWarnings(suppressions, stack)) notify(`warning: ${warning}`);
     currentSuppressions = upgradeChartDigestsInSuppressions(suppressions, stack);
   });
   const getLevels = memoizePerStack((stack) =>
-    loadLevels(stack.resources[0]?.urn.split(":")[2] ?? "", readRequirementsPin(stack)),
+    loadLevels(stack.resources[0]?.urn.split(":")[2] ?? "", readRequirementsPin(stack), isOwnStack(stack)),
   );
   const isDeferredInStack = (definition: PolicyDefinition, stack: StackView): boolean =>
     isWarnOnlyBecauseNewerThanPin(definition, readRequirementsPin(stack), getLevels(stack));
@@ -91,23 +96,27 @@ export function toCrossGuardPolicies(
         stack = getStackView(definition, resources);
         return definition.scope === "stack"
           ? definition.evaluate(stack)
-          : listPostponedResults(definition, stack, inputs);
+          : [...listPostponedResults(definition, stack, inputs), ...(definition.evaluateStack?.(stack) ?? [])];
       });
       const send =
         stack !== undefined && isDeferredInStack(definition, stack)
           ? createWarningReporter(definition, `enforced from requirements.version ${definition.since}`, notify)
           : reportViolation;
       const advise = createWarningReporter(definition, "advice", notify);
+      const violations: StackViolation[] = [];
+      const collect: ReportViolation = (message, urn = "") => void violations.push({ message, urn });
       for (const result of results) {
-        const report = stack !== undefined && isAdvice(definition, result, stack) ? advise : send;
+        const report = stack !== undefined && isAdvice(definition, result, stack) ? advise : collect;
         reportViolations(definition, [result], currentSuppressions, report, stack);
       }
+      for (const { message, urn } of isOwnStack({ resources }) ? mergeViolations(violations) : violations)
+        send(message, urn);
     };
     if (definition.scope === "stack") return { ...metadata, validateStack };
     const { types } = definition;
     return {
       ...metadata,
-      ...(definition.adviceName !== undefined && { validateStack }),
+      ...((definition.adviceName ?? definition.evaluateStack) !== undefined && { validateStack }),
       validateResource: (args: ResourceValidationArgs, reportViolation: ReportViolation) => {
         inputs.set(args.urn, args.props);
         if (types !== undefined && !types.includes(toCanonicalType(args.type)))
@@ -120,6 +129,51 @@ export function toCrossGuardPolicies(
   });
 }
 
+interface StackViolation {
+  readonly message: string;
+  readonly urn: string;
+}
+
+/**
+ * Merges one policy's violations that have the same message into the first of them, which then names the other
+ * resources. The engine would print each in full.
+ */
+export function mergeViolations(violations: readonly StackViolation[]): readonly StackViolation[] {
+  const urnsByMessage = new Map<string, string[]>();
+  // The engine lists resources in no fixed order.
+  for (const { message, urn } of violations.toSorted((a, b) => (a.urn < b.urn ? -1 : 1)))
+    appendToMapList(urnsByMessage, message, urn);
+  return [...urnsByMessage].map(([message, [urn = "", ...others]]) => ({
+    urn,
+    message: others.length === 0 ? message : `${message}\nAlso on: ${others.map(formatResourceLabel).join(", ")}`,
+  }));
+}
+
+/**
+ * Makes the policies stop the engine at the first Palisade component, if the files of enforcement levels have problems
+ * that only a team's own stack may have. They throw, because the engine would treat a violation as advisory too. Stack
+ * policies also see the components that `--target` keeps although the program has removed them.
+ */
+export function stopAtPalisadeComponent(policies: Policies, problems: readonly string[]): Policies {
+  if (problems.length === 0) return policies;
+  const check = ({ urn }: { readonly urn: string }): void => {
+    if (!isInPalisadeComponent(urn)) return;
+    const text = [`${formatResourceLabel(urn)} is Palisade's, so critical policies cannot be advisory`, ...problems];
+    // The SDK reports an error's stack trace.
+    throw Object.assign(new Error(), { stack: text.join("\n") });
+  };
+  return policies.map((policy) => ({
+    ...policy,
+    ...("validateResource" in policy && { validateResource: [check, policy.validateResource ?? []].flat() }),
+    ...("validateStack" in policy && {
+      validateStack: (args: StackValidationArgs, reportViolation: ReportViolation) => {
+        args.resources.forEach(check);
+        return policy.validateStack(args, reportViolation);
+      },
+    }),
+  }));
+}
+
 /**
  * Returns the results of a resource policy that `requirements.advice` can make advice. They are reported with the whole
  * stack, because only that shows the stack file's settings.
@@ -129,6 +183,7 @@ function listPostponedResults(
   stack: StackView,
   inputs: InputsByUrn,
 ): readonly PolicyResult[] {
+  if (definition.adviceName === undefined) return [];
   return (definition.types === undefined ? stack.resources : stack.ofType(...definition.types))
     .flatMap((resource) => {
       const given = inputs.get(resource.urn);
@@ -204,7 +259,7 @@ function reportViolations(
     if (listLastingSuppressions(suppressions, { name: policy, severity }, result, stack).length > 0) continue;
     // CrossGuard has one remediation text for all findings of a policy, so the advice for this one goes into the message.
     // The engine prints the policy and the resource before it.
-    const text = `${message}\n${chooseAdvice(definition, result).text}`;
+    const text = `${message}\n${chooseAdvice(definition, result, stack).text}`;
     reportViolation(outcome === "fail" ? text : `could not be checked: ${text}`, urn);
   }
 }

@@ -5,7 +5,8 @@
  */
 import type { PolicyMetadata, PolicyResult } from "./definition";
 import { formatCliCommand, formatDocsPath } from "./spelling";
-import { isFromStackFile } from "./stack/origin";
+import { hasPalisadeCluster, isFromStackFile } from "./stack/origin";
+import type { StackView } from "./stack/stack";
 
 /** Advice on how to fix a finding, with the stack file keys that locate the finding. */
 interface StackFileAdvice {
@@ -157,21 +158,47 @@ export const STACK_FILE_KEYS_BY_PULUMI_COMPONENT: Readonly<Record<string, readon
   Workers: ["workers", "talos"],
 };
 
+const NARROW_SOURCE_ADVICE =
+  "Remove the rule, or narrow its source to a private /16, a public /24, or a security group whose palisade:role tag is";
+
+/** The advice for a stack without a stack file, for the policies whose `remediation` needs one. */
+export const ADVICE_WITHOUT_STACK_FILE: Readonly<Record<string, string>> = {
+  "audit-log-must-leave-the-node-over-tls":
+    "Run a DaemonSet on control plane nodes that sends /var/log/audit/kube to your log collector over TLS.",
+  "cluster-administrators-must-be-listed": "Bind a role that has only the permissions that the subject needs.",
+  "images-must-be-signed-by-somebody-known": "Add an ImageVerificationConfig document with a rule that names a signer.",
+  "kubernetes-api-load-balancer-must-be-internal-or-limited":
+    "Set internal: true, or give the load balancer a security group that admits only your clients' networks.",
+  "kubernetes-api-must-admit-the-cluster-and-administrators-only": `${NARROW_SOURCE_ADVICE} admin, api-load-balancer, control-plane or worker.`,
+  "log-groups-must-be-kept-long-enough": "Set retentionInDays: 365 or more in production.",
+  "maintenance-mode-must-admit-only-provisioning":
+    "In the user data, admit only subnets whose palisade:role tag is provisioning, and keep other hosts out of them.",
+  "resources-must-be-in-private-subnets": "Use subnets without a route to an internet gateway.",
+  "resources-must-have-required-tags": "Add the missing tags to the AWS provider's defaultTags, or to each resource.",
+  "secrets-must-not-be-in-the-environment":
+    "Mount the Secret as a volume, or let the application read it from a secret store.",
+  "talos-api-must-admit-administrators-only": `${NARROW_SOURCE_ADVICE} admin.`,
+};
+
 /** Matches the URN of an object that a Helm Chart or Release creates. */
 const HELM_CHART_OBJECT = /kubernetes:helm\.sh\/v\d:\w+\$kubernetes:/;
 
 /**
  * Returns the advice for a result, by who can change its resource:
- * - The team's resource gets the check's text for the program, or else the policy's `remediation`.
+ * - The team's resource gets the check's text for the program, or else the policy's `remediation`. If `stack` has no
+ *   Palisade cluster, the policy's entry in `ADVICE_WITHOUT_STACK_FILE` comes before its `remediation`.
  * - Palisade's resource gets the check's text for the stack file, or else the policy's entry in `STACK_FILE_ADVICE`.
  *   Without either, it gets the text for the program, followed by the keys that configure the resource's component.
  */
 export function chooseAdvice(
   { name, remediation, stackFileKeys = [] }: Pick<PolicyMetadata, "name" | "remediation" | "stackFileKeys">,
   { urn, advice = {} }: Pick<PolicyResult, "urn" | "advice">,
+  stack?: StackView,
 ): StackFileAdvice {
   const { program, stackFile, keys = [] } = typeof advice === "string" ? { program: advice } : advice;
-  const general = program === undefined ? { text: remediation, keys: stackFileKeys } : { text: program, keys: [] };
+  const text =
+    program ?? (stack === undefined || hasPalisadeCluster(stack) ? undefined : ADVICE_WITHOUT_STACK_FILE[name]);
+  const general = text === undefined ? { text: remediation, keys: stackFileKeys } : { text, keys: [] };
   if (!isFromStackFile(urn))
     return HELM_CHART_OBJECT.test(urn)
       ? { ...general, text: `${general.text} To change the object itself, use the values of its Helm chart.` }

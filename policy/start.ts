@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PolicyPack } from "@pulumi/policy";
 import { POLICIES } from "./catalog";
-import { findLevelsFileProblems, readEnforcementLevels } from "./levels";
-import { toCrossGuardPolicies } from "./pack";
+import { findLevelsFileProblems, hasPalisadeStackFile, readEnforcementLevels } from "./levels";
+import { stopAtPalisadeComponent, toCrossGuardPolicies } from "./pack";
 import {
   addInheritedSuppressions,
   DEPLOYED_FINDINGS_ENV_VAR,
@@ -24,7 +24,8 @@ import {
  * ```
  */
 export function startPolicyPack(folder: string): void {
-  const problems = findLevelsFileProblems(join(folder, "config"), POLICIES);
+  const config = join(folder, "config");
+  const problems = findLevelsFileProblems(config, POLICIES, (name) => !hasPalisadeStackFile(join(folder, ".."), name));
   if (problems.length > 0) {
     // If the pack exits before it reports its server's port, the Pulumi engine prints this text and stops before the
     // program runs.
@@ -45,15 +46,16 @@ export function startPolicyPack(folder: string): void {
   // Warnings about expiring suppressions are printed when the pack starts. A stack policy might never get to print
   // them, because a violation by a single resource ends the run before the stack policies are evaluated.
   for (const warning of suppressions.expiryWarnings ?? []) notify(`warning: ${warning}`);
+  const policies = toCrossGuardPolicies(POLICIES, suppressions, notify, (environment, pin, isOwnStack) => {
+    const levels = readEnforcementLevels(config, environment, POLICIES, pin, isOwnStack);
+    if ("problems" in levels) throw new Error(levels.problems.join("\n"));
+    return levels;
+  });
   new PolicyPack("palisade", {
     displayName: "Palisade pre-production checklist",
     description: "What must be true of a Talos Linux cluster on AWS before production",
     enforcementLevel: "mandatory",
-    policies: toCrossGuardPolicies(POLICIES, suppressions, notify, (environment, pin) => {
-      const levels = readEnforcementLevels(join(folder, "config"), environment, POLICIES, pin);
-      if ("problems" in levels) throw new Error(levels.problems.join("\n"));
-      return levels;
-    }),
+    policies: stopAtPalisadeComponent(policies, findLevelsFileProblems(config, POLICIES)),
   });
 }
 

@@ -86,7 +86,7 @@ export interface PolicySummary {
   /**
    * The worst outcome of the policy's resources, or one of these:
    * - `suppressed`: the policy has findings, but all of them are suppressed.
-   * - `not-applicable`: the stack has nothing that the policy applies to.
+   * - `not-applicable`: the stack has nothing that the policy applies to, or the policy had to leave out a check.
    * - `disabled`: the policy is turned off in this environment, and checked nothing.
    * - `assumed`: the policy has no findings, but depends on a network that another team manages.
    */
@@ -134,7 +134,8 @@ export interface StackEvaluation {
    *
    * - The mandatory policies have no failed or undecided findings, apart from suppressed ones.
    * - At least one policy found resources to check. A policy doesn't count for this if it applies to every stack, is
-   *   lowered to advisory, or only warns because the stack's `requirements.version` is older.
+   *   lowered to advisory in a stack with a Palisade component, or only warns because the stack's
+   *   `requirements.version` is older.
    */
   readonly passed: boolean;
   /** The version of Palisade's requirements that the stack enforces (`requirements.version`). */

@@ -29,6 +29,7 @@ import { findRemediationChanges } from "../../policy/remediation";
 import { isRequirementEnforced, REQUIREMENTS, type RequirementsVersion } from "../../policy/requirements";
 import { readRequirementsPin } from "../../policy/stack/environment";
 import { buildStackView } from "../../policy/stack/existing-vpc";
+import { isOwnStack } from "../../policy/stack/origin";
 import { getOrCompute, type ResourceView, type StackView } from "../../policy/stack/stack";
 import { isObjectValue, type ResourceProperties, type ResourceValue } from "../../policy/stack/value";
 import { chooseAdvice } from "../../policy/stack-file-advice";
@@ -109,7 +110,7 @@ export function evaluatePoliciesOnState(
   if (suppressions !== NO_SUPPRESSIONS)
     evaluated.push(evaluateOnePolicy(createSuppressionsFilePolicy(suppressions), context));
   const evaluation = combineResults(
-    pin,
+    stack,
     evaluated,
     findPolicyAndCostCoverageGaps(stack, state.deployment.resources as readonly PricedResource[], state.reads),
     assumptions,
@@ -302,7 +303,7 @@ function deferEndOfSupport(evaluation: EvaluatedPolicy): EvaluatedPolicy {
 
 /** Combines the results of all policies into the evaluation of the stack. */
 function combineResults(
-  requirements: StackEvaluation["requirements"],
+  stack: StackView,
   evaluated: readonly EvaluatedPolicy[],
   notEvaluated: StackEvaluation["notEvaluated"],
   assumptions: StackEvaluation["assumptions"],
@@ -313,16 +314,17 @@ function combineResults(
   const advice = enforcedAsDefined.filter(hasAdvisoryFindings);
   const count = (outcome: PolicySummary["outcome"]) =>
     enforcedAsDefined.filter((result) => result.outcome === outcome && !advice.includes(result)).length;
+  // A team's own stack may begin with every policy advisory, so lowered policies count there.
+  const sufficient = isOwnStack(stack) ? results.filter(({ deferred }) => deferred === undefined) : enforcedAsDefined;
   const hasCheckedResources = evaluated.some(
-    ({ appliesToEveryStack, result }) =>
-      !appliesToEveryStack && enforcedAsDefined.includes(result) && result.checked > 0,
+    ({ appliesToEveryStack, result }) => !appliesToEveryStack && sufficient.includes(result) && result.checked > 0,
   );
   const hasMandatoryFailure = results.some(
     ({ level, outcome }) => level === "mandatory" && (outcome === "fail" || outcome === "inconclusive"),
   );
   return {
     passed: hasCheckedResources && !hasMandatoryFailure,
-    requirements,
+    requirements: readRequirementsPin(stack),
     counts: {
       rules: results.length,
       pass: count("pass"),
@@ -349,11 +351,14 @@ function runPolicy(
   inputs: readonly ResourceView[],
   stack: StackView,
 ): readonly PolicyResult[] {
-  if (definition.scope === "stack")
-    return evaluateSafely(stack.resources[0]?.urn ?? "", () => definition.evaluate(stack));
-  return inputs
-    .filter(({ type }) => definition.types === undefined || definition.types.includes(type))
-    .flatMap((resource) => evaluateSafely(resource.urn, () => definition.evaluate(resource)));
+  const root = stack.resources[0]?.urn ?? "";
+  if (definition.scope === "stack") return evaluateSafely(root, () => definition.evaluate(stack));
+  return [
+    ...inputs
+      .filter(({ type }) => definition.types === undefined || definition.types.includes(type))
+      .flatMap((resource) => evaluateSafely(resource.urn, () => definition.evaluate(resource))),
+    ...evaluateSafely(root, () => definition.evaluateStack?.(stack) ?? []),
+  ];
 }
 
 const OUTCOME_RANK = { pass: 0, suppressed: 1, inconclusive: 2, fail: 3 } as const;
@@ -369,13 +374,17 @@ function summarizePolicy(
   // If a resource has several findings, the worst one decides its outcome. A suppressed finding counts as less severe
   // than an undecided or failed one.
   const byUrn = new Map<string, keyof typeof OUTCOME_RANK>(policyResults.map(({ urn }) => [urn, "pass"]));
+  const omitted = policyResults.filter(({ caveats }) => caveats?.some(({ kind }) => kind === "omission"));
+  for (const { urn } of omitted) byUrn.delete(urn);
   for (const { urn, outcome, suppression } of findings) {
     const effectiveOutcome = suppression === undefined ? outcome : "suppressed";
     if (OUTCOME_RANK[effectiveOutcome] > OUTCOME_RANK[byUrn.get(urn) ?? "pass"]) byUrn.set(urn, effectiveOutcome);
   }
   const outcomes = [...byUrn.values()];
   const count = (outcome: keyof typeof OUTCOME_RANK) => outcomes.filter((candidate) => candidate === outcome).length;
-  const worst = outcomes.toSorted((a, b) => OUTCOME_RANK[b] - OUTCOME_RANK[a])[0];
+  const worst = outcomes
+    .filter((outcome) => outcome !== "pass" || omitted.length === 0)
+    .toSorted((a, b) => OUTCOME_RANK[b] - OUTCOME_RANK[a])[0];
   const overallOutcome = isAssumed && (worst ?? "pass") === "pass" ? "assumed" : (worst ?? "not-applicable");
   const open = findings.filter(({ suppression }) => suppression === undefined);
   const isAdvised =
@@ -420,7 +429,7 @@ function toFindings(
     if (outcome === "pass") return [];
     const lasting = listLastingSuppressions(suppressions, definition, result, stack);
     const entry = findSuppression(suppressions, { id, policy, urn, digest, severity }, stack) ?? lasting[0];
-    const advice = chooseAdvice(definition, result);
+    const advice = chooseAdvice(definition, result, stack);
     const finding: EvaluationFinding = {
       id,
       policy,

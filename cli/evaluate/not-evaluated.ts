@@ -3,6 +3,7 @@
  * that can't be read offline.
  */
 import {
+  describeInapplicableChecks,
   describeTypesWithoutPolicies,
   findTypesWithoutPolicies,
   type TypesWithoutPolicies,
@@ -22,6 +23,8 @@ export interface PolicyAndCostCoverageGaps extends TypesWithoutPolicies {
    * Resources that depend on them may be missing from the evaluation. The field is absent if there are none.
    */
   readonly values?: readonly string[];
+  /** A sentence that names the checks which need a Palisade environment. It is absent if the stack has one. */
+  readonly notApplicable?: string;
 }
 
 export function findPolicyAndCostCoverageGaps(
@@ -31,7 +34,13 @@ export function findPolicyAndCostCoverageGaps(
 ): PolicyAndCostCoverageGaps {
   const region = stack.ofType(AWS_PROVIDER)[0]?.props["region"];
   const costs = estimateMonthlyCost(resources, typeof region === "string" ? region : "").unpriced;
-  return { ...findTypesWithoutPolicies(stack), costs, ...(values && { values }) };
+  const notApplicable = describeInapplicableChecks(stack);
+  return {
+    ...findTypesWithoutPolicies(stack),
+    costs,
+    ...(values && { values }),
+    ...(notApplicable && { notApplicable }),
+  };
 }
 
 /**
@@ -48,5 +57,10 @@ export function describeLookupsSkippedOffline({ values }: PolicyAndCostCoverageG
  */
 export function describePolicyAndCostCoverageGaps(notEvaluated: PolicyAndCostCoverageGaps): readonly string[] {
   const prices = notEvaluated.costs.length === 0 ? [] : [`No price for ${notEvaluated.costs.join(", ")}`];
-  return [...describeLookupsSkippedOffline(notEvaluated), ...describeTypesWithoutPolicies(notEvaluated), ...prices];
+  return [
+    ...(notEvaluated.notApplicable === undefined ? [] : [notEvaluated.notApplicable]),
+    ...describeLookupsSkippedOffline(notEvaluated),
+    ...describeTypesWithoutPolicies(notEvaluated),
+    ...prices,
+  ];
 }

@@ -18,8 +18,9 @@ export function loadEnforcementLevels(
   environment: string,
   folder: string = PROJECT_FOLDER,
   pin?: RequirementsVersion,
+  isOwnStack?: boolean,
 ): EnforcementLevels {
-  const levels = readEnforcementLevels(join(folder, ENFORCEMENT_LEVELS_FOLDER), environment, POLICIES, pin);
+  const levels = readEnforcementLevels(join(folder, ENFORCEMENT_LEVELS_FOLDER), environment, POLICIES, pin, isOwnStack);
   if ("problems" in levels) throw new ExpectedError(levels.problems.join("\n"));
   return levels;
 }

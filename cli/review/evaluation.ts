@@ -1,5 +1,6 @@
 /** Loads a stack's resources, evaluates the policies on them, and compares the result with a baseline. */
 import { basename } from "node:path";
+import { readNameOfAnyProject } from "../../config/read/project-file";
 import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
 import { parseStackAndProject } from "../../model/state";
@@ -8,6 +9,7 @@ import { POLICIES } from "../../policy/catalog";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../policy/levels";
 import { noRulesAddedOutsidePulumiPolicy } from "../../policy/stack/additions";
 import { readRequirementsPin } from "../../policy/stack/environment";
+import { isOwnStack } from "../../policy/stack/origin";
 import type { Suppressions } from "../../policy/suppressions";
 import { evaluatePoliciesOnState, getStackViewForPolicies, type PulumiStateForPolicies } from "../evaluate/evaluator";
 import { addPackFindings } from "../evaluate/packs/findings";
@@ -75,9 +77,10 @@ export async function loadStackToEvaluate(
     const state = refreshLog === undefined ? saved : load().applyPulumiRefreshLogToState(saved, refreshLog);
     const { resources } = state.deployment;
     const { stack = "state", project } = parseStackAndProject(resources[0]?.urn ?? "") ?? {};
+    const isOwn = isOwnStack({ resources });
     const levels =
-      project === readProjectName()
-        ? loadEnforcementLevels(stack, PROJECT_FOLDER, readRequirementsPin(getStackViewForPolicies(state)))
+      project === (isOwn ? readNameOfAnyProject(PROJECT_FOLDER) : readProjectName())
+        ? loadEnforcementLevels(stack, PROJECT_FOLDER, readRequirementsPin(getStackViewForPolicies(state)), isOwn)
         : DEFAULT_ENFORCEMENT_LEVELS;
     return {
       stack,

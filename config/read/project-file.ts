@@ -79,6 +79,13 @@ export function readProjectFile(directory: string): PulumiProject {
   throw new ConfigError("the project", [{ path: PROJECT_FILE_NAME, message: read.fault.wrong, fix: read.fault.fix }]);
 }
 
+/** Returns only the name in a folder's `Pulumi.yaml`, whose program may have any runtime and configuration. */
+export function readNameOfAnyProject(directory: string): string {
+  const read = readFileText(join(directory, PROJECT_FILE_NAME));
+  const name = "text" in read ? parseRoot(read.text)["name"] : undefined;
+  return typeof name === "string" ? name : CONFIG_NAMESPACE;
+}
+
 /**
  * Parses the text of `Pulumi.yaml`. Throws a `ConfigError` if the YAML, the runtime or an entry below `config` is
  * invalid.

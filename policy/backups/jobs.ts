@@ -20,6 +20,7 @@ import {
 } from "../monitoring/security-alarms";
 import { IAM_ROLE, LAMBDA_FUNCTION, SNS_TOPIC } from "../stack/aws-types";
 import { findResourceRepresentingCluster } from "../stack/cluster";
+import { hasPalisadeCluster } from "../stack/origin";
 import { getResourceTag, memoizePerStack, type PropertyPath, type ResourceView, type StackView } from "../stack/stack";
 import {
   getAtPath,
@@ -176,7 +177,8 @@ const ENABLE_ADVICE = 'Set state: "ENABLED".';
 /**
  * Checks that at least one job with the given purpose exists, is enabled, has a target, and runs at least every `hours`
  * hours. For each purpose, only one policy calls this function, so that a missing job is reported once. The other
- * policies about that job then have nothing to evaluate.
+ * policies about that job then have nothing to evaluate. A job may be missing beside a team's own cluster, whose jobs
+ * can have any form.
  */
 export function evaluateJobSchedule(
   stack: StackView,
@@ -185,9 +187,10 @@ export function evaluateJobSchedule(
   check: (job: ScheduledJob) => readonly CheckResult[] = () => [],
 ): readonly PolicyResult[] {
   if (listJobsWithPurpose(stack, purpose).length === 0)
-    return toPolicyResultsIfApplicable(findResourceRepresentingCluster(stack), [
-      fail(`has no scheduled ${JOB_NAMES[purpose]}`),
-    ]);
+    return toPolicyResultsIfApplicable(
+      findResourceRepresentingCluster(stack),
+      hasPalisadeCluster(stack) ? [fail(`has no scheduled ${JOB_NAMES[purpose]}`)] : undefined,
+    );
   return requireOnePassingScheduledJob(stack, purpose, (job) => [
     job.enabled === UNKNOWN
       ? undecided("its state is not known, so it may be disabled", ENABLE_ADVICE)

@@ -93,6 +93,10 @@ const DENY_PLAIN_TEXT_ADVICE =
 const DENY_OTHER_ACCOUNTS_ADVICE =
   "Add a statement that denies every action to every principal if aws:PrincipalAccount is not the environment's account.";
 
+const NAME_CALLERS_ADVICE =
+  "Name the roles in Principal, or add a condition such as aws:PrincipalOrgID or aws:SourceArn.";
+const PUBLIC_STORE_MESSAGE = "is public: its policy allows every principal (*) without a condition on the caller";
+
 const UNKNOWN_RESOURCE_POLICY = undecided(
   "its policy is not known, is not a policy document, or is set twice (AWS keeps the last one)",
   UNREADABLE_POLICY_ADVICE,
@@ -153,12 +157,14 @@ function checkOtherAccountsDenied(
     const admitsOrganization = check.outcome === "pass" && withoutOrganizationIds.length < exemptCallers.length;
     return admitsOrganization ? exempt("The policy doesn't deny the accounts of an organization") : check;
   }
+  const isPublic = statements.some((statement) => makesPublic(stack, store, statement));
   if (isOidcIssuerBucket(stack, store))
     return requireThat(
       statements.every(allowsOnlyReadingNamedObjects),
-      "serves an OIDC issuer's documents, so its policy must allow only s3:GetObject on named objects",
+      `${isPublic ? "is public, and " : ""}serves an OIDC issuer's documents, so its policy must allow only s3:GetObject on named objects`,
       "Remove the other actions, and list the discovery document and the public keys in Resource, without wildcards.",
     );
+  if (isPublic) return fail(PUBLIC_STORE_MESSAGE, `${NAME_CALLERS_ADVICE} ${DENY_OTHER_ACCOUNTS_ADVICE}`);
   return fail(
     "its policy must deny all requests from other accounts (aws:PrincipalAccount)",
     DENY_OTHER_ACCOUNTS_ADVICE,
@@ -178,9 +184,6 @@ function isClusterStore(stack: StackView, store: ResourceView): boolean {
 /**
  * Checks that the resource policy of a team's own bucket or secret admits neither the public nor another account. No
  * Deny statement is required, because by default a bucket or secret admits only its own account.
- *
- * A public statement of a bucket passes if it only opens an OIDC issuer's discovery files, or if the account's Block
- * Public Access setting `restrictPublicBuckets` overrides it.
  */
 function checkTeamStore(
   stack: StackView,
@@ -188,17 +191,13 @@ function checkTeamStore(
   statements: readonly ParsedIamStatement[],
 ): readonly CheckResult[] {
   const isBucket = store.type.startsWith("aws:s3/");
-  const isHarmless = (statement: ParsedIamStatement): boolean =>
-    !allowsAnyCaller(statement) ||
-    (isBucket &&
-      (allowsOnlyOidcDiscovery(statement) || isS3PublicAccessBlockedInAccount(stack, "restrictPublicBuckets")));
-  const open = statements.filter((statement) => !isHarmless(statement));
+  const open = statements.filter((statement) => makesPublic(stack, store, statement));
   return [
     offerChoices(
       requireThat(
         open.length === 0,
-        "its policy allows every principal (*) without a condition on the caller",
-        `Name the roles in Principal, or add a condition such as aws:PrincipalOrgID or aws:SourceArn. If public access is intended, paste the entry that the preview prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}).`,
+        PUBLIC_STORE_MESSAGE,
+        `${NAME_CALLERS_ADVICE} If public access is intended, paste the entry that the preview prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}).`,
       ),
       ...open.flatMap((statement) => listStatementChoices(statement, "*", statements)),
     ),
@@ -207,6 +206,17 @@ function checkTeamStore(
       ? exempt(OIDC_ISSUER_REASON)
       : PASS,
   ];
+}
+
+/**
+ * Returns whether a statement opens a bucket or secret to everybody. A bucket's statement doesn't count if it only
+ * opens an OIDC issuer's discovery files, or if the account's Block Public Access setting `restrictPublicBuckets`
+ * overrides it.
+ */
+function makesPublic(stack: StackView, store: ResourceView, statement: ParsedIamStatement): boolean {
+  if (!allowsAnyCaller(statement)) return false;
+  if (!store.type.startsWith("aws:s3/")) return true;
+  return !allowsOnlyOidcDiscovery(statement) && !isS3PublicAccessBlockedInAccount(stack, "restrictPublicBuckets");
 }
 
 /**

@@ -68,7 +68,7 @@ function checkRoles(roles: readonly string[] | undefined, what: string, adminMes
   return requireThat(
     roles[0] !== TALOS_ADMIN_ROLE,
     adminMessage,
-    `Remove the talosconfig. People get their own with ${formatCliCommand("talosconfig", "ENVIRONMENT")}, and a program needs a narrower role, such as os:reader.`,
+    `Remove the talosconfig. A program needs a narrower role, such as os:reader, and each person a short-lived talosconfig, which ${formatCliCommand("talosconfig", "ENVIRONMENT")} issues for a Palisade environment.`,
   );
 }
 

@@ -18,6 +18,7 @@ import {
 import { formatCliCommand } from "../spelling";
 import { SECRET_VERSION, SECRETS_MANAGER_SECRET, SSM_PARAMETER } from "../stack/aws-types";
 import { findResourceRepresentingCluster } from "../stack/cluster";
+import { hasPalisadeCluster } from "../stack/origin";
 import {
   getResourcePropertyValue,
   getResourceTag,
@@ -63,7 +64,8 @@ export const secretsBundleSeparateFromBackupsPolicy = defineStackPolicy({
     const backups = findBackupBuckets(stack).all;
     const secrets = listSecretsBundleSecrets(stack);
     const cluster = findResourceRepresentingCluster(stack);
-    if (secrets.length === 0 && cluster !== undefined)
+    // A team's own cluster may keep its bundle elsewhere, as the Talos provider does in Pulumi's state.
+    if (secrets.length === 0 && cluster !== undefined && hasPalisadeCluster(stack))
       return toPolicyResults(cluster.urn, [
         fail(
           "no Secrets Manager secret in the stack holds the Talos secrets bundle (the cluster's CAs and keys)",

@@ -328,7 +328,8 @@ const ARGUMENT_REQUIREMENTS: Readonly<Record<string, CommandLineFlagRequirement>
  * on the pod network except the scraper's.
  */
 function buildMetricsUrlRequirement({ scraped = [] }: MachineConfigPolicySettings): CommandLineFlagRequirement {
-  const message = "must be on loopback; for Prometheus, remove it and list etcd in applications.scraper.components";
+  const message =
+    "must be on loopback; for Prometheus in a Palisade environment, remove it and list etcd in applications.scraper.components";
   return requireEachCommaSeparatedValue(message, (url) => {
     if (/^https?:\/\/(?:127\.0\.0\.1|\[::1\]):\d+$/.test(url)) return true;
     const address = parseCidrBlock(`${/^http:\/\/([\d.]+):2381$/.exec(url)?.[1]}/32`);

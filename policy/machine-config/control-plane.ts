@@ -420,7 +420,7 @@ function checkBindAddress(
 ): CheckResult {
   const allowed = ["127.0.0.1", "::1", ...(scraped.includes(component) ? ["0.0.0.0"] : [])];
   return readComponentArguments(config, component).needs("bind-address", {
-    message: `must be 127.0.0.1; for its metrics, remove it and list ${component} in applications.scraper.components`,
+    message: `must be 127.0.0.1; for its metrics in a Palisade environment, remove it and list ${component} in applications.scraper.components`,
     allows: (address) => allowed.includes(address),
   });
 }

@@ -4,6 +4,7 @@ import {
   type Advice,
   type CheckResult,
   defineStackPolicy,
+  omit,
   type PolicyMetadataArgs,
   type PolicyResult,
   prefixMessageWithSubjectName,
@@ -13,9 +14,11 @@ import {
 } from "../definition";
 import { EC2_INSTANCE, LAUNCH_TEMPLATE } from "../stack/aws-types";
 import { type MachineConfigPolicySettings, readMachineConfigPolicySettings } from "../stack/environment";
+import { hasPalisadeCluster } from "../stack/origin";
 import { getOrCompute, getResourceTag, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
-import { isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/value";
+import { HIDDEN_SECRET, isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/value";
 import { MachineConfig, parseMachineConfigText, type TalosMinorVersion } from "./machine-config";
+import { CONFIGURATION_APPLY, findAppliedConfig, readPatchedArguments } from "./talos-provider";
 
 /**
  * A machine configuration that was found in a resource, or the reason (`problem`) why it can't be evaluated.
@@ -41,7 +44,6 @@ export const MACHINE_CONFIGS_COMPONENT_TYPE = "palisade:talos:MachineConfigs";
  * which `readShownConfigs` reads.
  */
 const SKIPPED_TYPES = /^(?:pulumi|palisade):/;
-const TALOS_PROVIDER = /^talos:machine\//;
 /** A string that is shorter than this can't be a machine configuration, so it is not parsed. */
 const MIN_CONFIG_LENGTH = 12;
 const USER_DATA = ["userData", "userDataBase64"] as const;
@@ -60,16 +62,29 @@ export const listMachineConfigsByResource = memoizePerStack((stack): readonly Re
   const carriers: ResourceMachineConfigs[] = [
     ...stack.resources
       .filter(({ type }) => !SKIPPED_TYPES.test(type))
-      .map((resource) => ({
-        urn: resource.urn,
-        configs: [...findConfigsInValue(resource.props, [], facts.contract), ...listHiddenConfigs(resource, facts)],
-      })),
+      .map((resource) => ({ urn: resource.urn, configs: findConfigsInResource(resource, facts) })),
     ...shown.map((component) => readShownConfigs(component, facts)),
   ];
   if (shown.length > 0 || facts.shown === undefined) return carriers;
   const missing = facts.shown.names.map((name) => ({ name, problem: "is not shown by any component" }));
   return [...carriers, { urn: facts.shown.urn, configs: missing }];
 });
+
+/** Returns the configurations that a resource can give a node. The Talos provider's patches are only parts of one. */
+function findConfigsInResource(
+  resource: ResourceView,
+  facts: MachineConfigPolicySettings,
+): readonly EmbeddedMachineConfig[] {
+  const { type, props } = resource;
+  if (type === CONFIGURATION_APPLY) {
+    const [name, value] = findAppliedConfig(props);
+    if (isUnknownOrSecret(value)) return [{ name, problem: HIDDEN_PROBLEM }];
+    const found = findConfigsInValue(value, [name], facts.contract);
+    return found.length > 0 ? found : [{ name, problem: "cannot be read as a Talos machine configuration" }];
+  }
+  const searched = type.startsWith("talos:") ? { ...props, configPatches: null } : props;
+  return [...findConfigsInValue(searched, [], facts.contract), ...listHiddenConfigs(resource, facts)];
+}
 
 /**
  * Searches every string in a resource's properties for machine configurations, because many services can pass one to a
@@ -105,7 +120,6 @@ function listHiddenConfigs(
   const { type, props } = resource;
   const hidden = (names: readonly string[]) =>
     names.filter((name) => isUnknownOrSecret(props[name])).map((name) => ({ name, problem: HIDDEN_PROBLEM }));
-  if (TALOS_PROVIDER.test(type)) return hidden(["machineConfigurationInput", "machineConfiguration"]);
   const isInstance = type === EC2_INSTANCE;
   if (!isInstance && type !== LAUNCH_TEMPLATE) return [];
   if (shown === undefined) return hidden(USER_DATA);
@@ -202,7 +216,8 @@ export interface MachineConfigCheck {
 
 /**
  * Runs a check on the stack's machine configurations, and groups the results by resource. A configuration that a
- * resource has twice is reported once. One that can't be read is undecided, whatever the check is.
+ * resource has twice is reported once. One that can't be read is undecided, whatever the check is, unless
+ * `reportHiddenConfigs` reports it for all policies.
  */
 export function evaluateMachineConfigs(
   stack: StackView,
@@ -225,17 +240,53 @@ export function evaluateMachineConfigs(
       return true;
     });
     if (selected.length === 0) return [];
-    const checks = selected.flatMap((embedded) =>
-      "config" in embedded
-        ? checkOnce(embedded.config).map(({ outcome, message, advice }) => ({
-            outcome,
-            message: prefixMessageWithSubjectName(embedded.name, message),
-            advice,
-          }))
-        : [undecided(`${embedded.name} ${embedded.problem}`, adviseOnProblem(embedded))],
-    );
+    const checks = selected.flatMap((embedded) => {
+      if ("config" in embedded) return nameChecks(embedded.name, checkOnce(embedded.config));
+      if (!isReportedOnce(stack, embedded))
+        return [undecided(`${embedded.name} ${embedded.problem}`, adviseOnProblem(embedded))];
+      const { fields, config } = readPatchedArguments(stack.find(urn)?.props ?? {});
+      const patched = fields.length > 0 && isSelected(config) ? check(config, facts) : [];
+      const certain = patched.filter(({ message }) => fields.some((field) => message.startsWith(`${field} `)));
+      return [omit(`${embedded.name} is not known`), ...nameChecks("configPatches", certain)];
+    });
     return toPolicyResults(urn, checks);
   });
+}
+
+function nameChecks(name: string, checks: readonly CheckResult[]): readonly CheckResult[] {
+  return checks.map(({ outcome, message, advice }) => ({
+    outcome,
+    message: prefixMessageWithSubjectName(name, message),
+    advice,
+  }));
+}
+
+/**
+ * Returns whether a configuration is hidden in a stack that can't help it. Only Palisade's program shows its
+ * configurations before their secrets exist.
+ */
+function isReportedOnce(stack: StackView, embedded: EmbeddedMachineConfig): boolean {
+  return "problem" in embedded && embedded.problem === HIDDEN_PROBLEM && !hasPalisadeCluster(stack);
+}
+
+/** Returns one undecided result for each hidden configuration that the policies for its settings leave out. */
+export function reportHiddenConfigs(stack: StackView): readonly PolicyResult[] {
+  return listMachineConfigsByResource(stack).flatMap(({ urn, configs }) =>
+    configs
+      .filter((embedded) => isReportedOnce(stack, embedded))
+      .map(({ name }) => ({
+        urn,
+        ...(stack.find(urn)?.props[name] === HIDDEN_SECRET
+          ? undecided(
+              `${name} is an encrypted secret, so the policies for machine configurations can't evaluate it`,
+              "Export the state with pulumi stack export --show-secrets.",
+            )
+          : undecided(
+              `${name} is not known yet, so the policies for machine configurations can't evaluate it`,
+              "They evaluate it at the end of pulumi up, when the node already has it. To deploy it unchecked, suppress this finding, or make this policy advisory.",
+            )),
+      })),
+  );
 }
 
 /**

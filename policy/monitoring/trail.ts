@@ -152,7 +152,7 @@ export const cloudTrailCoversAllRegionsPolicy = defineStackPolicy({
       return isElsewhere
         ? []
         : toPolicyResultsIfApplicable(findResourceRepresentingCluster(stack), [
-            fail("has no CloudTrail trail with logging enabled"),
+            fail("the stack has no CloudTrail trail with logging enabled"),
           ]);
     }
     const checkedTrails = trails.map((cloudTrail) => ({

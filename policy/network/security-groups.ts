@@ -10,6 +10,7 @@ import {
   defineStackPolicyPerResource,
   exempt,
   fail,
+  omit,
   PASS,
   type PolicyMetadataArgs,
   type PolicyResult,
@@ -33,6 +34,7 @@ import {
   readAccessAndDeletionSettings,
   readSettingsForPolicies,
 } from "../stack/environment";
+import { hasPalisadeCluster } from "../stack/origin";
 import { appendToMapList, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue, toListUnlessUnknownOrSecret } from "../stack/value";
 import { blockContains, type CidrBlock, isPrivateBlock } from "./cidr-block";
@@ -294,6 +296,9 @@ export const KUBERNETES_API_CALLER_ROLES = [
  */
 const MIN_LISTED_PREFIX_LENGTH = 16;
 
+/** The widest public IPv4 network that may reach a restricted port in a stack that has no list of networks. */
+const MIN_UNLISTED_PUBLIC_PREFIX_LENGTH = 24;
+
 type PortPolicyMetadata = Pick<PolicyMetadataArgs, "id" | "name" | "since" | "severity" | "references">;
 
 /** Defines a policy that limits who may reach a port. It gives a result for each ingress rule that opens the port. */
@@ -437,6 +442,10 @@ function checkPeer(
       if (block.prefix < MIN_LISTED_PREFIX_LENGTH)
         return reportSource(fail, `${kind} wider than /${MIN_LISTED_PREFIX_LENGTH}`);
       if (port.blocks === undefined) return reportSource(fail, kind);
+      if (!hasPalisadeCluster(stack))
+        return isPrivateBlock(block) || block.prefix >= MIN_UNLISTED_PUBLIC_PREFIX_LENGTH
+          ? omit("No stack file lists the allowed networks")
+          : reportSource(fail, `${kind} wider than /${MIN_UNLISTED_PUBLIC_PREFIX_LENGTH}`);
       const facts = readAccessAndDeletionSettings(stack);
       if (facts === undefined)
         return reportSource(

@@ -16,6 +16,7 @@ import {
   toPolicyResults,
   undecided,
 } from "../definition";
+import { reportHiddenConfigs } from "../machine-config/machine-config-evaluation";
 import { parseProviderInput } from "./accounts";
 import {
   AWS_PROVIDER,
@@ -215,6 +216,7 @@ export const onlyEvaluableResourcesPolicy = defineResourcePolicy({
   statement: "Nothing opens the network in a form that policies cannot read: a template, a command, a second provider",
   severity: "high",
   remediation: "Declare it with the AWS provider's own type; or review what it does, and suppress the finding.",
+  evaluateStack: reportHiddenConfigs,
   check: ({ type, props }) => {
     if (OPAQUE_TYPES.test(type)) return [undecided(OPAQUE_TYPE_MESSAGE, adviseOnOpaqueType(type))];
     const hasIpv6 =

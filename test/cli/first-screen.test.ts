@@ -73,6 +73,11 @@ it("doesn't say that the internet reaches nothing if a team's resource is public
   expect(text).not.toContain("from the internet: nothing");
 });
 
+it("names the public issuer beside everything else that is public", () => {
+  const text = rendered(true, "INF-23").join(" ").replace(/ +/g, " ");
+  expect(text).toContain("from the internet: the OIDC issuer's public bucket");
+});
+
 it("names the public issuer, and DNS as a way out of a network without connections to the internet", () => {
   const readText = (changes: Partial<Plan>) => rendered(true, "K8S-18", changes).join(" ").replace(/ +/g, " ");
   expect(readText({})).toContain("from the internet: only the OIDC issuer's public bucket");

@@ -29,9 +29,6 @@ function outcomes(state: PulumiStateForPolicies) {
 test("instances with public addresses, inline rules, and a range with more ports than intended", () => {
   expect(outcomes(INLINE_RULES)).toEqual({
     failed: [
-      "BCK-01 master-1",
-      "BCK-03 master-1",
-      "BCK-07 master-1",
       "CMP-03 igw",
       "CMP-03 master-1",
       "CMP-03 master-2",
@@ -58,7 +55,6 @@ test("instances with public addresses, inline rules, and a range with more ports
       "MON-01 net",
       "MON-02 master-1",
       "MON-05 master-1",
-      "MON-06 master-1",
       "MON-07 master-1",
       "MON-08 master-1",
     ],

@@ -139,7 +139,8 @@ describe("the verdict", () => {
     expect(verdict.rules[0]).toMatchObject({ outcome: "disabled", checked: 0 });
   });
 
-  it("doesn't pass if only lowered policies evaluated anything", () => {
+  it("doesn't pass if only lowered policies evaluated anything, in a stack with Palisade's components", () => {
+    const right = createState(createResource("palisade:aws:Network", "network"));
     for (const level of ["advisory", "disabled"]) {
       expect(evaluatePoliciesOnState(right, [COMMON], undefined, levels({ "common-must-hold": level })).passed).toBe(
         false,

@@ -74,6 +74,8 @@ function listOfflineMessages(
     .sort();
 }
 
+/** With this component, a stack is not a team's own, in which one cause is reported once. */
+const NODES = createResource("palisade:aws:ControlPlane", "nodes");
 const MANDATORY = new Set([proto.EnforcementLevel.MANDATORY]);
 const of = (level: PolicyDefinition["level"]) => POLICIES.filter((rule) => rule.level === level);
 
@@ -119,6 +121,7 @@ describe("a value that is not known", () => {
       createSecurityGroupResource(role, { ...why, tags: { ...REQUIRED_TAG_VALUES, "palisade:role": role } });
     const admin = roleOf("admin");
     const state = createState(
+      NODES,
       roleOf("worker"),
       admin,
       createResource(
@@ -170,10 +173,10 @@ it("evaluates what the program stated where the provider hides it", async () => 
   const open = createResource(INGRESS_RULE_TOKEN, "open", inputs);
   const worker = createSecurityGroupResource("worker", { tags: { "palisade:role": "worker" } });
   const { findings } = await analyzed(
-    createState(worker, { ...open, outputs: { ...open.outputs, cidrIpv4: UNKNOWN_STRING } }),
+    createState(NODES, worker, { ...open, outputs: { ...open.outputs, cidrIpv4: UNKNOWN_STRING } }),
   );
   expect(findings).toContainEqual(expect.stringContaining("opens 50000/tcp (Talos API) to every IPv4 address"));
-  expect(findings).toEqual(listOfflineMessages(createState(worker, open)));
+  expect(findings).toEqual(listOfflineMessages(createState(NODES, worker, open)));
 });
 
 describe("a file that becomes an object", () => {

@@ -29,6 +29,7 @@ import {
   formatCountWithNoun,
   formatTruncatedNameList,
   groupIdenticalFindings,
+  isPublicFinding,
   renderFindingGroup,
   sortFindingsBySeverity,
 } from "../../lib/render/findings";
@@ -255,9 +256,11 @@ function summarizeReachability({
     ),
   ];
   // An AWS resource can be public through its own settings, which the analysis of network connections doesn't show. So
-  // the public resources are taken from the failed findings, even suppressed ones, of the policies against public
-  // exposure (checklist item INF-23).
-  const exposed = evaluation.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
+  // the public resources are taken from the failed findings, even suppressed ones.
+  const exposed = evaluation.findings.filter(
+    (finding) => isPublicFinding(finding) || (finding.id === "INF-23" && finding.outcome === "fail"),
+  );
+  const items = [...new Set(exposed.map(({ id }) => id))].join(", ");
   const names = [...new Set(exposed.map(({ urn }) => getResourceNameFromUrn(urn)))];
   const isPublic = names.length > 0 || callers.some(([from]) => ["internet", "web-public-client"].includes(from));
   const hasPublicIssuer = plan.storage.buckets.some((bucket) => bucket.isPublic === true);
@@ -267,8 +270,9 @@ function summarizeReachability({
     ...(matrix !== undefined && differences.length > 0
       ? [terminalColors.red(`${differenceCount} from the port matrix: --full names ${pronoun}`)]
       : []),
-    ...(names.length === 0 ? [] : [`public (INF-23): ${formatTruncatedNameList(names)}`]),
-    ...(isPublic ? [] : [`from the internet: ${hasPublicIssuer ? "only the OIDC issuer's public bucket" : "nothing"}`]),
+    ...(names.length === 0 ? [] : [`public (${items}): ${formatTruncatedNameList(names)}`]),
+    ...(hasPublicIssuer ? [`from the internet: ${isPublic ? "" : "only "}the OIDC issuer's public bucket`] : []),
+    ...(hasPublicIssuer || isPublic ? [] : ["from the internet: nothing"]),
     ...callers
       .slice(0, MAX_SHOWN_SOURCES)
       .map(([from, own]) => `from ${SOURCE_DESCRIPTIONS[from] ?? from}: ${formatServices(own)}`),

@@ -18,6 +18,7 @@ import { joinWordsIntoLines, OUTPUT_COLUMNS, renderBullet, renderTerminalTable, 
 import {
   describeSuppressionDuration,
   groupIdenticalFindings,
+  isPublicFinding,
   renderFindingGroup,
   sortFindingsBySeverity,
 } from "./findings";
@@ -41,8 +42,9 @@ const OUTCOMES_WITHOUT_FINDINGS: ReadonlySet<PolicySummary["outcome"]> = new Set
 ]);
 
 /**
- * Formats a policy evaluation as a table of policies followed by the findings. If `selection` is "with-findings", as in
- * the `gate` command, the table omits the policies that passed, didn't apply or are disabled.
+ * Formats a policy evaluation: the findings about public resources, a table of policies, and the other findings. If
+ * `selection` is "with-findings", as in the `gate` command, the table omits the policies that passed, didn't apply or
+ * are disabled.
  */
 export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "all" | "with-findings"): string {
   const shown =
@@ -64,15 +66,15 @@ export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "
     ],
     rows,
   );
-  const findings = groupIdenticalFindings(sortFindingsBySeverity(listBlockingFindings(evaluation))).map((group) =>
-    renderFindingGroup(group, "failed").join("\n"),
-  );
+  const open = sortFindingsBySeverity(evaluation.findings.filter(({ suppression }) => suppression === undefined));
+  const others = open.filter((finding) => !isPublicFinding(finding));
+  const exposed = renderFindings(open.filter(isPublicFinding));
   const suppressedBlocks = renderSuppressedFindings(
     evaluation.findings.filter(({ suppression }) => suppression !== undefined),
   );
-  const advice = evaluation.rules
+  const advised = evaluation.rules
     .filter((policyResult) => hasAdvisoryFindings(policyResult) && !isAboutNeeds(policyResult))
-    .flatMap((policyResult) => renderAdvice(policyResult, evaluation.findings));
+    .map(({ policy }) => policy);
   const remedied = evaluation.rules.flatMap((policyResult) =>
     policyResult.remedied === undefined ? [] : [renderRemediated(policyResult)],
   );
@@ -89,14 +91,15 @@ export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "
     ),
     ...renderBlock(terminalColors.yellow("Standby"), warnings.standby, renderBullet),
     ...warnings.others.flatMap((warning) => renderBlock(terminalColors.yellow("warning"), [warning])),
-    ...advice,
+    ...renderFindings(others.filter(({ policy }) => advised.includes(policy))),
     ...remedied,
     ...suppressedBlocks,
-    ...findings,
+    ...renderFindings(listBlockingFindings({ findings: others })),
     ...renderUnmetNeeds(evaluation.findings),
     ...renderProposedSuppressions(evaluation, selection === "all"),
   ];
-  return [...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
+  const exposure = exposed.length === 0 ? [] : [`${terminalColors.bold("Public")}\n${exposed.join("\n\n")}`];
+  return [...exposure, ...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
 }
 
 function describeResult(policyResult: PolicySummary): string {
@@ -109,11 +112,14 @@ function renderBlock(title: string, texts: readonly string[], wrap = (text: stri
   return texts.length === 0 ? [] : [[title, ...texts.flatMap(wrap)].join("\n")];
 }
 
-/** Formats the unsuppressed findings of a policy that only warns, as one block for each group of identical ones. */
-function renderAdvice({ policy, deferred }: PolicySummary, findings: readonly EvaluationFinding[]): readonly string[] {
-  const about = findings.filter((finding) => finding.policy === policy && finding.suppression === undefined);
-  const result = deferred === undefined ? "advice" : `enforced from requirements.version ${deferred}`;
-  return groupIdenticalFindings(about).map((group) => renderFindingGroup(group, result, Infinity).join("\n"));
+/** Formats unsuppressed findings, as one block for each group of identical ones. */
+function renderFindings(findings: readonly EvaluationFinding[]): readonly string[] {
+  return groupIdenticalFindings(findings).map((group) => {
+    const { level, deferred } = group.first;
+    if (level === "mandatory") return renderFindingGroup(group, "failed").join("\n");
+    const result = deferred === undefined ? "advice" : `enforced from requirements.version ${deferred}`;
+    return renderFindingGroup(group, result, Infinity).join("\n");
+  });
 }
 
 function renderRemediated({ id, policy, remedied = [] }: PolicySummary): string {

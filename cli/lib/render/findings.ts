@@ -145,15 +145,35 @@ const SEVERITY_RANKS: Readonly<Record<EvaluationFinding["severity"], number>> = 
   low: 4,
 };
 
+/** The policies that fail only for what the internet or every AWS account can reach. */
+const EXPOSURE_POLICIES: ReadonlySet<string> = new Set([
+  "guarded-ports-must-not-be-reachable-from-the-internet",
+  "resources-must-not-be-public",
+  "security-groups-must-not-admit-the-internet",
+  "services-must-not-open-databases-to-the-internet",
+]);
+
+/** Matches the messages with which other policies report an open resource policy or port. */
+const EXPOSURE_MESSAGE =
+  /^is public\b|allows every principal \(\*\) without a condition|^opens .+ to every IPv\d address/;
+
+/** Returns whether a finding says that its resource is public. */
+export function isPublicFinding({ outcome, policy, message }: EvaluationFinding): boolean {
+  return outcome === "fail" && (EXPOSURE_POLICIES.has(policy) || EXPOSURE_MESSAGE.test(message));
+}
+
 /**
- * Sorts findings with the most severe first, because long lists are truncated. Problems with the suppressions file
+ * Sorts findings with public resources first, and then the most severe, because long lists are truncated. Problems with the suppressions file
  * (checklist item CMP-04) come first of all, because an unreadable file suppresses nothing, and so may be the cause of
  * the other findings.
  */
 export function sortFindingsBySeverity<GroupedFinding extends EvaluationFinding>(
   findings: readonly GroupedFinding[],
 ): readonly GroupedFinding[] {
-  const rank = ({ id, severity }: EvaluationFinding) => (id === "CMP-04" ? 0 : SEVERITY_RANKS[severity]);
+  const rank = (finding: EvaluationFinding): number => {
+    if (finding.id === "CMP-04") return 0;
+    return SEVERITY_RANKS[finding.severity] + (isPublicFinding(finding) ? 0 : SEVERITY_RANKS.low);
+  };
   return findings.toSorted((a, b) => rank(a) - rank(b));
 }
 

@@ -26,7 +26,8 @@ interface SuppressionProposal {
 type EvaluationWithProposals = Pick<
   StackEvaluation,
   "findings" | "proposedSuppressions" | "proposedAdviceSuppressions"
->;
+> &
+  Partial<Pick<StackEvaluation, "notEvaluated">>;
 
 /** The most lasting entries that are printed, except by `preview --full`. */
 const MAX_ENTRIES = 10;
@@ -97,11 +98,16 @@ function proposeOverrideSuppressions(
  * add-ons. Unless `isComplete` is true, only the first entries are listed, and none for advisory findings.
  */
 export function listSuppressionProposals(
-  { proposedSuppressions = [], proposedAdviceSuppressions = [], findings }: EvaluationWithProposals,
+  { proposedSuppressions = [], proposedAdviceSuppressions = [], findings, notEvaluated }: EvaluationWithProposals,
   now: Date = new Date(),
   isComplete = false,
 ): readonly SuppressionProposal[] {
-  const shown = isComplete ? proposedSuppressions : proposedSuppressions.slice(0, MAX_ENTRIES);
+  // Without a Palisade environment, most resources have an entry that repeats the same findings, so one is the example.
+  const [limit, command] =
+    notEvaluated?.notApplicable === undefined
+      ? [MAX_ENTRIES, formatCliCommand("preview ENVIRONMENT --full")]
+      : [1, "--format json"];
+  const shown = isComplete ? proposedSuppressions : proposedSuppressions.slice(0, limit);
   const more = formatCountWithNoun(proposedSuppressions.length - shown.length, "more entry", "more entries");
   const lasting = shown.map((proposal, index) => {
     const { newFindings = [], formerFindings = [] } = proposal.replaces ?? {};
@@ -109,10 +115,7 @@ export function listSuppressionProposals(
     return {
       description: describeProposedSuppression(proposal),
       newFindings: [...newFindings, ...formerFindings.map((finding) => `No longer found: ${finding}`)],
-      lines: [
-        ...formatProposedSuppression(proposal, now),
-        ...(isCut ? [`  # ${formatCliCommand("preview ENVIRONMENT --full")} prints ${more}.`] : []),
-      ],
+      lines: [...formatProposedSuppression(proposal, now), ...(isCut ? [`  # ${command} prints ${more}.`] : [])],
     };
   });
   const advice = {

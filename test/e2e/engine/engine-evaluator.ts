@@ -33,8 +33,8 @@ export class EngineEvaluator {
   private readonly ended: Promise<void>;
   private said = "";
 
-  /** `levels`: file of the policies' levels, as `--policy-pack-config` names it. */
-  constructor(levels?: string) {
+  /** `levels`: file of the policies' levels, as `--policy-pack-config` names it. `pack`: the pack's folder. */
+  constructor(levels?: string, pack: string = join(PALISADE_ROOT, "policy")) {
     if (!existsSync(PROGRAM)) {
       throw new Error(
         ".palisade/tools/engine-evaluator: is not there; build it with node dev/tools/build.mjs engine-evaluator",
@@ -43,7 +43,7 @@ export class EngineEvaluator {
     this.folder = mkdtempSync(join(tmpdir(), "palisade-engine-"));
     const standIns = join(this.folder, "stand-ins");
     writeMockPlugins(standIns, PROGRAM);
-    this.child = spawn(PROGRAM, [join(PALISADE_ROOT, "policy"), ...(levels === undefined ? [] : [levels])], {
+    this.child = spawn(PROGRAM, [pack, ...(levels === undefined ? [] : [levels])], {
       env: {
         ...process.env,
         PATH: [standIns, process.env["PATH"]].join(delimiter),

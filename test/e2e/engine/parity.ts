@@ -6,10 +6,13 @@ import {
   getStackViewForPolicies,
   type PulumiStateForPolicies,
 } from "../../../cli/evaluate/evaluator";
+import { groupByKey } from "../../../model/grouping";
 import { POLICIES } from "../../../policy/catalog";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../policy/levels";
+import { mergeViolations } from "../../../policy/pack";
 import { isEnforcedUnderRequirementsPin } from "../../../policy/requirements";
 import { readRequirementsPin } from "../../../policy/stack/environment";
+import { isOwnStack } from "../../../policy/stack/origin";
 import { findSuppression } from "../../../policy/suppression-matching";
 import { PROJECT_SUPPRESSIONS } from "../../support/policy/suppressed-evaluation";
 import type { EngineEvaluator, Violation } from "./engine-evaluator";
@@ -46,9 +49,21 @@ export async function compare(
     offline: {
       // `passed` also asks that something was looked at, which the engine does not.
       stops: findings.some(({ level }) => level === "mandatory"),
-      violations: findings.map((finding) => line(violationOf(finding))).sort(),
+      violations: toViolations(findings, isOwnStack(state.deployment)).map(line).sort(),
     },
   };
+}
+
+/** In a team's own stack, the pack merges the identical violations that a policy reports with the whole stack. */
+function toViolations(findings: readonly EvaluationFinding[], isMerged: boolean): readonly Violation[] {
+  return [...groupByKey(findings.map(violationOf), ({ policy }) => policy)].flatMap(([policy, same]) => {
+    const { scope, adviceName } = POLICIES.find(({ name }) => name === policy) ?? {};
+    const isOfStack = ({ message }: Violation) =>
+      scope === "stack" || adviceName !== undefined || message.includes("the policies for machine configurations");
+    if (!isMerged) return same;
+    const merged = mergeViolations(same.filter(isOfStack)).map((one) => ({ ...same[0], ...one }));
+    return [...merged, ...same.filter((one) => !isOfStack(one))];
+  });
 }
 
 function line({ policy, urn, level, severity, message }: Violation): string {

@@ -134,7 +134,7 @@ describe("public access", () => {
         ["ACC-12", "INF-23"],
         createAwsResource(kind, { ...target, policy: createIamPolicyJson({ ...EVERYBODY, Principal }) }),
       );
-    expect(allow("*")).toEqual([`fail: its policy ${OPEN}`]);
+    expect(allow("*")).toEqual([`fail: is public: its policy ${OPEN}`]);
     expect(allow({ AWS: OTHER_ACCOUNT_ID })).toEqual(["fail: its policy allows another account"]);
     expect(allow({ AWS: TEST_ACCOUNT_ID })).toEqual([]);
   });
@@ -239,7 +239,7 @@ describe("an application's bucket", () => {
   });
 
   test("may not admit everybody or another account", () => {
-    expect(withPolicy({ ...read, Resource: "arn:aws:s3:::b/*" })).toEqual([`fail: its policy ${OPEN}`]);
+    expect(withPolicy({ ...read, Resource: "arn:aws:s3:::b/*" })).toEqual([`fail: is public: its policy ${OPEN}`]);
     expect(withPolicy({ ...EVERYBODY, Principal: { AWS: OTHER_ACCOUNT_ID } })).toEqual([
       "fail: its policy allows another account",
     ]);

@@ -72,7 +72,7 @@ describe("buckets and secrets", () => {
     const open = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::b/keys" };
     expect(issuer(open)).toEqual(PASSED_REPORT);
     const wrong = toFailedReport(
-      "made: serves an OIDC issuer's documents, so its policy must allow only s3:GetObject on named objects",
+      "made: is public, and serves an OIDC issuer's documents, so its policy must allow only s3:GetObject on named objects",
     );
     expect(issuer({ ...open, Resource: "arn:aws:s3:::b/*" })).toEqual(wrong);
     expect(issuer({ ...open, Action: ["s3:GetObject", "s3:PutObject"] })).toEqual(wrong);

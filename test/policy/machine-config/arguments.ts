@@ -41,7 +41,7 @@ export const argumentMutations: readonly MachineConfigMutation[] = mutations("co
     "etcd",
     "listen-metrics-urls",
     "http://0.0.0.0:2381",
-    "must be on loopback; for Prometheus, remove it and list etcd in applications.scraper.components",
+    "must be on loopback; for Prometheus in a Palisade environment, remove it and list etcd in applications.scraper.components",
   ),
   argumentRow("etcd", "client-cert-auth", "false", UNKNOWN_SETTING),
   argumentRow("etcd", "tls-min-version", "TLS1.2", UNKNOWN_SETTING),

@@ -10,7 +10,7 @@ import {
 } from "./mutation";
 
 const adviseLoopback = (component: string): string =>
-  `must be 127.0.0.1; for its metrics, remove it and list ${component} in applications.scraper.components`;
+  `must be 127.0.0.1; for its metrics in a Palisade environment, remove it and list ${component} in applications.scraper.components`;
 
 const encryption = mutations("secrets-must-be-encrypted-in-etcd", [
   ...[undefined, ""].map((value) =>

@@ -83,7 +83,7 @@ test("events of objects may have a trail of their own", () => {
 });
 
 test("a trail that is off doesn't count", () => {
-  const none = toFailedReport("environment: has no CloudTrail trail with logging enabled");
+  const none = toFailedReport("environment: the stack has no CloudTrail trail with logging enabled");
   expect(getReport({ enableLogging: false })).toEqual(none);
   expect(getPolicyReport(testedPolicy, createEnvironmentResource())).toEqual(none);
   expect(getPolicyReport(testedPolicy, createEnvironmentResource({ trail: "existing" }))).toEqual(

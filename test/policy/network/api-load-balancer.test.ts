@@ -70,7 +70,10 @@ describe("api-load-balancer", () => {
         open("203.0.113.0/24"),
       ),
     ).toEqual(toFailedReport(says("a public IPv4 block that is not in the stack file's access settings")));
-    expect(getPolicyReport(apiLoadBalancerRestrictedPolicy, guarded, listener(), open("198.51.100.0/28"))).toEqual(
+    const nodes = createResource("palisade:aws:ControlPlane", "nodes");
+    expect(
+      getPolicyReport(apiLoadBalancerRestrictedPolicy, nodes, guarded, listener(), open("198.51.100.0/28")),
+    ).toEqual(
       toUndecidedReport(
         says("a public IPv4 block, and the stack file's access settings are not available to compare it with"),
       ),

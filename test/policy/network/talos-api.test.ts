@@ -67,7 +67,8 @@ describe("talos-api", () => {
     const [opened] = listOpeningVariants("control-plane", { from: 50000, to: 50000, peer: { cidr: "10.200.0.0/24" } });
     const resources = opened?.resources ?? [];
     const finding = `control-plane: ${toExpectedMessage("a private IPv4 block, and the stack file's access settings are not available to compare it with")}`;
-    expect(getPolicyReport(talosApiAdminsOnlyPolicy, ...resources)).toEqual(toUndecidedReport(finding));
+    const nodes = createResource("palisade:aws:ControlPlane", "nodes");
+    expect(getPolicyReport(talosApiAdminsOnlyPolicy, nodes, ...resources)).toEqual(toUndecidedReport(finding));
     const second = {
       ...createEnvironmentResource(),
       urn: "urn:pulumi:test::palisade::palisade:index:Environment::second",
