@@ -5,6 +5,7 @@ import { isPulumiCloudUrl, toStackFileBackendUrl } from "../../../config/schema/
 import type { StackConfig } from "../../../config/schema/schema";
 import { identifyBackend, locateBackend } from "../../../model/backend";
 import { tryOrUndefined } from "../../../pki/attempt";
+import { usesBackend } from "../../backend/backend-settings";
 import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import type { InitOptions } from "./options";
@@ -42,9 +43,11 @@ export function chooseBackend(options: InitOptions, folder: string, inherits: bo
     );
   }
   const omitted = url === given ? "" : " Its credentials were left out.";
+  // `shell` exports a relative file:// URL as an absolute one, which must not get into a stack file.
+  const written = known?.url.startsWith("file:") ? known.url : url;
   return {
-    value: { ...known, url, ...(organization !== undefined && { organization }) },
-    note: `The state will be in ${identifyBackend(url)} (account.backend, from ${source}).${omitted}`,
+    value: { ...known, url: written, ...(organization !== undefined && { organization }) },
+    note: `The state will be in ${identifyBackend(written)} (account.backend, from ${source}).${omitted}`,
   };
 }
 
@@ -58,8 +61,4 @@ function findImpliedUrl(folder: string, others: readonly StackConfig[]): readonl
   // The `shell` command sets the variable to its environment's own bucket, which a new environment must not share.
   const withOwnBucket = others.filter(({ account }) => account.backend === undefined);
   return candidates.find(([, url]) => url !== "" && !withOwnBucket.some((config) => usesBackend(config, url)));
-}
-
-function usesBackend(config: StackConfig, url: string): boolean {
-  return identifyBackend(locateBackend(config).url) === identifyBackend(url);
 }
