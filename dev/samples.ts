@@ -1,6 +1,7 @@
 /** Generates the sample stack files from the template of `init`, so that they have every protection that it writes. */
 import { chooseUnusedVpcCidr } from "../cli/commands/init/init";
-import { AGE_IDENTITIES_FOLDER, renderEnvironmentFiles } from "../cli/commands/init/template";
+import { renderEnvironmentFiles } from "../cli/commands/init/template";
+import { AGE_IDENTITIES_FOLDER } from "../cli/stack-file/identities";
 import { PLACEHOLDER_ADMINISTRATOR } from "../cli/stack-file/sample";
 import { UNVERIFIED_VALUE_YAML_COMMENT } from "../cli/stack-file/unverified-values";
 import { SAMPLE_AGE_RECIPIENTS } from "../config/schema/backups-schema";

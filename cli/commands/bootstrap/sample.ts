@@ -12,16 +12,11 @@ import { ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER } from "../../lib/root";
 import type { BootstrapStep } from "../../setup/step";
 import { PLACEHOLDER_ALARM_EMAIL } from "../../stack-file/defaults";
+import { AGE_IDENTITIES_FOLDER, describeAgeIdentities, renderAgeIdentityFiles } from "../../stack-file/identities";
 import { PLACEHOLDER_ADMINISTRATOR } from "../../stack-file/sample";
 import type { StackFileText } from "../../stack-file/stack-text";
 import { findUnverifiedValues, replaceUnverifiedValues, type StringOrList } from "../../stack-file/unverified-values";
 import { writeNewFiles } from "../init/init";
-import {
-  AGE_IDENTITIES_FOLDER,
-  describeAgeIdentities,
-  type FileContentsByPath,
-  renderAgeIdentityFiles,
-} from "../init/template";
 
 /** The options of `bootstrap` that replace a sample's placeholders. */
 export interface SampleOptions {
@@ -111,7 +106,11 @@ export async function completeSample(
   return { text: replaceUnverifiedValues(file.text.replaceAll(id, account), values), values, steps, notes };
 }
 
-function planIdentitiesStep(project: string, environment: string, files: FileContentsByPath): BootstrapStep {
+function planIdentitiesStep(
+  project: string,
+  environment: string,
+  files: Readonly<Record<string, string>>,
+): BootstrapStep {
   const folder = `${AGE_IDENTITIES_FOLDER}${environment}`;
   if (Object.keys(files).some((name) => existsSync(join(project, name)))) {
     throw new ExpectedError(`${folder}: exists already, and may have the only keys to existing backups`, {

@@ -23,6 +23,7 @@ import { locateNpmrc } from "../../lib/npmrc";
 import { PALISADE_ROOT } from "../../lib/root";
 import { getSystemErrorCode, PRIVATE_FILE_MODE } from "../../lib/system";
 import { OUTPUT_COLUMNS, printLines, withProgress, wrapText } from "../../lib/terminal";
+import { AGE_IDENTITIES_FOLDER, describeAgeIdentities } from "../../stack-file/identities";
 import { setValueInStackFileSection } from "../../stack-file/stack-edits";
 import { findUnverifiedValues, replaceUnverifiedValues } from "../../stack-file/unverified-values";
 import { chooseFirstAdministrator } from "./administrator";
@@ -32,14 +33,7 @@ import { checkNewEnvironmentName, describeKind, describeShortName } from "./envi
 import { renderExampleProgram } from "./example";
 import type { InitOptions } from "./options";
 import { configurePnpmHoisting } from "./pnpm";
-import {
-  AGE_IDENTITIES_FOLDER,
-  describeAgeIdentities,
-  type FileContentsByPath,
-  renderEnvironmentFiles,
-  renderPackageJson,
-  renderProjectFiles,
-} from "./template";
+import { type FileContentsByPath, renderEnvironmentFiles, renderPackageJson, renderProjectFiles } from "./template";
 import { planMissingWorkflows } from "./workflows";
 
 /**

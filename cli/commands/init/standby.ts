@@ -21,6 +21,7 @@ import { isInProductionStack } from "../../../policy/stack/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { countPlannedVcpus } from "../../lib/instances";
 import { OUTPUT_COLUMNS, printLines, withProgress, wrapText } from "../../lib/terminal";
+import { AGE_IDENTITIES_FOLDER, renderAgeIdentityFiles } from "../../stack-file/identities";
 import { compareWithPrimary } from "../../stack-file/standby/differences";
 import { listGivenKeys, parseSettingPath, StandbySettingsDraft, setSetting } from "../../stack-file/standby/draft";
 import { deriveStandbySettings } from "../../stack-file/standby/settings";
@@ -45,7 +46,7 @@ import {
 } from "./init";
 import type { InitStandbyOptions } from "./options";
 import { updateStandby } from "./standby-update";
-import { AGE_IDENTITIES_FOLDER, type FileContentsByPath, renderAgeIdentityFiles } from "./template";
+import { type FileContentsByPath } from "./template";
 
 /** Matches a `--set` option such as `workers[0].size=3`, and captures its key and its value. */
 const SET_OPTION_PATTERN = /^((?:[\w-]+:)?[a-z][\w-]*(?:\.[a-z][\w-]*|\[\d{1,3}\])*)=(.+)$/is;

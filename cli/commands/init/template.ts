@@ -18,6 +18,7 @@ import {
   chooseInstanceType,
   PLACEHOLDER_ALARM_EMAIL,
 } from "../../stack-file/defaults";
+import { AGE_IDENTITIES_FOLDER, type BackupIdentities, renderAgeIdentityFiles } from "../../stack-file/identities";
 import { formatYamlValue, UNVERIFIED_VALUE_YAML_COMMENT } from "../../stack-file/unverified-values";
 import type { FirstAdministrator } from "./administrator";
 import { EXAMPLE_IMAGE_SOURCE } from "./example";
@@ -37,10 +38,8 @@ export interface EnvironmentTemplateValues {
   /** True if the environment runs the example application. */
   readonly example?: boolean | undefined;
   /** The age identities that decrypt backups, each with its file's contents and its public recipient. */
-  readonly identities: Readonly<Record<"snapshots" | "secrets", { readonly file: string; readonly recipient: string }>>;
+  readonly identities: BackupIdentities;
 }
-
-export const AGE_IDENTITIES_FOLDER = "identities/";
 
 /** The contents of files, by their path in the project. */
 export type FileContentsByPath = Readonly<Record<string, string>>;
@@ -67,24 +66,6 @@ export function renderProjectFiles(suppressions: string, isModule = false, progr
  */
 export function renderPackageJson(source: string): string {
   return `${JSON.stringify({ private: true, dependencies: { palisade: source } }, null, 2)}\n`;
-}
-
-/** Returns the files with an environment's age identities, and a .gitignore that keeps them out of Git. */
-export function renderAgeIdentityFiles(
-  environment: string,
-  { snapshots, secrets }: EnvironmentTemplateValues["identities"],
-): FileContentsByPath {
-  const folder = `${AGE_IDENTITIES_FOLDER}${environment}`;
-  return {
-    [`${folder}/.gitignore`]: "*\n",
-    [`${folder}/snapshots.txt`]: snapshots.file,
-    [`${folder}/secrets.txt`]: secrets.file,
-  };
-}
-
-/** Tells the user to keep the files of `renderAgeIdentityFiles`. */
-export function describeAgeIdentities(environment: string): string {
-  return `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt backups. Git ignores them: move them to a safe place, such as your password manager.`;
 }
 
 /** Returns the files of one environment: its age identities, its stack file and its enforcement levels. */
