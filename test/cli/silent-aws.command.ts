@@ -1,15 +1,14 @@
 /** A mock of AWS on loopback accepts each request and never answers, as a stalled proxy does. */
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity } from "age-encryption";
-import { PALISADE_ROOT } from "../../cli/lib/root";
+import { copyExampleProject, PALISADE_NODE_ARGS } from "../../dev/example-project";
 import { readSampleDisk } from "../rigs/ami/disk";
 import { AwsApi, staySilent } from "../rigs/aws-api/aws-api";
-import { listReleasedSampleArguments } from "../support/stack/released-samples";
+import { locateReleasedSample } from "../support/stack/released-samples";
 
-const folder = mkdtempSync(join(tmpdir(), "palisade-silent-"));
+const folder = copyExampleProject("minimal");
 const identity = join(folder, "identity.txt");
 let aws: AwsApi;
 const COMMANDS = [
@@ -32,20 +31,16 @@ const COMMANDS = [
 const results = new Map<string, Promise<{ code: unknown; output: string }>>();
 
 beforeAll(async () => {
+  copyFileSync(locateReleasedSample("staging"), join(folder, "Pulumi.staging.yaml"));
   writeFileSync(identity, await generateIdentity(), { mode: 0o600 });
   writeFileSync(join(folder, "disk.raw"), readSampleDisk());
   aws = await AwsApi.start({ "*": () => staySilent });
   const env = { ...process.env, ...aws.variables };
   // All at once, because each mostly waits.
   for (const [name = "", ...words] of COMMANDS) {
-    const args = [
-      join(PALISADE_ROOT, "cli", "start.mjs"),
-      ...name.split(" "),
-      ...listReleasedSampleArguments("staging"),
-      ...words,
-    ];
+    const args = [...PALISADE_NODE_ARGS, ...name.split(" "), "staging", ...words];
     const ended = new Promise<{ code: unknown; output: string }>((resolve) =>
-      execFile(process.execPath, args, { cwd: PALISADE_ROOT, env, timeout: 200_000 }, (error, stdout, stderr) =>
+      execFile(process.execPath, args, { cwd: folder, env, timeout: 200_000 }, (error, stdout, stderr) =>
         resolve({ code: error === null ? 0 : error.code, output: `${stdout}${stderr}` }),
       ),
     );
