@@ -3,7 +3,7 @@
  * pass isn't mistaken for a full check.
  */
 import { collectKubernetesObjects, findPodSpec, getApiGroup, isKind } from "./kubernetes/kubernetes-objects";
-import { CONFIGURATION_APPLY } from "./machine-config/talos-provider";
+import { isConfigurationApply } from "./machine-config/talos-provider";
 import { SECURITY_GROUP } from "./stack/aws-types";
 import { findResourceRepresentingCluster } from "./stack/cluster";
 import { hasPalisadeCluster, isFromStackFile } from "./stack/origin";
@@ -79,7 +79,8 @@ export function findTypesWithoutPolicies(stack: StackView): TypesWithoutPolicies
       !isFromStackFile(object.resource.urn) && !isKind(object, ...COVERED_KINDS) && findPodSpec(object) === undefined,
   );
   const others = resources.filter(
-    ({ type, isComponent }) => isComponent !== true && type !== CONFIGURATION_APPLY && !KNOWN_PROVIDERS.test(type),
+    (resource) =>
+      resource.isComponent !== true && !isConfigurationApply(resource) && !KNOWN_PROVIDERS.test(resource.type),
   );
   return {
     types: sortUnique(others.map(({ type }) => type)),

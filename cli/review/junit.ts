@@ -71,7 +71,7 @@ function addTestSuites(xml: ReturnType<typeof builder.newBuilder>, report: GateR
 
 /** The reason that is printed for a skipped policy without findings, by the policy's outcome. */
 const SKIP_REASONS: Partial<Readonly<Record<PolicySummary["outcome"], string>>> = {
-  "not-applicable": "the stack has nothing that this policy applies to",
+  "not-applicable": "the stack has nothing that this policy can evaluate",
   assumed: "depends on a network that others manage",
   disabled: "disabled in this environment",
 };

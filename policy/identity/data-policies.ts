@@ -3,7 +3,7 @@
  * that the cluster's buckets and secrets require TLS.
  */
 
-import { findBackupBuckets, listAuditBuckets } from "../backups/buckets";
+import { findBackupBuckets, findBucketConfiguration, listAuditBuckets } from "../backups/buckets";
 import {
   type CheckResult,
   defineStackPolicy,
@@ -45,7 +45,7 @@ export const dataStoresTlsOnlyNoCrossAccountPolicy = defineStackPolicy({
   statement: "The cluster's buckets and secrets require TLS, and no store, key, topic or queue admits other accounts",
   severity: "high",
   references: ["AWS FSBP S3.5", "AWS FSBP S3.6"],
-  remediation: `Remove the other account from the policy. If it needs access, name its role, add a condition on aws:PrincipalOrgID if it is in your organization, and paste the entry that the preview prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}).`,
+  remediation: `Remove the other account from the policy. If it needs access, name its role, add a condition on aws:PrincipalOrgID if it is in your organization, and paste the entry that preview or gate prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}).`,
   evaluate: (stack) => [
     ...evaluateEachResource(stack.ofType(S3_BUCKET, SECRETS_MANAGER_SECRET), (store) => checkStore(stack, store)),
     ...evaluateEachResource(stack.ofType(...KMS_KEY_TYPES, SNS_TOPIC, SQS_QUEUE), (resource) => [
@@ -157,7 +157,7 @@ function checkOtherAccountsDenied(
     const admitsOrganization = check.outcome === "pass" && withoutOrganizationIds.length < exemptCallers.length;
     return admitsOrganization ? exempt("The policy doesn't deny the accounts of an organization") : check;
   }
-  const isPublic = statements.some((statement) => makesPublic(stack, store, statement));
+  const isPublic = statements.some((statement) => makesPublic(stack, store, statement)) && !isBlocked(stack, store);
   if (isOidcIssuerBucket(stack, store))
     return requireThat(
       statements.every(allowsOnlyReadingNamedObjects),
@@ -196,8 +196,10 @@ function checkTeamStore(
     offerChoices(
       requireThat(
         open.length === 0,
-        PUBLIC_STORE_MESSAGE,
-        `${NAME_CALLERS_ADVICE} If public access is intended, paste the entry that the preview prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}).`,
+        isBlocked(stack, store)
+          ? "only its public access block keeps it private, because its policy allows every principal (*)"
+          : PUBLIC_STORE_MESSAGE,
+        `${NAME_CALLERS_ADVICE} If public access is intended, paste the entry that preview or gate prints (${formatDocsPath("docs/guides/policies.md#accept-a-deliberate-choice")}).`,
       ),
       ...open.flatMap((statement) => listStatementChoices(statement, "*", statements)),
     ),
@@ -217,6 +219,12 @@ function makesPublic(stack: StackView, store: ResourceView, statement: ParsedIam
   if (!allowsAnyCaller(statement)) return false;
   if (!store.type.startsWith("aws:s3/")) return true;
   return !allowsOnlyOidcDiscovery(statement) && !isS3PublicAccessBlockedInAccount(stack, "restrictPublicBuckets");
+}
+
+/** Returns whether a bucket's own public access block overrides the public statements of its policy. */
+function isBlocked(stack: StackView, store: ResourceView): boolean {
+  const block = findBucketConfiguration(stack, store, "publicAccess");
+  return typeof block === "object" && block.props["restrictPublicBuckets"] === true;
 }
 
 /**

@@ -18,7 +18,7 @@ import { hasPalisadeCluster } from "../stack/origin";
 import { getOrCompute, getResourceTag, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
 import { HIDDEN_SECRET, isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/value";
 import { MachineConfig, parseMachineConfigText, type TalosMinorVersion } from "./machine-config";
-import { CONFIGURATION_APPLY, findAppliedConfig, readPatchedArguments } from "./talos-provider";
+import { findAppliedConfig, isConfigurationApply, readPatchedArguments } from "./talos-provider";
 
 /**
  * A machine configuration that was found in a resource, or the reason (`problem`) why it can't be evaluated.
@@ -75,15 +75,14 @@ function findConfigsInResource(
   resource: ResourceView,
   facts: MachineConfigPolicySettings,
 ): readonly EmbeddedMachineConfig[] {
-  const { type, props } = resource;
-  if (type === CONFIGURATION_APPLY) {
+  const { props } = resource;
+  if (isConfigurationApply(resource)) {
     const [name, value] = findAppliedConfig(props);
     if (isUnknownOrSecret(value)) return [{ name, problem: HIDDEN_PROBLEM }];
     const found = findConfigsInValue(value, [name], facts.contract);
     return found.length > 0 ? found : [{ name, problem: "cannot be read as a Talos machine configuration" }];
   }
-  const searched = type.startsWith("talos:") ? { ...props, configPatches: null } : props;
-  return [...findConfigsInValue(searched, [], facts.contract), ...listHiddenConfigs(resource, facts)];
+  return [...findConfigsInValue(props, [], facts.contract), ...listHiddenConfigs(resource, facts)];
 }
 
 /**

@@ -3,6 +3,7 @@
  * `machineConfigurationInput`, and sends the result, its output `machineConfiguration`, to the node. See
  * talos_machine_configuration_apply_resource.go in siderolabs/terraform-provider-talos.
  */
+import type { ResourceView } from "../stack/stack";
 import {
   containsUnknownOrSecret,
   getAtPath,
@@ -17,7 +18,15 @@ import {
 import { parseYamlDocuments } from "../stack/yaml-documents";
 import { MachineConfig } from "./machine-config";
 
-export const CONFIGURATION_APPLY = "talos:machine/configurationApply:ConfigurationApply";
+const CONFIG_PROPERTIES = ["machineConfiguration", "machineConfigurationInput", "configPatches"];
+
+/**
+ * Returns whether a resource configures a node through the Talos provider. Its properties decide that, because the name
+ * of its type depends on how the provider was packaged for Pulumi.
+ */
+export function isConfigurationApply({ type, props }: Pick<ResourceView, "type" | "props">): boolean {
+  return type.startsWith("talos:") && CONFIG_PROPERTIES.some((name) => props[name] !== undefined);
+}
 
 /** The inputs without which the provider doesn't merge. A preview may then show the output of the last deployment. */
 const MERGE_INPUTS = ["machineConfigurationInput", "configPatches", "node", "endpoint"];

@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { UntypedStateResource } from "../../cli/evaluate/state-view";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { exportedState } from "../e2e/engine/exported-state";
 import { createState } from "../support/policy/fixture";
@@ -18,7 +19,7 @@ const RESOURCES = createOwnStack({
 const project = mkdtempSync(join(tmpdir(), "palisade-own-"));
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-function runGate(runtime: string, ...resources: Parameters<typeof createState>) {
+function runGate(runtime: string, ...resources: readonly UntypedStateResource[]) {
   mkdirSync(join(project, "policy", "config"), { recursive: true });
   writeFileSync(join(project, "policy", "config", "test.json"), '{"all": "advisory"}');
   writeFileSync(join(project, "Pulumi.yaml"), `name: palisade\nruntime: ${runtime}\n`);

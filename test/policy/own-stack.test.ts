@@ -85,6 +85,13 @@ describe("the configuration that a node gets", () => {
     expect(outcomeOf(ANONYMOUS)).toBe("not-applicable");
   });
 
+  it("is found by its properties, because each way to install the provider has other type names", () => {
+    const inputs = { machineConfigurationInput: UNKNOWN_STRING, configPatches: [WEAKENING_PATCH] };
+    const { findings } = evaluate({}, createResource("talos:index/apply:Apply", "other", inputs));
+    const policies = findings.filter(({ urn }) => urn.endsWith("::other")).map(({ policy }) => policy);
+    expect(policies.toSorted()).toEqual([ANONYMOUS, AUTHORIZATION, READABLE]);
+  });
+
   it("doesn't pass for the known nodes while another's user data is unknown", () => {
     const { outcomeOf } = evaluate(
       {},
@@ -154,9 +161,21 @@ describe("the gate's text", () => {
     expect(text).toMatch(/^Public\ns3\.Bucket uploads: is public: its policy allows every principal/);
   });
 
+  it.each([
+    ["in a team's own stack", [], "its policy must deny all requests from other accounts"],
+    ["beside an environment", [createEnvironmentResource()], "only its public access block keeps it private"],
+  ])("doesn't call a bucket public whose own block overrides its policy, %s", (_, more, message) => {
+    const blocked = renderPolicyEvaluation(evaluate({}, ...more, ...createPublicBucket(true)), "with-findings");
+    expect(blocked).toContain(`s3.Bucket uploads: ${message}`);
+    expect(blocked).not.toMatch(/^Public\n|is public/);
+  });
+
   it("shows one cause once", () => {
     expect(text.match(/anonymous-auth must be false/g)).toHaveLength(1);
-    expect(text.match(/- urn: /g)).toHaveLength(1);
+  });
+
+  it("prints one suppression as an example, and those that the advice for public resources mentions", () => {
+    expect(text.match(/- urn: .*/g)).toEqual([expect.any(String), expect.stringContaining("::uploads")]);
   });
 });
 

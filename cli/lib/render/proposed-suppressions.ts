@@ -12,7 +12,7 @@ import {
   type StackEvaluation,
 } from "../../evaluate/evaluation";
 import { OUTPUT_COLUMNS, renderBullet, terminalColors, wrapText } from "../terminal";
-import { formatCountWithNoun } from "./findings";
+import { formatCountWithNoun, isPublicFinding } from "./findings";
 
 /** Entries for the suppressions file, with the instructions for them. */
 interface SuppressionProposal {
@@ -102,12 +102,14 @@ export function listSuppressionProposals(
   now: Date = new Date(),
   isComplete = false,
 ): readonly SuppressionProposal[] {
-  // Without a Palisade environment, most resources have an entry that repeats the same findings, so one is the example.
-  const [limit, command] =
+  // Without a Palisade environment, most entries repeat the same findings. So one is the example, beside those of public
+  // resources, whose advice is to paste them.
+  const isExposed = (urn: string): boolean => findings.some((one) => one.urn === urn && isPublicFinding(one));
+  const [wanted, command] =
     notEvaluated?.notApplicable === undefined
-      ? [MAX_ENTRIES, formatCliCommand("preview ENVIRONMENT --full")]
-      : [1, "--format json"];
-  const shown = isComplete ? proposedSuppressions : proposedSuppressions.slice(0, limit);
+      ? [proposedSuppressions, formatCliCommand("preview ENVIRONMENT --full")]
+      : [proposedSuppressions.filter(({ urn }, index) => index === 0 || isExposed(urn)), "--format json"];
+  const shown = isComplete ? proposedSuppressions : wanted.slice(0, MAX_ENTRIES);
   const more = formatCountWithNoun(proposedSuppressions.length - shown.length, "more entry", "more entries");
   const lasting = shown.map((proposal, index) => {
     const { newFindings = [], formerFindings = [] } = proposal.replaces ?? {};

@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { createState, UNKNOWN_STRING } from "../../support/policy/fixture";
 import { createNestedResource, createOwnStack, WEAKENING_PATCH } from "../../support/policy/own-stack";
@@ -35,7 +36,7 @@ afterEach(async () => {
   rmSync(project, { recursive: true, force: true });
 });
 
-function analyze(...resources: Parameters<typeof createState>) {
+function analyze(...resources: readonly UntypedStateResource[]) {
   engine = new EngineEvaluator(join(project, "policy", "config", "test.json"), join(project, "policy"));
   return engine.analyze(createState(...resources));
 }

@@ -63,7 +63,7 @@ it.each([
   ["file://./docs", "docs/.pulumi"],
 ])("creates %s, hides only the state from Git, and finds it from another folder", async (url, folder) => {
   mkdirSync(at("docs"));
-  writeFileSync(at("docs/notes.md"), "");
+  writeFileSync(at("docs/notes.txt"), "");
   const { backend, plan } = open(url);
   const steps = await plan();
   expect(steps[0]?.text).toBe(`Create the folder ${folder}, which Git ignores`);
@@ -72,7 +72,7 @@ it.each([
 
   expect(existsSync(at(`${folder}/stacks/palisade/staging.json`))).toBe(true);
   expect(statSync(at(folder)).mode & 0o777).toBe(0o700);
-  expect(listUntracked()).toBe("docs/notes.md\n");
+  expect(listUntracked()).toBe("docs/notes.txt\n");
   expect(await plan()).toEqual([]);
   const options = { cwd: at("docs"), env: await backend.buildEnv(), encoding: "utf8" } as const;
   expect(execFileSync("pulumi", ["stack", "ls"], options)).toContain("staging");

@@ -69,8 +69,8 @@ export function createOwnStack({
   ];
 }
 
-/** Returns a bucket that everybody may read and write. */
-export function createPublicBucket(): readonly UntypedStateResource[] {
+/** Returns a bucket that everybody may read and write, unless its public access block is on. */
+export function createPublicBucket(isBlocked = false): readonly UntypedStateResource[] {
   const bucket = toResourceId("uploads");
   const Statement = [
     { Effect: "Allow", Principal: "*", Action: ["s3:GetObject", "s3:PutObject"], Resource: "arn:aws:s3:::uploads/*" },
@@ -80,10 +80,10 @@ export function createPublicBucket(): readonly UntypedStateResource[] {
     createResource("aws:s3/bucketPolicy:BucketPolicy", "policy", { bucket, policy: JSON.stringify({ Statement }) }),
     createResource("aws:s3/bucketPublicAccessBlock:BucketPublicAccessBlock", "block", {
       bucket,
-      blockPublicAcls: false,
-      blockPublicPolicy: false,
-      ignorePublicAcls: false,
-      restrictPublicBuckets: false,
+      blockPublicAcls: isBlocked,
+      blockPublicPolicy: isBlocked,
+      ignorePublicAcls: isBlocked,
+      restrictPublicBuckets: isBlocked,
     }),
   ];
 }
