@@ -15,12 +15,21 @@ function rendered(
   passed: boolean,
   id: EvaluationFinding["id"] = "K8S-18",
   changes: Partial<Plan> = {},
+  summary: Partial<PolicySummary> = {},
 ): readonly string[] {
   const level = passed ? "advisory" : "mandatory";
   const policies = Array.from({ length: 30 }, (_, index) => `policy-${index}-must-hold`);
   const checked = { checked: 9, passed: 0, failed: 9, inconclusive: 0, suppressed: 0 };
   const rules = policies.map(
-    (policy): PolicySummary => ({ id: "K8S-18", policy, statement: "It holds", level, outcome: "fail", ...checked }),
+    (policy): PolicySummary => ({
+      id: "K8S-18",
+      policy,
+      statement: "It holds",
+      level,
+      outcome: "fail",
+      ...checked,
+      ...summary,
+    }),
   );
   const findings = policies.flatMap((policy) =>
     Array.from({ length: 9 }, (_, index): EvaluationFinding => {
@@ -71,6 +80,11 @@ it("doesn't say that the internet reaches nothing if a team's resource is public
   const text = rendered(true, "INF-23", withoutIssuer).join("\n");
   expect(text).toContain("public (INF-23): resource-0");
   expect(text).not.toContain("from the internet: nothing");
+});
+
+it("names the file that lowers a policy", () => {
+  const text = rendered(true, "K8S-18", {}, { lowered: true }).join(" ").replace(/ +/g, " ");
+  expect(text).toMatch(/Lowered policy-0-must-hold.*: advisory, set in policy\/config\/staging\.json/);
 });
 
 it("names the public issuer beside everything else that is public", () => {

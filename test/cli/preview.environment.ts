@@ -41,14 +41,12 @@ describe("a valid configuration", () => {
     expect(lines.length).toBeLessThan(40);
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
     expect(lines[0]).toMatch(/^PASSED staging: \d+ policies passed, 0 failed, 0 undecided$/);
-    const titles = ["Nodes", "Network", "Access", "Reachable", "Cost", "Lowered"];
+    const titles = ["Nodes", "Network", "Access", "Reachable", "Cost"];
     expect(stdout).not.toMatch(/volume-keys-must|images-must-be-signed/);
     expect(titles.filter((title) => !lines.some((line) => line.startsWith(`${title} `)))).toEqual([]);
     const text = stdout.replaceAll(/\s+/g, " ");
     expect(text).toContain("from the internet: only the OIDC issuer's public bucket");
     expect(text).toMatch(/Cost about [\d,]+ USD a month at list prices of \w+ \d{4}, without traffic/);
-    // The file that lowers a policy is named.
-    expect(text).toContain("policy/config/staging.json");
   });
 });
 
