@@ -47,6 +47,16 @@ it("rejects an account that isn't 12 digits", async () => {
   await expect(complete(SAMPLE, { ...VALUES, account: "1234" })).rejects.toThrow("--account: must be 12 digits");
 });
 
+it.each([
+  ["a name", "alice"],
+  ["a session", `arn:aws:sts::${ACCOUNT}:assumed-role/admin/alice`],
+  ["a user of another account", "arn:aws:iam::210987654321:user/alice"],
+])("rejects %s as the administrator, and names the option", async (_, admin) => {
+  await expect(complete(SAMPLE, { ...VALUES, admin })).rejects.toThrow(
+    `--admin: must be the ARN of an IAM user or role of account ${ACCOUNT}`,
+  );
+});
+
 it("says what an administrator from Identity Center still needs", async () => {
   const admin = `arn:aws:iam::${ACCOUNT}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_Admin_*`;
   expect((await complete(SAMPLE, { ...VALUES, admin })).notes.join()).toContain("identityCenterRequiresMfa");
@@ -77,6 +87,10 @@ it("never overwrites existing backup keys", async () => {
 
 it("keeps up and shell from using a sample", () => {
   expect(() => rejectSample(load(SAMPLE))).toThrow(/is still a sample.*bootstrap.*keep your own stack file/s);
+});
+
+it("doesn't send the copy of an example to bootstrap, which can't complete it", () => {
+  expect(() => rejectSample(load(SAMPLE.replace("role/your-administrator", "user/alice")))).not.toThrow();
 });
 
 it("regenerates a sample that has drifted from init's template", () => {

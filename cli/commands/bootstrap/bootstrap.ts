@@ -123,8 +123,11 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
     ...(issuer.isNew ? [ISSUER_KEY_PATH.join(".")] : []),
     ...(survey.newSecretsProvider === undefined ? [] : ["secretsprovider"]),
   ];
-  const save = async () =>
+  const save = async (): Promise<void> => {
     file.save(issuer.isNew ? writeIssuerUrl(file.name, loaded, text, issuer.url) : text, survey.newSecretsProvider);
+    // The notes can't wait for the last step, because a run that continues after a failure no longer sees a sample.
+    for (const note of sample.notes) printNotice(note);
+  };
   const steps = [
     ...issuerSteps.first,
     ...sample.steps,
@@ -148,7 +151,6 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
     if (!options.yes) await confirmByEnvironmentName(environment);
     await runSteps(steps);
   }
-  for (const note of sample.notes) printNotice(note);
   const next = options.skipIam
     ? formatCliCommand("bootstrap", environment, "--print")
     : formatCliCommand("doctor", environment);

@@ -8,6 +8,7 @@ import { SAMPLE_ACCOUNTS } from "../../../model/backups/sample-recipients";
 import { KEEP_OWN_FILE_ADVICE } from "../../../model/sample-stack-file";
 import { IDENTITY_CENTER_ROLE_PATH } from "../../../model/talos-access";
 import { generateAgeIdentity } from "../../../pki/age";
+import { formatDocsPath } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER } from "../../lib/root";
 import type { BootstrapStep } from "../../setup/step";
@@ -32,7 +33,7 @@ export interface CompletedSample {
   readonly values: ReadonlyMap<string, StringOrList>;
   /** The step that writes the new age identities, which must run before the stack file is written. */
   readonly steps: readonly BootstrapStep[];
-  /** What to tell the user at the end. */
+  /** What to tell the user once the stack file is written. */
   readonly notes: readonly string[];
 }
 
@@ -73,8 +74,13 @@ export async function completeSample(
   const problems = [
     !/^\d{12}$/.test(account) &&
       `--account: must be 12 digits, got ${formatRedactedValue(account)}; aws sts get-caller-identity prints yours`,
+    needsAdmin &&
+      /^arn:[\w-]+:iam::(\d+):(?:user|role)\//.exec(arn ?? "")?.[1] !== account &&
+      `--admin: must be the ARN of an IAM user or role of account ${account}, got ${formatRedactedValue(arn)}; see ${formatDocsPath("docs/guides/access.md#grant-a-talos-role")}`,
     // The values that the file has are accepted, so that the same command can run again.
-    !needsAccount && account !== id && `--account: only replaces a sample's placeholder, but ${file.name} has ${id}`,
+    !needsAccount &&
+      account !== id &&
+      `--account: only replaces a sample's placeholder, but ${file.name} has ${id}; edit account.id there`,
     !needsAdmin &&
       arn !== undefined &&
       !admin.includes(arn) &&

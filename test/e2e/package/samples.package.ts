@@ -1,7 +1,7 @@
 /**
  * The README's commands deploy both samples from a fresh clone, with the Pulumi CLI and without an edit. AWS is a
- * hardened account on moto. Only the Kubernetes provider is a mock. The clone has the checkout's last commit, and links
- * its node_modules instead of installing them. The transcripts go to .palisade/samples-*.txt.
+ * hardened account on moto. Only the Kubernetes provider is a mock. The clone has the checkout's last commit, so commit
+ * first. It links the checkout's node_modules instead of installing them. The transcripts go to .palisade/samples-*.txt.
  */
 import { statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ describe.each(["staging", "prod"])("the sample %s", (environment) => {
     .replaceAll("staging", environment)
     .trim()
     .split("\n");
-  const [bootstrap, policy = "", shell, preview, up] = commands;
+  const [bootstrap, doctor = "", policy = "", shell, preview, up] = commands;
   const stackFile = `Pulumi.${environment}.yaml`;
   const git = (...args: readonly string[]): string => done(run(account.project, ["git", ...args]));
 
@@ -34,7 +34,9 @@ describe.each(["staging", "prod"])("the sample %s", (environment) => {
   }
 
   it("is cloned", () => {
-    expect(commands).toHaveLength(5);
+    expect(commands).toHaveLength(6);
+    // .ci/long records the result for the files on disk.
+    expect(done(run(PALISADE_ROOT, ["git", "status", "--porcelain"]))).toBe("");
     // `git clone` would reject the folder, which already has the mock charts.
     git("init", "--quiet");
     git("fetch", "--quiet", "--depth=1", PALISADE_ROOT, "HEAD");
@@ -59,6 +61,8 @@ describe.each(["staging", "prod"])("the sample %s", (environment) => {
     }
     expect(git("status", "--porcelain", "--", ".", ":!node_modules")).toBe(` M ${stackFile}\n`);
   });
+
+  it("doctor passes", () => succeed(doctor));
 
   it("compiles the policy pack", () => succeed(policy));
 
