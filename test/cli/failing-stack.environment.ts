@@ -61,6 +61,8 @@ it("exits with 1, names the rule, the resource and what to do, and shows no valu
   const findings = blocks.find((block) => block.includes("INF-03 talos-api-must-admit-administrators-only")) ?? "";
   expect(findings.replaceAll(/\s+/g, " ")).toBe(
     [
+      // What is public comes first.
+      "Policies Public",
       "vpc.SecurityGroupIngressRule security-groups-worker-ingress-admin-to-worker-talos-api:",
       "opens 50000/tcp (Talos API) to every IPv4 address; only administrators and management functions may reach it.",
       "Remove the rule, or set its source to a security group whose palisade:role tag is admin or management-function, or a CIDR block that is listed under access in the stack file.",
