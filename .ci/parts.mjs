@@ -36,7 +36,7 @@ export const PARTS = {
         "npm run images --silent -- prod >/dev/null",
       ],
     },
-    environments: { commands: ["npm run test:environments --silent"] },
+    environments: { commands: select("environments", "--testPathIgnorePatterns .slow.environment") },
     commands: { commands: ["npm run test:commands --silent"] },
 
     // These parts run programs that others wrote, and first build them with Go.
@@ -47,6 +47,9 @@ export const PARTS = {
   },
 
   long: {
+    // These files would take .ci/run past 75 minutes. None guards a security control or a destructive step.
+    slow: { commands: select("environments", ".slow.environment") },
+
     // These two parts repeat suites of .ci/run with other generated values.
     offline: {
       commands: [

@@ -25,6 +25,7 @@ jobs:
           package-manager-cache: false
       - run: npm run release-check -- --tag "$GITHUB_REF_NAME"
       - run: .ci/run test check environments commands
+      - run: .ci/long slow
       - run: npm pack
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:

@@ -1,4 +1,4 @@
-/** The details of a comment, for recorded resources without their configuration. pull-requests.environment.ts has the summary. */
+/** The details of a comment, for recorded resources without their configuration. pull-requests.slow.environment.ts has the summary. */
 
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";

@@ -1,4 +1,4 @@
-/** The hops inside the cluster. test/repo/examples/shop.environment.ts has those of the VPC. */
+/** The hops inside the cluster. test/repo/examples/shop.slow.environment.ts has those of the VPC. */
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import type { Allowed } from "../../../config/schema/allow";

@@ -15,9 +15,14 @@ const SCRIPTS = {
 const RUN = listCiCommands("run");
 const ci = [...RUN, ...listCiCommands("long")].join("\n");
 
-it("runs the offline suites whole in .ci/run", () => {
-  const suites = ["npm test", "npm run test:environments", "npm run test:commands"];
-  expect(RUN).toEqual(expect.arrayContaining(suites.map((suite) => `${suite} --silent`)));
+it("runs the offline suites in .ci/run, and leaves out only the slow files", () => {
+  expect(RUN).toEqual(
+    expect.arrayContaining([
+      "npm test --silent",
+      "npm run test:environments --silent -- --testPathIgnorePatterns .slow.environment",
+      "npm run test:commands --silent",
+    ]),
+  );
 });
 
 it.each(Object.entries(SCRIPTS))("runs every *.%s.ts in .ci/run or .ci/long", (suffix, script) => {
