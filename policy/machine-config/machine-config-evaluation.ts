@@ -282,7 +282,7 @@ export function reportHiddenConfigs(stack: StackView): readonly PolicyResult[] {
             )
           : undecided(
               `${name} is not known yet, so the policies for machine configurations can't evaluate it`,
-              "They evaluate it at the end of pulumi up, when the node already has it. To deploy it unchecked, suppress this finding, or make this policy advisory.",
+              "They evaluate it at the end of the update, when the node already has it. To deploy it unchecked, suppress this finding, or make this policy advisory.",
             )),
       })),
   );

@@ -7,6 +7,7 @@ import { readPage } from "./pages";
 const INTERNAL = [
   ..."PALISADE_CALLER PALISADE_CLUSTER PALISADE_DEPLOYED_FINDINGS PALISADE_ROTATION ROLE_HOLDERS SIGNERS".split(" "),
   ..."INIT_CWD KUBERNETES_EXEC_INFO PALISADE_STORE_KEYS PULUMI_NODEJS_MONITOR PULUMI_NODEJS_TRANSPILE_ONLY".split(" "),
+  ..."ENVIRONMENT PULUMI_NODEJS_STACK".split(" "),
 ];
 
 const PATTERN = String.raw`"PALISADE_[A-Z_]+"|env\["[A-Z_]+"|process\.env\.[A-Z_]+|\{[A-Z_, ]+\} = process\.env`;

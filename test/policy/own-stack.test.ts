@@ -73,9 +73,9 @@ describe("the configuration that a node gets", () => {
   });
 
   it.each<[string, Partial<OwnStackArgs>, string]>([
-    ["before a first up", UNKNOWN, "pulumi up"],
-    ["if only the result is unknown", { machineConfiguration: UNKNOWN_STRING }, "pulumi up"],
-    ["if the output is that of the last deployment", { configPatches: [UNKNOWN_STRING] }, "pulumi up"],
+    ["before a first up", UNKNOWN, "the update"],
+    ["if only the result is unknown", { machineConfiguration: UNKNOWN_STRING }, "the update"],
+    ["if the output is that of the last deployment", { configPatches: [UNKNOWN_STRING] }, "the update"],
     ["if it is encrypted", { machineConfigurationInput: SECRET, machineConfiguration: SECRET }, "--show-secrets"],
   ])("has one undecided finding, and passes nothing, %s", (_, changes, advice) => {
     const { ofNode, outcomeOf } = evaluate(changes);

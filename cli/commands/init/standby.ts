@@ -46,7 +46,7 @@ import {
 } from "./init";
 import type { InitStandbyOptions } from "./options";
 import { updateStandby } from "./standby-update";
-import { type FileContentsByPath } from "./template";
+import type { FileContentsByPath } from "./template";
 
 /** Matches a `--set` option such as `workers[0].size=3`, and captures its key and its value. */
 const SET_OPTION_PATTERN = /^((?:[\w-]+:)?[a-z][\w-]*(?:\.[a-z][\w-]*|\[\d{1,3}\])*)=(.+)$/is;
