@@ -14,6 +14,7 @@ const [script, ...args] = process.argv.slice(2);
 const SELF = `.ci/${script}`;
 const parts = PARTS[script];
 const OPTIONS = ["--resume", "--status", "--list", "--help"];
+const STOP_SIGNALS = ["SIGINT", "SIGTERM"];
 
 const HELP = `Usage: ${SELF} [--resume | --status | --list] [PART...]
 
@@ -38,19 +39,22 @@ function refuse(problems) {
 
 /** Runs a shell command, and returns whether it passed. After a signal, waits for its end and exits. */
 async function runCommand(command) {
-  const child = spawn(command, { shell: true, stdio: "inherit" });
+  // Without --norc, bash reads the user's settings if its input is a socket.
+  const child = spawn("bash", ["--norc", "-c", command], { stdio: "inherit" });
   let received;
   const forward = (signal) => {
     received = signal;
     // A terminal sends Ctrl-C to the command too, and a second one could cut its cleanup short.
     if (signal !== "SIGINT") child.kill(signal);
   };
-  process.on("SIGINT", forward).on("SIGTERM", forward);
-  const [code] = await once(child, "exit");
-  process.off("SIGINT", forward).off("SIGTERM", forward);
-  if (received === undefined) return code === 0;
+  for (const signal of STOP_SIGNALS) process.on(signal, forward);
+  const [code, endedBy] = await once(child, "exit");
+  for (const signal of STOP_SIGNALS) process.off(signal, forward);
+  // The command's end counts too, because Node may report it before a signal that both processes got.
+  const stop = STOP_SIGNALS.find((one) => [received, endedBy].includes(one) || code === 128 + constants.signals[one]);
+  if (stop === undefined) return code === 0;
   console.error(`\n${SELF}: interrupted. Add --resume to continue.`);
-  return process.exit(128 + constants.signals[received]);
+  return process.exit(128 + constants.signals[stop]);
 }
 
 /** Returns the latest result of each of a part's commands, or undefined for a command without one. */

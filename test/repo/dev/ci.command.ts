@@ -179,6 +179,10 @@ describe("--resume", () => {
   });
 });
 
+it.each(["kill -TERM $$", "exit 143"])("stops if a signal reaches the command first: %s", (DURING) => {
+  expect(run("run test check", { DURING })).toMatchObject({ status: 143, commands: ["npm test --silent"] });
+});
+
 it("names every wrong argument, and runs nothing", () => {
   const { status, commands, stderr } = run("long offline labs --fast", { PALISADE_SEED: "new" });
   expect({ status, commands }).toEqual({ status: 2, commands: [] });
