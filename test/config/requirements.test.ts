@@ -56,6 +56,7 @@ const RELEASED: Readonly<Record<string, readonly RequirementName[]>> = {
     "removedApis",
   ],
   "0.6.0": ["expiringTokens", "accountAccess", "workingRepositories", "singleOwner"],
+  "0.7.0": ["evaluatedBase", "trustedResources", "encryptedListeners"],
 };
 
 test("a released version has the requirements that it was released with", () => {

@@ -115,11 +115,8 @@ describe.each(ID_RECORDING_MODES)("an existing VPC with ids %s", (ids) => {
   });
 
   test("no result calls an assumption passed", () => {
-    // With an older pin, INF-23 is deferred.
-    const pinned = new EditableState(state);
-    pinned.changeOutputs(pinned.first("palisade:index:Environment"), { requirements: "0.7.0" });
-    const evaluation = evaluatePoliciesOnState(pinned.state);
-    const report = buildGateReport("prod", "Pulumi.prod.yaml", pinned.state, evaluation);
+    const evaluation = evaluatePoliciesOnState(state);
+    const report = buildGateReport("prod", "Pulumi.prod.yaml", state, evaluation);
     const result = { report, evaluation, difference: undefined, passed: true, disposable: false };
     const subject = { report, plan: validateAndPlanEnvironment(EXISTING_VPC_STACK_FILE).plan, made: new Date() };
     const texts = [

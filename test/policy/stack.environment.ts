@@ -20,7 +20,6 @@ import { ADMISSION_WARNING_MUTATION } from "./mutations/kubernetes";
 import { UNMET_NEED_MUTATION } from "./mutations/needs";
 import { NODE_IMAGE_MUTATIONS } from "./mutations/node-images";
 import { OWN_GROUP_MUTATION } from "./mutations/team-resources";
-import { TRUSTED_RESOURCES_POLICY } from "./mutations/trusted-resources";
 import { OPTIONAL_PART_MUTATION } from "./mutations/various";
 
 const MANDATORY = POLICIES.filter(({ level }) => level === "mandatory");
@@ -41,12 +40,8 @@ describe.each(
     expect(Object.keys(getNonPassingOutcomes(verdict.rules)).sort()).toEqual([...absent].sort());
     for (const { policy, level, checked, passed, outcome } of verdict.rules) {
       if (absent.includes(policy) || outcome === "suppressed") continue;
-      // The samples have no GPU pool, and no objects or IAM policies of their own.
-      const isIdle = [
-        "image-must-have-drivers-for-the-gpu",
-        UNMET_NEED_MUTATION.rule,
-        TRUSTED_RESOURCES_POLICY,
-      ].includes(policy);
+      // The samples have no GPU pool, and no objects of their own.
+      const isIdle = ["image-must-have-drivers-for-the-gpu", UNMET_NEED_MUTATION.rule].includes(policy);
       expect([policy, checked > 0]).toEqual([policy, !isIdle]);
       if (level === "mandatory") expect(passed).toBe(checked);
     }
