@@ -5,7 +5,7 @@ import { createIamPolicyJson, createTestRoleArn } from "../../support/policy/pol
 import type { EditableState } from "../../support/policy/recorded-states";
 import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
-import { enforceTrustedResources, TRUSTED_RESOURCES_POLICY } from "./trusted-resources";
+import { TRUSTED_RESOURCES_POLICY } from "./trusted-resources";
 
 const ROLE = "aws:iam/role:Role";
 const BUCKET_POLICY = "aws:s3/bucketPolicy:BucketPolicy";
@@ -59,7 +59,6 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     change: "every bucket for workers, by a policy of AWS",
     apply: (draft) => {
       const target = draft.first(ROLE, { "palisade:role": "worker" });
-      enforceTrustedResources(draft);
       const policyArn = "arn:aws:iam::aws:policy/AmazonS3FullAccess";
       draft.add("aws:iam/rolePolicyAttachment:RolePolicyAttachment", "added", { policyArn }, { role: target });
       const trusted = `${TRUSTED_RESOURCES_POLICY} added: the AWS managed policy AmazonS3FullAccess allows s3:PutObject, s3:PutBucketPolicy, s3:DeleteObject and 6 more on *, which can change the OIDC issuer's files, the OIDC issuer's bucket, Pulumi's state, and the state bucket in this or another environment, in order to assume the IAM role of any pod or run code as the deploy role`;

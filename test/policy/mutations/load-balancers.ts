@@ -1,5 +1,4 @@
 /** Load balancers that let more in, or less through, than they should. */
-import { REQUIREMENTS } from "../../../policy/requirements";
 import type { Mutation } from "./mutation";
 
 const BALANCER = "aws:lb/loadBalancer:LoadBalancer";
@@ -43,8 +42,6 @@ export const LOAD_BALANCER_MUTATIONS: readonly Mutation[] = [
     rule: CURRENT_TLS,
     change: "a TLS listener with the default security policy",
     apply: (draft) => {
-      const requirements = REQUIREMENTS.encryptedListeners.since;
-      draft.changeOutputs(draft.first("palisade:index:Environment"), { requirements });
       draft.change(draft.first(LISTENER), { protocol: "TLS" });
       return [`${CURRENT_TLS} ${API}: sslPolicy must require TLS 1.2 or later`];
     },

@@ -3,7 +3,7 @@ import { IAM_ROLE } from "../../../policy/stack/aws-types";
 import { INGRESS_RULE_TOKEN, SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
 import { createIamPolicyJson, POD_TRUST_POLICY_JSON } from "../../support/policy/policy-documents";
 import type { Mutation } from "./mutation";
-import { CHANGES_FUNCTIONS, enforceTrustedResources, TRUSTED_RESOURCES_POLICY } from "./trusted-resources";
+import { CHANGES_FUNCTIONS, TRUSTED_RESOURCES_POLICY } from "./trusted-resources";
 
 const DATABASE = "aws:rds/instance:Instance";
 
@@ -75,7 +75,6 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
     rule: "pod-roles-must-name-their-resources",
     change: "a pod that may change the code of Palisade's functions",
     apply: (draft) => {
-      enforceTrustedResources(draft);
       const [Action, Resource] = ["lambda:UpdateFunctionCode", "arn:aws:lambda:*:*:function:palisade-*"];
       const policy = createIamPolicyJson({ Action, Resource });
       draft.add(

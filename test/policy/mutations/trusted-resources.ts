@@ -1,22 +1,14 @@
-import { REQUIREMENTS } from "../../../policy/requirements";
 import { createIamPolicyJson } from "../../support/policy/policy-documents";
-import type { EditableState } from "../../support/policy/recorded-states";
 import type { Mutation } from "./mutation";
 
 export const TRUSTED_RESOURCES_POLICY = "permissions-must-not-change-trusted-resources";
 export const CHANGES_FUNCTIONS =
   "which can change Palisade's Lambda functions in this or another environment, in order to read the cluster's CA keys";
 
-/** Sets the pin from which the policy is mandatory. */
-export function enforceTrustedResources(draft: EditableState): void {
-  draft.changeOutputs(draft.first("palisade:index:Environment"), { requirements: REQUIREMENTS.trustedResources.since });
-}
-
 export const TRUSTED_RESOURCES_MUTATION: Mutation = {
   rule: TRUSTED_RESOURCES_POLICY,
   change: "a pipeline that may change the code of every function",
   apply: (draft) => {
-    enforceTrustedResources(draft);
     const policy = createIamPolicyJson({ Action: "lambda:UpdateFunctionCode", Resource: "*" });
     draft.add("aws:iam/rolePolicy:RolePolicy", "pipeline", { role: "shop-ci", policy }, {});
     return [
