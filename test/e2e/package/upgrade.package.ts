@@ -1,14 +1,13 @@
 /**
- * A project of the previous release runs the commands of the changelog: it installs this release, and raises the pin.
- * Then it takes the patches, which is the first step that replaces nodes. From the tarball it is deployed with the
- * Pulumi CLI, on moto and with mock providers. From a git URL it stays offline. The transcript goes to
- * .palisade/upgrade.txt.
+ * A project of the previous release runs the commands of the changelog: it installs this release, turns on its
+ * protections, and raises the pin. Then it takes the patches, which is the first step that replaces nodes. From the
+ * tarball it is deployed with the Pulumi CLI, on moto and with mock providers. From a git URL it stays offline. The
+ * transcript goes to .palisade/upgrade.txt.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
-import { allowUnpagedSearches } from "../../rigs/aws-api/empty-page";
 import { Cloud, type JournalEntry } from "../../rigs/mock-cloud/cloud";
 import { TALOS_VERSIONS } from "../../rigs/mock-cloud/cluster-model";
 import { Account, type Ended, expectEnd, NEWEST_ARM_BASTION } from "./account";
@@ -16,7 +15,7 @@ import { answerAsReconcile, prepareDeployment } from "./deployment";
 import { done, INIT, pack, packRelease, run } from "./team";
 
 /** The previous release, and patch releases that a cluster of that time may still run. */
-const PREVIOUS = { version: "0.5.0", commit: "2214802d", talos: "v1.14.1", kubernetes: "1.36.2" };
+const PREVIOUS = { version: "0.6.0", commit: "e869deef", talos: "v1.14.1", kubernetes: "1.36.2" };
 const { version: VERSION } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
   readonly version: string;
 };
@@ -25,7 +24,8 @@ const STACK_FILE = "Pulumi.dev.yaml";
 const SAVE_BASELINE = "npx palisade gate dev --format json --out baseline.json";
 const COMMENT = "npx palisade gate dev --baseline baseline.json --format markdown";
 const NO_NODE_REPLACED = /no node is replaced/i;
-const OUTDATED_BOUNDARY = "is outdated, and allows deleting every snapshot";
+const NEW_REQUIREMENT = "listeners that forward plain HTTP";
+const REPOSITORY = "github:example@123456/platform@7890123";
 const KUBERNETES_PATCH = `kubernetes.version: ${PREVIOUS.kubernetes} → ${NEW_CLUSTER_VERSIONS.kubernetes}`;
 
 const account = new Account();
@@ -43,8 +43,13 @@ function readChangelogSteps(): readonly (readonly string[])[] {
   );
 }
 
-const [[INSTALL = "", PREVIEW = "", UP = ""] = [], [BOOTSTRAP = ""] = [], , [UP_WITH_PIN = ""] = []] =
-  readChangelogSteps();
+const [
+  [INSTALL = "", PREVIEW = ""] = [],
+  [UP = ""] = [],
+  [BOOTSTRAP = "", UP_WITH_KEY = ""] = [],
+  [DOCTOR = ""] = [],
+  [PREVIEW_WITH_PIN = "", UP_WITH_PIN = ""] = [],
+] = readChangelogSteps();
 
 function writeOlderPatches(stackFile: string): string {
   return stackFile.replaceAll(/v1\.14\.\d+/g, PREVIOUS.talos).replace(/"1\.36\.\d+"/, `"${PREVIOUS.kubernetes}"`);
@@ -95,15 +100,14 @@ describe("from the tarball", () => {
       0,
     );
     // There are three control plane nodes, because a single one can't change Talos in place.
-    await allowUnpagedSearches(async () => {
-      expectEnd(await enter(INIT.join(" ")), 0);
-      account.edit(
-        STACK_FILE,
-        (text) => writeOlderPatches(text).replaceAll(" # unverified", "").replace("count: 1", "count: 3") + GATEWAY,
-      );
-      expectEnd(await enter("npx palisade bootstrap dev --yes"), 0);
-      await deploy();
-    });
+    expectEnd(await enter(INIT.join(" ")), 0);
+    account.edit(
+      STACK_FILE,
+      (text) => writeOlderPatches(text).replaceAll(" # unverified", "").replace("count: 1", "count: 3") + GATEWAY,
+    );
+    expectEnd(await enter("npx palisade bootstrap dev --yes"), 0);
+    expectEnd(await enter(`npx palisade bootstrap dev --trust ${REPOSITORY} --yes`), 0);
+    await deploy();
     expectEnd(await enter(SAVE_BASELINE), 0);
   });
 
@@ -114,30 +118,45 @@ describe("from the tarball", () => {
     expectNodesKeptWithoutBootstrap(await enter(COMMENT));
   });
 
-  it("up replaces no node, keeps the gateway's load balancer, and updates Cilium in place", async () => {
-    const changes = await deploy(UP, OUTDATED_BOUNDARY);
+  it("up replaces no node, keeps the gateway's load balancer, and updates two add-ons in place", async () => {
+    const changes = await deploy();
     expect(listChangedNodes(changes)).toEqual([]);
     expect(changes.filter(({ urn }) => /web-.*load-balancer/.test(urn))).toEqual([]);
-    expect(changes.filter(({ urn }) => urn.endsWith("Release::add-ons-cilium"))).toMatchObject([
-      { operation: "update" },
-    ]);
+    const releases = changes.flatMap(
+      ({ urn, operation }) => /:Release::(.*)/.exec(urn)?.[1]?.concat(" ", operation) ?? [],
+    );
+    expect(releases.sort()).toEqual(["add-ons-falco update", "add-ons-metrics-server update"]);
+    expect((await enter(DOCTOR)).output).toMatch(/fail +deploy role +left to do/);
   });
 
-  it("bootstrap replaces the outdated boundary, for which doctor fails", async () => {
-    expect((await enter("npx palisade doctor dev")).output).toMatch(/fail +deploy role +left to do/);
+  it("protection.namedWriters protects the state and adds its alarm, and replaces no node", async () => {
+    account.edit(STACK_FILE, (text) => text.replace("palisade:protection:", "$&\n    namedWriters: true"));
     expectEnd(await enter(`${BOOTSTRAP} --yes`), 0, "Done.");
-    expect((await enter("npx palisade doctor dev")).output).toMatch(/pass +deploy role +its policies are current/);
+    const written = account.calls.flatMap(({ action, body }) => (action === "s3:PUT" ? String(body) : []));
+    const { Sid } = JSON.parse((await enter(`${BOOTSTRAP} --print`)).stdout).stateWritersStatement;
+    expect(written).toContainEqual(expect.stringContaining(Sid));
+    const changes = await deploy(UP_WITH_KEY);
+    expect(listChangedNodes(changes)).toEqual([]);
+    expect(changes.map(({ urn }) => urn)).toContainEqual(expect.stringMatching(/EventRule::.*trusted-resource-change/));
   });
 
-  it("the new pin makes admission reject tokens without an expiry, and needs no bootstrap", async () => {
+  it("doctor prints the command that limits GitHub's trust to the branch", async () => {
+    const command = `npx palisade bootstrap dev --trust ${REPOSITORY}:refs/heads/main`;
+    const before = await enter(DOCTOR);
+    expect(before.output).toMatch(/pass +deploy role +its policies are current/);
+    expect(before.text).toContain(command);
+    expectEnd(await enter(`${command} --yes`), 0, "Done.");
+    expect((await enter(DOCTOR)).text).not.toContain(REPOSITORY);
+  });
+
+  it("the new pin replaces no node, and needs no bootstrap", async () => {
     expectEnd(await enter(SAVE_BASELINE), 0);
     account.edit(STACK_FILE, raisePin);
-    expectNodesKeptWithoutBootstrap(await enter(COMMENT));
-    const changes = await deploy(UP_WITH_PIN);
-    expect(listChangedNodes(changes)).toEqual([]);
-    expect(changes.map(({ urn }) => urn)).toContainEqual(
-      expect.stringMatching(/:ValidatingAdmissionPolicyBinding::.*service-account-tokens-expire$/),
-    );
+    expectEnd(await enter(PREVIEW_WITH_PIN), 0, "PASSED dev");
+    const comment = await enter(COMMENT);
+    expectNodesKeptWithoutBootstrap(comment);
+    expect(comment.text).toContain(NEW_REQUIREMENT);
+    expect(listChangedNodes(await deploy(UP_WITH_PIN))).toEqual([]);
   });
 
   it("upgrade takes the patches, and the gate explains them", async () => {
@@ -199,6 +218,6 @@ describe("from a git URL", () => {
     const written = enterOffline("npx palisade upgrade dev --offline");
     expectEnd(written, 0, KUBERNETES_PATCH, "set controlPlane.count to 3");
     editStackFile(raisePin);
-    expectEnd(enterOffline(COMMENT), 0, NEW_CLUSTER_VERSIONS.kubernetes, "tokens without an expiry");
+    expectEnd(enterOffline(COMMENT), 0, NEW_CLUSTER_VERSIONS.kubernetes, NEW_REQUIREMENT);
   });
 });

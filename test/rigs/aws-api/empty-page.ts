@@ -9,16 +9,6 @@ import { dirname, join } from "node:path";
 
 const TOKEN = "after-the-empty-page";
 
-let requiresPageSize = true;
-
-/** Lets the mocks answer searches without a page size while `work` runs a release up to 0.5.0, which sets none. */
-export async function allowUnpagedSearches<T>(work: () => Promise<T>): Promise<T> {
-  requiresPageSize = false;
-  return await work().finally(() => {
-    requiresPageSize = true;
-  });
-}
-
 /** By the service's name in a signature: its package in the SDK, and an empty page in its protocol. */
 const SERVICES: Readonly<Record<string, { readonly client: string; render(action: string): string }>> = {
   ec2: { client: "ec2", render: () => `<Response><nextToken>${TOKEN}</nextToken></Response>` },
@@ -60,7 +50,7 @@ export function enforcePaging(
 function findPageSizeProblem(fields: readonly string[]): string | undefined {
   const namesResources = fields.some((name) => /^(?:\w+Ids?|GroupName|InstanceType)\.1$/.test(name));
   if (fields.includes("MaxResults")) return namesResources ? "names resources, and has MaxResults" : undefined;
-  return namesResources || !requiresPageSize ? undefined : "has no MaxResults: add it to operations/aws-pages.ts";
+  return namesResources ? undefined : "has no MaxResults: add it to operations/aws-pages.ts";
 }
 
 /** The SDK has a paginator for each action with pages. Looking for its file avoids loading the SDK. */
