@@ -262,11 +262,11 @@ describe("verify", () => {
     });
   });
 
-  test("only warns under that pin if a policy is missing together with its binding", async () => {
+  test("names a missing policy that is newer than that pin as not deployed", async () => {
     await change("delete", `${POLICY},${BINDING}`, "pods-stay-off-control-plane-nodes");
     expect(await findRow(ADMISSION)).toMatchObject({
       result: "pass",
-      seen: expect.stringMatching(/^warning .*missing: policy (pods-stay-off-control-plane-nodes), binding \1;/),
+      seen: expect.stringMatching(/; not deployed: policy (pods-stay-off-control-plane-nodes), binding \1;/),
     });
   });
 
