@@ -139,7 +139,7 @@ test("rebuild brings a lost majority back from a survivor that restarted, also i
   });
   expect(site.cluster.lab.nodes["control-plane-c"]).toEqual(survivor);
 
-  await killedAt(rebuild(), /\[2\/8/, "ec2:CreateReplaceRootVolumeTask");
+  await killedAt(rebuild(), /\] Restart the control plane/, "ec2:CreateReplaceRootVolumeTask");
   // The survivor may be wiped by now, and the dead nodes not yet.
   await killedAt([...rebuild(), "--discard-unsaved"], /\] Configure one/);
   const { log } = await site.call("reconcile", { request: "reconcile", seconds: 8 });
