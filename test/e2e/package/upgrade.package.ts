@@ -70,9 +70,9 @@ describe("from the tarball", () => {
   const GATEWAY = "  palisade:applications: { exposure: internet, pool: general, domain: apps.example.com }\n";
 
   /** Runs `up`, and returns what it has changed in the mock cloud. */
-  async function deploy(command = UP, ...printed: readonly string[]): Promise<readonly JournalEntry[]> {
+  async function deploy(command = UP): Promise<readonly JournalEntry[]> {
     const { length } = new Cloud(cloudFolder).journal();
-    expectEnd(await enter(`${command} --yes`), 0, ...printed);
+    expectEnd(await enter(`${command} --yes`), 0);
     return new Cloud(cloudFolder).journal().slice(length);
   }
 
@@ -107,7 +107,10 @@ describe("from the tarball", () => {
     );
     expectEnd(await enter("npx palisade bootstrap dev --yes"), 0);
     expectEnd(await enter(`npx palisade bootstrap dev --trust ${REPOSITORY} --yes`), 0);
+    // The first up checks the account, which lacks the older AMIs.
+    account.variables["PALISADE_SKIP_ACCOUNT_CHECK"] = "true";
     await deploy();
+    delete account.variables["PALISADE_SKIP_ACCOUNT_CHECK"];
     expectEnd(await enter(SAVE_BASELINE), 0);
   });
 
@@ -141,12 +144,12 @@ describe("from the tarball", () => {
   });
 
   it("doctor prints the command that limits GitHub's trust to the branch", async () => {
-    const command = `npx palisade bootstrap dev --trust ${REPOSITORY}:refs/heads/main`;
+    const command = `npx palisade bootstrap dev --trust ${REPOSITORY}:dev:refs/heads/main`;
     const before = await enter(DOCTOR);
     expect(before.output).toMatch(/pass +deploy role +its policies are current/);
     expect(before.text).toContain(command);
     expectEnd(await enter(`${command} --yes`), 0, "Done.");
-    expect((await enter(DOCTOR)).text).not.toContain(REPOSITORY);
+    expect((await enter(DOCTOR)).output).not.toMatch(/(?:warn|fail) +deploy role/);
   });
 
   it("the new pin replaces no node, and needs no bootstrap", async () => {
