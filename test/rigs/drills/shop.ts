@@ -90,11 +90,9 @@ export function describeBackdoors(): object {
     roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: "cluster-admin" },
     subjects: [{ kind: "ServiceAccount", namespace: "shop", name: "web" }],
   };
-  const metadata = { name: "backdoor", annotations: { "kubernetes.io/service-account.name": "web" } };
   return toList([
     [`${RBAC}/v1`, "RoleBinding", "backdoor", binding],
     [`${RBAC}/v1`, "ClusterRoleBinding", "backdoor", binding],
-    ["v1", "Secret", "backdoor", { metadata, type: "kubernetes.io/service-account-token" }],
   ]);
 }
 

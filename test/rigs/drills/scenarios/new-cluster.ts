@@ -5,6 +5,7 @@ import { toEc2Filters } from "../../../../operations/incidents/machines";
 import type { Drill } from "../drill";
 import { createVolume, describeApplication, describeBackdoors } from "../shop";
 import type { Site } from "../site";
+import { createTokenSecret } from "../token-secret";
 
 const RUNBOOK = "new-cluster";
 const SMALL = { "controlPlane.count": 1, "protection.disposable": true };
@@ -27,6 +28,7 @@ export async function run(drill: Drill): Promise<void> {
   writeFileSync(oldProject.file("backdoors.json"), JSON.stringify(describeBackdoors()));
   await drill.execute(`${KUBECTL} create -f old.json -f backdoors.json
 ${KUBECTL} rollout status deployment/web --timeout=240s`);
+  await createTokenSecret(drill, "shop", "backdoor", "web");
   const stolen = await readCredentials(drill);
   assert.deepEqual(await tryCredentials(drill, stolen), ["accepted", "accepted", "accepted"]);
   drill.say("fault", "an attacker has an administrator's certificate, a token and a talosconfig, and has left RBAC");

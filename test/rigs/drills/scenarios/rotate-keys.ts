@@ -12,15 +12,12 @@ import { Cloud } from "../../mock-cloud/cloud";
 import { addPeer, tryCredentials } from "../credential-trials";
 import type { Drill } from "../drill";
 import { interruptUp, prepareKeyChanges, runKubectl } from "../key-changes";
+import { createTokenSecret } from "../token-secret";
 
 const ROTATE = "npx palisade rotate drill";
 const TOKEN = "-n kube-system create token pod-client --duration=3h";
 const SECRET = "-n pod-client get secret old -o jsonpath={.data.word}";
 const POLL_SECONDS = 3;
-const LEGACY = {
-  metadata: { name: "legacy", annotations: { "kubernetes.io/service-account.name": "default" } },
-  type: "kubernetes.io/service-account-token",
-};
 
 export const pulumi = {};
 
@@ -43,7 +40,7 @@ export async function run(drill: Drill): Promise<void> {
   };
   await expectAll(old, true);
   await runKubectl(drill, "-n pod-client create secret generic old --from-literal=word=old");
-  assert.equal((await writer.api.ask("POST", "/api/v1/namespaces/pod-client/secrets", LEGACY)).status, 201);
+  await createTokenSecret(drill, "pod-client", "legacy", "default");
   const saved = writer.count;
   const before = await takeBackup(drill);
 
