@@ -3,8 +3,10 @@
  * and the cluster lacks. It changes no existing object, except for the PVCs that the user wants replaced.
  */
 
+import { TOKEN_SECRET_TYPE } from "../../model/kubernetes/admission";
 import { formatCliCommand } from "../../policy/spelling";
 import type { EtcdDatabase } from "../etcd/database";
+import { convertToJson } from "../etcd/object-json";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
 import { ExpectedError } from "../expected-error";
 import {
@@ -71,9 +73,17 @@ export async function readSavedNamespace(
   const objects = [...values]
     .map(([key, stored]) => decodeStoredObject(key, stored, ...secretboxKeys))
     .filter(({ metadata }) => metadata.namespace === namespace)
-    .filter((object) => findRestoreSkipReason(object) === undefined);
+    .filter((object) => findRestoreSkipReason(object) === undefined && !isTokenSecret(object));
   const claims = objects.filter(isPvc).map((stored) => decodeSavedPvc(stored, values));
   return { objects: [first, ...objects], claims: await addSavedPvcUsage(database, claims) };
+}
+
+/**
+ * Checks whether an object is a Secret with a service account token. Restoring one would undo the token's revocation,
+ * and admission rejects it.
+ */
+function isTokenSecret(object: StoredObject): boolean {
+  return object.kind === "Secret" && convertToJson(object).json["type"] === TOKEN_SECRET_TYPE;
 }
 
 /** Checks whether an etcd key stores the Namespace itself or one of its objects. */

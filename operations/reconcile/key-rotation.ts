@@ -185,7 +185,7 @@ async function listOldTokens({ keys }: ClusterSession, api: KubernetesApiConnect
   return names.length === 0
     ? []
     : [
-        `Secrets have a service account token of the old key: ${abbreviateList(names)}; create them again, and update their users`,
+        `Secrets have a service account token of the old key: ${abbreviateList(names)}; give their users a token that expires (kubectl create token), and delete these Secrets`,
       ];
 }
 

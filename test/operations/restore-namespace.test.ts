@@ -87,3 +87,12 @@ test("rejects a namespace that is being deleted", async () => {
   cluster.add("/api/v1/namespaces", { metadata: { name: "shop", deletionTimestamp: "2030-01-01T00:00:00Z" } });
   await expect(restore(cluster, [])).rejects.toThrow("shop: is still being deleted");
 });
+
+test("skips a Secret with a service account token, which may have been deleted to revoke it", async () => {
+  const metadata = { namespace: "shop", annotations: { "kubernetes.io/service-account.name": "ci" } };
+  const secrets = Object.entries({ token: "kubernetes.io/service-account-token", password: "Opaque" }).map(
+    ([name, type]) => ({ apiVersion: "v1", kind: "Secret", metadata: { ...metadata, name }, type }),
+  );
+  const { objects } = await readSavedNamespace(storeObjects(NAMESPACE, ...secrets), "shop");
+  expect(objects.map((object) => object.metadata.name)).toEqual(["shop", "password"]);
+});
