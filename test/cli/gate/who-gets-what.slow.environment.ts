@@ -127,7 +127,7 @@ it("raising the pin to 0.4.0 names the evictions, and a missing pin gets the lin
   );
   expect(raised.shown).toContain("evicts a new pod that writes more than 1Gi");
   const { shown } = await openPullRequest({ keys: { requirements: undefined } });
-  expect(shown).toContain('write `palisade:requirements: { version: "0.6.0" }`');
+  expect(shown).toContain('write `palisade:requirements: { version: "0.7.0" }`');
 });
 
 it("lowering the pin from 0.5.0 says that a gateway's requests can fail, and that a class is deleted", async () => {
