@@ -24,6 +24,8 @@ const IDENTIFIERS = [
   /(?<=:(?:user|federated-user|assumed-role\/[\w+=,.@-]{1,64})\/)[\w+=,.@/-]+/g,
   // Email addresses, and the user@host of Pulumi's locks, but not an image's digest or a package's version.
   /[\w.+[\]-]{1,64}@(?!sha256:|v?\d+\.\d)[\w.-]+/g,
+  // The name of IAM Identity Center's sign-in portal.
+  /[\w-]{1,64}(?=\.awsapps\.com)/g,
   // The names of other home folders, such as that of Windows in WSL.
   /(?<=\/(?:home|Users)\/)[^/\n]+/g,
   // IPv4 addresses, except those of the environment and of the machine itself.

@@ -4,7 +4,7 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
@@ -69,6 +69,15 @@ it.each([
   expect(["record", "p"].filter((name) => existsSync(join(folder, name)))).toEqual([]);
 });
 
+it.each(["package.json", "Pulumi.yaml"])("refuses a folder with a %s before it starts anything", async (name) => {
+  mkdirSync(join(folder, "p"));
+  writeFileSync(join(folder, "p", name), "");
+  const { code, output } = await runSuite(ID);
+  expect(code).toBe(2);
+  expect(output).toContain("--folder: must not contain a project");
+  expect(existsSync(join(folder, "record"))).toBe(false);
+});
+
 it("runs every step, and prints the removal script for its own environment", async () => {
   const { code, output, ran } = await runSuite(ID);
   expect([code, ran]).toEqual([0, "init preview bootstrap up kubeconfig shell shell shell up destroy"]);
@@ -102,6 +111,6 @@ it("destroys after Ctrl-C, and a second Ctrl-C doesn't interrupt that", async ()
     if (text.includes(" waits")) pressCtrlC();
     if (text.includes("destroy waits")) setTimeout(() => writeFileSync(join(folder, "record.go"), ""), 500);
   });
-  expect([code, ran]).toEqual([1, "init preview bootstrap up destroy"]);
-  expect(readReport()).toMatch(/up +interrupted.*destroy +passed/s);
+  expect([code, ran]).toEqual([1, "init preview bootstrap up diagnose destroy"]);
+  expect(readReport()).toMatch(/up +interrupted.*destroy +passed.*up waits.*diagnose, after up/s);
 });

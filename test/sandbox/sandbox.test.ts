@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { PRICE } from "./price";
 import { renderReport } from "./report";
+import { listSteps } from "./steps";
 
 const TARGET = { environment: "sandbox1a2b3", account: "111122223333", region: "eu-west-1" };
 const arn = "arn:aws:sts::111122223333:assumed-role/AcmeAdmin/alice.smith";
@@ -29,6 +30,7 @@ describe("the report", () => {
     ["the holder of a lock", "created by bob@laptop (pid 7)", /bob|laptop/],
     ["an access key's ID", `key ${"ASIA".padEnd(20, "Q")}`, /QQQ/],
     ["an organization", "policy/o-a1b2c3d4e5/service_control_policy", /a1b2c3d4e5/],
+    ["a sign-in portal", "open https://acme-corp.awsapps.com/start", /acme/],
     ["a public address", "from 203.0.113.7.", /113/],
     ["folders", `/srv/acme/project/index.ts ${PALISADE_ROOT}/cli`, new RegExp(`acme|${PALISADE_ROOT}`)],
     ["another home folder", "/mnt/c/Users/Bob Jones/bin/pulumi", /Bob|Jones/],
@@ -48,6 +50,11 @@ describe("the report", () => {
     expect(report(text)).toContain(`## diagnose, after up\n\n    ${text}\n`);
     expect(report(text)).toMatch(/up +failed +7 s/);
   });
+});
+
+it("starts no npx inside shell, because Debian's sh, which npx uses, would not pass Ctrl-C on", () => {
+  const inner = listSteps(TARGET).flatMap(({ command }) => / shell \S+ -- (\S+)/.exec(command)?.[1] ?? []);
+  expect(inner).toEqual(["palisade", "palisade", "palisade"]);
 });
 
 it("states the prices of Getting started", () => {

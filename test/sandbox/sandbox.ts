@@ -5,7 +5,7 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ExitCode, ExpectedError } from "../../cli/lib/exit";
 import { PALISADE_ROOT, toAbsolutePathFromUserCwd } from "../../cli/lib/root";
@@ -30,6 +30,8 @@ export async function testSandboxAccount(account: string, region: string, option
   const environment = `sandbox${randomBytes(3).toString("hex").slice(1)}`;
   const target = { environment, account, region };
   const folder = toAbsolutePathFromUserCwd(options.folder ?? join(dirname(PALISADE_ROOT), `palisade-${environment}`));
+  if (["package.json", "Pulumi.yaml"].some((name) => existsSync(join(folder, name))))
+    throw new ExpectedError(`--folder: must not contain a project, got ${folder}`, { next: "name a new folder" });
   mkdirSync(folder, { recursive: true });
   printLines(
     `Testing ${environment} in account ${account}, ${region}.`,
@@ -124,7 +126,8 @@ function describeRemoval({ environment, region }: Target, folder: string, result
   const section = guide.split(/^(?=## )/m).find((text) => text.startsWith("## Remove what bootstrap created")) ?? "";
   return [
     "The rest is yours to remove. Delete any EBS volume that destroy has listed with",
-    "aws ec2 delete-volume. Then follow this section of docs/guides/removal.md:",
+    `aws ec2 delete-volume --region ${region}. Then follow this section of`,
+    "docs/guides/removal.md:",
     "",
     section.replace(/^ENVIRONMENT=.*/m, `export AWS_REGION=${region}\nENVIRONMENT=${environment}`).trim(),
   ].join("\n");

@@ -14,7 +14,7 @@ export interface StepResult {
   readonly seconds?: number;
   /** Why the step has not run. */
   readonly reason?: string;
-  /** What a failed step printed, and what `diagnose` printed afterwards. */
+  /** What a failed or interrupted step printed, and what `diagnose` printed afterwards. */
   readonly output?: string;
   readonly diagnosis?: string;
 }
@@ -33,7 +33,8 @@ export type Shell = (
 
 /** Returns the steps before `destroy`. Those up to `kubectl` follow docs/guides/getting-started.md. */
 export function listSteps({ environment, account, region }: Target): readonly Step[] {
-  const asDeployRole = `npx palisade shell ${environment} -- npx palisade`;
+  // npx puts palisade on PATH. A second npx would start it with sh, which on Debian doesn't pass Ctrl-C on.
+  const asDeployRole = `npx palisade shell ${environment} -- palisade`;
   const kubeconfig = `.palisade/cluster-access/${environment}.admin.kubeconfig`;
   const identity = `identities/${environment}/snapshots.txt`;
   return [
@@ -41,7 +42,7 @@ export function listSteps({ environment, account, region }: Target): readonly St
       name: "install",
       // Without a repository of its own, `init` would write its workflows into one that contains the folder.
       command:
-        'git init --quiet && npm pack --silent "$CHECKOUT" && npm install --prefix . --save-exact ./palisade-*.tgz',
+        'git init --quiet && npm pack --loglevel=warn "$CHECKOUT" && npm install --prefix . --save-exact ./palisade-*.tgz',
       isLocal: true,
     },
     {
@@ -85,10 +86,10 @@ export async function runSteps(
     const start = performance.now();
     const { code, output } = await run(step, signal);
     const result = { name: step.name, seconds: Math.round((performance.now() - start) / 1000) };
-    if (signal?.aborted) return { ...result, status: "interrupted" };
-    if (code === 0) return { ...result, status: "passed" };
-    if (step.isLocal) return { ...result, status: "failed", output };
-    return { ...result, status: "failed", output, diagnosis: (await run(diagnose)).output };
+    if (code === 0 && !signal?.aborted) return { ...result, status: "passed" };
+    const status = signal?.aborted ? "interrupted" : "failed";
+    if (step.isLocal) return { ...result, status, output };
+    return { ...result, status, output, diagnosis: (await run(diagnose)).output };
   }
 
   const results: StepResult[] = [];

@@ -66,6 +66,8 @@ export class Project {
     const scripts = {
       // With the heap that cli/start.mjs gives a command.
       npx: `shift\nexec ${node} --min-semi-space-size=64 --initial-old-space-size=3000 ${start} "$@"`,
+      // npx puts this name on PATH.
+      palisade: 'exec npx palisade "$@"',
       // A kubeconfig names the checkout's start file, which would read the checkout's stack files.
       node: `[ "$1" = ${quote(join(PALISADE_ROOT, "cli/start.mjs"))} ] && exec npx "$@"\nexec ${node} "$@"`,
     };
