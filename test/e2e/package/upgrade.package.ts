@@ -129,7 +129,7 @@ describe("from the tarball", () => {
       ({ urn, operation }) => /:Release::(.*)/.exec(urn)?.[1]?.concat(" ", operation) ?? [],
     );
     expect(releases.sort()).toEqual(["add-ons-falco update", "add-ons-metrics-server update"]);
-    expect((await enter(DOCTOR)).output).toMatch(/fail +deploy role +left to do/);
+    expect((await enter(DOCTOR)).text).toContain("warn deploy role it lacks optional permissions");
   });
 
   it("protection.namedWriters protects the state and adds its alarm, and replaces no node", async () => {
