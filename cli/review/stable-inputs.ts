@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { isObject } from "../../config/read/schema-walk";
+import { getOrCompute } from "../../policy/stack/stack";
 import { PALISADE_ROOT, PROJECT_FOLDER } from "../lib/root";
 import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../offline/deployment";
 import { maskCertificatesAndPublicKeys } from "../offline/key-placeholders";
@@ -22,6 +23,8 @@ const START_FILE = relative(PROJECT_FOLDER, join(PALISADE_ROOT, "cli", "start.mj
  * contain their digest, and they may be missing in an offline preview.
  */
 const DOWNLOADED_CHARTS_FOLDER = ".palisade/charts/";
+/** The digests of assets, which are kept because all of Palisade's Lambda functions share one file of several MiB. */
+const digestsByPath = new Map<string, string | undefined>();
 
 /**
  * Returns a resource's inputs in a form that is the same in every run: object keys are sorted, secrets, certificates
@@ -45,7 +48,9 @@ function normalizeValue(value: unknown): unknown {
     return normalizeInputsForDigest(value);
   // An exported state already has the hash that Pulumi's engine computed for an asset. The asset's file is read only if
   // that hash is missing.
-  return hash ?? digestPath(resolve(PROJECT_FOLDER, path)) ?? normalizeText(path);
+  return (
+    hash ?? getOrCompute(digestsByPath, path, () => digestPath(resolve(PROJECT_FOLDER, path))) ?? normalizeText(path)
+  );
 }
 
 function normalizeText(text: string): string {
