@@ -126,14 +126,15 @@ export class BaseCheckout {
     return folders.find((above) => hasLockfile(this.locate(above))) ?? folders.find(hasLockfile) ?? folder;
   }
 
-  /** Returns Node's arguments for the base's Palisade, or for the running one if the base has none. */
+  /** Returns Node's arguments for the base's Palisade. The running one needs no launcher, and stands in for none. */
   private findCli(): readonly string[] {
     const candidates = [
       ...(realpathSync(PALISADE_ROOT) === this.project ? [this.project] : []),
       ...this.listFoldersUpToRoot(this.project).map((folder) => join(folder, "node_modules/palisade/dist")),
     ];
     const start = candidates.map((folder) => join(this.locate(folder), "cli/start.mjs")).find(existsSync);
-    return start === undefined ? [...process.execArgv, process.argv[1] ?? ""] : [start];
+    const isRunning = start === undefined || realpathSync(start) === join(PALISADE_ROOT, "cli/start.mjs");
+    return isRunning ? [...process.execArgv, process.argv[1] ?? ""] : [start];
   }
 
   private listFoldersUpToRoot(folder: string): readonly string[] {

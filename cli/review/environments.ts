@@ -68,8 +68,13 @@ async function runWorker(
   });
   let outcome: EnvironmentOutcome = { stack: environment, status: "error", message: PROGRAM_FAILED_MESSAGE };
   child.on("message", async (message: WorkerMessage) => {
-    if ("outcome" in message) outcome = message.outcome;
-    else child.send(await inputs[message.needs]);
+    if ("outcome" in message) {
+      outcome = message.outcome;
+      return;
+    }
+    // The report formats are loaded while the worker waits, because a core is free then.
+    if (message.needs === "baseline") setImmediate(() => require("./combined-formats"));
+    child.send(await inputs[message.needs]);
   });
   printLog(environment, (await waitForProcess(child, () => child.kill())).output);
   return outcome;
