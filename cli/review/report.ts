@@ -20,7 +20,7 @@ import {
   digestEachInput,
   type InputDigestsByUrn,
 } from "./resource-changes";
-import { normalizeInputsForDigest } from "./stable-inputs";
+import { type AssetDigests, normalizeInputsForDigest } from "./stable-inputs";
 
 /** The version of the JSON report's format. Increase it when the format changes. */
 export const GATE_REPORT_VERSION = 1;
@@ -100,9 +100,10 @@ export function buildGateReport(
   contents: ReportComparisonData = { flows: [], machines: {} },
 ): GateReport {
   const byUrn = new Map<string, object>(state.deployment.resources.map((resource) => [resource.urn, resource]));
+  const assets: AssetDigests = new Map();
   const stable = state.deployment.resources.map((resource) => ({
     ...resource,
-    inputs: normalizeInputsForDigest(resource.inputs),
+    inputs: normalizeInputsForDigest(resource.inputs, assets),
   }));
   return {
     reportVersion: GATE_REPORT_VERSION,

@@ -12,6 +12,8 @@ import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../offline/deploy
 import { maskCertificatesAndPublicKeys } from "../offline/key-placeholders";
 
 type Inputs = Readonly<Record<string, unknown>>;
+/** The digests of the assets that have been read, by path. Palisade's Lambda functions share one large file. */
+export type AssetDigests = Map<string, string | undefined>;
 
 /**
  * The relative path of Palisade's cli/start.mjs, which kubeconfigs run as their credential plugin. It is normalized in
@@ -23,34 +25,30 @@ const START_FILE = relative(PROJECT_FOLDER, join(PALISADE_ROOT, "cli", "start.mj
  * contain their digest, and they may be missing in an offline preview.
  */
 const DOWNLOADED_CHARTS_FOLDER = ".palisade/charts/";
-/** The digests of assets, which are kept because all of Palisade's Lambda functions share one file of several MiB. */
-const digestsByPath = new Map<string, string | undefined>();
 
 /**
  * Returns a resource's inputs in a form that is the same in every run: object keys are sorted, secrets, certificates
  * and public keys are replaced by placeholders, and assets by a digest of their content.
  */
-export function normalizeInputsForDigest(inputs: Inputs): Inputs {
+export function normalizeInputsForDigest(inputs: Inputs, assets: AssetDigests = new Map()): Inputs {
   return Object.fromEntries(
     Object.keys(inputs)
       .sort()
-      .map((key) => [key, normalizeValue(inputs[key])]),
+      .map((key) => [key, normalizeValue(inputs[key], assets)]),
   );
 }
 
-function normalizeValue(value: unknown): unknown {
+function normalizeValue(value: unknown, assets: AssetDigests): unknown {
   if (typeof value === "string") return normalizeText(value);
-  if (Array.isArray(value)) return value.map(normalizeValue);
+  if (Array.isArray(value)) return value.map((item) => normalizeValue(item, assets));
   if (!isObject(value)) return value;
   const { [PULUMI_SIGNATURE_KEY]: signature, path, hash } = value;
   if (signature === PULUMI_SECRET_SIGNATURE) return "[secret]";
   if (signature === undefined || typeof path !== "string" || path.includes(DOWNLOADED_CHARTS_FOLDER))
-    return normalizeInputsForDigest(value);
+    return normalizeInputsForDigest(value, assets);
   // An exported state already has the hash that Pulumi's engine computed for an asset. The asset's file is read only if
   // that hash is missing.
-  return (
-    hash ?? getOrCompute(digestsByPath, path, () => digestPath(resolve(PROJECT_FOLDER, path))) ?? normalizeText(path)
-  );
+  return hash ?? getOrCompute(assets, path, () => digestPath(resolve(PROJECT_FOLDER, path))) ?? normalizeText(path);
 }
 
 function normalizeText(text: string): string {
