@@ -58,11 +58,11 @@ it("exits with 1, names the rule, the resource and what to do, and shows no valu
 
   expect(code).toBe(1);
   const blocks = printed.join("").split("\n\n");
-  const findings = blocks.find((block) => block.includes("INF-03 talos-api-must-admit-administrators-only")) ?? "";
+  // What is public comes first, after the heading and the sample's older pin.
+  const findings = blocks[blocks.findIndex((block) => block.startsWith("Policies\nPin: 0.6.0.")) + 1] ?? "";
   expect(findings.replaceAll(/\s+/g, " ")).toBe(
     [
-      // What is public comes first.
-      "Policies Public",
+      "Public",
       "vpc.SecurityGroupIngressRule security-groups-worker-ingress-admin-to-worker-talos-api:",
       "opens 50000/tcp (Talos API) to every IPv4 address; only administrators and management functions may reach it.",
       "Remove the rule, or set its source to a security group whose palisade:role tag is admin or management-function, or a CIDR block that is listed under access in the stack file.",
