@@ -87,5 +87,6 @@ function translated(source, file, name) {
  */
 function formatSourceMapComment(map) {
   const data = Buffer.from(JSON.stringify({ ...JSON.parse(map), sources: [""] })).toString("base64");
-  return `//# sourceMappingURL=data:application/json;base64,${data}\n`;
+  // The comment is written in parts, because Pulumi's SDK would take it for this file's own, and fail to parse it.
+  return ["//# sourceMappingURL", `data:application/json;base64,${data}\n`].join("=");
 }

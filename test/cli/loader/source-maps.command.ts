@@ -27,3 +27,13 @@ function placeIn(checkout: string): string {
 it("name the checkout's own file", () => {
   for (const checkout of ["one", "other"]) expect(placeIn(checkout)).toContain(join(folder, checkout, "place.ts:2:"));
 });
+
+test("Pulumi's SDK formats a stack trace that passes through the loader", () => {
+  const file = join(folder, "with-sdk.ts");
+  const sdk = JSON.stringify(require.resolve("@pulumi/pulumi"));
+  writeFileSync(file, `require(${sdk});\nconsole.log(new Error("here").stack);\n`);
+  const { stdout } = spawnSync(process.execPath, ["--require", join(PALISADE_ROOT, "cli", "loader.cjs"), file], {
+    encoding: "utf8",
+  });
+  expect(stdout).toMatch(/^Error: here.*loader\.cjs/s);
+});
