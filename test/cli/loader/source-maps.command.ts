@@ -30,8 +30,9 @@ it("name the checkout's own file", () => {
 
 test("Pulumi's SDK formats a stack trace that passes through the loader", () => {
   const file = join(folder, "with-sdk.ts");
-  const sdk = JSON.stringify(require.resolve("@pulumi/pulumi"));
-  writeFileSync(file, `require(${sdk});\nconsole.log(new Error("here").stack);\n`);
+  // The SDK registers this formatter when the engine starts a program.
+  const formatter = JSON.stringify(require.resolve("source-map-support/register"));
+  writeFileSync(file, `require(${formatter});\nconsole.log(new Error("here").stack);\n`);
   const { stdout } = spawnSync(process.execPath, ["--require", join(PALISADE_ROOT, "cli", "loader.cjs"), file], {
     encoding: "utf8",
   });
