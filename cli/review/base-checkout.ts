@@ -126,7 +126,10 @@ export class BaseCheckout {
     return folders.find((above) => hasLockfile(this.locate(above))) ?? folders.find(hasLockfile) ?? folder;
   }
 
-  /** Returns Node's arguments for the base's Palisade. The running one needs no launcher, and stands in for none. */
+  /**
+   * Returns Node's arguments for the base's Palisade. If the base has the running installation, or none, they start the
+   * running one directly, without cli/start.mjs.
+   */
   private findCli(): readonly string[] {
     const candidates = [
       ...(realpathSync(PALISADE_ROOT) === this.project ? [this.project] : []),

@@ -38,7 +38,7 @@ export async function runGateForPullRequest(
       return [{ stack, status: "error", message: describeErrorForReport(error) }];
     }),
   ]);
-  // The formats are loaded after the evaluation, because they load every policy, which would delay its start.
+  // The formats are not imported, because they load every policy, which would delay the start of the evaluation.
   const { renderCombinedReport } =
     require("../../review/combined-formats") as typeof import("../../review/combined-formats");
   const project = getPathInRepository(PROJECT_FOLDER);
