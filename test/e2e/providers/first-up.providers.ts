@@ -175,6 +175,12 @@ it("answers kubectl top for every node", async () => {
   report(await kubectl("top nodes"));
 });
 
+it("answers kubectl top for the application's pod", async () => {
+  const readUsage = async () => (await site.kubectl("top", "pods", "--namespace=shop")).stdout;
+  await until(async () => /^web-/m.test(await readUsage()), 120, 5);
+  expect(await readUsage()).toMatch(/^web-\S+ +\d+m +\d+Mi/m);
+});
+
 it("has pulled the application's image from ECR, with the kubelet's credential provider", async () => {
   const { status } = await getPod("web");
   expect(status.containerStatuses[0].imageID).toBe(site.webImage);

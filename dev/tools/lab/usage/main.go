@@ -2,7 +2,8 @@
 //
 // A lab node's cgroup has no memory controller, so its kubelet reports no memory usage, and metrics-server discards the
 // whole sample. The proxy passes each scrape on with its token, verifies the kubelet's certificate with the cluster's
-// CA as metrics-server would, and replaces the node's memory usage with the machine's.
+// CA as metrics-server would, and replaces the node's memory usage with the machine's, and each container's with 1 MiB.
+// From version 0.9, metrics-server is ready only if it has samples of both nodes and pods (pkg/storage/storage.go).
 package main
 
 import (
@@ -28,10 +29,12 @@ import (
 const (
 	clusterCA = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt"
 	proxyCA   = "/tmp/proxy-ca.crt"
-	metric    = "node_memory_working_set_bytes"
 )
 
-var reported = regexp.MustCompile(`(?m)^` + metric + ` .*\n`)
+var (
+	nodeMemory      = regexp.MustCompile(`(?m)^(node_memory_working_set_bytes) 0\b`)
+	containerMemory = regexp.MustCompile(`(?m)^(container_memory_working_set_bytes\{.*\}) 0\b`)
+)
 
 func must[T any](value T, err error) T {
 	if err != nil {
@@ -96,7 +99,8 @@ func createProxy() http.Handler {
 
 			must(0, syscall.Sysinfo(&machine))
 			used := (machine.Totalram - machine.Freeram) * uint64(machine.Unit)
-			text := fmt.Sprintf("%s%s %d %d\n", reported.ReplaceAll(body, nil), metric, used, time.Now().UnixMilli())
+			text := nodeMemory.ReplaceAllString(string(body), fmt.Sprintf("$1 %d", used))
+			text = containerMemory.ReplaceAllString(text, "$1 1048576")
 			r.Body = io.NopCloser(strings.NewReader(text))
 			r.Header.Del("Content-Length")
 
