@@ -32,7 +32,7 @@ Example:
 Exit codes:
   0  every step that ran has passed
   1  one failed, or was interrupted
-  2  nothing was started (wrong usage, or other credentials)`,
+  2  nothing was started (wrong usage, other credentials, or no kubectl)`,
     )
     .action(async (account: string, region: string, options: SandboxOptions) => {
       const { testSandboxAccount } = require("./sandbox") as typeof import("./sandbox");

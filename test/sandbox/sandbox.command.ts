@@ -41,7 +41,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 async function runSuite(id: string, variables = {}, onText?: (text: string, pressCtrlC: () => void) => void) {
   const RECORD = join(folder, "record");
   const args = [join(PALISADE_ROOT, "cli/start.mjs"), "test:sandbox", id, "eu-west-1", "--folder", join(folder, "p")];
-  const env = { ...aws.variables, ...variables, RECORD, PATH: `${folder}${delimiter}${process.env["PATH"]}` };
+  const env = { ...aws.variables, RECORD, PATH: `${folder}${delimiter}${process.env["PATH"]}`, ...variables };
   const child = spawn(process.execPath, args, { env, detached: true });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
@@ -76,6 +76,14 @@ it.each(["package.json", "Pulumi.yaml"])("refuses a folder with a %s before it s
   expect(code).toBe(2);
   expect(output).toContain("--folder: must not contain a project");
   expect(existsSync(join(folder, "record"))).toBe(false);
+});
+
+it("refuses a machine without kubectl before it starts anything", async () => {
+  rmSync(join(folder, "kubectl"));
+  const { code, output } = await runSuite(ID, { PATH: folder });
+  expect(code).toBe(2);
+  expect(output).toMatch(/kubectl is not on PATH.*--skip kubectl/s);
+  expect(["record", "p"].filter((name) => existsSync(join(folder, name)))).toEqual([]);
 });
 
 it("runs every step, and prints the removal script for its own environment", async () => {

@@ -2,7 +2,7 @@
  * Tests Palisade in a real AWS account. The only AWS call of the suite itself asks whose credentials it has. Everything
  * else is done by the commands in steps.ts.
  */
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -32,6 +32,13 @@ export async function testSandboxAccount(account: string, region: string, option
   const folder = toAbsolutePathFromUserCwd(options.folder ?? join(dirname(PALISADE_ROOT), `palisade-${environment}`));
   if (["package.json", "Pulumi.yaml"].some((name) => existsSync(join(folder, name))))
     throw new ExpectedError(`--folder: must not contain a project, got ${folder}`, { next: "name a new folder" });
+
+  const skipped = Object.fromEntries((options.skip ?? []).map((name) => [name, "--skip"]));
+  // The administrator's kubeconfig needs MFA, which only IAM Identity Center provides without a prompt.
+  if (!caller.name.startsWith("AWSReservedSSO_"))
+    for (const name of ["kubeconfig", "kubectl"]) skipped[name] = "needs IAM Identity Center";
+  if (!skipped["kubectl"]) requireKubectl();
+
   mkdirSync(folder, { recursive: true });
   printLines(
     `Testing ${environment} in account ${account}, ${region}.`,
@@ -40,10 +47,6 @@ export async function testSandboxAccount(account: string, region: string, option
     formatDestroyCommand(folder, environment),
   );
 
-  const skipped = Object.fromEntries((options.skip ?? []).map((name) => [name, "--skip"]));
-  // The administrator's kubeconfig needs MFA, which only IAM Identity Center provides without a prompt.
-  if (!caller.name.startsWith("AWSReservedSSO_"))
-    for (const name of ["kubeconfig", "kubectl"]) skipped[name] = "needs IAM Identity Center";
   const results = await runSteps(target, createShell(folder), skipped, catchSignals());
 
   const report = join(folder, "report.md");
@@ -63,6 +66,15 @@ function requireConsent(account: string, caller: CallerIdentity): void {
   if (caller.type !== "assumed-role") {
     throw new ExpectedError(`Nothing was created: the test needs a role's credentials, got ${caller.arn}`, {
       next: "sign in with IAM Identity Center, or assume an administrator's role",
+    });
+  }
+}
+
+/** `up` checks the tools that it needs itself. kubectl is first used after `up`, when the environment costs money. */
+function requireKubectl(): void {
+  if (spawnSync("kubectl", ["version", "--client"]).error) {
+    throw new ExpectedError("Nothing was created: kubectl is not on PATH", {
+      next: "install kubectl, or add --skip kubectl",
     });
   }
 }
