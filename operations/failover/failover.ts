@@ -176,6 +176,7 @@ function planVolumes(
   { id, contents, origin, outcomes, overwritten, volumes: { restores } }: FailoverRestoreData,
 ): readonly ProcedureStep[] {
   const { cluster, config } = operations;
+  const pvcCount = restores.length === 1 ? "1 PVC" : `${restores.length} PVCs`;
   let created: ReadonlyMap<string, NewVolume> = new Map();
   const requireRestored = async (objects: readonly KubernetesObjectIdentity[]): Promise<void> => {
     const problems = await restoreMissingObjects(cluster, objects, origin);
@@ -183,7 +184,7 @@ function planVolumes(
   };
   return [
     {
-      text: `Create the volumes of ${restores.length} PVCs with the key of ${config.environment}`,
+      text: `Create the volumes of ${pvcCount} with the key of ${config.environment}`,
       run: async () => {
         created = await operations.createVolumes(restores, contents.claims);
         await requireUnchangedPvcs(cluster, config.environment, outcomes);
