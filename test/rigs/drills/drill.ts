@@ -1,10 +1,12 @@
 /** Runs a drill: a client writes while a scenario breaks the cluster and follows a runbook. */
 
 import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseDocument } from "yaml";
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { ExitCode } from "../../../cli/lib/exit";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
 import { OUTPUT_COLUMNS, wrapText } from "../../../cli/lib/terminal";
 import { parseStackFile } from "../../../config/read/stack-file";
@@ -93,13 +95,22 @@ export async function runDrill(name: string, scenario: Scenario): Promise<number
   try {
     const project = await startCluster(site, scenario, application);
     drill = new Drill(site, project, await connect(site), application);
-    return await drill.run(scenario);
+    const code = await drill.run(scenario);
+    if (code !== ExitCode.passed) saveLogs(site, name);
+    return code;
   } catch (error) {
     await application?.printDiagnostics();
+    saveLogs(site, name);
     throw error;
   } finally {
     await stop();
   }
+}
+
+function saveLogs({ cluster }: Site, name: string): void {
+  const folder = `.palisade/drill-logs/${name}`;
+  cluster.lab.saveLogs(join(PALISADE_ROOT, folder));
+  process.stderr.write(`The nodes' logs are in ${folder}.\n`);
 }
 
 async function startCluster(site: Site, scenario: Scenario, application: Application | undefined): Promise<Project> {

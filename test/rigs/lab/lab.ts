@@ -6,7 +6,9 @@ import { spawn } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import {
   closeSync,
+  cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   openSync,
@@ -187,6 +189,14 @@ export class Lab {
   /** The node's console output since its instance started. */
   console(name: string): string {
     return readFileSync(join(this.nodeFolder(name), "console"), "utf8");
+  }
+
+  /** Replaces the folder `to` with each node's console and the logs of its services, which `stop` deletes. */
+  saveLogs(to: string): void {
+    rmSync(to, { recursive: true, force: true });
+    const nodes = join(this.folder, "nodes");
+    for (const file of globSync(["*/console", "*/disk/var/log/*.log"], { cwd: nodes }))
+      cpSync(join(nodes, file), join(to, file.replace("disk/var/log/", "")));
   }
 
   /** Stops the node at once, as in a power cut. Its disk stays. */
