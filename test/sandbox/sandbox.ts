@@ -70,7 +70,10 @@ function requireConsent(account: string, caller: CallerIdentity): void {
   }
 }
 
-/** `up` checks the tools that it needs itself. kubectl is first used after `up`, when the environment costs money. */
+/**
+ * Throws if kubectl is not on PATH. Otherwise the test would fail only after `up`, when the environment already costs
+ * money.
+ */
 function requireKubectl(): void {
   if (spawnSync("kubectl", ["version", "--client"]).error) {
     throw new ExpectedError("Nothing was created: kubectl is not on PATH", {

@@ -191,7 +191,10 @@ export class Lab {
     return readFileSync(join(this.nodeFolder(name), "console"), "utf8");
   }
 
-  /** Replaces the folder `to` with each node's console and the logs of its services, which `stop` deletes. */
+  /**
+   * Copies each node's console output and service logs to the folder `to`, and deletes that folder's earlier contents.
+   * Terminated nodes are not included. Call it before `stop`, which deletes the logs.
+   */
   saveLogs(to: string): void {
     rmSync(to, { recursive: true, force: true });
     const nodes = join(this.folder, "nodes");
