@@ -72,10 +72,15 @@ func serve(ctx context.Context, provider tfprotov6.ProviderServer, names string)
 	pf.Main(ctx, bridged.Name, bridged, pf.ProviderMetadata{PackageSchema: []byte("{}")})
 }
 
-// Pulumi needs an ID for every resource, and Terraform does not: random_bytes has none.
+// Pulumi needs an ID for every resource, and Terraform does not. random_bytes has none, so Pulumi's plugin takes its
+// secret attribute base64 (provider/resources.go in pulumi/pulumi-random).
 func computeID(_ context.Context, state resource.PropertyMap) (resource.ID, error) {
-	for _, key := range []resource.PropertyKey{"id", "arn"} {
-		if value := state[key]; value.IsString() && value.StringValue() != "" {
+	for _, key := range []resource.PropertyKey{"id", "arn", "base64"} {
+		value := state[key]
+		for key == "base64" && value.IsSecret() {
+			value = value.SecretValue().Element
+		}
+		if value.IsString() && value.StringValue() != "" {
 			return resource.ID(value.StringValue()), nil
 		}
 	}
