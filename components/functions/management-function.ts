@@ -64,6 +64,8 @@ export function createEventBridgeTrigger(
       name,
       description,
       ...("eventPattern" in when ? { eventPattern: JSON.stringify(when.eventPattern) } : when),
+      // The state is set although it is the default, because the provider otherwise leaves a disabled rule as it is.
+      state: "ENABLED",
       tags: tagged(trigger.tags, name),
     },
     opts,

@@ -39,6 +39,14 @@ it("gives the provider aws:ignoreTags, and reports other aws: keys as warnings o
   );
 });
 
+// Without a state, the provider accepts whichever it finds, so `up --refresh` would leave a disabled rule off.
+it.each(TEST_ENVIRONMENT_NAMES)("sets the state of every EventBridge rule and snapshot policy of %s", (name) => {
+  const switched = resourcesOf(name).filter(({ type }) => /:(?:EventRule|LifecyclePolicy)$/.test(type));
+  expect(switched.map(getLogicalResourceName)).toContain("reconcile-schedule");
+  const unset = switched.filter(({ inputs }) => !String(inputs["state"]).startsWith("ENABLED"));
+  expect(unset.map(getLogicalResourceName)).toEqual([]);
+});
+
 /** Less what is new in every recording: throw-away keys, what is public of them, and digests. */
 function withoutKeys(resources: readonly RecordedResource[]): string {
   return (
