@@ -24,6 +24,7 @@ import { findRemediationChanges, writePropertyChanges } from "./remediation";
 import type { RequirementsVersion } from "./requirements";
 import { formatResourceLabel } from "./resource-label";
 import { formatCliCommand } from "./spelling";
+import { omitCopiedEntries } from "./stack/additions";
 import { readRequirementsPin } from "./stack/environment";
 import { buildStackView } from "./stack/existing-vpc";
 import { isInPalisadeComponent, isOwnStack } from "./stack/origin";
@@ -231,12 +232,26 @@ function cacheViewPerRequest(
   return (definition, resources) => {
     if (view === undefined || calledPolicies.has(definition)) {
       calledPolicies.clear();
-      view = buildStackView(resources.map((resource) => toStackResourceView(resource, inputs.get(resource.urn))));
+      const declared = selectDeclaredResources(resources, inputs);
+      view = buildStackView(declared.map((resource) => toStackResourceView(resource, inputs.get(resource.urn))));
       onView(view);
     }
     calledPolicies.add(definition);
     return view;
   };
+}
+
+/**
+ * Returns the resources that the program declares, which are those that resource policies have received. With
+ * `--refresh`, the engine also passes the resources that the run deletes or only reads (see `news` in its
+ * step_executor.go). Those that the program has removed but `--target` keeps look the same, so they are left out too.
+ * If the engine has called no resource policy, all resources are returned, because an empty stack would pass.
+ */
+function selectDeclaredResources(
+  resources: StackValidationArgs["resources"],
+  inputs: InputsByUrn,
+): StackValidationArgs["resources"] {
+  return inputs.size === 0 ? resources : resources.filter(({ urn }) => inputs.has(urn));
 }
 
 /**
@@ -280,9 +295,8 @@ function toResourceView(
 }
 
 /**
- * Builds the view of a resource for stack policies, from its outputs and inputs. `inputs` is undefined for a resource
- * that was removed from the program but stays in the stack because of `--target`. Resources that the program only reads
- * are never passed to this function (see `news` and `reads` in the engine's step_executor.go).
+ * Builds the view of a resource for stack policies, from its outputs and inputs. `inputs` is undefined if no resource
+ * policy has received the resource.
  */
 function toStackResourceView(
   resource: StackValidationArgs["resources"][number],
@@ -295,14 +309,15 @@ function toStackResourceView(
     ]),
   );
   const view = toResourceView(resource, dependencies);
+  const given = inputs && toResourceProperties(inputs);
   return {
     ...view,
     isComponent: resource.provider === undefined,
     parent: resource.parent?.urn,
     provider: resource.provider?.urn,
     props:
-      inputs === undefined
+      given === undefined
         ? omitComputedOutputs(view.props, (property) => Object.hasOwn(dependencies, property))
-        : mergeInputsAndOutputs(view.type, toResourceProperties(inputs), view.props),
+        : mergeInputsAndOutputs(view.type, given, omitCopiedEntries(view.type, given, view.props)),
   };
 }

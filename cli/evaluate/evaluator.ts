@@ -61,7 +61,7 @@ import { findPolicyAndCostCoverageGaps } from "./not-evaluated";
 import {
   hideTeamSecrets,
   toResourceViewWithInputs,
-  toResourceViewWithOutputs,
+  toStackResourceViews,
   type UntypedStateResource,
 } from "./state-view";
 import { evaluateSupport } from "./support";
@@ -237,8 +237,7 @@ function buildRemediatedViews(
     remediateResource(toResourceViewWithInputs(resource), remediating, suppressions),
   );
   const stack = buildStackView(
-    resources.map((resource, index) => {
-      const view = toResourceViewWithOutputs(resource);
+    toStackResourceViews(resources).map((view, index) => {
       const changes = (corrected[index]?.remedies ?? []).flatMap((remedy) => remedy.changes);
       return changes.length === 0 ? view : { ...view, props: withChanges(view.props, changes) };
     }),

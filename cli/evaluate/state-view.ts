@@ -2,6 +2,7 @@
 
 import { type StateResource as ExportedResource, type PropertyMap, readProviderUrn } from "../../model/state";
 import { isPalisadeResource } from "../../policy/acceptance/ownership";
+import { omitDeclaredEntries } from "../../policy/stack/additions";
 import { type ResourceView, toCanonicalType } from "../../policy/stack/stack";
 import { mergeInputsAndOutputs } from "../../policy/stack/stated-values";
 import { type ResourceProperties, toResourceProperties } from "../../policy/stack/value";
@@ -35,6 +36,16 @@ export function toResourceViewWithOutputs(resource: UntypedStateResource): Resou
 }
 
 /**
+ * Returns the resources of a state as policies for the whole stack get them, in the same order. A refresh's copies of
+ * declared rules, routes and IAM policies are left out.
+ */
+export function toStackResourceViews(resources: readonly UntypedStateResource[]): readonly ResourceView[] {
+  return omitDeclaredEntries(resources.map(toResourceViewWithOutputs), (index) =>
+    toResourceProperties(resources[index]?.inputs ?? {}),
+  );
+}
+
+/**
  * Returns the state with the secrets of the team's resources redacted, or the same state if they have none. By default,
  * Helm charts keep theirs, so that they are rendered as they are deployed.
  */
@@ -64,6 +75,9 @@ function toResourceView(resource: UntypedStateResource, props: ResourcePropertie
     parent: resource.parent,
     ...(resource.provider ? { provider: readProviderUrn(resource.provider) } : {}),
     ...(resource.custom === true && !resource.provider ? { hasUnlistedProvider: true } : {}),
-    propertyDependencies: resource.propertyDependencies ?? {},
+    // Older versions of Pulumi wrote null for a property without dependencies.
+    propertyDependencies: Object.fromEntries(
+      Object.entries(resource.propertyDependencies ?? {}).map(([property, urns]) => [property, urns ?? []]),
+    ),
   };
 }

@@ -11,7 +11,7 @@ import { isFromStackFile } from "../../policy/stack/origin";
 import type { ResourceView } from "../../policy/stack/stack";
 import type { PulumiStateForPolicies } from "../evaluate/evaluator";
 import { listReachableFlows } from "../evaluate/flows";
-import { toResourceViewWithOutputs } from "../evaluate/state-view";
+import { toStackResourceViews } from "../evaluate/state-view";
 import { estimateMonthlyCost, type PricedResource } from "../lib/cost/cost";
 import type { LoadedEnvironment } from "../lib/environment";
 import { readPalisadeVersion } from "../lib/project";
@@ -38,7 +38,7 @@ export function collectResourceDataForBaselineDiff(
   inClear?: PulumiStateForPolicies,
 ): ReportComparisonData {
   const { resources } = state.deployment;
-  const views = resources.map((resource) => toResourceViewWithOutputs(resource));
+  const views = toStackResourceViews(resources);
   const region = String(findHomeProvider(resources)?.inputs["region"]);
   return {
     flows: listFlows(views),

@@ -1,18 +1,22 @@
 /**
  * Finds rules, routes and IAM policies that were added outside Pulumi. The stack declares each of these as a separate
  * resource, so an addition shows up only in the outputs of its security group, network ACL, route table or role. A
- * refresh doesn't report such a change (pulumi/pulumi#16072).
+ * refresh doesn't report such a change (pulumi/pulumi#16072). It copies the declared entries into those outputs too, and
+ * this module removes the copies, so that policies evaluate each entry only where the program declares it.
  */
 import { createHash } from "node:crypto";
 import { defineStackPolicyPerResource, requireThat } from "../definition";
 import { TRAFFIC_DIRECTIONS } from "../kubernetes/network-policies";
 import { IAM_ROLE, SECURITY_GROUP } from "./aws-types";
+import { type ResourceView, StackView } from "./stack";
 import {
   areAllTrue,
   getAtPath,
   isAnyTrue,
+  isObjectValue,
   isUnknownOrSecret,
   type MaybeUnknown,
+  type ResourceProperties,
   type ResourceValue,
   toListKeepingUnknownAsElement,
   UNKNOWN,
@@ -29,6 +33,8 @@ type Entry = readonly ResourceValue[];
  * role (the "container").
  */
 interface Container {
+  /** The properties that hold the entries. */
+  readonly properties: readonly string[];
   /**
    * Lists the rules, routes or IAM policies that exist in AWS, from the outputs of their security group, network ACL,
    * route table or role.
@@ -101,6 +107,7 @@ function listRules(
  */
 export const RULE_DRIFT_READERS_BY_RESOURCE_TYPE: Readonly<Record<string, Container>> = {
   [SECURITY_GROUP]: {
+    properties: TRAFFIC_DIRECTIONS,
     list: (group) =>
       TRAFFIC_DIRECTIONS.flatMap((direction) =>
         pickValues(group, direction).flatMap((rule) => listRules(direction, rule, getAtPath(group, "id"))),
@@ -122,10 +129,12 @@ export const RULE_DRIFT_READERS_BY_RESOURCE_TYPE: Readonly<Record<string, Contai
   // Local and propagated routes, and those of gateway endpoints, are not reported as additions, because the provider's
   // `routes` output leaves them out.
   "aws:ec2/routeTable:RouteTable": {
+    properties: ["routes"],
     list: (table) => pickValues(table, "routes").flatMap(createEntryLister("route to", DESTINATION_PROPERTIES)),
     members: [["ec2/route:Route", "routeTableId", createEntryLister("route to", DESTINATION_PROPERTIES)]],
   },
   "aws:ec2/networkAcl:NetworkAcl": {
+    properties: TRAFFIC_DIRECTIONS,
     list: (acl) =>
       TRAFFIC_DIRECTIONS.flatMap((direction) =>
         pickValues(acl, direction).flatMap(createEntryLister(`${direction} rule`, "ruleNo")),
@@ -140,6 +149,7 @@ export const RULE_DRIFT_READERS_BY_RESOURCE_TYPE: Readonly<Record<string, Contai
     ],
   },
   [IAM_ROLE]: {
+    properties: ["inlinePolicies", "managedPolicyArns"],
     list: (role) => [
       ...pickValues(role, "inlinePolicies").flatMap(createEntryLister("inline policy", "name")),
       ...createEntryLister("policy", "managedPolicyArns")(role),
@@ -151,6 +161,74 @@ export const RULE_DRIFT_READERS_BY_RESOURCE_TYPE: Readonly<Record<string, Contai
     ],
   },
 };
+
+/** Returns the entries that separate resources declare for a container. */
+function listDeclaredEntries(stack: StackView, resource: ResourceView, { members }: Container): readonly Entry[] {
+  return members.flatMap(([type, property, list]) =>
+    stack.referrers(resource, `aws:${type}`, property).resources.flatMap(({ props }) => list(props)),
+  );
+}
+
+/** Returns the properties into which a refresh copies entries, apart from those that the program sets inline. */
+function listCopiedProperties(type: string, inputs: ResourceProperties): readonly string[] {
+  const properties = RULE_DRIFT_READERS_BY_RESOURCE_TYPE[type]?.properties ?? [];
+  return properties.filter((property) => getAtPath(inputs, property) === undefined);
+}
+
+/**
+ * Removes all copied entries from a resource's outputs, for the policy pack. The pack can't keep the additions among
+ * them, because they look like the copies of entries that this run or an earlier one has removed.
+ */
+export function omitCopiedEntries(
+  type: string,
+  inputs: ResourceProperties,
+  outputs: ResourceProperties,
+): ResourceProperties {
+  const copied = listCopiedProperties(type, inputs);
+  return copied.length === 0
+    ? outputs
+    : Object.fromEntries(Object.entries(outputs).filter(([property]) => !copied.includes(property)));
+}
+
+/**
+ * Removes the copies of declared entries from the resources of a state. Additions stay, so that every policy evaluates
+ * them, also on a team's own resources.
+ *
+ * @param readInputs Returns the inputs of the resource at an index.
+ */
+export function omitDeclaredEntries(
+  resources: readonly ResourceView[],
+  readInputs: (index: number) => ResourceProperties,
+): readonly ResourceView[] {
+  let stack: StackView | undefined;
+  return resources.map((resource, index) => {
+    const { type, props } = resource;
+    const container = RULE_DRIFT_READERS_BY_RESOURCE_TYPE[type];
+    if (container === undefined || container.list(props).length === 0) return resource;
+    stack ??= new StackView(resources);
+    const declared = listDeclaredEntries(stack, resource, container);
+    const reduced = listCopiedProperties(type, readInputs(index)).map((property) => {
+      const isDeclared = (element: ResourceValue): boolean => {
+        const entries = container.list({ id: props["id"] ?? null, [property]: [element] });
+        return entries.length > 0 && entries.every((one) => declared.some((other) => isSameEntry(one, other) === true));
+      };
+      const kept = pickValues(props, property).filter((element) => !isDeclared(element));
+      return [property, type === SECURITY_GROUP ? kept.map((rule) => omitDeclaredPeers(rule, isDeclared)) : kept];
+    });
+    return { ...resource, props: { ...props, ...Object.fromEntries(reduced) } };
+  });
+}
+
+/** Removes the declared sources or destinations from a rule that the provider has merged from several. */
+function omitDeclaredPeers(rule: ResourceValue, isDeclared: (rule: ResourceValue) => boolean): ResourceValue {
+  if (!isObjectValue(rule)) return rule;
+  const { protocol = null, fromPort = null, toPort = null } = rule;
+  const isAdded = (key: string, peer: ResourceValue) => !isDeclared({ protocol, fromPort, toPort, [key]: peer });
+  const peers = Object.entries(rule).flatMap(([key, value]) =>
+    Array.isArray(value) ? [[key, value.filter((peer) => isAdded(key, peer))]] : [],
+  );
+  return { ...rule, ...Object.fromEntries(peers), ...(!isAdded("self", true) && { self: false }) };
+}
 
 /**
  * Reports the rules, routes and IAM policies that Palisade's security groups, network ACLs, route tables and roles have
@@ -171,9 +249,7 @@ export const noRulesAddedOutsidePulumiPolicy = defineStackPolicyPerResource({
     const container = RULE_DRIFT_READERS_BY_RESOURCE_TYPE[resource.type];
     const isInPalisadeComponent = /(?:^|\$)palisade:/.test(resource.urn.split("::")[2] ?? "");
     if (container === undefined || !isInPalisadeComponent) return undefined;
-    const declared = container.members.flatMap(([type, property, list]) =>
-      stack.referrers(resource, `aws:${type}`, property).resources.flatMap(({ props }) => list(props)),
-    );
+    const declared = listDeclaredEntries(stack, resource, container);
     return container.list(resource.props).map((entry) => {
       const matches = (other: Entry) => isSameEntry(entry, other);
       const text = entry.map((value) => (isUnknownOrSecret(value) ? "[secret]" : value)).join(" ");

@@ -3,10 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../cli/evaluate/state-view";
 import { POLICIES } from "../../policy/catalog";
 import { noRulesAddedOutsidePulumiPolicy } from "../../policy/stack/additions";
 import { parseSuppressions } from "../../policy/suppressions";
 import { runCliCommand } from "../support/cli/command";
+import { copyMembersIntoOutputs } from "../support/policy/refreshed-state";
 import { getResourcesWithSecrets } from "../support/stack/recorded-environment";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-additions-"));
@@ -14,45 +16,13 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const ADMIN = "arn:aws:iam::aws:policy/AdministratorAccess";
 
-/** Each group, table, ACL and role lists its members, and the workers' role also has `attached`. */
-async function refresh(...attached: string[]) {
-  const all = await getResourcesWithSecrets("staging");
-  return all.map((resource) => {
-    const list = (type: string, key: string, id: unknown = resource.id) =>
-      all.filter((one) => one.type.endsWith(`:${type}`) && one.inputs[key] === id).map(({ inputs }) => inputs);
-    const listRules = (type: string) =>
-      list(type, "securityGroupId").map(
-        ({ ipProtocol, fromPort, toPort, description, cidrIpv4, prefixListId, referencedSecurityGroupId: peer }) => ({
-          protocol: ipProtocol,
-          fromPort,
-          toPort,
-          description,
-          cidrBlocks: [cidrIpv4 ?? []].flat(),
-          prefixListIds: [prefixListId ?? []].flat(),
-          securityGroups: peer && peer !== resource.id ? [peer] : [],
-          self: peer === resource.id,
-        }),
-      );
-    const listEntries = (isEgress: boolean) =>
-      list("NetworkAclRule", "networkAclId")
-        .filter(({ egress }) => egress === isEgress)
-        .map(({ ruleNumber, ruleAction, ...rest }) => ({ ...rest, ruleNo: ruleNumber, action: ruleAction }));
-    const read = {
-      SecurityGroup: { ingress: listRules("SecurityGroupIngressRule"), egress: listRules("SecurityGroupEgressRule") },
-      NetworkAcl: { ingress: listEntries(false), egress: listEntries(true) },
-      RouteTable: {
-        routes: list("Route", "routeTableId").map(({ destinationCidrBlock, ...rest }) => ({
-          ...rest,
-          cidrBlock: destinationCidrBlock,
-        })),
-      },
-      Role: {
-        inlinePolicies: list("RolePolicy", "role", resource.inputs["name"]),
-        managedPolicyArns: resource.urn.endsWith("::roles-worker") ? attached : [],
-      },
-    }[resource.type.replace(/^aws:.*:/, "")];
-    return { ...resource, outputs: { ...resource.outputs, ...read } };
-  });
+/** Returns staging after a refresh that found the policies `attached` on the workers' role. */
+async function refresh(...attached: string[]): Promise<readonly UntypedStateResource[]> {
+  return copyMembersIntoOutputs(await getResourcesWithSecrets("staging")).map((resource) =>
+    resource.urn.endsWith(":Role::roles-worker")
+      ? { ...resource, outputs: { ...resource.outputs, managedPolicyArns: attached } }
+      : resource,
+  );
 }
 
 async function runGate(resources: readonly object[], logged?: readonly { readonly urn: string }[]) {
@@ -71,6 +41,32 @@ it("fails for an attached policy, in the state or only in the log", async () => 
 
 it("passes every policy if the log is clean, although the state is stale", async () => {
   expect((await runGate(await refresh(ADMIN), await refresh())).stdout).toContain("PASSED staging");
+});
+
+const READ_EVERY_SECRET = {
+  Effect: "Allow",
+  Action: "secretsmanager:GetSecretValue",
+  Resource: "*",
+  Condition: { Bool: { "aws:SecureTransport": "true" } },
+};
+
+it.each([
+  ["route", /:Route::.*worker/, { natGatewayId: "", gatewayId: "igw-0123456789abcdef0" }, "INF-"],
+  ["network ACL rule", /:NetworkAclRule::.*control-plane/, { ruleAction: "deny" }, "INF-08"],
+  [
+    "inline policy",
+    /:RolePolicy::roles-worker/,
+    { policy: JSON.stringify({ Statement: [READ_EVERY_SECRET] }) },
+    "ACC-04",
+  ],
+])("fails for a declared %s that only the log shows as changed", async (_, pattern, change, id) => {
+  const changed = (await getResourcesWithSecrets("staging")).map((resource) =>
+    pattern.test(resource.urn) ? { ...resource, outputs: { ...resource.outputs, ...change } } : resource,
+  );
+  expect(await runGate(await refresh(), copyMembersIntoOutputs(changed))).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(new RegExp(`\\(failed: ${id}`)),
+  });
 });
 
 it("rejects an incomplete log, and a log without a state", async () => {

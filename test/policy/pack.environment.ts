@@ -5,6 +5,7 @@
 
 import * as proto from "@pulumi/pulumi/proto/analyzer_pb";
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../cli/evaluate/state-view";
 import { POLICIES } from "../../policy/catalog";
 import type { PolicyDefinition, ResourceScopedPolicy, StackScopedPolicy } from "../../policy/definition";
 import { toCrossGuardPolicies } from "../../policy/pack";
@@ -15,8 +16,9 @@ import {
   toResourceId,
   UNKNOWN_STRING,
 } from "../support/policy/fixture";
-import { createSecurityGroupResource, INGRESS_RULE_TOKEN } from "../support/policy/openings";
+import { createSecurityGroupResource, INGRESS_RULE_TOKEN, listOpeningVariants } from "../support/policy/openings";
 import { getRecordedState, listInapplicablePolicies, REQUIRED_TAG_VALUES } from "../support/policy/recorded-states";
+import { copyMembersIntoOutputs } from "../support/policy/refreshed-state";
 import {
   callSdkHandler,
   policySdkServer,
@@ -34,14 +36,18 @@ interface Answer {
   readonly notApplicable: readonly string[];
 }
 
-/** As the engine does it: every resource, then the stack. */
-async function analyzed(state: PulumiStateForPolicies, rules: readonly PolicyDefinition[] = POLICIES): Promise<Answer> {
+/** As the engine does it: every resource, then the stack. With `--refresh`, that includes what the run deletes. */
+async function analyzed(
+  state: PulumiStateForPolicies,
+  rules: readonly PolicyDefinition[] = POLICIES,
+  deleted: readonly UntypedStateResource[] = [],
+): Promise<Answer> {
   const policies = toCrossGuardPolicies(rules);
   const one = policySdkServer.makeAnalyzeRpcFun("palisade", "0.1.0", "advisory", policies);
   const whole = policySdkServer.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
   const responses = [
     ...(await Promise.all(state.deployment.resources.map((made) => callSdkHandler(one, toAnalyzeRequest(made))))),
-    await callSdkHandler(whole, toAnalyzeStackRequest(state)),
+    await callSdkHandler(whole, toAnalyzeStackRequest(createState(...state.deployment.resources, ...deleted))),
   ];
   const diagnostics = responses.flatMap((response) => response.getDiagnosticsList());
   const skipped = responses.map((response) => response.getNotApplicableList().map((item) => item.getPolicyName()));
@@ -104,6 +110,32 @@ describe("staging", () => {
     const answer = await analyzed(state, of("advisory"));
     expect(answer.findings).toEqual(advice);
     expect(answer.levels).toEqual(new Set([proto.EnforcementLevel.ADVISORY]));
+  });
+
+  describe("without the rules of a former administrators' network", () => {
+    let expected: readonly string[];
+    let removed: readonly UntypedStateResource[];
+    beforeAll(async () => {
+      expected = (await analyzed(state)).findings;
+      removed = state.deployment.resources
+        .filter(({ type, inputs }) => type === INGRESS_RULE_TOKEN && inputs["cidrIpv4"] === "10.200.10.0/24")
+        .map((rule) => ({
+          ...rule,
+          urn: `${rule.urn}-former`,
+          id: `${rule.id}-former`,
+          outputs: { ...rule.outputs, cidrIpv4: "10.200.20.0/24" },
+        }));
+      expect(removed).not.toEqual([]);
+    });
+
+    it("gets no finding for their copies from an earlier refresh", async () => {
+      const refreshed = copyMembersIntoOutputs([...state.deployment.resources, ...removed]).slice(0, -removed.length);
+      expect((await analyzed(createState(...refreshed))).findings).toEqual(expected);
+    });
+
+    it("gets no finding for them from the run that refreshes and deletes them", async () => {
+      expect((await analyzed(state, POLICIES, removed)).findings).toEqual(expected);
+    });
   });
 });
 
@@ -254,4 +286,18 @@ describe("the policies", () => {
       POLICIES.filter((rule) => rule.scope === "resource" && rule.types !== undefined).map(({ name }) => name),
     );
   });
+});
+
+describe("a refreshed security group", () => {
+  const listNames = async (...resources: readonly UntypedStateResource[]): Promise<readonly string[]> =>
+    (await analyzed(createState(NODES, ...resources))).findings
+      .filter((finding) => finding.startsWith("outgoing-traffic"))
+      .map((finding) => finding.replace(/^.*::([\w-]+): .*/s, "$1"));
+
+  it.each(listOpeningVariants("team", { protocol: "-1", peer: { cidr: "10.0.0.0/16" } }, "egress"))(
+    "has one finding for a rule, where the program declares it: $spelling",
+    async ({ resources, at }) => {
+      expect(await listNames(...copyMembersIntoOutputs(resources))).toEqual([at]);
+    },
+  );
 });
