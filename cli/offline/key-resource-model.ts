@@ -43,6 +43,15 @@ export function mockTlsOrRandomResourceOutputs(
   return model === undefined ? undefined : Promise.resolve(model(urn, inputs, keys));
 }
 
+/**
+ * Returns the ID that Pulumi's `random` plugin gives a resource with these mock outputs, or undefined for any other
+ * resource. The ID of a `RandomBytes` is its secret value (provider/resources.go in pulumi/pulumi-random).
+ */
+export function getRandomResourceId({ base64, result }: PropertyMap): string | undefined {
+  if (typeof base64 === "string") return base64;
+  return result === undefined ? undefined : "none";
+}
+
 async function mockPrivateKey(
   urn: string,
   inputs: PropertyMap,

@@ -29,7 +29,7 @@ import {
 } from "./aws-resource-model";
 import { type RecordedResource, type StackExport, UNKNOWN_VALUE_MARKER } from "./deployment";
 import { ESC_READ } from "./esc-values";
-import { mockTlsOrRandomResourceOutputs } from "./key-resource-model";
+import { getRandomResourceId, mockTlsOrRandomResourceOutputs } from "./key-resource-model";
 import { StackReferenceAndLookupMocks } from "./reads";
 import { runWithPatchedPulumiSdk } from "./sdk-bookkeeping";
 import { markSecretOutputs, redactSecretProperties, unwrapSecrets } from "./secret-marks";
@@ -413,9 +413,12 @@ class RecordingMonitor {
     const answer = (later: PropertyMap): RegisterResponse => {
       const outputs: PropertyMap = { ...inputs, ...computed.outputs, ...markSecretOutputs(later, secretOutputs) };
       if (custom) resource.outputs = outputs;
+      // A `tls` resource keeps its mock ID, so that inputs which use it are the same in two previews.
+      const id = getRandomResourceId(later) ?? computed.id;
+      if (id !== computed.id) resource.id = id;
       return {
         getUrn: () => urn,
-        getId: () => computed.id,
+        getId: () => id,
         getObject: () => ({ toJavaScript: () => outputs }),
         getPropertydependenciesMap: () => undefined,
         getResult: () => 0,

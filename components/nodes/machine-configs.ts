@@ -1,6 +1,5 @@
 import { createHash, createHmac } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import * as random from "@pulumi/random";
 import { buildMachineConfigDocuments, renderMachineConfig } from "../../model/machine/documents";
 import {
   type ControlPlaneOrWorkerMachinePlan,
@@ -14,6 +13,7 @@ import { encodeUserData, renderCanonicalDocuments } from "../../model/user-data"
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderConfigWithControlPlaneToken } from "../../pki/join-tokens";
 import { Component } from "../component";
+import { createRandomKey } from "./random-key";
 
 export { computeControlPlaneConfigDigests } from "../../model/machine/digests";
 
@@ -74,7 +74,7 @@ export class MachineConfigs extends Component {
       ]),
     );
     this.workers = this.buildWorkerUserData(machines, allSecrets);
-    const key = new random.RandomBytes(`${name}-digest-key`, { length: 32 }, this.child()).base64;
+    const key = createRandomKey(`${name}-digest-key`, this.child());
     // The redacted configurations are not marked as secret, because their digests reveal nothing about a secret to
     // anyone who lacks the HMAC key, and that key stays secret.
     this.redacted = pulumi.unsecret(

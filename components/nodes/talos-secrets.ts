@@ -9,6 +9,7 @@ import {
 } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { Component } from "../component";
+import { createRandomKey } from "./random-key";
 
 export interface TalosSecretsArgs {
   /**
@@ -45,17 +46,15 @@ export class TalosSecrets extends Component {
     super("palisade:talos:Secrets", name, opts);
     this.args = args;
     this.options = this.child({ protect: args.protect });
-    const createRandomBytes = (part: string) =>
-      new random.RandomBytes(`${name}-${part}`, { length: 32 }, this.options).base64;
     this.bundle = pulumi.secret(
       pulumi
         .output({
           cluster: {
-            id: createRandomBytes("cluster-id").apply(toUrlSafeBase64),
-            secret: createRandomBytes("cluster-secret"),
+            id: createRandomKey(`${name}-cluster-id`, this.options).apply(toUrlSafeBase64),
+            secret: createRandomKey(`${name}-cluster-secret`, this.options),
           },
           bootstrapToken: this.createToken("bootstrap-token"),
-          secretboxEncryptionSecret: createRandomBytes("secretbox"),
+          secretboxEncryptionSecret: createRandomKey(`${name}-secretbox`, this.options),
           trustdToken: this.createToken("trustd-token"),
           certs: {
             etcd: this.createCa("etcd", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "etcd"),

@@ -26,6 +26,7 @@ import { createStackConfig } from "../support/model/stack-config";
 import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
 const BYTES = "random:index/randomBytes:RandomBytes";
+const PASSWORD = "random:index/randomPassword:RandomPassword";
 const DIGEST = /(?:secret:hmac-sha256|certificate:sha256):[0-9a-f]{32}/g;
 /** The module itself: an import would be a copy. */
 const crypto = require("node:crypto") as typeof import("node:crypto");
@@ -74,20 +75,20 @@ interface Built {
   readonly compressed: number;
 }
 
-/** The value of every byte in the digest key. */
-const DIGEST_BYTE = 7;
+/** The index of the letter that the digest key's password repeats. */
+const DIGEST_LETTER = 7;
 
 async function build(
   contract: TalosVersionContract,
   /** "new": created by the program. */
   secrets: SecretsBundle | "new",
-  { digestByte = DIGEST_BYTE, ...options }: Partial<RecordingOptions> & { readonly digestByte?: number } = {},
+  { digestLetter = DIGEST_LETTER, ...options }: Partial<RecordingOptions> & { readonly digestLetter?: number } = {},
 ): Promise<Built> {
   let compressed = 0;
   const seen = { controlPlanes: {} as Record<string, string>, workers: {} as Record<string, string> };
   const marks: Promise<readonly [string, boolean]>[] = [];
   const mark = async (name: string, output: pulumi.Output<unknown>) => [name, await pulumi.isSecret(output)] as const;
-  const spy = jest.spyOn(crypto, "randomBytes").mockImplementation(() => Buffer.alloc(32, digestByte));
+  const spy = jest.spyOn(crypto, "randomInt").mockImplementation(() => digestLetter);
   const recording = await ProgramRecording.of(() => {
     const bundle =
       secrets === "new" ? new TalosSecrets("talos-secrets", { protect: true }).bundle : pulumi.secret(secrets);
@@ -243,8 +244,14 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
 describe("digests", () => {
   const digestsOf = ({ redacted }: Built) => new Set(JSON.stringify(redacted).match(DIGEST));
 
+  function readDigestKey(): { readonly password: string; readonly key: string } {
+    const { recording } = built.get("1.14") ?? raise();
+    const password = String(recording.inClear(PASSWORD, "machine-configs-digest-key").outputs["result"]);
+    return { password, key: createHash("sha256").update(password).digest("base64") };
+  }
+
   it("use the path, the value and a key; a certificate's is its plain SHA-256", () => {
-    const key = Buffer.alloc(32, DIGEST_BYTE).toString("base64");
+    const { key } = readDigestKey();
     const expected = Object.entries(getBundleValuesByPath(bundle)).map(([path, text]) =>
       path.endsWith(".crt")
         ? `certificate:sha256:${createHash("sha256").update(text).digest("hex").slice(0, 32)}`
@@ -271,7 +278,9 @@ describe("digests", () => {
   });
 
   it("differ with another key, except for certificates", async () => {
-    const [one, other] = [built.get("1.14") ?? raise(), await build("1.14", bundle, { digestByte: 8 })].map(digestsOf);
+    const [one, other] = [built.get("1.14") ?? raise(), await build("1.14", bundle, { digestLetter: 8 })].map(
+      digestsOf,
+    );
     const both = [...(one ?? [])].filter((digest) => other?.has(digest));
     expect(both.every((digest) => digest.startsWith("certificate:"))).toBe(true);
     expect(both).toHaveLength(4);
@@ -282,12 +291,14 @@ describe("digests", () => {
     expect(digestsOf(twins).size).toBe(Object.keys(getBundleValuesByPath(bundle)).length);
   });
 
-  it("use a secret key of 32 random bytes, created in the component", () => {
+  it("use a secret random key, created in the component", () => {
     const { recording } = built.get("1.14") ?? raise();
     expect(recording.names(BYTES)).toEqual(["machine-configs-digest-key"]);
-    expect(recording.inputs(BYTES, "machine-configs-digest-key")).toEqual({ length: 32 });
+    expect(recording.names(PASSWORD)).toEqual(["machine-configs-digest-key"]);
     expect(recording.orphans()).toEqual([]);
-    expect(JSON.stringify(recording.stack.deployment)).not.toContain(Buffer.alloc(32, DIGEST_BYTE).toString("base64"));
+    const { password, key } = readDigestKey();
+    const state = JSON.stringify(recording.stack.deployment);
+    expect([password, key].map((secret) => state.includes(secret))).toEqual([false, false]);
   });
 });
 

@@ -92,15 +92,19 @@ describe("the resources", () => {
     }
   });
 
-  it("have 32 random bytes for IDs and keys, and 6 and 16 digits and lower-case letters for tokens", () => {
-    const bytes = { length: 32 };
+  it("have a marker and a password for IDs and keys, and 6 and 16 digits and lower-case letters for tokens", () => {
+    const bytes = { length: 1 };
     expect(inputsOf(BYTES)).toEqual({
       "talos-secrets-cluster-id": bytes,
       "talos-secrets-cluster-secret": bytes,
       "talos-secrets-secretbox": bytes,
     });
     const word = (length: number) => ({ length, lower: true, numeric: true, upper: false, special: false });
+    const password = { length: 64, special: false };
     expect(inputsOf(WORD)).toEqual({
+      "talos-secrets-cluster-id": password,
+      "talos-secrets-cluster-secret": password,
+      "talos-secrets-secretbox": password,
       "talos-secrets-bootstrap-token-id": word(6),
       "talos-secrets-bootstrap-token-secret": word(16),
       "talos-secrets-trustd-token-id": word(6),
@@ -143,9 +147,13 @@ describe("the bundle", () => {
     const word = (part: string) => recording.inClear(WORD, `talos-secrets-${part}`).outputs["result"];
     expect(bundle.bootstrapToken).toBe(`${word("bootstrap-token-id")}.${word("bootstrap-token-secret")}`);
     expect(bundle.trustdToken).toBe(`${word("trustd-token-id")}.${word("trustd-token-secret")}`);
-    const bytes = (part: string) => recording.inClear(BYTES, `talos-secrets-${part}`).outputs["base64"];
-    expect(bundle.cluster.secret).toBe(bytes("cluster-secret"));
-    expect(bundle.secretboxEncryptionSecret).toBe(bytes("secretbox"));
+    const hash = (part: string) =>
+      crypto
+        .createHash("sha256")
+        .update(String(word(part)))
+        .digest("base64");
+    expect(bundle.cluster.secret).toBe(hash("cluster-secret"));
+    expect(bundle.secretboxEncryptionSecret).toBe(hash("secretbox"));
   });
 
   it("has only the cluster's ID in URL-safe base64, with padding", async () => {
@@ -162,25 +170,26 @@ describe("the bundle", () => {
     for (const [, text] of pem) expect(text).toMatch(/^-----BEGIN [^\n]+-----\n[^\r]+\n-----END [^\n]+-----\n$/);
   });
 
-  it("is secret, so that the stored state has none of it in plain text, and the state for policies has all", () => {
+  it("is secret, so that the stored state has none of it in plain text, and policies get all but the derived keys", () => {
     expect(secret).toBe(true);
     expect(listBundleSecretPaths(bundle)).toHaveLength(10);
     expect(findBundleSecretsInText(JSON.stringify(recording.stack.deployment), bundle)).toEqual([]);
+    const derived = ["cluster.id", "cluster.secret", "secrets.secretboxencryptionsecret"];
     expect(findBundleSecretsInText(JSON.stringify(recording.stack.withSecrets), bundle)).toEqual(
-      listBundleSecretPaths(bundle),
+      listBundleSecretPaths(bundle).filter((path) => !derived.includes(path)),
     );
   });
 
   it("is unknown until the providers have created it", async () => {
     const { recording: first, bundle: made } = await build(true, { ids: "unknown" });
     expect(made).toBeUndefined();
-    expect(TYPES.map((type) => first.names(type).length)).toEqual([5, 4, 3, 4]);
+    expect(TYPES.map((type) => first.names(type).length)).toEqual([5, 4, 3, 7]);
   });
 });
 
 it.each([true, false])("is protected from deletion if configured: %s", async (protect) => {
   const { recording: built } = protect ? { recording } : await build(false);
   const all = TYPES.flatMap((type) => built.all(type));
-  expect(all).toHaveLength(16);
+  expect(all).toHaveLength(19);
   expect(all.filter((resource) => (resource.protect === true) !== protect)).toEqual([]);
 });

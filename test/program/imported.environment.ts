@@ -56,7 +56,7 @@ function countGeneratedResources({ deployment }: RecordedStack): readonly string
     .sort();
 }
 
-const NEVER_IMPORTED = ["RandomBytes machine-configs-digest-key"];
+const NEVER_IMPORTED = ["RandomBytes machine-configs-digest-key", "RandomPassword machine-configs-digest-key"];
 
 it("encrypted with age: nodes get that bundle, no CA is created, and every policy passes", async () => {
   const stack = await recordStackFile(stagingWith({ [BUNDLE]: encrypted, [IDENTITY]: identity }));

@@ -52,6 +52,8 @@ function withoutKeys(resources: readonly RecordedResource[]): string {
   return (
     maskCertificatesAndPublicKeys(JSON.stringify(resources, undefined, 1))
       .replace(/(secret:hmac-sha256|certificate:sha256):[0-9a-f]{32}/g, "[$1]")
+      // The ID of a key's marker is its random byte.
+      .replace(/"id": "[A-Za-z0-9+/]{2}=="/g, '"id": "[MARKER]"')
       // Gzip in base64, as JSON: a worker's tokens are in it.
       .replace(/"plaintext": "\\"H4sI[A-Za-z0-9+/=]+\\""/g, '"plaintext": "[USER DATA]"')
   );
@@ -132,6 +134,7 @@ describe.each(TEST_ENVIRONMENT_NAMES)("every resource of %s", (environment) => {
     const unprotected = resourcesOf(environment).filter(({ type, protect }) => types.has(type) && !protect);
     // What digests are made with, and configurations of control planes: both may be made anew at any time.
     expect(unprotected.map(getLogicalResourceName).sort()).toEqual([
+      "machine-configs-digest-key",
       "machine-configs-digest-key",
       "node-secrets-machine-config-a",
       "node-secrets-machine-config-b",

@@ -137,7 +137,6 @@ describe("secrets of the cluster", () => {
   it.each([
     ["tls:index/privateKey:PrivateKey", "privateKeyPem"],
     ["tls:index/selfSignedCert:SelfSignedCert", "certPem"],
-    ["random:index/randomBytes:RandomBytes", "base64"],
     ["random:index/randomPassword:RandomPassword", "result"],
     ["aws:secretsmanager/secret:Secret", "arn"],
     ["aws:kms/key:Key", "arn"],

@@ -227,6 +227,12 @@ describe("random values", () => {
     expect(Buffer.from(String(hex), "hex").toString("base64")).toBe(base64);
   });
 
+  it("have the IDs of Pulumi's plugin: the value of random bytes, and none for a password", () => {
+    const findId = (name: string) => stack.deployment.deployment.resources.find(({ urn }) => urn.endsWith(name))?.id;
+    expect(findId("RandomBytes::bytes")).toBe(outputs("RandomBytes", "bytes")["base64"]);
+    expect(findId("RandomPassword::token")).toBe("none");
+  });
+
   it("use all of the requested characters, and no others", () => {
     const letters = (name: string) => [...new Set(String(outputs("RandomPassword", name)["result"]))].sort().join("");
     expect(letters("token")).toBe("0123456789abcdefghijklmnopqrstuvwxyz");

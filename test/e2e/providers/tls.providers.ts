@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { readdirSync, readlinkSync, realpathSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { mockTlsOrRandomResourceOutputs } from "../../../cli/offline/key-resource-model";
+import { getRandomResourceId, mockTlsOrRandomResourceOutputs } from "../../../cli/offline/key-resource-model";
 import { PreviewPrivateKeyGenerator } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
 import { parseSecretsBundle } from "../../../pki/bundle-yaml";
@@ -13,6 +13,7 @@ import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 interface Created {
   readonly type: string;
   readonly urn: string;
+  readonly id: string;
   readonly inputs: PropertyMap;
   readonly outputs: PropertyMap;
 }
@@ -47,6 +48,12 @@ test("the mocks return values of the same form", async () => {
       expect([urn, name, describeForm(value)]).toEqual([urn, name, describeForm(outputs[name])]);
     }
   }
+});
+
+test("the mocks return the same IDs for random values", () => {
+  const random = resources.filter(({ type }) => type.startsWith("random:"));
+  expect(random).toHaveLength(12);
+  expect(random.filter(({ id, outputs }) => id !== getRandomResourceId(outputs)).map(({ urn }) => urn)).toEqual([]);
 });
 
 /** Contains nothing secret, so a failure can print it. */

@@ -1,6 +1,6 @@
 /** Stands in for the tls and random providers. Keys, certificates and random values are real, and only the engine's state keeps them. */
 import { createHash, X509Certificate } from "node:crypto";
-import { mockTlsOrRandomResourceOutputs } from "../../../cli/offline/key-resource-model";
+import { getRandomResourceId, mockTlsOrRandomResourceOutputs } from "../../../cli/offline/key-resource-model";
 import { PreviewPrivateKeyGenerator } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
 import { changedPaths } from "./changes";
@@ -29,7 +29,7 @@ export class KeyModel implements ProviderModel {
     // New keys for each call, because a replacement has the same URN and needs another key.
     const computed = await mockTlsOrRandomResourceOutputs(type, urn, inputs, new PreviewPrivateKeyGenerator());
     if (computed === undefined) throw new Error(`no model of ${type}; add one to cli/offline/key-resource-model.ts`);
-    return { id: idOf(computed), outputs: { ...inputs, ...computed } };
+    return { id: getRandomResourceId(computed) ?? computeTlsResourceId(computed), outputs: { ...inputs, ...computed } };
   }
 
   previewUpdate({ outputs }: ResourceKnown, inputs: PropertyMap): PropertyMap {
@@ -52,14 +52,14 @@ export class KeyModel implements ProviderModel {
 }
 
 /**
- * Ids have the form of the real providers': the SHA-1 of the DER for public keys and requests, the serial number for certificates, "none" for random
- * values. An id is in plain text in every state and output, so nothing secret goes into it.
+ * Returns an ID in the form of the real provider's: the serial number of a certificate, or the SHA-1 of the DER of a
+ * public key or request.
  */
-function idOf(computed: PropertyMap): string {
+function computeTlsResourceId(computed: PropertyMap): string {
   const { certPem, publicKeyPem, certRequestPem } = computed;
   if (typeof certPem === "string") return BigInt(`0x${new X509Certificate(certPem).serialNumber}`).toString();
-  const pem = publicKeyPem ?? certRequestPem;
-  return typeof pem === "string" ? createHash("sha1").update(derOf(pem)).digest("hex") : "none";
+  const der = derOf(String(publicKeyPem ?? certRequestPem));
+  return createHash("sha1").update(der).digest("hex");
 }
 
 function derOf(pem: string): Buffer {
