@@ -207,9 +207,11 @@ function listUncoveredStatements(
     const wider = [...sameScope, ...sameShape.filter(hasAllValues)];
     return resources.some((resource) => {
       // Up to 0.5.0, statements on service-linked roles had conditions that only repeated the service in the ARN.
-      const candidates = resource.includes(":role/aws-service-role/")
-        ? present.filter((other) => other.isDenial === isDenial)
-        : wider;
+      // Up to 0.7.0, passing two of the environment's roles had a condition on the one service that each trusts.
+      const hadNeedlessCondition =
+        resource.includes(":role/aws-service-role/") ||
+        (actions.join() === "iam:PassRole" && /:role\/palisade-.+-(?:flow-logs|volume-snapshots)$/.test(resource));
+      const candidates = hadNeedlessCondition ? present.filter((other) => other.isDenial === isDenial) : wider;
       const covered = new Set(
         candidates
           .filter((statement) => statement.resources.includes(resource))

@@ -83,11 +83,8 @@ export async function checkDeployRoleIsCurrent(
   }
   if (others.length === steps.length || !lacksOnlyOptionalReads(role.current, role.wanted))
     return reportPendingBootstrapSteps(config, steps, "its policies are current");
-  const reads = {
-    text: "it lacks optional permissions to read resource metadata and its own policies",
-    isOptional: true,
-  };
-  return reportPendingBootstrapSteps(config, [...others, reads], "its policies allow the deployment");
+  const optional = { text: "it lacks optional permissions that a newer release has added", isOptional: true };
+  return reportPendingBootstrapSteps(config, [...others, optional], "its policies allow the deployment");
 }
 
 /**

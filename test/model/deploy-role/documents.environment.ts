@@ -277,18 +277,19 @@ describe("instances are launched from", () => {
 });
 
 describe("roles can be passed", () => {
-  it.each(CONFIGS)("only to the service that they trust: $environment", (config) => {
+  it.each(CONFIGS)("only to the service that they trust, unless it may not name itself: $environment", (config) => {
     // Pods and people assume their roles themselves: nobody passes them.
     for (const { arn, key, trust } of planRoles(config).filter((role) => !/^(?:pod|talos)-/.test(role.key))) {
       const [principal] = trust.Statement.map(({ Principal }) => Principal);
       const service = typeof principal === "object" ? String(principal["Service"]) : "";
-      const pass = (to: string) =>
+      const pass = (to?: string) =>
         simulateDeployRoleRequest(
-          { action: "iam:PassRole", resource: arn, context: { "iam:PassedToService": to } },
+          { action: "iam:PassRole", resource: arn, context: to === undefined ? {} : { "iam:PassedToService": to } },
           config,
         );
+      const otherwise = ["flow-logs", "volume-snapshots"].includes(key) ? "allowed" : "not allowed";
       expect([key, pass(service)]).toEqual([key, "allowed"]);
-      expect([key, pass("codebuild.amazonaws.com")]).toEqual([key, "not allowed"]);
+      expect([key, pass(), pass("codebuild.amazonaws.com")]).toEqual([key, otherwise, otherwise]);
     }
   });
 
