@@ -192,7 +192,8 @@ const backupSettingsSchema = z.strictObject({
     ],
   }),
   keepDays: defineStackFileKey(createIntegerRangeSchema(30, 365, "days").default(30), {
-    meaning: "Days that every backup, and every snapshot of a volume, is kept.",
+    meaning:
+      "Days that every backup, and every snapshot of a volume, is kept. S3 stores an expired backup for 90 more days, as a noncurrent version, so that a deletion can be undone.",
     limits: "30 to 365",
     example: 60,
     onChange: [
