@@ -94,11 +94,16 @@ it("runs every step, and prints the removal script for its own environment", asy
   expect(output).toMatch(/^export AWS_REGION=eu-west-1$.*^aws iam delete-role /ms);
 });
 
-it("diagnoses a failed step, destroys, and names nobody in the report", async () => {
+it("diagnoses both attempts of a failed up, destroys, and names nobody in the report", async () => {
   const { code, ran } = await runSuite(ID, { FAILING: "up" });
-  expect([code, ran]).toEqual([1, "init preview bootstrap up diagnose destroy"]);
+  expect([code, ran]).toEqual([1, "init preview bootstrap up diagnose up diagnose destroy"]);
   expect(readReport()).toMatch(/up +failed +\d+ s.*verify +not run.*destroy +passed.*diagnose as arn:aws:sts::\[hid/s);
   expect(readReport()).not.toMatch(new RegExp(`${ID}|alice|AWSReservedSSO`));
+});
+
+it("continues after a failed kubeconfig, and still exits with 1", async () => {
+  const { code, ran } = await runSuite(ID, { FAILING: "kubeconfig" });
+  expect([code, ran]).toEqual([1, "init preview bootstrap up kubeconfig diagnose shell shell shell up destroy"]);
 });
 
 it("doesn't show how to delete the state after a failed destroy", async () => {

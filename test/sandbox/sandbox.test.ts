@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { PRICE } from "./price";
 import { renderReport } from "./report";
-import { listSteps } from "./steps";
+import { isUnsuccessful, listSteps, runSteps, type Shell } from "./steps";
 
 const TARGET = { environment: "sandbox1a2b3", account: "111122223333", region: "eu-west-1" };
 const arn = "arn:aws:sts::111122223333:assumed-role/AcmeAdmin/alice.smith";
@@ -49,6 +49,43 @@ describe("the report", () => {
     const text = "ec2:CreateVpc on 10.20.0.0/16 by role/palisade-sandbox1a2b3-deploy, pause@sha256:ab, zod@4.6.7";
     expect(report(text)).toContain(`## diagnose, after up\n\n    ${text}\n`);
     expect(report(text)).toMatch(/up +failed +7 s/);
+  });
+});
+
+describe("after a failed step", () => {
+  /** Returns the steps that ran after `bootstrap`, and those that the report lists as failed or interrupted. */
+  async function runFailing(failing: readonly string[], interruptedIn?: string) {
+    const ran: string[] = [];
+    const interruption = new AbortController();
+    const shell: Shell = async ({ name }) => {
+      ran.push(name);
+      if (name === interruptedIn) interruption.abort();
+      return { code: failing.includes(name) ? 1 : 0, output: "" };
+    };
+    const results = await runSteps(TARGET, shell, {}, interruption.signal);
+    return [ran.slice(4).join(" "), results.filter(isUnsuccessful).map(({ name }) => name)];
+  }
+
+  it.each([
+    [["up"], "up diagnose up-again kubeconfig kubectl verify backup rebuild second-up destroy"],
+    [["up", "up-again"], "up diagnose up-again diagnose destroy"],
+    [["kubectl", "verify"], "up kubeconfig kubectl diagnose verify diagnose backup rebuild second-up destroy"],
+    [["backup"], "up kubeconfig kubectl verify backup diagnose destroy"],
+  ])("%j fail, and the test runs %s", async (failing, ran) => {
+    expect(await runFailing(failing)).toEqual([ran, failing]);
+  });
+
+  it.each([
+    ["up", "up", "up diagnose destroy"],
+    ["up", "diagnose", "up diagnose destroy"],
+    ["kubeconfig", "diagnose", "up kubeconfig diagnose destroy"],
+  ])("%s fails, and Ctrl-C in %s leaves only destroy", async (failing, interruptedIn, ran) => {
+    expect(await runFailing([failing], interruptedIn)).toEqual([ran, [failing]]);
+  });
+
+  it("up is repeated with a refresh", () => {
+    const [retry] = listSteps(TARGET).flatMap((step) => step.retry ?? []);
+    expect(retry?.command).toBe("npx palisade up sandbox1a2b3 --yes --refresh");
   });
 });
 

@@ -6,6 +6,10 @@ export interface Step {
   readonly command: string;
   /** True if the step changes nothing in AWS, and there is no environment to diagnose yet. */
   readonly isLocal?: true;
+  /** True if the test continues after this step has failed, because `backup` and `rebuild` do not depend on it. */
+  readonly mayFail?: true;
+  /** The step that runs once if this one fails. If it passes, the test continues. */
+  readonly retry?: Step;
 }
 
 export interface StepResult {
@@ -37,6 +41,7 @@ export function listSteps({ environment, account, region }: Target): readonly St
   const asDeployRole = `npx palisade shell ${environment} -- palisade`;
   const kubeconfig = `.palisade/cluster-access/${environment}.admin.kubeconfig`;
   const identity = `identities/${environment}/snapshots.txt`;
+  const up = `npx palisade up ${environment} --yes`;
   return [
     {
       name: "install",
@@ -52,25 +57,26 @@ export function listSteps({ environment, account, region }: Target): readonly St
     },
     { name: "preview", command: `npx palisade preview ${environment}`, isLocal: true },
     { name: "bootstrap", command: `npx palisade bootstrap ${environment} --yes` },
-    { name: "up", command: `npx palisade up ${environment} --yes` },
-    { name: "kubeconfig", command: `npx palisade kubeconfig ${environment} --role admin` },
+    { name: "up", command: up, retry: { name: "up-again", command: `${up} --refresh` } },
+    { name: "kubeconfig", command: `npx palisade kubeconfig ${environment} --role admin`, mayFail: true },
     {
       name: "kubectl",
       command: `kubectl --kubeconfig ${kubeconfig} --namespace hello rollout status deployment/hello --timeout 5m`,
+      mayFail: true,
     },
-    { name: "verify", command: `${asDeployRole} verify ${environment}` },
+    { name: "verify", command: `${asDeployRole} verify ${environment}`, mayFail: true },
     { name: "backup", command: `${asDeployRole} backups ${environment} --now --test` },
     {
       name: "rebuild",
       command: `${asDeployRole} rebuild ${environment} --identity ${identity} --replace-running --yes`,
     },
-    { name: "second-up", command: `npx palisade up ${environment} --yes --expect-no-changes` },
+    { name: "second-up", command: `${up} --expect-no-changes` },
   ];
 }
 
 /**
- * Runs the steps until one fails or is interrupted. Once `up` has started, `destroy` runs whatever happens, and is not
- * interrupted. `skipped` has the reason for each step that must not run.
+ * Runs the steps until one is interrupted, or fails without `mayFail` or a `retry` that passes. Once `up` has started,
+ * `destroy` runs whatever happens, and is not interrupted. `skipped` has the reason for each step that must not run.
  */
 export async function runSteps(
   target: Target,
@@ -93,10 +99,21 @@ export async function runSteps(
   }
 
   const results: StepResult[] = [];
+  let endReason: string | undefined;
   for (const step of listSteps(target)) {
-    const last = results.find(isUnsuccessful);
-    const reason = skipped[step.name] ?? (last && `after ${last.name}`);
-    results.push(reason ? { name: step.name, status: "not run", reason } : await runStep(step, interruption));
+    const reason = skipped[step.name] ?? endReason;
+    if (reason) {
+      results.push({ name: step.name, status: "not run", reason });
+      continue;
+    }
+    let result = await runStep(step, interruption);
+    // Ctrl-C during `diagnose` leaves the step's status at "failed".
+    if (result.status === "failed" && step.retry && !interruption?.aborted) {
+      results.push(result);
+      result = await runStep(step.retry, interruption);
+    }
+    results.push(result);
+    if (isUnsuccessful(result) && (!step.mayFail || interruption?.aborted)) endReason = `after ${result.name}`;
   }
   results.push(
     hasStarted(results, "up") ? await runStep(destroy) : { name: "destroy", status: "not run", reason: "no up" },

@@ -73,7 +73,9 @@ describe("an account in which up fails", () => {
     expectEnd(ended, 1, "no resources left", "ENVIRONMENT=sandbox");
     await expectNoVpcLeft();
     const report = readReport();
-    expect(report).toMatch(/ up failed \d+ s .* second-up not run after up destroy passed \d+ s/);
+    expect(report).toMatch(
+      / up failed \d+ s up-again failed \d+ s .* second-up not run after up-again destroy passed \d+ s/,
+    );
     expect(report).toMatch(/## diagnose, after up .*Planted/);
   });
 });
