@@ -530,3 +530,126 @@ e869deef-monitoring/dev/worker-general:
 e869deef-monitoring/dev/control-plane-a:
   meaning: 9ccf68916735bf00
   bytes: 9d6ecdaf61550af0
+d19f17f6/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+d19f17f6/prod/worker-general:
+  meaning: be8f038e905ec9fd
+  bytes: 7bd53a4d2d5fcc12
+d19f17f6/prod/control-plane-a:
+  meaning: 00784a90fa8ac645
+  bytes: 72c9ae2187fdaf90
+d19f17f6/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+d19f17f6/staging/worker-general:
+  meaning: 0e3ac8601e257f7b
+  bytes: c31baa2d67fb152f
+d19f17f6/staging/control-plane-a:
+  meaning: b5bf9d2661aedc76
+  bytes: 21ce84dc3b2ab666
+d19f17f6-init/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+d19f17f6-init/dev/worker-general:
+  meaning: 84e039a0c889e37c
+  bytes: 18383a13eae050ff
+d19f17f6-init/dev/control-plane-a:
+  meaning: a74961d80ad3efee
+  bytes: bc34033a6fd50395
+d19f17f6-init/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+d19f17f6-init/prod/worker-general:
+  meaning: be8f038e905ec9fd
+  bytes: 7bd53a4d2d5fcc12
+d19f17f6-init/prod/control-plane-a:
+  meaning: 00784a90fa8ac645
+  bytes: 72c9ae2187fdaf90
+d19f17f6-air-gapped/prod/boot-firewall:
+  meaning: 08a0515e39cd2e8e
+  bytes: a286fe3b5367f58a
+d19f17f6-air-gapped/prod/worker-general:
+  meaning: a9549d14d88efd94
+  bytes: 37c0cc3c0f54a4a7
+d19f17f6-air-gapped/prod/control-plane-a:
+  meaning: d52007150add4455
+  bytes: 0620706bf1e97c39
+d19f17f6-minimal/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+d19f17f6-minimal/dev/worker-general:
+  meaning: 7aaf9a0b8d58b64e
+  bytes: b28e39ae5c0c8af5
+d19f17f6-minimal/dev/control-plane-a:
+  meaning: cb98a858a59c3fee
+  bytes: 65b415d1594f6a2e
+d19f17f6-production/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+d19f17f6-production/prod/worker-general:
+  meaning: 7766b04277ea5440
+  bytes: 7e91f4e56d606190
+d19f17f6-production/prod/worker-batch:
+  meaning: 1ed9557785b6a977
+  bytes: 4481a03a2b33be02
+d19f17f6-production/prod/control-plane-a:
+  meaning: 8a52e6a42f5ce2a1
+  bytes: 5811fa63d3fd2948
+d19f17f6-shop/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+d19f17f6-shop/staging/worker-general:
+  meaning: 4b17e4197de5c59a
+  bytes: f4e4d1e100d9021d
+d19f17f6-shop/staging/control-plane-a:
+  meaning: 90403ac125868611
+  bytes: ce9737bc203f9b29
+d19f17f6-company/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+d19f17f6-company/prod/worker-general:
+  meaning: 6474d5c544df1d9b
+  bytes: b247521b38d72b04
+d19f17f6-company/prod/worker-ingress:
+  meaning: d8f48f74377bc4cb
+  bytes: c90aad366c546368
+d19f17f6-company/prod/control-plane-a:
+  meaning: 3366f1595ad7d929
+  bytes: 3c5c0dd446343298
+d19f17f6-existing-vpc/prod/boot-firewall:
+  meaning: e11f05899021f131
+  bytes: d66420e9a6b5238d
+d19f17f6-existing-vpc/prod/worker-general:
+  meaning: a4b7b3c90d2dc786
+  bytes: 412c9d7792504bdb
+d19f17f6-existing-vpc/prod/control-plane-a:
+  meaning: 07761d028d989a11
+  bytes: 660be8a17ba7cdc7
+d19f17f6-external-secrets/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+d19f17f6-external-secrets/dev/worker-general:
+  meaning: 7aaf9a0b8d58b64e
+  bytes: b28e39ae5c0c8af5
+d19f17f6-external-secrets/dev/control-plane-a:
+  meaning: cb98a858a59c3fee
+  bytes: 65b415d1594f6a2e
+d19f17f6-load-balancer/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+d19f17f6-load-balancer/staging/worker-general:
+  meaning: 8448e58c9a68bdc3
+  bytes: 41b98a8417750da0
+d19f17f6-load-balancer/staging/control-plane-a:
+  meaning: 56aed9030fe05bfc
+  bytes: e2325c5db60a7ad1
+d19f17f6-monitoring/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+d19f17f6-monitoring/dev/worker-general:
+  meaning: c2fa7f9df8245a88
+  bytes: 7909d500911c4681
+d19f17f6-monitoring/dev/control-plane-a:
+  meaning: 50cb2f5f8be2dad5
+  bytes: b3111748ce1b3778

@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { StackFile } from "../../../config/read/stack-file";
+import type { SecretsBundle } from "../../../pki/bundle";
+import { parseSecretsBundle } from "../../../pki/bundle-yaml";
 import { type EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { reportsHeldChanges } from "../../rigs/engine/operations";
 import { findPulumi } from "../../rigs/engine/pulumi-command";
@@ -38,6 +40,14 @@ export async function onEngine(
 
 export function removeStacks(): void {
   for (const stack of createdStacks.splice(0)) stack.remove();
+}
+
+/** Returns the secrets bundle that the mock of Secrets Manager holds. */
+export function readStoredBundle(stack: EngineStack): SecretsBundle {
+  const texts = stack.cloud().resources.map(({ inputs }) => String(inputs["secretString"]));
+  const read = parseSecretsBundle(texts.find((text) => text.includes("k8saggregator")) ?? "", new Date());
+  if (!("bundle" in read)) throw new Error("the mock of Secrets Manager has no valid secrets bundle");
+  return read.bundle;
 }
 
 /** Fails with what the engine said. */

@@ -4,12 +4,14 @@ import type { EvaluationFinding } from "../../../cli/evaluate/evaluation";
 import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
 import type { RecordedResource, StackExport } from "../../../cli/offline/deployment";
+import type { SecretsBundle } from "../../../pki/bundle";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
+import { findBundleSecretsInText } from "../../support/components/secret-texts";
 import { evaluateWithSuppressions } from "../../support/policy/suppressed-evaluation";
 import { detectSecretKind } from "../../support/secret-scan/secret-text";
 import { getRecordedEnvironment, type TestEnvironmentName } from "../../support/stack/recorded-environment";
 import { type Compared, differences, FIELDS_IN_PREVIEW_EVENTS, secretPaths } from "./comparison";
-import { onEngine, removeStacks, succeeded } from "./engine-run";
+import { onEngine, readStoredBundle, removeStacks, succeeded } from "./engine-run";
 
 interface EngineObservations {
   readonly preview: EngineRun;
@@ -17,6 +19,7 @@ interface EngineObservations {
   /** As `pulumi stack export`. */
   readonly state: readonly Compared[];
   readonly stateText: string;
+  readonly bundle: SecretsBundle;
   /** As `npm run gate -- --state` reads it, its secrets encrypted or shown. */
   readonly exported: Readonly<Record<"encrypted" | "shown", PulumiStateForPolicies>>;
   /** Texts in the inputs of what the stand-in of AWS has made. */
@@ -50,6 +53,7 @@ export function parityOf(environment: TestEnvironmentName): void {
         up,
         state: (exported.deployment.resources ?? []) as readonly Compared[],
         stateText: JSON.stringify(exported),
+        bundle: readStoredBundle(stack),
         exported: {
           encrypted: selectResourcesForPolicies(exported),
           shown: selectResourcesForPolicies(await stack.exportedInClear()),
@@ -135,6 +139,8 @@ export function parityOf(environment: TestEnvironmentName): void {
 
     it("has no key material in plain text in the exported state, nor in what the engine printed", () => {
       expect(detectSecretKind(seen.stateText)).toBeUndefined();
+      // Random bytes have no recognizable form, so the bundle's values are searched for.
+      expect(findBundleSecretsInText(seen.stateText + seen.up.printed, seen.bundle)).toEqual([]);
       expect(packedSecrets(exportedTexts(seen.state))).toEqual([]);
       // User data is in the cloud as the nodes get it: what is looked for can be found.
       expect(packedSecrets(seen.cloud)).toContain("a token");

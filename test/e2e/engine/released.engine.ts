@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
 import type { StackFile } from "../../../config/read/stack-file";
@@ -11,6 +12,7 @@ import { netChanges } from "../../rigs/engine/operations";
 import { copyProgram, type SourceEdit } from "../../rigs/engine/project";
 import type { CloudResource } from "../../rigs/mock-cloud/cloud";
 import { ClusterModel } from "../../rigs/mock-cloud/cluster-model";
+import { findBundleSecretsInText } from "../../support/components/secret-texts";
 import { changeStackFileSection, fillInIssuerUrl } from "../../support/stack/changed-settings";
 import {
   addBackups,
@@ -20,10 +22,11 @@ import {
   STACKS_OF_7B8E0DB,
   STACKS_OF_61C245CF,
   STACKS_OF_2214802D,
+  STACKS_OF_D19F17F6,
   STACKS_OF_E869DEEF,
   writeReleasedProgram,
 } from "../released/projects";
-import { expectHeldBack, expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
+import { expectHeldBack, expectRejection, onEngine, readStoredBundle, removeStacks, succeeded } from "./engine-run";
 
 const SOURCES = ["components", "config", "functions", "model", "operations", "pki", "policy/spelling.ts", "program"];
 const NO_POLICIES = { policies: false };
@@ -226,6 +229,7 @@ test.each([
   ...STACKS_OF_61C245CF,
   ...STACKS_OF_2214802D,
   ...STACKS_OF_E869DEEF,
+  ...STACKS_OF_D19F17F6,
 ])("%s updates %s with the policy pack, and keeps its nodes", async (project, environment) => {
   const stackFile = fillInIssuerUrl(readReleasedStack(project, environment));
   const { stack } = await onEngine(stackFile);
@@ -253,6 +257,48 @@ test("an environment of 0.6.0 turns on protection.namedWriters, and keeps its no
   const changed = updated.log.changes.map(({ urn }) => urn);
   expect(changed).toContainEqual(expect.stringMatching(/EventRule::.*trusted-resource-change/));
   expect(changed.filter((urn) => /:(?:Instance|LaunchTemplate)::/.test(urn))).toEqual([]);
+});
+
+test("a refreshed state of 0.7.0 keeps its keys and nodes, and a rotation puts no new key into plain text", async () => {
+  const stackFile = fillInIssuerUrl(readReleasedStack("d19f17f6", "staging"));
+  const { stack } = await onEngine(stackFile);
+  installRelease(stack, "d19f17f6");
+  succeeded(await stack.up(NO_POLICIES));
+  succeeded(await stack.refresh());
+  const bundle = readStoredBundle(stack);
+  // These digests depend on the digest key, which is not in the bundle.
+  const readDigests = (): unknown =>
+    stack.exported().deployment.resources?.find(({ type }) => type.endsWith(":MachineConfigs"))?.outputs?.["redacted"];
+  const digests = readDigests();
+  expect(JSON.stringify(digests)).toContain("secret:hmac-sha256:");
+  expect(findBundleSecretsInText(JSON.stringify(stack.exported()), bundle)).toEqual([
+    "cluster.id",
+    "cluster.secret",
+    "secrets.secretboxencryptionsecret",
+  ]);
+
+  installCurrent(stack, "d19f17f6");
+  const ofKeysAndNodes = /\$(?:random|tls):|:(?:Instance|LaunchTemplate|SecretVersion)::/;
+  for (const { log } of [succeeded(await stack.preview(NO_POLICIES)), succeeded(await stack.up())]) {
+    const changes = log.changes.filter(({ urn }) => ofKeysAndNodes.test(urn));
+    expect(changes.map(({ kind, type }) => `${kind} ${type}`)).toEqual(
+      Array<string>(4).fill("create random:index/randomPassword:RandomPassword"),
+    );
+  }
+  expect(isDeepStrictEqual(readStoredBundle(stack), bundle)).toBe(true);
+  expect(readDigests()).toEqual(digests);
+
+  await stack.configure(changeStackFileSection(stackFile, "keys", { rotation: "1-accept" }));
+  const withDiff = { ...NO_POLICIES, variables: { PULUMI_OPTION_DIFF: "true" } };
+  const accepted = succeeded(await stack.up(withDiff));
+  await stack.configure(changeStackFileSection(stackFile, "keys", { rotation: "1-issue" }));
+  // This stage protects the new keys, so its diff shows their IDs.
+  const issued = succeeded(await stack.preview(withDiff));
+  expect(/\[id=.*\n.*RandomBytes::talos-secrets-1-secretbox/.test(issued.printed)).toBe(true);
+  const texts = [accepted.printed, issued.printed, JSON.stringify(stack.exported())];
+  const next = readStoredBundle(stack).accepted ?? bundle;
+  // A rotation keeps the cluster's ID.
+  expect(findBundleSecretsInText(texts.join("\n"), next)).toEqual(["cluster.id"]);
 });
 
 test("the applications of 27369fb keep their resources, and the update warns of the one that changes", async () => {

@@ -47,6 +47,7 @@ test.each([
   ["61c245cf-shop", "staging", [], []],
   ["2214802d-init", "dev", [], []],
   ["e869deef-init", "dev", [], []],
+  ["d19f17f6-init", "dev", [], []],
 ] as const)("%s runs %s unchanged, and fails only %j", async (project, environment, failures, warnings) => {
   const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, environment));
   const { resources } = state.deployment;

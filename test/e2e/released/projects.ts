@@ -60,6 +60,17 @@ export const STACKS_OF_E869DEEF = [
   ["e869deef-shop", "staging"],
 ] as const;
 
+export const STACKS_OF_D19F17F6 = [
+  ["d19f17f6", "prod"],
+  ["d19f17f6", "staging"],
+  ["d19f17f6-init", "dev"],
+  ["d19f17f6-init", "prod"],
+  ["d19f17f6-air-gapped", "prod"],
+  ["d19f17f6-minimal", "dev"],
+  ["d19f17f6-production", "prod"],
+  ["d19f17f6-shop", "staging"],
+] as const;
+
 /**
  * Projects that were written from a release's manual. `typed-helpers`, `helm-charts`, `shared-vpc` and `typed-catalog`
  * have the repairs that CHANGELOG.md asks for.
@@ -89,14 +100,16 @@ export type ReleasedProject =
   | "2214802d-findings"
   | `27369fb-${"init" | "applications" | "ecr" | "subnet"}`
   | `7b8e0db-${"own-aws" | "own-kubernetes" | "small-control-plane" | "worker-role"}`
-  | `${"2c7d39eb" | "61c245cf" | "2214802d" | "e869deef"}-${"existing-vpc" | "monitoring"}`
-  | "e869deef-external-secrets"
+  | `${"2c7d39eb" | "61c245cf" | "2214802d" | "e869deef" | "d19f17f6"}-${"existing-vpc" | "monitoring"}`
+  | `${"e869deef" | "d19f17f6"}-external-secrets`
+  | `d19f17f6-${"company" | "load-balancer"}`
   | (
       | typeof STACKS_OF_7B8E0DB
       | typeof STACKS_OF_2C7D39EB
       | typeof STACKS_OF_61C245CF
       | typeof STACKS_OF_2214802D
       | typeof STACKS_OF_E869DEEF
+      | typeof STACKS_OF_D19F17F6
       | typeof STACKS_OF_TEAMS
     )[number][0];
 

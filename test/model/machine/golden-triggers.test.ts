@@ -19,6 +19,7 @@ import {
   STACKS_OF_7B8E0DB,
   STACKS_OF_61C245CF,
   STACKS_OF_2214802D,
+  STACKS_OF_D19F17F6,
   STACKS_OF_E869DEEF,
 } from "../../e2e/released/projects";
 
@@ -49,6 +50,12 @@ const STACKS = [
   ["e869deef-existing-vpc", "prod"],
   ["e869deef-external-secrets", "dev"],
   ["e869deef-monitoring", "dev"],
+  ...STACKS_OF_D19F17F6,
+  ["d19f17f6-company", "prod"],
+  ["d19f17f6-existing-vpc", "prod"],
+  ["d19f17f6-external-secrets", "dev"],
+  ["d19f17f6-load-balancer", "staging"],
+  ["d19f17f6-monitoring", "dev"],
 ] as const;
 
 function digest(text: string): string {
