@@ -1,39 +1,26 @@
-/** The code of each release, from Git's history, deploys a stack. The current code then updates it, under the same index.ts. */
-import { execFileSync, spawnSync } from "node:child_process";
-import { rmSync } from "node:fs";
+/**
+ * The code of each release up to 0.3.0, from Git's history, deploys a stack. The current code then updates it, under the
+ * same index.ts. recently-released.engine.ts has the later releases.
+ */
 import { join } from "node:path";
-import { isDeepStrictEqual } from "node:util";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
-import type { StackFile } from "../../../config/read/stack-file";
 import { ISOLATED_NODE_TAG } from "../../../model/control-plane/cluster-target";
-import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
+import type { EngineStack } from "../../rigs/engine/engine-stack";
 import { netChanges } from "../../rigs/engine/operations";
-import { copyProgram, type SourceEdit } from "../../rigs/engine/project";
+import type { SourceEdit } from "../../rigs/engine/project";
 import type { CloudResource } from "../../rigs/mock-cloud/cloud";
 import { ClusterModel } from "../../rigs/mock-cloud/cluster-model";
-import { findBundleSecretsInText } from "../../support/components/secret-texts";
-import { changeStackFileSection, fillInIssuerUrl } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { addBackups, readReleasedStack, STACKS_OF_2C7D39EB, STACKS_OF_7B8E0DB } from "../released/projects";
+import { expectHeldBack, expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
 import {
-  addBackups,
-  type ReleasedProject,
-  readReleasedStack,
-  STACKS_OF_2C7D39EB,
-  STACKS_OF_7B8E0DB,
-  STACKS_OF_61C245CF,
-  STACKS_OF_2214802D,
-  STACKS_OF_D19F17F6,
-  STACKS_OF_E869DEEF,
-  writeReleasedProgram,
-} from "../released/projects";
-import { expectHeldBack, expectRejection, onEngine, readStoredBundle, removeStacks, succeeded } from "./engine-run";
-
-const SOURCES = ["components", "config", "functions", "model", "operations", "pki", "policy/spelling.ts", "program"];
-const NO_POLICIES = { policies: false };
-
-/** Resources whose loss loses data or identity. A control plane node has etcd on its root volume. */
-const STATEFUL =
-  /\$(?:tls:|random:|aws:(?:kms\/key|s3\/bucket|s3\/bucketObject\w*|ebs\/volume|secretsmanager\/secret|cloudwatch\/logGroup):|aws:ec2\/instance:Instance::control-plane)/;
+  expectNetworksRejected,
+  installCurrent,
+  installRelease,
+  listLosses,
+  NO_POLICIES,
+  testUpdates,
+} from "./release-updates";
 
 /** Both releases ask for a CA without a subject, which the TLS provider rejects. This is a user's way around that. */
 const OWN_SUBJECT: SourceEdit = {
@@ -41,39 +28,6 @@ const OWN_SUBJECT: SourceEdit = {
   find: "organization === undefined ? {} :",
   replace: 'organization === undefined ? { subject: { commonName: "front-proxy" } } :',
 };
-
-function installRelease(stack: EngineStack, project: ReleasedProject): void {
-  const [commit = ""] = project.split("-");
-  const folder = join(stack.folder, "project");
-  const tree = spawnSync("git", ["ls-tree", "--name-only", commit, ...SOURCES], {
-    cwd: PALISADE_ROOT,
-    encoding: "utf8",
-  });
-  if (tree.status !== 0) throw new Error(`this checkout lacks commit ${commit}; run git fetch --unshallow`);
-  for (const name of SOURCES) rmSync(join(folder, name), { recursive: true, force: true });
-  const archive = join(stack.folder, "release.tar");
-  execFileSync("git", ["archive", "--output", archive, commit, ...tree.stdout.trim().split("\n")], {
-    cwd: PALISADE_ROOT,
-  });
-  execFileSync("tar", ["-xf", archive, "-C", folder]);
-  writeReleasedProgram(project, folder);
-}
-
-function installCurrent(stack: EngineStack, project: ReleasedProject): void {
-  const folder = join(stack.folder, "project");
-  for (const name of [...SOURCES, "cli", "node_modules"]) rmSync(join(folder, name), { recursive: true, force: true });
-  copyProgram(folder);
-  writeReleasedProgram(project, folder);
-}
-
-function listLosses(run: EngineRun, check = succeeded): readonly string[] {
-  const { log, printed } = check(run);
-  expect(printed).not.toContain("is not compared with what is deployed");
-  expect(log.steps.filter(({ urn, kind }) => kind !== "create" && STATEFUL.test(urn)).length).toBeGreaterThan(10);
-  return netChanges(log.steps)
-    .filter(({ urn, change }) => STATEFUL.test(urn) && (change === "replace" || change === "delete"))
-    .map(({ urn, change }) => `${change} ${urn.split("::").at(-1)}`);
-}
 
 /** The mock cluster fails the run if etcd loses its majority. */
 const ROLLED = ["a", "b", "c"].map((identity) => `replace control-plane-${identity}`);
@@ -89,15 +43,6 @@ function findResource(stack: EngineStack, urnEnd: string): CloudResource {
 async function deleteFunction(stack: EngineStack): Promise<void> {
   stack.cloud().remove(findResource(stack, "function:Function::reconcile"));
   succeeded(await stack.refresh());
-}
-
-/** The first run of the current code on the release's state. */
-async function expectNetworksRejected(stack: EngineStack, stackFile: StackFile): Promise<void> {
-  await stack.configure(
-    changeStackFileSection(stackFile, "network", { vpcCidr: "10.77.0.0/16", podCidr: "10.240.0.0/16" }),
-  );
-  expectRejection(await stack.up(NO_POLICIES), ["network.vpcCidr", "network.podCidr"]);
-  await stack.configure(stackFile);
 }
 
 afterEach(removeStacks);
@@ -223,83 +168,7 @@ test("a first deployment of 27369fb that stopped at the aggregator CA is complet
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([]);
 });
 
-test.each([
-  ...STACKS_OF_7B8E0DB,
-  ...STACKS_OF_2C7D39EB,
-  ...STACKS_OF_61C245CF,
-  ...STACKS_OF_2214802D,
-  ...STACKS_OF_E869DEEF,
-  ...STACKS_OF_D19F17F6,
-])("%s updates %s with the policy pack, and keeps its nodes", async (project, environment) => {
-  const stackFile = fillInIssuerUrl(readReleasedStack(project, environment));
-  const { stack } = await onEngine(stackFile);
-  installRelease(stack, project);
-  succeeded(await stack.up(NO_POLICIES));
-
-  installCurrent(stack, project);
-  await expectNetworksRejected(stack, stackFile);
-  const updated = await stack.up();
-  expect(listLosses(updated)).toEqual([]);
-  // A new version of a launch template replaces workers.
-  expect(updated.log.changes.filter(({ urn }) => /:(?:Instance|LaunchTemplate)::/.test(urn))).toEqual([]);
-});
-
-test("an environment of 0.6.0 turns on protection.namedWriters, and keeps its nodes", async () => {
-  const stackFile = fillInIssuerUrl(readReleasedStack("e869deef-init", "dev"));
-  const { stack } = await onEngine(stackFile);
-  installRelease(stack, "e869deef-init");
-  succeeded(await stack.up(NO_POLICIES));
-
-  installCurrent(stack, "e869deef-init");
-  await stack.configure(changeStackFileSection(stackFile, "protection", { namedWriters: true }));
-  const updated = await stack.up();
-  expect(listLosses(updated)).toEqual([]);
-  const changed = updated.log.changes.map(({ urn }) => urn);
-  expect(changed).toContainEqual(expect.stringMatching(/EventRule::.*trusted-resource-change/));
-  expect(changed.filter((urn) => /:(?:Instance|LaunchTemplate)::/.test(urn))).toEqual([]);
-});
-
-test("a refreshed state of 0.7.0 keeps its keys and nodes, and a rotation puts no new key into plain text", async () => {
-  const stackFile = fillInIssuerUrl(readReleasedStack("d19f17f6", "staging"));
-  const { stack } = await onEngine(stackFile);
-  installRelease(stack, "d19f17f6");
-  succeeded(await stack.up(NO_POLICIES));
-  succeeded(await stack.refresh());
-  const bundle = readStoredBundle(stack);
-  // These digests depend on the digest key, which is not in the bundle.
-  const readDigests = (): unknown =>
-    stack.exported().deployment.resources?.find(({ type }) => type.endsWith(":MachineConfigs"))?.outputs?.["redacted"];
-  const digests = readDigests();
-  expect(JSON.stringify(digests)).toContain("secret:hmac-sha256:");
-  expect(findBundleSecretsInText(JSON.stringify(stack.exported()), bundle)).toEqual([
-    "cluster.id",
-    "cluster.secret",
-    "secrets.secretboxencryptionsecret",
-  ]);
-
-  installCurrent(stack, "d19f17f6");
-  const ofKeysAndNodes = /\$(?:random|tls):|:(?:Instance|LaunchTemplate|SecretVersion)::/;
-  for (const { log } of [succeeded(await stack.preview(NO_POLICIES)), succeeded(await stack.up())]) {
-    const changes = log.changes.filter(({ urn }) => ofKeysAndNodes.test(urn));
-    expect(changes.map(({ kind, type }) => `${kind} ${type}`)).toEqual(
-      Array<string>(4).fill("create random:index/randomPassword:RandomPassword"),
-    );
-  }
-  expect(isDeepStrictEqual(readStoredBundle(stack), bundle)).toBe(true);
-  expect(readDigests()).toEqual(digests);
-
-  await stack.configure(changeStackFileSection(stackFile, "keys", { rotation: "1-accept" }));
-  const withDiff = { ...NO_POLICIES, variables: { PULUMI_OPTION_DIFF: "true" } };
-  const accepted = succeeded(await stack.up(withDiff));
-  await stack.configure(changeStackFileSection(stackFile, "keys", { rotation: "1-issue" }));
-  // This stage protects the new keys, so its diff shows their IDs.
-  const issued = succeeded(await stack.preview(withDiff));
-  expect(/\[id=.*\n.*RandomBytes::talos-secrets-1-secretbox/.test(issued.printed)).toBe(true);
-  const texts = [accepted.printed, issued.printed, JSON.stringify(stack.exported())];
-  const next = readStoredBundle(stack).accepted ?? bundle;
-  // A rotation keeps the cluster's ID.
-  expect(findBundleSecretsInText(texts.join("\n"), next)).toEqual(["cluster.id"]);
-});
+testUpdates([...STACKS_OF_7B8E0DB, ...STACKS_OF_2C7D39EB]);
 
 test("the applications of 27369fb keep their resources, and the update warns of the one that changes", async () => {
   const project = "27369fb-applications";

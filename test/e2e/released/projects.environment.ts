@@ -1,4 +1,4 @@
-/** Released programs and stack files on the current code. test/e2e/engine/released.engine.ts updates their state. */
+/** Released programs and stack files on the current code. `npm run test:engine -- released` updates their state. */
 
 import { type EvaluationFinding, listBlockingFindings, type StackEvaluation } from "../../../cli/evaluate/evaluation";
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";

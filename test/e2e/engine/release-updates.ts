@@ -1,0 +1,78 @@
+/** Lets the code of a release, from Git's history, deploy a stack, and then the current code update it. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import type { StackFile } from "../../../config/read/stack-file";
+import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
+import { netChanges } from "../../rigs/engine/operations";
+import { copyProgram } from "../../rigs/engine/project";
+import { changeStackFileSection, fillInIssuerUrl } from "../../support/stack/changed-settings";
+import { type ReleasedProject, readReleasedStack, writeReleasedProgram } from "../released/projects";
+import { expectRejection, onEngine, succeeded } from "./engine-run";
+
+const SOURCES = ["components", "config", "functions", "model", "operations", "pki", "policy/spelling.ts", "program"];
+export const NO_POLICIES = { policies: false };
+
+/** Resources whose loss loses data or identity. A control plane node has etcd on its root volume. */
+const STATEFUL =
+  /\$(?:tls:|random:|aws:(?:kms\/key|s3\/bucket|s3\/bucketObject\w*|ebs\/volume|secretsmanager\/secret|cloudwatch\/logGroup):|aws:ec2\/instance:Instance::control-plane)/;
+
+export function installRelease(stack: EngineStack, project: ReleasedProject): void {
+  const [commit = ""] = project.split("-");
+  const folder = join(stack.folder, "project");
+  const tree = spawnSync("git", ["ls-tree", "--name-only", commit, ...SOURCES], {
+    cwd: PALISADE_ROOT,
+    encoding: "utf8",
+  });
+  if (tree.status !== 0) throw new Error(`this checkout lacks commit ${commit}; run git fetch --unshallow`);
+  for (const name of SOURCES) rmSync(join(folder, name), { recursive: true, force: true });
+  const archive = join(stack.folder, "release.tar");
+  execFileSync("git", ["archive", "--output", archive, commit, ...tree.stdout.trim().split("\n")], {
+    cwd: PALISADE_ROOT,
+  });
+  execFileSync("tar", ["-xf", archive, "-C", folder]);
+  writeReleasedProgram(project, folder);
+}
+
+export function installCurrent(stack: EngineStack, project: ReleasedProject): void {
+  const folder = join(stack.folder, "project");
+  for (const name of [...SOURCES, "cli", "node_modules"]) rmSync(join(folder, name), { recursive: true, force: true });
+  copyProgram(folder);
+  writeReleasedProgram(project, folder);
+}
+
+export function listLosses(run: EngineRun, check = succeeded): readonly string[] {
+  const { log, printed } = check(run);
+  expect(printed).not.toContain("is not compared with what is deployed");
+  expect(log.steps.filter(({ urn, kind }) => kind !== "create" && STATEFUL.test(urn)).length).toBeGreaterThan(10);
+  return netChanges(log.steps)
+    .filter(({ urn, change }) => STATEFUL.test(urn) && (change === "replace" || change === "delete"))
+    .map(({ urn, change }) => `${change} ${urn.split("::").at(-1)}`);
+}
+
+/** The first run of the current code on the release's state. */
+export async function expectNetworksRejected(stack: EngineStack, stackFile: StackFile): Promise<void> {
+  await stack.configure(
+    changeStackFileSection(stackFile, "network", { vpcCidr: "10.77.0.0/16", podCidr: "10.240.0.0/16" }),
+  );
+  expectRejection(await stack.up(NO_POLICIES), ["network.vpcCidr", "network.podCidr"]);
+  await stack.configure(stackFile);
+}
+
+/** Defines one test for each stack. */
+export function testUpdates(stacks: readonly (readonly [ReleasedProject, string])[]): void {
+  test.each(stacks)("%s updates %s with the policy pack, and keeps its nodes", async (project, environment) => {
+    const stackFile = fillInIssuerUrl(readReleasedStack(project, environment));
+    const { stack } = await onEngine(stackFile);
+    installRelease(stack, project);
+    succeeded(await stack.up(NO_POLICIES));
+
+    installCurrent(stack, project);
+    await expectNetworksRejected(stack, stackFile);
+    const updated = await stack.up();
+    expect(listLosses(updated)).toEqual([]);
+    // A new version of a launch template replaces workers.
+    expect(updated.log.changes.filter(({ urn }) => /:(?:Instance|LaunchTemplate)::/.test(urn))).toEqual([]);
+  });
+}
