@@ -90,6 +90,16 @@ export function formatPipedCliCommand(...parts: readonly string[]): string {
   return formatCommandWith("npm run --silent", parts);
 }
 
+/** Formats a command that runs Pulumi as an environment's deploy role, on its stack. */
+export function formatPulumiCommand(environment: string, args: readonly string[]): string {
+  return [formatCliCommand("shell", environment, "-- pulumi"), ...args.map(quoteShellWord)].join(" ");
+}
+
+/** Quotes a word for a POSIX shell, unless it has only safe characters. */
+export function quoteShellWord(word: string): string {
+  return /^[\w/:=.,@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}
+
 /**
  * The words with which a warning or an unmet need says that `up` will or may fail. The gate looks for them only in an
  * unmet need, which is a policy's message.

@@ -3,6 +3,7 @@
 import Table from "cli-table3";
 import colors from "picocolors";
 import { escapeControlCharacters } from "../../config/read/visible-text";
+import { quoteShellWord } from "../../policy/spelling";
 
 /** The minimum width of the output, in columns. Output to pipes and logs is wrapped to this width. */
 export const MIN_OUTPUT_COLUMNS = 80;
@@ -196,11 +197,6 @@ export function clearProgressLine(): void {
 /** Formats a command as one quoted line that can be copied into a POSIX shell. */
 export function formatShellCommand(args: readonly string[]): string {
   return args.map(quoteShellWord).join(" ");
-}
-
-/** Quotes a word for a POSIX shell, unless it has only safe characters. */
-export function quoteShellWord(word: string): string {
-  return /^[\w/:=.,@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
 /**

@@ -5,9 +5,8 @@ import {
   type ParsedIamStatement,
   parseIdentityPolicy,
 } from "../../model/iam/policy-statements";
-import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { formatCliCommand, formatDocsPath, quoteShellWord } from "../../policy/spelling";
 import { matchesIamWildcard } from "../../policy/stack/wildcard";
-import { quoteShellWord } from "../lib/terminal";
 import type { IamStatementJson } from "./iam-documents";
 import {
   areSubjectsOf,

@@ -5,11 +5,11 @@ import { buildCredentialCommand, renderExecKubeconfig } from "../../../model/kub
 import { getContextName } from "../../../model/names";
 import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
 import { joinTrustedCaCertificates } from "../../../pki/bundle";
+import { quoteShellWord } from "../../../policy/spelling";
 import { type EnvironmentSelection, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
 import { PALISADE_ROOT, toAbsolutePathFromUserCwd } from "../../lib/root";
-import { quoteShellWord } from "../../lib/terminal";
 import { locateKubeconfig } from "../../session/credential-log";
 import type { RoleOptions } from "../../session/role-options";
 import { signInForKubernetes } from "../../session/sign-in";

@@ -1,8 +1,7 @@
 /** Renders the job that runs the gate on GitLab's merge requests. */
 import { posix } from "node:path";
 import { stringify } from "yaml";
-import { formatInstalledCliCommand } from "../../../policy/spelling";
-import { quoteShellWord } from "../../lib/terminal";
+import { formatInstalledCliCommand, quoteShellWord } from "../../../policy/spelling";
 
 /** The file at the repository's root that GitLab reads, and the file in the project's folder that it includes. */
 export const GITLAB_PIPELINE_FILE = ".gitlab-ci.yml";
