@@ -1,5 +1,6 @@
 /** Defines the types of Pulumi's state, in the format of `pulumi stack export`, and reads the parts of a URN. */
 import { isObject } from "../config/read/schema-walk";
+import { formatDocsPath } from "../policy/spelling";
 
 /** A property value in Pulumi's wire format: plain JSON, with marked objects for secrets and a marked string for unknown values. */
 export type PropertyValue =
@@ -43,6 +44,8 @@ export interface StateResource {
   readonly sourcePosition?: string;
   /** A value that makes Pulumi replace the resource when it differs from the value of the last run. */
   readonly replacementTrigger?: PropertyValue;
+  /** The errors of a creation or update that failed after the provider had recorded the resource. */
+  readonly initErrors?: readonly string[];
   /** True if the resource was replaced and still has to be deleted. */
   readonly delete?: boolean;
   /** True if the resource was deleted and its replacement has not been created yet. */
@@ -112,11 +115,19 @@ export function readProviderUrn(reference: string): string {
   return reference.slice(0, reference.lastIndexOf("::"));
 }
 
+/** Returns whether a resource is in use, and neither waits for its deletion nor is deleted for its replacement. */
+export function isLive(resource: Pick<StateResource, "delete" | "pendingReplacement">): boolean {
+  return resource.delete !== true && resource.pendingReplacement !== true;
+}
+
 /** Returns whether a state has no AWS resource of its own. A rejected first run leaves the stack and its providers. */
 export function isEmptyState(resources: readonly StateResource[]): boolean {
   return !resources.some(({ type, external }) => type.startsWith("aws:") && !external);
 }
 
-/** What to do about an environment that exists although its state is empty. */
-export const MISSING_STATE_ADVICE =
-  "set account.backend to the backend that has the state, or copy the state with pulumi stack export and import";
+export const LOST_STATE_RUNBOOK = "docs/runbooks/lost-region.md#a-lost-state";
+
+/** Returns what to do about an environment that exists although its state is empty. */
+export function adviseOnMissingState(): string {
+  return `set account.backend to the backend that has the state, copy the state with pulumi stack export and import, or restore it if it is lost (${formatDocsPath(LOST_STATE_RUNBOOK)})`;
+}

@@ -321,6 +321,12 @@ export const REQUIREMENTS = {
     enforcedBy: "commands",
     rejects: "listeners that forward plain HTTP from the internet, or accept TLS below 1.2",
   },
+  finishedCreations: {
+    since: "0.8.0",
+    guide: "troubleshooting.md#a-run-that-was-interrupted",
+    enforcedBy: "commands",
+    rejects: "a deployment while creations of an interrupted run are pending",
+  },
 } as const satisfies Record<string, Requirement>;
 
 export type RequirementName = keyof typeof REQUIREMENTS;

@@ -4,6 +4,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { type BucketLocation, SELF_MANAGED_ORGANIZATION } from "../../model/backend";
 import type { TemporaryCredentials } from "../../operations/aws-client";
 import { AwsError, ignoreMissingResource } from "../../operations/aws-error";
+import { formatCliCommand } from "../../policy/spelling";
 import { createRetryingAwsClient } from "../lib/aws/client";
 import { ExpectedError } from "../lib/exit";
 import { readProjectName } from "../lib/project";
@@ -88,7 +89,7 @@ export class StateBucket {
     const commands = backups.map((url) => `aws s3 cp ${url} ${url.replace(/\.bak$/, "")}`).join(" or ");
     const choice = backups.length > 1 ? ", for the newest of these files" : "";
     throw new ExpectedError("the state is missing, because Pulumi was stopped while it changed the state's format", {
-      next: `if Pulumi is no longer running, restore the state as the deploy role with ${commands}${choice}, and then run pulumi cancel`,
+      next: `if Pulumi is no longer running, restore the state as the deploy role with ${commands}${choice}, and then follow the steps that ${formatCliCommand("recover")} prints`,
     });
   }
 }

@@ -7,6 +7,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { isEmptyState } from "../../model/state";
 import type { IncidentProcedure, ProcedureStep } from "../../operations/incidents/procedure";
 import { tryOrUndefined } from "../../pki/attempt";
+import { formatCliCommand } from "../../policy/spelling";
 import { ExpectedError } from "../lib/exit";
 import { StateBackend } from "./backend";
 
@@ -38,7 +39,7 @@ export async function addPulumiLockChecks(
     new ExpectedError(
       `Pulumi has locked ${config.environment}, so an up may be running, which could undo this command's changes`,
       {
-        next: "stop that up first, or run pulumi cancel if it is no longer running",
+        next: `stop that up first. If it is no longer running, run pulumi cancel, and ${formatCliCommand("recover", config.environment)} before the next up`,
       },
     );
   const warn = (text: string): IncidentProcedure => ({

@@ -1,5 +1,5 @@
 /** Runs a program as the deploy role, and renews the role's session until the program ends. */
-import { spawn } from "node:child_process";
+import { type StdioOptions, spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
 import { delimiter, dirname } from "node:path";
@@ -33,6 +33,8 @@ export interface DeployRoleProcessOptions {
   /** The environment whose Kubernetes API must stay reachable while the program runs. */
   readonly cluster?: LoadedEnvironment;
   readonly cwd?: string;
+  /** Whether the program's standard output goes to standard error, because it isn't the command's result. */
+  readonly printsToStderr?: boolean;
   /** The signal that the program gets when this process is told to stop. The default is SIGINT. */
   readonly stopSignal?: NodeJS.Signals;
   readonly onSignal?: () => void;
@@ -59,7 +61,8 @@ export async function runAsDeployRole(options: DeployRoleProcessOptions): Promis
   const formerListeners = SIGNALS.map((signal) => [signal, process.listeners(signal)] as const);
   let isSignalled = false;
   try {
-    const child = spawn(command[0], command.slice(1), { cwd, env, stdio: "inherit", detached: !hasTerminal });
+    const stdio: StdioOptions = ["inherit", options.printsToStderr ? process.stderr.fd : "inherit", "inherit"];
+    const child = spawn(command[0], command.slice(1), { cwd, env, stdio, detached: !hasTerminal });
     let lastForwardedAt = 0;
     for (const signal of SIGNALS) {
       process.removeAllListeners(signal).on(signal, () => {

@@ -6,6 +6,7 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
 import type { AddOnsPlan } from "../../model/add-ons/plan";
+import { describeOldState } from "../../model/change/accidents";
 import type { DeployedEnvironment } from "../../model/change/deployed";
 import type { ClusterStatus, ControlPlaneNodeStatus } from "../../model/control-plane/cluster-target";
 import type { ReconcileLambdaPlan } from "../../model/control-plane/reconcile";
@@ -37,6 +38,7 @@ import { listSecretPathsWithDifferentDigests } from "../../pki/key-digests";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { NodeUpdateDependency } from "../nodes/control-plane";
 import { createPulumiRunError } from "../nodes/imported-secrets";
+import { rejectUnlessAccepted } from "./accidents";
 import { listAllowedVpnEndpoints } from "./expired-revocation-list";
 import { mustDeferHealthCheckMove } from "./health-check-move";
 import {
@@ -206,7 +208,7 @@ export class ClusterWatch {
     const needsRecheck = initialStatus === undefined && nodes === "managed";
     const roll = planRollingUpdateAtDeploymentStart(plan, answer, nodes, deployed);
     throwIfDeploymentRejected([
-      ...(initialStatus === undefined ? [] : listReasonsToRejectDeployment(plan, roll, initialStatus, deployed)),
+      ...(initialStatus === undefined ? [] : await listClusterRejections(plan, roll, initialStatus, deployed)),
       ...((await listUndeployable?.(initialStatus !== undefined && roll.clusterExists)) ?? []),
     ]);
     const single = initialStatus && roll.clusterExists ? await openSingle?.(initialStatus) : undefined;
@@ -241,9 +243,9 @@ export class ClusterWatch {
     const { plan, resolveRunning } = this;
     if (resolveRunning === undefined) return [];
     const checked = this.waitForStatus([reconcile]).then(
-      (status) => {
+      async (status) => {
         throwIfDeploymentRejected(
-          listReasonsToRejectDeployment(plan, this.roll, status, this.deployed),
+          await listClusterRejections(plan, this.roll, status, this.deployed),
           UNCHANGED_OUTCOME,
         );
         this.rechecked = status;
@@ -524,6 +526,19 @@ interface OngoingProblem extends ClusterWaitProblem {
  */
 export function throwIfDeploymentRejected(reasons: readonly string[], outcome = "nothing was changed"): void {
   if (reasons.length > 0) throw createPulumiRunError([`${outcome}:`, ...reasons].join("\n  "));
+}
+
+/** Returns the reasons to reject the run that the cluster's status gives. */
+async function listClusterRejections(
+  plan: Plan,
+  roll: RollingUpdatePlan,
+  status: ClusterStatus,
+  deployed: DeployedEnvironment | undefined,
+): Promise<readonly string[]> {
+  return [
+    ...(await rejectUnlessAccepted("old-state", deployed === undefined ? [] : describeOldState(status, deployed))),
+    ...listReasonsToRejectDeployment(plan, roll, status, deployed),
+  ];
 }
 
 /** Returns the status if it shows that a cluster exists or has existed, and otherwise undefined. */

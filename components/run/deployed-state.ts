@@ -6,6 +6,7 @@
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { BACKEND_KEYS, qualifyStackName } from "../../model/backend";
+import { ACCIDENTS } from "../../model/change/accidents";
 import { listOutageWarnings, listRejectedChanges } from "../../model/change/compare";
 import {
   buildConfigSnapshotFromPlan,
@@ -15,6 +16,7 @@ import {
 import { type DeployedEnvironment, readDeployedEnvironment } from "../../model/change/deployed";
 import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import type { Plan } from "../../model/plan";
+import { LOST_STATE_RUNBOOK } from "../../model/state";
 import {
   exportPulumiStackState,
   FORCE_ACCEPT_CHANGES_ENV_VAR,
@@ -31,17 +33,17 @@ import { formatDocsPath } from "../../policy/spelling";
 export async function readDeployedState(): Promise<DeployedEnvironment | undefined> {
   const root = pulumi.getRootDirectory();
   const name = qualifyStackName(pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack());
-  if (process.env[FORCE_ACCEPT_CHANGES_ENV_VAR]) {
-    const keys = readAcceptedKeys().filter((key) => key !== "state");
-    const effects = [
-      ...(keys.length > 0 ? [`allows destructive changes to ${keys.join(", ")}`] : []),
-      ...(readAcceptedKeys().includes("state") ? ["continues even if the stack's state cannot be read"] : []),
-    ];
+  // An accepted accident gets a warning only if it has happened.
+  const keys = readAcceptedKeys().filter((key) => !["", "state", ...ACCIDENTS].includes(key));
+  const effects = [
+    ...(keys.length > 0 ? [`allows destructive changes to ${keys.join(", ")}`] : []),
+    ...(readAcceptedKeys().includes("state") ? ["continues even if the stack's state cannot be read"] : []),
+  ];
+  if (effects.length > 0)
     await pulumi.log.warn(`${FORCE_ACCEPT_CHANGES_ENV_VAR} is set: this run ${effects.join(", and ")}`);
-  }
   try {
     const { deployment } = await exportPulumiStackState({ stack: name, cwd: isAbsolute(root) ? root : undefined });
-    return readDeployedEnvironment(deployment.resources ?? []);
+    return readDeployedEnvironment(deployment.resources ?? [], deployment.pending_operations);
   } catch (error) {
     const { message, reason } =
       error instanceof StateExportError ? error : new StateExportError("its output could not be processed");
@@ -96,6 +98,6 @@ export async function warnAboutOutages({ configuration }: DeployedEnvironment, p
 export function listEmptyPulumiStateErrors(): readonly string[] {
   if (readAcceptedKeys().some((key) => BACKEND_KEYS.includes(key))) return [];
   return [
-    `palisade:account.backend: the environment's cluster exists, but the stack's state is empty; restore this key or account.stateBucket, check pulumi login, or copy the state with pulumi stack export and import. If it is lost, see ${formatDocsPath("docs/runbooks/lost-region.md")}`,
+    `palisade:account.backend: the environment's cluster exists, but the stack's state is empty; restore this key or account.stateBucket, check pulumi login, or copy the state with pulumi stack export and import. If it is lost, see ${formatDocsPath(LOST_STATE_RUNBOOK)}`,
   ];
 }

@@ -20,6 +20,7 @@ import { readAcceptedKeys } from "../../operations/state";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
 import { reportWarnings } from "../warnings";
+import { listAccidents } from "./accidents";
 import { type CallerCheck, startCallerCheck } from "./caller-check";
 import { ClusterWatch, SKIP_CLUSTER_CHECK_ENV_VAR, throwIfDeploymentRejected } from "./cluster-watch";
 import { checkClusterAccess, downloadHelmCharts, getCliEntryPath, waitForKubernetesApi } from "./commands";
@@ -46,8 +47,13 @@ const STANDBY_NEEDS_DEPLOY =
 /**
  * Runs the checks that come before a deployment, and fails if one shows that the deployment could not succeed. Also
  * downloads missing and altered Helm charts. Returns the deployed environment as the Pulumi state records it.
+ *
+ * @param hasEnvironmentStarted Whether the program is already registering the environment's resources.
  */
-export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment | undefined> {
+export async function prepareDeployment(
+  plan: Plan,
+  hasEnvironmentStarted = false,
+): Promise<DeployedEnvironment | undefined> {
   // The Pulumi engine sets this variable for a program that it runs. Offline previews and tests with mocks have no
   // engine, so they skip the downloads and checks below.
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
@@ -83,6 +89,7 @@ export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment
     throwIfDeploymentRejected(listUndeployableChanges({ settings: Object.fromEntries(accountSettings) }, plan));
     await warnAboutOutages(deployed, plan);
   }
+  if (deployed !== undefined) throwIfDeploymentRejected(await listAccidents(plan, deployed, hasEnvironmentStarted));
   if (hasEngine && !pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment);
   return deployed;
 }
@@ -154,7 +161,7 @@ function startChecks(
   let deployed: DeployedEnvironment | undefined;
   const watch = failIfProcessExitsBeforeDone(async () => {
     if (plan.standby?.stage === "waiting") throw createPulumiRunError(STANDBY_NEEDS_DEPLOY);
-    deployed = await prepareDeployment(plan);
+    deployed = await prepareDeployment(plan, true);
     return await startClusterWatch(plan, getInvokeOptions(), deployed, imported !== undefined);
   });
   return { watch, callerCheck: startCallerCheck(() => watch.then(() => deployed), false) };

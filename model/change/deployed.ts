@@ -14,8 +14,15 @@ import { type AwsResourceIdentity, identifyAwsResource } from "../deploy-role/cr
 import { parseDeclaredSubnet } from "../network/existing-vpc";
 import { omitUndefined } from "../optional-properties";
 import { listUnretainedDnsRecords, type UnretainedDnsRecord } from "../replaced-primary";
-import { getResourceNameFromUrn, getResourceTypeFromUrn, type StateResource } from "../state";
+import {
+  getResourceNameFromUrn,
+  getResourceTypeFromUrn,
+  isLive,
+  type PendingStateOperation,
+  type StateResource,
+} from "../state";
 import { readIssuerSetting } from "../token-issuer";
+import { type DeployedKmsKey, type HalfMadeResources, listDeployedKmsKeys, listHalfMadeResources } from "./accidents";
 import {
   type ConfigSnapshot,
   type DataStoreProtectionSnapshot,
@@ -90,14 +97,24 @@ export interface DeployedEnvironment {
   readonly associatedVpnEndpoints?: readonly string[];
   /** The Pulumi `replacementTrigger` of each control plane instance, by resource name. */
   readonly triggers?: Readonly<Record<string, string | undefined>>;
+  /** The IDs of the control plane instances, including those that a run has begun to replace. */
+  readonly instanceIds?: readonly string[];
+  readonly kmsKeys?: readonly DeployedKmsKey[];
+  /** The stack's half-made AWS resources, including a team's own. */
+  readonly halfMade?: HalfMadeResources;
+  /** The URNs of the stack's resources whose creation a run has begun and not finished. */
+  readonly pendingCreations?: readonly string[];
 }
 
 /**
  * Reads the deployed environment from the resources in a stack's state. Resources that are marked for deletion or
  * pending replacement are ignored.
  */
-export function readDeployedEnvironment(state: readonly DeployedResource[]): DeployedEnvironment {
-  const live = state.filter((resource) => resource.delete !== true && resource.pendingReplacement !== true);
+export function readDeployedEnvironment(
+  state: readonly DeployedResource[],
+  pending: readonly PendingStateOperation[] = [],
+): DeployedEnvironment {
+  const live = state.filter(isLive);
   const own = live.filter(({ urn }) => urn.includes("palisade:index:Environment"));
   const select = (types: string): readonly DeployedResource[] => own.filter(({ urn }) => urn.includes(`${types}::`));
   const documents = getOwnProperty(select("palisade:talos:MachineConfigs")[0]?.outputs, "documents");
@@ -172,6 +189,10 @@ export function readDeployedEnvironment(state: readonly DeployedResource[]): Dep
     triggers: Object.fromEntries(
       instances.map((node) => [getResourceNameFromUrn(node.urn), readString(node, "replacementTrigger")]),
     ),
+    instanceIds: state.flatMap(({ urn, id }) => (urn.includes("ControlPlane$aws:ec2/instance:") ? (id ?? []) : [])),
+    kmsKeys: listDeployedKmsKeys(own),
+    halfMade: listHalfMadeResources(state),
+    pendingCreations: pending.filter(({ type }) => type === "creating").map(({ resource }) => resource.urn),
     images: {
       talos: readString(select("palisade:index:Environment")[0]?.outputs, "talosVersion"),
       nodes: [

@@ -1,5 +1,5 @@
 /** `up` from its first check to its exit code. Pulumi is a script that writes an event log, and AWS is a mock. */
-import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runUpCommand } from "../../cli/commands/up/up";
 import { loadEnvironment } from "../../cli/lib/environment";
@@ -23,6 +23,7 @@ jest.mock("../../operations/access/spare-relay", () => ({ startSpareRelay: jest.
 const PULUMI = `#!/bin/sh
 [ "$1" = version ] && echo v3.259.0 && exit
 [ "$1" = stack ] && echo '{"deployment":{"resources":['"$RESOURCE"']}}' && exit
+[ "$1" = refresh ] && echo "$*" >"$(dirname "$0")/refreshed" && exit
 [ "$1" = up ] || exit 1
 while [ "$1" != --event-log ]; do shift; done
 printf %s "$EVENTS" >"$2"
@@ -74,6 +75,49 @@ it.each([
   const EVENTS = events.map((event) => `${JSON.stringify(event)}\n`).join("");
   Object.assign(process.env, { CODE: String(code), EVENTS });
   expect(await runUpCommand("staging", [], { yes: true })).toBe(code);
+});
+
+it("names recover if Pulumi ends before its preview, as it does at a lock", async () => {
+  Object.assign(process.env, { CODE: "255", EVENTS: "" });
+  const write = jest.mocked(process.stderr.write).mockClear();
+  await runUpCommand("staging", [], { yes: true });
+  expect(write.mock.calls.join().replaceAll(/\s+/g, " ")).toMatch(/If the stack is locked.*recover -- staging/);
+});
+
+it("warns that a run without checkpoints can't be recovered", async () => {
+  Object.assign(process.env, { CODE: "0", EVENTS: `${JSON.stringify(UPDATE)}\n`, PULUMI_SKIP_CHECKPOINTS: "true" });
+  const write = jest.mocked(process.stderr.write).mockClear();
+  expect(
+    await runUpCommand("staging", [], { yes: true }).finally(() => delete process.env["PULUMI_SKIP_CHECKPOINTS"]),
+  ).toBe(0);
+  expect(write.mock.calls.join()).toContain("Warning: PULUMI_SKIP_CHECKPOINTS is set");
+});
+
+describe("after a failed call", () => {
+  const refreshed = join(PROJECT_FOLDER, "refreshed");
+  const deploy = (type: string, verb: string) => {
+    const RESOURCE = JSON.stringify({
+      type,
+      urn: `urn:pulumi:staging::p::${type}::a`,
+      initErrors: [`${verb} a: denied`],
+    });
+    Object.assign(process.env, { CODE: "0", EVENTS: `${JSON.stringify(UPDATE)}\n`, RESOURCE });
+    return runUpCommand("staging", [], { yes: true });
+  };
+  afterEach(() => {
+    delete process.env["RESOURCE"];
+    rmSync(refreshed, { force: true });
+  });
+
+  it("refreshes that resource first", async () => {
+    expect(await deploy("aws:iam/role:Role", "updating")).toBe(0);
+    expect(readFileSync(refreshed, "utf8")).toMatch(/--yes .*--target urn:pulumi:staging::p::aws:iam\/role:Role::a\n$/);
+  });
+
+  it("never refreshes a security group whose creation failed", async () => {
+    await deploy("aws:ec2/securityGroup:SecurityGroup", "creating");
+    expect(existsSync(refreshed)).toBe(false);
+  });
 });
 
 const WAITING = { diagnosticEvent: { severity: "error", message: formatAwaitingFailoverMessage("staging") } };

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { EC2, paginateDescribeSnapshots, paginateDescribeVolumes } from "@aws-sdk/client-ec2";
 import { warnOfActiveStandbys } from "../../../config/read/active-standbys";
 import type { StackConfig } from "../../../config/schema/schema";
+import { ACCIDENTS } from "../../../model/change/accidents";
 import { ENVIRONMENT_TAG, listHomeAndBackupRegions } from "../../../model/deploy-role/grant";
 import { getClusterTags } from "../../../model/names";
 import { REPLACED_PRIMARY_RUNBOOK } from "../../../model/replaced-primary";
@@ -14,6 +15,7 @@ import { hasCloudFrontIssuer } from "../../../model/token-issuer";
 import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
 import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
+import { acceptAccidents } from "../../../operations/state";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ENVIRONMENT_COMPONENT_TYPE } from "../../../policy/stack/environment";
@@ -112,8 +114,14 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
         session: session && { ...session, first: (await renew()) ?? session.first },
         cluster: loaded,
         region,
-        // With --run-program, the program would check the permissions to create what the state lacks.
-        variables: { ...backend.variables, [SKIP_ROLE_CHECK_VARIABLE]: "true", ...variables },
+        // With --run-program, the program would check the permissions to create what the state lacks, and stop for
+        // accidents that only matter to an update.
+        variables: {
+          ...backend.variables,
+          [SKIP_ROLE_CHECK_VARIABLE]: "true",
+          ...acceptAccidents(...ACCIDENTS),
+          ...variables,
+        },
         ...rest,
       });
     if (options.dryRun) return await run(["--preview-only"], { variables: {} });

@@ -20,6 +20,7 @@ import {
 import { type FailoverOperations, PulumiUpFailedError } from "../../../operations/failover/failover";
 import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
 import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
+import { acceptAccidents } from "../../../operations/state";
 import { createVolumesForPvcs } from "../../../operations/volumes/new-volumes";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { addPulumiLockChecks } from "../../backend/lock";
@@ -116,6 +117,7 @@ export async function runFailoverCommand(environment: string, options: FailoverO
         deployStage(environment, next, {
           ...packOptions,
           variables: {
+            ...acceptAccidents("pending-creations"),
             ...(adopts && ADOPTION_VARIABLES),
             ...(options.ignoreUnready && { [SKIP_ROLE_CHECK_VARIABLE]: "true" }),
           },

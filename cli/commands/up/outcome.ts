@@ -3,7 +3,9 @@
  */
 
 import type { StateResource } from "../../../model/state";
+import { adviseStateRecovery } from "../../../operations/diagnose/state";
 import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/state";
 import { formatCliCommand } from "../../../policy/spelling";
 import { StateBackend } from "../../backend/backend";
 import type { LoadedEnvironment } from "../../lib/environment";
@@ -37,9 +39,13 @@ export async function reportUpOutcome(
   // violations need no diagnosis, because Pulumi's own output explains them.
   const hasFailed = code !== 0 && errors.length > 0 && !violatesPolicy;
   const hasUpdated = code === 0 && !isPreview;
+  // Pulumi takes the lock before its preview. Its own message about a lock names only `pulumi cancel`.
+  if (code !== 0 && errors.length === 0 && !isPreview && !isCancelled && !violatesPolicy)
+    printNotice(`If the stack is locked although no other run is active, ${adviseStateRecovery(environment)}`);
   if (isCancelled || !(hasUpdated || hasFailed)) return;
-  // The check of the caller stops a run before any change, and names the cure itself.
-  if (errors.some(({ message }) => message.includes(SKIP_ROLE_CHECK_VARIABLE))) return;
+  // A check that names its override has stopped the run before any change, and has named the cure too.
+  const overrides = [SKIP_ROLE_CHECK_VARIABLE, FORCE_ACCEPT_CHANGES_ENV_VAR];
+  if (errors.some(({ message }) => overrides.some((variable) => message.includes(variable)))) return;
   const run = hasFailed
     ? {
         ended: new Date().toISOString(),

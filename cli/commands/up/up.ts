@@ -41,6 +41,7 @@ import { rejectSample } from "../../stack-file/sample";
 import { StackFileText } from "../../stack-file/stack-text";
 import { requireDeployableAccount } from "../doctor/doctor";
 import { saveFindingsIfSuppressionExpired } from "./expired-suppressions";
+import { refreshHalfMadeResources } from "./half-made";
 import { isContinueOnErrorFlagSafe } from "./optional-parts";
 import { reportUpOutcome } from "./outcome";
 import { buildPackOptions } from "./pack-options";
@@ -76,6 +77,9 @@ const PREVIEW_SKIPPING_OPTION = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
  */
 const FORBIDDEN_OPTION_VARIABLES = ["PULUMI_OPTION_CONFIG_FILE", "PULUMI_OPTION_CWD", "PULUMI_OPTION_SKIP_PREVIEW"];
 
+const SKIPPED_CHECKPOINTS_WARNING =
+  "PULUMI_SKIP_CHECKPOINTS is set. If this run is killed, the state lacks what it has created, and recover can't find it.";
+
 /** Deploys an environment with `pulumi up`, checks the result, and returns the exit code. */
 export async function runUpCommand(
   environment: string,
@@ -97,6 +101,7 @@ export async function runUpCommand(
   if (untested !== undefined) printNotice(`Warning: ${untested}`);
   for (const { message } of listSupportProblems(loaded.plan.versions, readSupportDateLeniently()))
     printWarningWithCiAnnotation(message);
+  if (isVariableOn("PULUMI_SKIP_CHECKPOINTS")) printNotice(SKIPPED_CHECKPOINTS_WARNING, "Warning: ");
   const session = isCallerDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
   const backend = new StateBackend(config, session?.first);
   const before = await readStateBeforeUpdate(loaded, backend);
@@ -121,6 +126,8 @@ export async function runUpCommand(
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
   process.once("exit", removeFolder);
   const uncachedDownloads = await withProgress(restoreDownloadsFromStateBucket(backend, listDownloads(loaded.plan)));
+  const { region } = config.account;
+  await refreshHalfMadeResources(backend.stack, before ?? [], { session, region, variables: backend.variables });
   const env = await backend.buildEnv();
   const policyVariables = await saveFindingsIfSuppressionExpired({ stack: backend.stack, env, folder });
   // The printed command leaves out the user's other options, because they may contain a secret.
@@ -138,7 +145,7 @@ export async function runUpCommand(
     ],
     session,
     cluster: loaded,
-    region: config.account.region,
+    region,
     // Pulumi offers `--event-log` only if `PULUMI_DEBUG_COMMANDS` is set.
     variables: {
       ...backend.variables,

@@ -1,0 +1,140 @@
+/** The program's stops after an accident. The state is written here, and KMS is a mock. */
+import * as pulumi from "@pulumi/pulumi";
+import { listAccidents } from "../../components/run/accidents";
+import { describeOldState } from "../../model/change/accidents";
+import { type DeployedResource, readDeployedEnvironment } from "../../model/change/deployed";
+import type { ClusterStatus } from "../../model/control-plane/cluster-target";
+import { buildPlan } from "../../model/plan";
+import type { RequirementsVersion } from "../../policy/requirements";
+import { AwsApi, reject } from "../rigs/aws-api/aws-api";
+import { prodConfig } from "../support/model/environments";
+
+jest.mock("@pulumi/pulumi", () => ({ log: { warn: jest.fn() }, runtime: { isDryRun: jest.fn() } }));
+
+const ROOT = "urn:pulumi:prod::palisade::";
+const OWN = `${ROOT}palisade:index:Environment$`;
+const KEY = { urn: `${OWN}palisade:aws:Keys$aws:kms/key:Key::keys-logs`, id: "enabled" };
+const ALIAS = {
+  urn: `${OWN}palisade:aws:Keys$aws:kms/alias:Alias::keys-logs`,
+  inputs: { targetKeyId: "enabled" },
+  parent: `${OWN}palisade:aws:Keys::keys`,
+  provider: `${ROOT}pulumi:providers:aws::aws::1`,
+};
+const ROLE = { urn: `${ROOT}aws:iam/role:Role::it's`, initErrors: ["updating it: denied"] };
+const GROUP = { urn: `${ROOT}aws:ec2/securityGroup:SecurityGroup::db`, initErrors: ["creating db: denied"] };
+const VPC = `${OWN}palisade:aws:Network$aws:ec2/vpc:Vpc::network`;
+const plan = buildPlan(prodConfig);
+const warn = jest.mocked(pulumi.log.warn);
+let kms: AwsApi;
+
+const toPending = (urn: string) => ({ type: "creating", resource: { urn, type: "" } });
+
+async function check(
+  state: DeployedResource[],
+  pending: string[] = [],
+  requirements: RequirementsVersion = "0.8.0",
+  hasStarted = false,
+) {
+  const deployed = readDeployedEnvironment(state, pending.map(toPending));
+  return (await listAccidents({ ...plan, facts: { ...plan.facts, requirements } }, deployed, hasStarted)).join("\n");
+}
+
+beforeAll(async () => {
+  kms = await AwsApi.start({
+    "kms:DescribeKey": ({ body }) => {
+      const { KeyId } = JSON.parse(String(body));
+      if (KeyId.endsWith("Exception")) return reject(400, KeyId);
+      return { KeyMetadata: { KeyId, KeyState: KeyId === "pending" ? "PendingDeletion" : "Enabled" } };
+    },
+  });
+  delete process.env["AWS_PROFILE"];
+  Object.assign(process.env, kms.variables);
+});
+afterAll(() => kms.stop());
+beforeEach(() => {
+  warn.mockClear();
+  jest.mocked(pulumi.runtime.isDryRun).mockReturnValue(false);
+  delete process.env["PALISADE_ACCEPT_CHANGES"];
+});
+
+it.each([
+  ["pending-creations", [], [VPC], "\n  npm run recover -- prod\n"],
+  [
+    "failed-calls",
+    [ROLE],
+    [],
+    `\n  npm run shell -- prod -- pulumi refresh --target '${ROOT}aws:iam/role:Role::it'\\''s'\n`,
+  ],
+  ["failed-calls", [GROUP], [], `\n  npm run shell -- prod -- pulumi destroy --target ${GROUP.urn}\n`],
+  [
+    "deleted-keys",
+    [{ ...KEY, id: "pending" }, ALIAS],
+    [],
+    "\n  aws kms cancel-key-deletion --region eu-central-1 --key-id pending\n",
+  ],
+  ["deleted-keys", [ALIAS], [], "-- pulumi import aws:kms/key:Key keys-logs enabled "],
+])("stops with a cure, and only warns with the value %s", async (value, state, pending, cure) => {
+  const stop = await check(state, pending);
+  expect(stop).toContain(cure);
+  expect(stop).toContain(`PALISADE_ACCEPT_CHANGES=${value}.`);
+  expect(warn).not.toHaveBeenCalled();
+
+  process.env["PALISADE_ACCEPT_CHANGES"] = `network.podCidr,${value}`;
+  expect(await check(state, pending)).toBe("");
+  expect(`${warn.mock.calls.join()}\n`).toContain(cure);
+});
+
+it("only warns of a pending creation below the pin 0.8.0", async () => {
+  expect(await check([], [VPC], "0.7.0")).toBe("");
+  expect(warn.mock.calls.join()).toContain("npm run recover -- prod");
+});
+
+it("doesn't take an update's own pending creations for those of an interrupted run", async () => {
+  const own = `${ROOT}aws:ecr/repository:Repository::shop`;
+  expect(await check([], [own])).toBe("");
+  expect(await check([], [VPC], "0.8.0", true)).toBe("");
+  jest.mocked(pulumi.runtime.isDryRun).mockReturnValue(true);
+  expect(await check([], [own])).toContain("Repository::shop");
+});
+
+it("refreshes a security group whose update has failed", async () => {
+  expect(await check([{ ...GROUP, initErrors: ["updating db: denied"] }])).toContain("pulumi refresh");
+});
+
+it.each([
+  ["a healthy key", [KEY, ALIAS]],
+  ["a key whose waiting period has ended", [{ ...ALIAS, inputs: { targetKeyId: "NotFoundException" } }]],
+  ["a key in a region that was removed", [{ ...KEY, id: "pending", inputs: { region: "ap-south-1" } }]],
+  ["a Kubernetes resource that failed", [{ ...ROLE, urn: `${ROOT}kubernetes:apps/v1:Deployment::web` }]],
+  ["a failed resource that waits for its deletion", [{ ...ROLE, delete: true }]],
+])("accepts %s", async (_, state) => {
+  expect(await check(state)).toBe("");
+  expect(warn).not.toHaveBeenCalled();
+});
+
+it("only warns if KMS gives no answer", async () => {
+  expect(await check([{ ...KEY, id: "AccessDeniedException" }])).toBe("");
+  expect(warn.mock.calls.join()).toContain("without checking for deleted KMS keys in eu-central-1: ");
+});
+
+describe("the age of the state", () => {
+  const urn = `${OWN}palisade:aws:ControlPlane$aws:ec2/instance:Instance::control-plane-a`;
+  const compare = (instance: string | undefined, state: DeployedResource[], pending: string[] = []) =>
+    describeOldState(
+      { controlPlanes: [{ identity: "a", instance }] } as unknown as ClusterStatus,
+      readDeployedEnvironment(state, pending.map(toPending)),
+    ).join("\n");
+
+  it.each([
+    ["another instance", [KEY, { urn, id: "i-old" }]],
+    ["no instance", [KEY]],
+  ])("is rejected if it has %s for a running node", (_, state) => {
+    expect(compare("i-new", state)).toMatch(/node a: its instance i-new is not in the state.*#a-lost-state/s);
+  });
+
+  it("is accepted with the same instance, a lost node, and a pending creation", () => {
+    expect(compare("i-old", [{ urn, id: "i-old" }])).toBe("");
+    expect(compare(undefined, [{ urn, id: "i-old" }])).toBe("");
+    expect(compare("i-new", [KEY, { urn, id: "i-old", pendingReplacement: true }], [urn])).toBe("");
+  });
+});
