@@ -45,14 +45,14 @@ describe("a report", () => {
       "aws ec2 describe-vpcs --filters Name=cidr,Values=10.20.0.0/16 Name=tag:Name,Values=palisade-staging-vpc --region eu-central-1 --query 'Vpcs[].[VpcId]' --output text",
       `npm run recover -- staging --state ../before.json -o ../repaired.json --found ${VPC}=ID`,
       "pulumi stack import -s staging --file ../repaired.json",
-      "pulumi refresh -s staging",
+      `pulumi refresh -s staging --target '**${VPC}' --target`,
       "npm run up -- staging",
     ];
     const way = stdout.slice(stdout.indexOf("What to do, in order"));
     const places = commands.map((command) => way.indexOf(`   ${command}`));
     expect(places).toEqual([...places].sort((a, b) => a - b));
     expect(places).not.toContain(-1);
-    const long = stdout.split("\n").filter((line) => line.length > 80 && !/^ +(?:aws|npm) /.test(line));
+    const long = stdout.split("\n").filter((line) => line.length > 80 && !/^ +(?:aws|npm|pulumi) /.test(line));
     expect(long).toEqual([]);
   });
 
@@ -76,7 +76,9 @@ describe("a report", () => {
     const role = { type: "deleting", resource: labelled(staging, "aws:iam/role:Role::roles-worker") };
     const { code, stdout } = await runCliCommand("recover", "staging", "--state", exported(staging, [role]));
     expect(code).toBe(1);
-    expect(stdout).toContain("pulumi refresh -s staging --clear-pending-creates");
+    expect(stdout).toContain(
+      "pulumi refresh -s staging --target '**aws:iam/role:Role::roles-worker' --clear-pending-creates",
+    );
     expect(stdout).not.toContain("repaired.json");
   });
 
@@ -161,17 +163,25 @@ describe("a report", () => {
       code: 2,
       stderr: expect.stringContaining(`cannot have an id that already belongs to ${bastion.urn}`),
     });
-    const other = await runCliCommand(
-      "recover",
-      "staging",
-      "--state",
-      file,
-      "-o",
-      at("r.json"),
-      "--found",
-      `${label}=i-0fedcba9876543210`,
-    );
-    expect(other.code).toBe(0);
+    const repair = (out: string, ...more: string[]) =>
+      runCliCommand(
+        "recover",
+        "staging",
+        "--state",
+        file,
+        "-o",
+        at(out),
+        "--found",
+        `${label}=i-0fedcba9876543210`,
+        ...more,
+      );
+    const kept = await repair("kept.json");
+    expect(kept).toMatchObject({ code: 0, stdout: `unused   ${bastion.urn} i-0fedcba9876543210\n` });
+    expect(kept.stderr.replaceAll(/\s+/g, " ")).toContain("repeat this command with --delete i-0fedcba9876543210");
+    expect(resourcesOf(at("kept.json")).filter((resource) => resource.delete)).toEqual([]);
+
+    const other = await repair("r.json", "--delete", bastion.id ?? "");
+    expect(other).toMatchObject({ code: 0, stdout: expect.stringContaining(`delete   ${bastion.urn} ${bastion.id}`) });
     const twins = resourcesOf(at("r.json")).filter(({ urn }) => urn === bastion.urn);
     expect(twins.map(({ id, delete: gone }) => [id, gone])).toEqual([
       [bastion.id, true],

@@ -23,6 +23,11 @@ export function addRecoverCommand(program: Command): void {
     .addOption(createOutOption("write the repaired state to this new file"))
     .option("--found <name=id>", "a pending resource that exists, with its id; may be repeated", collectRepeatedOption)
     .option("--absent <name>", "a pending resource that does not exist; may be repeated", collectRepeatedOption)
+    .option(
+      "--delete <id>",
+      "of two resources with one name, the one for the next up to delete; may be repeated",
+      collectRepeatedOption,
+    )
     .addHelpText(
       "after",
       `

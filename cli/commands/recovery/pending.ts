@@ -1,8 +1,10 @@
 /** Describes each pending operation in a Pulumi state, with the command that shows whether it created its resource. */
+import { formatResourceLabel } from "../../../model/change/accidents";
 import { omitUndefined } from "../../../model/optional-properties";
 import type { PropertyMap } from "../../../model/state";
 import {
   type ExportedState,
+  isLive,
   type PendingStateOperation,
   readProviderUrn,
   type StateResource,
@@ -53,6 +55,11 @@ export interface PendingOperation {
    * output warns the user not to mistake these IDs for the pending resource's ID.
    */
   readonly known: readonly string[];
+  /**
+   * The resource that the state already has under the URN of a pending creation. `isPredecessor` says whether the
+   * interrupted run was replacing it. Otherwise a later run has created it, and the pending resource is an unused copy.
+   */
+  readonly live?: { readonly id: string; readonly isPredecessor: boolean };
 }
 
 /** The Pulumi packages whose resources exist only as values in the state. */
@@ -61,9 +68,9 @@ const STATE_ONLY_PACKAGES: ReadonlySet<string> = new Set(["random", "tls", "pulu
 /** Describes each pending operation in a state. */
 export function listPendingOperations(state: ExportedState): readonly PendingOperation[] {
   const operations = state.deployment.pending_operations ?? [];
-  const labels = operations.map(({ resource }) => toShortName(resource));
+  const labels = operations.map(({ resource }) => formatResourceLabel(resource.urn));
   return operations.map((operation) => {
-    const shortName = toShortName(operation.resource);
+    const shortName = formatResourceLabel(operation.resource.urn);
     const isAmbiguous = labels.filter((label) => label === shortName).length > 1;
     return { ...describeOperation(state, operation), label: isAmbiguous ? operation.resource.urn : shortName };
   });
@@ -76,13 +83,28 @@ function describeOperation(
   const { urn, type, id } = resource;
   const shared = { urn, type, operation, known: [] };
   if (operation !== "creating") return { ...shared, meaning: "again", ...omitUndefined({ id }) };
-  if (id !== undefined && id !== "") return { ...shared, meaning: "made", id };
-  if (existsOnlyInState(resource)) return { ...shared, meaning: "cleared" };
+  const creation = { ...shared, ...describeCreation(state, resource) };
+  const live = state.deployment.resources?.find((candidate) => candidate.urn === urn && isLive(candidate));
+  if (live?.id === undefined || creation.meaning === "cleared") return creation;
+  // Some creations, such as that of a bucket's policy, overwrite what exists, and so can't leave a second resource.
+  if (creation.id === live.id) return { ...shared, meaning: "cleared" };
+  // The engine gives a pending replacement its predecessor's time of creation, and any other creation no time.
+  const isPredecessor = resource.created !== undefined && resource.created === live.created;
+  return { ...creation, live: { id: live.id, isPredecessor } };
+}
+
+function describeCreation(
+  state: ExportedState,
+  resource: StateResource,
+): Pick<PendingOperation, "meaning"> & Partial<PendingOperation> {
+  const { type, id } = resource;
+  if (id !== undefined && id !== "") return { meaning: "made", id };
+  if (existsOnlyInState(resource)) return { meaning: "cleared" };
   const lookup = RESOURCE_LOOKUPS_BY_TYPE[type];
   if (lookup === undefined) {
-    return { ...shared, meaning: "unknown", note: adviseManualLookup("Palisade knows none for this resource type") };
+    return { meaning: "unknown", note: adviseManualLookup("Palisade knows none for this resource type") };
   }
-  return { ...shared, meaning: "unknown", ...buildLookupFields(state, resource, lookup) };
+  return { meaning: "unknown", ...buildLookupFields(state, resource, lookup) };
 }
 
 /** Returns the note for a resource that has no lookup command, for the given reason. */
@@ -159,8 +181,4 @@ function listIdsWithSameIdentity(
  */
 export function serializeIdentifyingInputs(inputs: PropertyMap, identity: readonly string[]): string {
   return JSON.stringify(["region", ...identity].map((path) => readInputAtPath(inputs, path) ?? null));
-}
-
-function toShortName({ urn, type }: StateResource): string {
-  return `${type}::${urn.slice(urn.lastIndexOf("::") + 2)}`;
 }

@@ -27,6 +27,8 @@ export interface RecoverOptions {
   readonly found?: readonly string[];
   /** The names of the pending resources that don't exist. */
   readonly absent?: readonly string[];
+  /** The IDs of the resources that the next `up` is to delete. */
+  readonly delete?: readonly string[];
 }
 
 /**
@@ -36,9 +38,9 @@ export interface RecoverOptions {
  */
 export async function runRecoverCommand(environment: string, options: RecoverOptions): Promise<number> {
   const { state: file, out, json = false, absent = [] } = options;
-  if (out === undefined && (options.found !== undefined || absent.length > 0)) {
-    throw new ExpectedError("-o: is missing, but --found and --absent need it", {
-      next: "name a file for the repaired state, or leave out --found and --absent",
+  if (out === undefined && (options.found ?? options.absent ?? options.delete) !== undefined) {
+    throw new ExpectedError("-o: is missing, but --found, --absent and --delete need it", {
+      next: "name a file for the repaired state, or leave out those options",
     });
   }
   if (out !== undefined) rejectExistingFile(out);
@@ -62,16 +64,29 @@ export async function runRecoverCommand(environment: string, options: RecoverOpt
     throw new ExpectedError(
       "-o: the state has no pending operations, so there is nothing to repair, and no file was written",
     );
-  const repair = repairPendingOperationsInState(state, pending, { found, absent }, parseResourceIdFromLookupOutput);
+  const answers = { found, absent, deleted: options.delete ?? [] };
+  const repair = repairPendingOperationsInState(state, pending, answers, parseResourceIdFromLookupOutput);
   // With `encrypted: false`, `writeNewPrivateFile` refuses to write to a disk that stores no file permissions. This
   // matters because a state that was exported with `--show-secrets` has its secrets in plain text.
   writeNewPrivateFile(out, `${JSON.stringify(repair.state, null, 4)}\n`, { encrypted: false });
-  const { adopted, cleared } = repair;
+  const { adopted, cleared, deleted, unused } = repair;
   const lines = [
-    ...adopted.map((urn) => `adopted  ${escapeControlCharacters(urn)}`),
-    ...cleared.map((urn) => `cleared  ${escapeControlCharacters(urn)}`),
-  ];
-  process.stdout.write(json ? formatJson({ environment, adopted, cleared }) : `${lines.join("\n")}\n`);
+    ...adopted.map((urn) => `adopted  ${urn}`),
+    ...cleared.map((urn) => `cleared  ${urn}`),
+    ...deleted.map(({ urn, id }) => `delete   ${urn} ${id}`),
+    ...unused.map(({ urn, id }) => `unused   ${urn} ${id}`),
+  ].map((line) => `${escapeControlCharacters(line)}\n`);
+  process.stdout.write(json ? formatJson({ environment, adopted, cleared, deleted, unused }) : lines.join(""));
+  for (const { urn, id } of unused) {
+    const live = pending.find((operation) => operation.urn === urn)?.live;
+    const choice = live?.isPredecessor
+      ? `--delete ${live.id} to finish its replacement, or --delete ${id} to undo that`
+      : `--delete ${id}, and the next up deletes it`;
+    printNotice(
+      `${id} is not in the repaired state, which keeps ${live?.id}. Delete it yourself, or remove ${out} and repeat this command with ${choice}.`,
+      "Warning: ",
+    );
+  }
   return ExitCode.passed;
 }
 

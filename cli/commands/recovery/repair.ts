@@ -7,7 +7,9 @@
  * This was observed with test/rigs/mock-cloud, and no code in Pulumi's pkg/v3 reads the import mark.
  */
 import { escapeControlCharacters } from "../../../config/read/visible-text";
-import { type ExportedState, readProviderUrn, type StateResource } from "../../../model/state";
+import { SECURITY_GROUP_TYPE } from "../../../model/change/accidents";
+import { omitUndefined } from "../../../model/optional-properties";
+import { type ExportedState, isLive, readProviderUrn, type StateResource } from "../../../model/state";
 import { ExpectedError } from "../../lib/exit";
 import { formatShellCommand } from "../../lib/terminal";
 import type { PendingOperation } from "./pending";
@@ -20,6 +22,14 @@ export interface FoundAndAbsentResources {
   readonly found: ReadonlyMap<string, string>;
   /** The labels or URNs of the resources for which the lookup command printed nothing. */
   readonly absent: readonly string[];
+  /** The IDs from `--delete`. Each is one of two resources with the same URN: the live one, or the pending one. */
+  readonly deleted?: readonly string[];
+}
+
+/** A resource that a repair names. */
+export interface ResourceWithId {
+  readonly urn: string;
+  readonly id: string;
 }
 
 /**
@@ -30,12 +40,17 @@ export interface RepairedPulumiState {
   readonly state: ExportedState;
   readonly adopted: readonly string[];
   readonly cleared: readonly string[];
+  /** The resources that the next `up` deletes. */
+  readonly deleted: readonly ResourceWithId[];
+  /** The pending resources that exist and stay out of the state, because it has a live resource with their URN. */
+  readonly unused: readonly ResourceWithId[];
 }
 
 /**
  * Returns a copy of the Pulumi state without pending operations, and with the resources that the interrupted run did
  * create. Throws `ExpectedError` if a `--found` or `--absent` option is missing, names no pending creation, or gives
  * the ID of another resource. The function doesn't guess, because a wrong guess could duplicate or delete a resource.
+ * So it marks a resource for deletion only if `--delete` names its ID.
  */
 export function repairPendingOperationsInState(
   state: ExportedState,
@@ -51,26 +66,70 @@ export function repairPendingOperationsInState(
     if (operation.meaning === "unknown") rejectResourceIdAlreadyInState(state, ids, operation, id);
     ids.set(operation.urn, id);
   }
-  const adopted = collectAdoptedResources(state, ids);
+  const { deleted, unused, successors } = chooseBetweenCopies(state, ids, answers.deleted ?? []);
+  const isDeleted = ({ urn, id }: StateResource): boolean => deleted.some((one) => one.urn === urn && one.id === id);
+  const added = collectAdoptedResources(
+    state,
+    new Map([...ids].filter(([urn]) => !unused.some((one) => one.urn === urn))),
+  );
   const { pending_operations: _, ...deployment } = state.deployment;
-  const added = new Map(adopted);
-  const existing = (deployment.resources ?? []).map((resource) => {
-    const successor = adopted.get(resource.urn);
-    if (successor === undefined) return resource;
-    // The interrupted run created a replacement for this resource, but didn't delete the old one. So the old one is
-    // marked for deletion by the next run.
-    if (resource.pendingReplacement !== true) return { ...resource, delete: true };
+  const existing = (deployment.resources ?? []).flatMap((resource): readonly StateResource[] => {
+    const copy = added.get(resource.urn);
+    if (copy === undefined || resource.delete === true) return [resource];
+    if (isDeleted(resource)) return [{ ...resource, delete: true }];
+    if (isLive(resource)) return [resource];
+    // The resource was already deleted for its replacement, which takes its place before its dependents.
     added.delete(resource.urn);
-    return successor;
+    return [copy];
   });
+  const appended = sortByDependencies([...added.values()]).map((resource) =>
+    isDeleted(resource) ? { ...resource, protect: false, retainOnDelete: false, delete: true } : resource,
+  );
+  const urns = pending.map(({ urn }) => urn);
   return {
-    state: {
-      ...state,
-      deployment: { ...deployment, resources: [...existing, ...sortByDependencies([...added.values()])] },
-    },
-    adopted: pending.map(({ urn }) => urn).filter((urn) => ids.has(urn)),
-    cleared: pending.map(({ urn }) => urn).filter((urn) => !ids.has(urn)),
+    state: { ...state, deployment: { ...deployment, resources: [...existing, ...appended] } },
+    adopted: urns.filter((urn) => successors.includes(urn)),
+    cleared: urns.filter((urn) => !ids.has(urn)),
+    deleted,
+    unused,
   };
+}
+
+/**
+ * Decides about each found resource whose URN has a live resource too. By default, the live one stays and the found one
+ * is unused. `successors` are the URNs whose found resource becomes the live one. Throws `ExpectedError` if `--delete`
+ * names any other resource, both of a URN, or a protected live one.
+ */
+function chooseBetweenCopies(
+  { deployment }: ExportedState,
+  ids: ReadonlyMap<string, string>,
+  chosen: readonly string[],
+): Pick<RepairedPulumiState, "deleted" | "unused"> & { readonly successors: readonly string[] } {
+  const [deleted, unused, successors]: [ResourceWithId[], ResourceWithId[], string[]] = [[], [], []];
+  const reject = (id: string, problem: string, next: string): never => {
+    throw new ExpectedError(`--delete: ${escapeControlCharacters(id)} ${problem}`, { next });
+  };
+  for (const [urn, id] of ids) {
+    const live = deployment.resources?.find((resource) => resource.urn === urn && isLive(resource));
+    if (live?.id === undefined) successors.push(urn);
+    else if (!chosen.includes(live.id)) (chosen.includes(id) ? deleted : unused).push({ urn, id });
+    else if (chosen.includes(id)) reject(live.id, "is given together with its only copy", "leave one of them out");
+    // The engine ignores `protect` for a resource that is marked for deletion.
+    else if (live.protect === true) reject(live.id, "is protected", "keep it, and leave the option out");
+    else {
+      deleted.push({ urn, id: live.id });
+      successors.push(urn);
+    }
+  }
+  const stranger = chosen.find((id) => !deleted.some((resource) => resource.id === id));
+  if (stranger !== undefined) {
+    reject(
+      stranger,
+      "is not one of two resources with the same name",
+      "give the id of a found resource that the state already has under another id, or that other id",
+    );
+  }
+  return { deleted, unused, successors };
 }
 
 /**
@@ -142,7 +201,9 @@ function collectAdoptedResources(state: ExportedState, ids: ReadonlyMap<string, 
     const resource = creations.get(urn);
     if (resource === undefined || adopted.has(urn)) return;
     const id = ids.get(urn);
-    adopted.set(urn, id === undefined ? resource : { ...resource, id });
+    // A security group is recorded as half-made, because the run may have ended before it revoked the default egress.
+    const initErrors = resource.type === SECURITY_GROUP_TYPE ? ["creating: the run was interrupted"] : undefined;
+    adopted.set(urn, { ...resource, ...omitUndefined({ id, initErrors }) });
     for (const needed of listReferencedUrns(resource)) {
       if (inState.has(needed)) continue;
       const other = creations.get(needed);

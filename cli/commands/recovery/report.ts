@@ -16,7 +16,7 @@ import type { RecoveryStep } from "./steps";
 
 const STATUS_DESCRIPTIONS: Readonly<Record<PendingOperationStatus, string>> = {
   unknown: "may exist: look for it",
-  made: "exists, and will be adopted",
+  made: "exists, and its id is known",
   cleared: "left nothing behind",
   again: "the next run repeats it",
 };
@@ -64,6 +64,7 @@ export function renderRecoveryReport(
       ]),
     ),
     ...renderLookups(pending),
+    ...renderLiveResources(pending),
     formatHeading("The lock"),
     ...LOCK_EXPLANATION,
     formatHeading("What to do, in order"),
@@ -76,6 +77,25 @@ export function renderRecoveryReport(
     "resources, and the next run creates them a second time.",
     "",
   ].join("\n");
+}
+
+/** Renders the choice about each pending resource that the state already has under another ID. */
+function renderLiveResources(pending: readonly PendingOperation[]): readonly string[] {
+  const lines = pending.flatMap(({ label, live }) => {
+    if (live === undefined) return [];
+    const advice = live.isPredecessor
+      ? `The run was replacing ${live.id}. If its successor exists and you still want that change, add --delete ${live.id}.`
+      : `A later run has created ${live.id}, so keep that. If an unused copy exists, add --delete with the copy's id.`;
+    const wrapped = wrapText(escapeControlCharacters(advice), 78).map((line) => `  ${line}`);
+    return ["", terminalColors.bold(escapeControlCharacters(label)), ...wrapped];
+  });
+  if (lines.length === 0) return [];
+  return [
+    formatHeading("What the state already has"),
+    "The repair keeps these resources, and leaves out their copies. With --delete ID",
+    "in step 4, the next up deletes that one of the two.",
+    ...lines,
+  ];
 }
 
 function renderLookups(pending: readonly PendingOperation[]): readonly string[] {

@@ -1,4 +1,5 @@
 /** Lists the steps that repair a stack after an interrupted run, with their commands. */
+import { buildTargetOptions, formatResourceLabel, SECURITY_GROUP_TYPE } from "../../../model/change/accidents";
 import { formatCliCommand } from "../../../policy/spelling";
 import type { PendingOperation } from "./pending";
 
@@ -35,12 +36,20 @@ export function listRecoverySteps(
     why: "continue, but first read what it will replace or delete",
     commands: [formatCliCommand("up", environment).split(" ")],
   };
+  // Only the interrupted resources are refreshed. A full refresh would fail without the Kubernetes API, and would clear
+  // the errors by which `up` finds half-made resources, such as an adopted security group. Unlike a URN, a pattern may
+  // match nothing.
+  const refreshed = pending.filter(({ type, operation }) => type !== SECURITY_GROUP_TYPE || operation !== "creating");
+  const refresh = (operations: readonly PendingOperation[]): readonly string[] => [
+    ...["pulumi", "refresh", ...stack],
+    ...buildTargetOptions(operations.map(({ urn }) => `**${formatResourceLabel(urn)}`)),
+  ];
   if (pending.every(({ meaning }) => meaning === "again" || meaning === "cleared")) {
     return [
       cancel,
       {
         why: "read the current resources from the cloud, and forget the pending operations",
-        commands: [["pulumi", "refresh", ...stack, "--clear-pending-creates"]],
+        commands: [[...refresh(pending), "--clear-pending-creates"]],
       },
       up,
     ];
@@ -75,7 +84,7 @@ export function listRecoverySteps(
       why: "import it, and read the current resources from the cloud",
       commands: [
         ["pulumi", "stack", "import", ...stack, "--file", REPAIRED_STATE_FILE],
-        ["pulumi", "refresh", ...stack],
+        ...(refreshed.length === 0 ? [] : [refresh(refreshed)]),
       ],
     },
     up,

@@ -41,10 +41,15 @@ function interrupted(left: StateResource | undefined): { state: ExportedState; p
   return { state, pending: listPendingOperations(state) };
 }
 
-function taken(left: StateResource | undefined, found: readonly (readonly [string, string])[]) {
+function taken(left: StateResource | undefined, found: readonly (readonly [string, string])[], deleted: string[] = []) {
   const { state, pending } = interrupted(left);
   const absent = found.length === 0 ? [LABEL] : [];
-  const repair = repairPendingOperationsInState(state, pending, { found: new Map(found), absent }, (_type, id) => id);
+  const repair = repairPendingOperationsInState(
+    state,
+    pending,
+    { found: new Map(found), absent, deleted },
+    (_type, id) => id,
+  );
   expect(repair.state.deployment.pending_operations).toBeUndefined();
   const resources = repair.state.deployment.resources ?? [];
   return { ...repair, resources, instances: resources.filter(({ urn }) => urn === URN) };
@@ -66,12 +71,71 @@ it("leaves the old entry if nothing was created, and the next run creates it", (
   expect([adopted, cleared]).toEqual([[], [URN]]);
 });
 
-it("is added beside an entry whose resource still exists, which the next run deletes", () => {
-  const { instances } = taken(old, [[LABEL, "i-new"]]);
-  expect(instances).toEqual([
-    { ...old, delete: true },
-    { ...begun, id: "i-new" },
-  ]);
+describe("beside a live resource with the same URN", () => {
+  const FOUND = [[LABEL, "i-new"]] as const;
+
+  it("stays out of the state, and is listed as unused", () => {
+    const { instances, adopted, deleted, unused } = taken(old, FOUND);
+    expect(instances).toEqual([old]);
+    expect({ adopted, deleted, unused }).toEqual({ adopted: [], deleted: [], unused: [{ urn: URN, id: "i-new" }] });
+  });
+
+  it("stays out of the state also if its ID is known", () => {
+    const pending_operations = [{ type: "creating", resource: { ...begun, id: "i-new" } }];
+    const state = { version: 3, deployment: { resources: [provider, old], pending_operations } };
+    const repair = repairPendingOperationsInState(
+      state,
+      listPendingOperations(state),
+      { found: new Map(), absent: [] },
+      (_type, id) => id,
+    );
+    expect(repair.state.deployment.resources).toEqual([provider, old]);
+  });
+
+  it("replaces it if --delete names the live one", () => {
+    const { instances, adopted } = taken(old, FOUND, ["i-old"]);
+    expect(instances).toEqual([
+      { ...old, delete: true },
+      { ...begun, id: "i-new" },
+    ]);
+    expect(adopted).toEqual([URN]);
+  });
+
+  it("is marked for deletion if --delete names it", () => {
+    const { instances, adopted } = taken(old, FOUND, ["i-new"]);
+    expect(instances).toEqual([old, expect.objectContaining({ id: "i-new", delete: true })]);
+    expect(adopted).toEqual([]);
+  });
+
+  it.each([
+    ["both", old, ["i-old", "i-new"], "i-old is given together with its only copy"],
+    ["another resource", old, ["t"], "t is not one of two resources with the same name"],
+    ["a protected one", { ...old, protect: true }, ["i-old"], "i-old is protected"],
+    ["the only one", undefined, ["i-new"], "i-new is not one of two resources"],
+  ])("rejects --delete for %s", (_, left, deleted, message) => {
+    expect(() => taken(left, FOUND, deleted)).toThrow(`--delete: ${message}`);
+  });
+
+  it.each([
+    ["2027-01-01T10:00:00Z", true],
+    ["2026-12-01T10:00:00Z", false],
+    [undefined, false],
+  ])("tells a predecessor from a later run's resource by the time %s", (created, isPredecessor) => {
+    const resources = [provider, { ...old, created: "2027-01-01T10:00:00Z" }];
+    const pending_operations = [{ type: "creating", resource: { ...begun, ...(created && { created }) } }];
+    const [pending] = listPendingOperations({ version: 3, deployment: { resources, pending_operations } });
+    expect(pending?.live).toEqual({ id: "i-old", isPredecessor });
+  });
+
+  it("needs no answer if both can only have the same ID", () => {
+    const type = "aws:iam/role:Role";
+    const role = { ...begun, type, urn: `urn:pulumi:test::palisade::${type}::reader`, inputs: { name: "reader" } };
+    const deployment = {
+      resources: [provider, { ...role, id: "reader" }],
+      pending_operations: [{ type: "creating", resource: role }],
+    };
+    expect(listPendingOperations({ version: 3, deployment })).toMatchObject([{ meaning: "cleared" }]);
+  });
 });
 
 it("is added if there is no entry", () => {
