@@ -1,6 +1,6 @@
 /** Finds the route from this machine to the Kubernetes API: directly to its load balancers, or through the bastion. */
 import type { Plan } from "../../model/plan";
-import { formatCliCommand } from "../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import type { ClusterAccessLookups } from "./aws-lookups";
 import { probeApiServer } from "./handshake";
@@ -62,7 +62,10 @@ async function findDirectEndpoint(
 
 /** Returns the actions that would let the user reach the Kubernetes API, for an error message. */
 function listAccessAdvice(plan: Plan, bastions: readonly string[], missing: readonly string[]): readonly string[] {
-  const toBastion = bastions.length === 0 ? "start the bastion" : `install ${missing.join(" and ")}`;
+  const toBastion =
+    bastions.length === 0
+      ? `start the bastion, or replace a terminated one (${formatDocsPath("docs/guides/troubleshooting.md#unreachable-cluster")})`
+      : `install ${missing.join(" and ")}`;
   const methods = [...listNonBastionAccessMethods(plan), ...(plan.access.bastion === undefined ? [] : [toBastion])];
   return methods.length === 0 ? ["run this from inside the VPC"] : methods;
 }

@@ -150,7 +150,10 @@ function findObstacle(
     return `S3 Block Public Access rejects the policy. ${formatCliCommand("doctor", config.environment)} shows what to change.`;
   }
   if (/resource-based policy|trust policy/.test(reason)) {
-    return `The resource's own policy doesn't allow ${principal ?? "the caller"}. If the resource is Palisade's, run ${formatCliCommand("up", config.environment, "--refresh")}, which assumes the deploy role and restores the policy. Otherwise, ask the resource's owner.`;
+    const problem = `The resource's own policy doesn't allow ${principal ?? "the caller"}.`;
+    return isDeployRole
+      ? `${problem} ${adviseOnNewResource(config.environment)} Otherwise an administrator or the resource's owner must restore the policy, which the deploy role can't do.`
+      : `${problem} If the resource is Palisade's, run ${formatCliCommand("up", config.environment, "--refresh")}, which assumes the deploy role and restores the policy. Otherwise, ask the resource's owner.`;
   }
   if (/VPC endpoint policy/.test(reason)) {
     return "A VPC endpoint policy denies this, so no permission of the role helps. Change that policy, or run up from outside the VPC.";
@@ -177,6 +180,11 @@ function findObstacle(
     : undefined;
 }
 
+/** Returns the advice for a denial that ends by itself, because a new resource's tags and policy take time to apply. */
+function adviseOnNewResource(environment: string): string {
+  return `If this run created the resource, wait five minutes, and run ${formatCliCommand("up", environment, "--refresh")}.`;
+}
+
 /**
  * Returns the `account.deployPermissions` entries that would allow the denied actions, with instructions for adding
  * them.
@@ -190,7 +198,8 @@ function adviseDeployPermissions(
   );
   return {
     next: [
-      `Merge this into the same section of Pulumi.${environment}.yaml. Then run ${formatCliCommand("bootstrap", environment)} as an administrator, and up again.`,
+      adviseOnNewResource(environment),
+      `Otherwise merge this into the same section of Pulumi.${environment}.yaml. Then run ${formatCliCommand("bootstrap", environment)} as an administrator, and up again.`,
       "After an upgrade of Palisade or with a new resource type, try bootstrap alone first.",
       ...(needsReview ? ["Review the entry: it applies to all resources, or can extend other permissions."] : []),
     ].join(" "),

@@ -3,7 +3,7 @@
  * them before printing.
  */
 import type { NeedFix } from "../../policy/needs/need";
-import { formatCliCommand } from "../../policy/spelling";
+import { formatCliCommand, formatPulumiCommand } from "../../policy/spelling";
 
 /**
  * The status of a diagnosis finding:
@@ -32,7 +32,7 @@ export interface DiagnosisFinding {
   readonly summary: string;
   readonly evidence?: readonly DiagnosisEvidence[];
   readonly next?: string;
-  /** Lines of YAML that the user should add to the stack file. The advice in the field `next` refers to these lines. */
+  /** Lines to paste, which are never wrapped: YAML for the stack file, or commands. The advice in `next` refers to them. */
   readonly entry?: readonly string[];
   /** Lines for the program or the stack file, each with where they go. They quote only names and labels. */
   readonly fixes?: readonly NeedFix[];
@@ -70,6 +70,22 @@ export function findFirstFailedOrPendingResult(
  */
 export function formatAdviceToRunUpWithRefresh({ environment }: { readonly environment: string }): string {
   return `Run ${formatCliCommand("up", environment, "--refresh")}.`;
+}
+
+/**
+ * Adds the repair of the path to the Kubernetes API to a piece of advice. `up --refresh` can't repair that path, because
+ * it fails at the first Kubernetes resource. Keys and instances stay in the state, because `up` compares them with KMS
+ * and the cluster.
+ */
+export function adviseApiPathRepair(environment: string, advice: string): Pick<DiagnosisFinding, "next" | "entry"> {
+  const excluded = ["**kubernetes:**", "**aws:kms/**", "**aws:ec2/instance:**"];
+  return {
+    next: `${advice} If a part of the network was changed or deleted, restore it with these commands:`,
+    entry: [
+      formatPulumiCommand(environment, ["refresh", ...excluded.flatMap((urns) => ["--exclude", urns])]),
+      formatCliCommand("up", environment),
+    ],
+  };
 }
 
 /** Returns a pending finding that says that a resource doesn't exist, with the advice to create it. */

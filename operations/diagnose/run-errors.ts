@@ -4,7 +4,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { explainAccessDenials, type FailedAwsCall, isAccessDeniedMessage } from "./denials";
-import type { DiagnosisFinding, DiagnosisFindings } from "./finding";
+import { adviseApiPathRepair, type DiagnosisFinding, type DiagnosisFindings } from "./finding";
 import { explainKnownAwsError, explainKnownKubernetesError } from "./known-errors";
 import { adviseStateRecovery } from "./state";
 
@@ -104,7 +104,10 @@ function explainUnreachableApi(environment: string, messages: readonly string[])
       status: "fail",
       summary: "the Kubernetes API was unreachable; don't remove resources from the state, even if Pulumi suggests it",
       evidence: [{ title: "First error", lines: first.replace(DROP_ADVICE_PATTERN, "").split("\n") }],
-      next: `The cluster may still be serving, and Pulumi would lose track of its objects. Check the API with ${formatCliCommand("status", environment)}, and repeat your command when every API server is ready. See ${formatDocsPath("docs/guides/troubleshooting.md#unreachable-cluster")}.`,
+      ...adviseApiPathRepair(
+        environment,
+        `The cluster may still be serving, and Pulumi would lose track of its objects. Check the API with ${formatCliCommand("status", environment)}, and repeat your command when every API server is ready (${formatDocsPath("docs/guides/troubleshooting.md#unreachable-cluster")}).`,
+      ),
     },
   ];
 }

@@ -10,7 +10,7 @@ import { ErrorCode, ExpectedError } from "../expected-error";
 import type { KubernetesApiConnection } from "../kubernetes/api";
 import type { DiagnosisContext } from "./context";
 import { explainAccessDenials, isAccessDeniedMessage } from "./denials";
-import type { DiagnosisFinding, DiagnosisFindings } from "./finding";
+import { adviseApiPathRepair, type DiagnosisFinding, type DiagnosisFindings } from "./finding";
 
 const HANDSHAKE_MILLISECONDS = 10_000;
 
@@ -93,7 +93,7 @@ export class SharedKubernetesConnection {
     const isApiReady = status !== undefined && "apiReady" in status && status.apiReady;
     return [
       isApiReady
-        ? { status: "fail", summary, next }
+        ? { status: "fail", summary, ...adviseApiPathRepair(context.plan.environment, next && `${next}.`) }
         : { status: "unknown", summary: "needs an API server that is ready" },
     ];
   }
@@ -107,9 +107,14 @@ export class SharedKubernetesConnection {
       status: isOffline && context.isStarting(bastion?.LaunchTime) ? "pending" : "fail",
       summary: `the tunnel does not open${isOffline ? ": the bastion is not connected to Systems Manager" : ""}`,
       evidence: [{ title: "Error", lines: [message] }, ...evidence],
-      next: isOffline
-        ? "A new bastion needs a few minutes. Otherwise check the VPC endpoints ssm and ssmmessages, and that access.bastion.image is a current Amazon Linux AMI."
-        : "Update the AWS CLI and the Session Manager plugin, and check that this machine reaches the region's ssmmessages endpoint.",
+      ...(isOffline
+        ? adviseApiPathRepair(
+            context.plan.environment,
+            "A new bastion needs a few minutes. Otherwise check the VPC endpoints ssm and ssmmessages, and that access.bastion.image is a current Amazon Linux AMI.",
+          )
+        : {
+            next: "Update the AWS CLI and the Session Manager plugin, and check that this machine reaches the region's ssmmessages endpoint.",
+          }),
     };
   }
 }
