@@ -43,6 +43,7 @@ export const PARTS = {
     talos: { commands: ["npm run test:talos --silent"] },
     install: { commands: select("package", "install.package") },
     parity: { commands: select("engine", "parity-staging changes.engine standby.engine") },
+    accidents: { commands: select("engine", "interruption-quick") },
     "first-preview": { commands: select("providers", "preview.providers test/iam") },
   },
 
@@ -73,7 +74,7 @@ export const PARTS = {
         ...select(
           "engine",
           "levels rules own-stack kubernetes monitor.engine",
-          "policies interruption released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
+          "policies interruption.engine released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
           "replaced-primary deferrals company-packs relative-backend",
         ),
         ...select("lifecycle", RELEASED_STAGING),

@@ -1,11 +1,18 @@
 /**
  * The engine is killed again and again, before and after what it had asked the cloud for; each time an operator's recovery goes on. With PALISADE_KILLS=types
  * it is killed for each type of resource that the cloud has, at both moments, while it makes and while it destroys one: half an hour, told on standard error.
+ *
+ * The sweep then gives `prod` one accident at a time, and follows the messages. It deletes several types by hand at once, and with PALISADE_KILLS=types each
+ * on its own. interruption-quick.engine.ts has its other accidents.
  */
-import { writeSync } from "node:fs";
-import { recover } from "../../rigs/lifecycle/recovery";
+import { cpSync, writeSync } from "node:fs";
+import { join } from "node:path";
+import { listPendingOperations } from "../../../cli/commands/recovery/pending";
+import { recover, repairState } from "../../rigs/lifecycle/recovery";
 import type { Interruption } from "../../rigs/mock-cloud/interruption";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { AccidentSite } from "./accident-site";
+import { DELETED_BY_HAND, NEVER_DELETED_ALONE } from "./deleted-by-hand";
 import { expectHeldBack, type OnEngine, onEngine, removeStacks, succeeded } from "./engine-run";
 
 const EACH_TYPE = process.env["PALISADE_KILLS"] === "types";
@@ -141,3 +148,127 @@ if (EACH_TYPE) {
     }
   });
 }
+
+describe("the sweep", () => {
+  const REFRESH = { flags: { refresh: true } };
+  const NODE_B = "Instance::control-plane-b";
+  const GROUP = "SecurityGroup::security-groups-worker";
+  let site: AccidentSite;
+
+  beforeAll(async () => {
+    site = await AccidentSite.create();
+  });
+  beforeEach(() => site.reset("deployed"));
+
+  it("deletes one resource of each AWS type", () => {
+    const swept = DELETED_BY_HAND.flatMap(({ labels }) => labels.map((label) => site.read(label).type));
+    const types = new Set(site.resources.map(({ type }) => type).filter((type) => type.startsWith("aws:")));
+    expect([...swept, ...Object.keys(NEVER_DELETED_ALONE)].sort()).toEqual([...types].sort());
+  });
+
+  const deletions = EACH_TYPE
+    ? DELETED_BY_HAND.flatMap(({ labels }) =>
+        labels.map((label) => ({ part: label, labels: [label], cures: undefined })),
+      )
+    : DELETED_BY_HAND;
+  it.each(deletions)("repairs what was deleted by hand: $part", async ({ labels, cures }) => {
+    for (const label of labels) site.deleteByHand(label);
+    const followed = await site.followMessages(REFRESH);
+    await site.expectRepaired();
+    if (cures !== undefined) expect(followed).toEqual(cures);
+  });
+
+  it("enables a key that is pending deletion, if the preview has stopped the run", async () => {
+    site.deleteByHand("Key::keys-backups");
+    const preview = await site.stack.preview({ ...REFRESH, policies: false });
+    expect(await site.followMessages(REFRESH, preview)).toEqual(["aws kms cancel-key-deletion", "up --refresh"]);
+    await site.expectRepaired();
+  });
+
+  it("creates a security group again and completes a function after their creations have failed", async () => {
+    await site.reset("empty");
+    expect((await site.up({ failedCall: site.findUrn(GROUP) })).succeeded).toBe(false);
+    const open = site.read(GROUP).id;
+    expect(await site.runPrintedCommands(await site.up())).toEqual(["pulumi destroy"]);
+    expect((await site.up({ failedCall: site.findUrn("Function::reconcile") })).succeeded).toBe(false);
+    expect(site.read(GROUP).id).not.toBe(open);
+    expect(site.read("Function::reconcile").inputs).not.toHaveProperty("tags");
+    expect(await site.followMessages()).toEqual(["pulumi refresh"]);
+    await site.expectRepaired();
+  });
+
+  it("deploys without a lost zone, in which a node's creation has failed", async () => {
+    site.deleteByHand(NODE_B);
+    expect((await site.up({ ...REFRESH, failedCall: site.findUrn(NODE_B) })).succeeded).toBe(false);
+    const unavailableZone = site.read("Subnet::network-control-plane-b").inputs["availabilityZone"];
+    site.deleteByHand(NODE_B);
+
+    await site.configure({ account: { unavailableZone } });
+    expect(await site.followMessages(REFRESH)).toEqual(["pulumi refresh"]);
+    expect(Object.keys(site.readMembers())).toEqual(["a", "c"]);
+    await site.configure({});
+    expect(await site.followMessages(REFRESH)).toEqual([]);
+    await site.expectRepaired();
+  });
+
+  it("continues with Pulumi's copy of a removed state", async () => {
+    expect((await site.stack.runPulumi("pulumi stack rm --force --preserve-config")).succeeded).toBe(true);
+    const stateFile = join(site.stack.folder, "backend/.pulumi/stacks/palisade/prod.json");
+    cpSync(`${stateFile}.bak`, stateFile);
+    expect(await site.followMessages(REFRESH)).toEqual([]);
+    await site.expectRepaired();
+  });
+
+  it("finishes a first up that is killed three times, with recover after each", async () => {
+    await site.reset("empty");
+    await site.kill("create", "Vpc::network", "after");
+    await repairState(site.stack);
+    await site.kill("create", GROUP, "halfway");
+    await repairState(site.stack);
+    const open = site.read(GROUP).id;
+    await site.runPrintedCommands(await site.up());
+    await site.kill("create", NODE_B, "after");
+    await repairState(site.stack);
+    await site.followMessages();
+    expect(site.read(GROUP).id).not.toBe(open);
+    await site.expectRepaired();
+  });
+
+  it("finishes a first up that is killed at a node, with recover only after another up", async () => {
+    await site.reset("empty");
+    await site.kill("create", NODE_B, "after");
+    expect((await site.up()).printed).toContain("npm run recover -- prod");
+    await repairState(site.stack);
+    await site.followMessages();
+    await site.expectRepaired(/Key::/);
+  });
+
+  it.each([
+    ["delete", "Invocation::member-guard-b", "at once"],
+    ["delete", NODE_B, "after another up"],
+    ["create", NODE_B, "at once"],
+    ["create", NODE_B, "after another up"],
+  ] as const)(
+    "replaces the nodes if up is killed after its call to %s %s, with recover %s",
+    async (operation, label, when) => {
+      await site.configure({ talos: { image: { id: "ami-00000000000000003" } } });
+      await site.kill(operation, label, "after");
+      if (when !== "at once") await site.up();
+      await repairState(site.stack);
+      await site.followMessages();
+      await site.expectRepaired(/Instance::control-plane/);
+      expect(site.read("Instance::control-plane-c").inputs["ami"]).toBe("ami-00000000000000003");
+    },
+  );
+
+  it("finishes an interrupted replacement that creates before it deletes", async () => {
+    const flowLog = "FlowLog::network";
+    const { id } = site.read(flowLog);
+    await site.kill("create", flowLog, "after", { replace: [site.findUrn(flowLog)] });
+    expect(listPendingOperations(site.stack.exported())).toMatchObject([{ live: { id, isPredecessor: true } }]);
+    await repairState(site.stack);
+    expect(await site.followMessages()).toEqual([]);
+    expect(site.read(flowLog).id).not.toBe(id);
+    await site.expectRepaired();
+  });
+});

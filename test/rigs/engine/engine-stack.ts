@@ -2,8 +2,11 @@
  * One environment on the real Pulumi engine, in a folder of its own with program, state, Pulumi's home and the simulated cloud. It uses none of the user's
  * logins, credentials or cloud accounts.
  */
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import type { Socket } from "node:net";
 import { isAbsolute, join } from "node:path";
 import { LocalWorkspace, type Stack, type UpOptions } from "@pulumi/pulumi/automation";
 import { parse, stringify } from "yaml";
@@ -18,9 +21,10 @@ import type { StackFile } from "../../../config/read/stack-file";
 import { omitUndefined } from "../../../model/optional-properties";
 import type { ExportedState } from "../../../model/state";
 import { Cloud } from "../mock-cloud/cloud";
+import { FAILED_CALL } from "../mock-cloud/failed-call";
 import { INTERRUPTION, type Interruption } from "../mock-cloud/interruption";
 import { type ProviderChoice, writeRealPlugins } from "../providers/plugins";
-import { engineVariables, forgetUsersSettings, shellVariables } from "./engine-variables";
+import { engineVariables, forgetUsersSettings, KMS_ENDPOINT_FILE, shellVariables } from "./engine-variables";
 import { writeMockPlugins } from "./mock-plugins";
 import { EngineLog } from "./operations";
 import { copyProgram, editSource, type SourceEdit } from "./project";
@@ -39,6 +43,8 @@ export interface EngineRun {
 export interface RunOptions {
   readonly flags?: Pick<UpOptions, "refresh" | "replace" | "target">;
   readonly interruption?: Interruption;
+  /** The URN of a resource whose creation or update fails halfway. */
+  readonly failedCall?: string;
   /** `false` runs no policies. */
   readonly policies?: boolean;
   /** Folder of the project whose `policy/` is used in place of the checkout's. */
@@ -65,6 +71,7 @@ export class EngineStack {
   private readonly encrypted = new Map<string, unknown>();
   /** The throw-away bundle stays the same, because `up` rejects other keys. */
   private bundle: string | undefined;
+  private kms: ChildProcess | undefined;
   private running: { readonly abort: AbortController; readonly ended: Promise<unknown> } | undefined;
 
   private constructor(folder: string, stack: Stack, variables: Record<string, string>) {
@@ -104,6 +111,8 @@ export class EngineStack {
     // The program calls the CLI for the stack's state.
     if (isAbsolute(pulumi.command.command)) symlinkSync(pulumi.command.command, join(folder, "bin", "pulumi"));
     writeFileSync(join(folder, "passphrase"), randomBytes(16).toString("hex"), { mode: PRIVATE_FILE_MODE });
+    const kms = providers.awsEndpoint === undefined ? await startKmsMock(folder) : undefined;
+    writeFileSync(join(folder, KMS_ENDPOINT_FILE), kms?.url ?? providers.awsEndpoint ?? "");
     const variables = engineVariables(folder);
     writeFileSync(join(folder, "env.sh"), shellVariables(variables, pulumi.command.command));
     for (const name of ["home", "backend", "cloud"]) mkdirSync(join(folder, name));
@@ -119,8 +128,13 @@ export class EngineStack {
       await workspaceStack(workspace, stackFile.environment),
       workspace.envVars as Record<string, string>,
     );
+    made.kms = kms?.child;
     await made.configure(stackFile);
     return made;
+  }
+
+  get name(): string {
+    return this.stack.name;
   }
 
   /** Replaces the stack's whole configuration. */
@@ -174,6 +188,25 @@ export class EngineStack {
     return this.run("destroy", options);
   }
 
+  /** Runs a line that begins with `pulumi` as a user's shell does, and answers its prompts with yes. */
+  async runPulumi(line: string): Promise<Pick<EngineRun, "succeeded" | "printed">> {
+    const own = {
+      PULUMI_HOME: join(this.folder, "home"),
+      PULUMI_STACK: this.stack.name,
+      PULUMI_SKIP_CONFIRMATIONS: "true",
+    };
+    const options = {
+      cwd: join(this.folder, "project"),
+      env: { ...process.env, ...this.variables, ...own },
+      maxBuffer: 2 ** 28,
+    };
+    return await new Promise((resolve) => {
+      execFile("sh", ["-c", `${line} --non-interactive --color never`], options, (error, stdout, stderr) =>
+        resolve({ succeeded: error === null, printed: stdout + stderr }),
+      );
+    });
+  }
+
   /** Removes the lock of an update that no longer runs. */
   async cancel(): Promise<void> {
     await this.stack.cancel();
@@ -208,6 +241,7 @@ export class EngineStack {
   }
 
   remove(): void {
+    this.kms?.kill();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
@@ -232,6 +266,7 @@ export class EngineStack {
     const policed = { ...shared, ...(options.policies === false ? {} : this.policies(options.policiesOf)) };
     const ofThisRun = {
       ...options.variables,
+      ...omitUndefined({ [FAILED_CALL]: options.failedCall }),
       ...(options.interruption === undefined
         ? { PULUMI_SKIP_CHECKPOINTS: "true" }
         : { [INTERRUPTION]: JSON.stringify(options.interruption) }),
@@ -269,6 +304,18 @@ export class EngineStack {
         return await this.stack.destroy(shared);
     }
   }
+}
+
+/** The mock doesn't keep this process alive, and ends with it. */
+async function startKmsMock(folder: string): Promise<{ readonly child: ChildProcess; readonly url: string }> {
+  const script = [join(PALISADE_ROOT, "cli/loader.cjs"), join(PALISADE_ROOT, "test/rigs/mock-cloud/kms-process.ts")];
+  const child = spawn(process.execPath, ["--require", ...script, join(folder, "cloud")], {
+    stdio: ["ignore", "pipe", "ignore"],
+  });
+  const [url] = await once(child.stdout, "data");
+  (child.stdout as Socket).unref();
+  child.unref();
+  return { child, url: String(url) };
 }
 
 async function workspaceStack(workspace: LocalWorkspace, name: string): Promise<Stack> {

@@ -1,7 +1,11 @@
 /** Environment variables for the engine and everything that it starts, also as text for a shell. */
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
-import { quoteShellWord } from "../../../cli/lib/terminal";
+import { quoteShellWord } from "../../../policy/spelling";
 import { CLOUD_FOLDER } from "../mock-cloud/cloud";
+
+/** The file in a stack's folder with the URL of its mock of KMS. The program calls KMS once the state has a key. */
+export const KMS_ENDPOINT_FILE = "kms-endpoint";
 
 /**
  * Removes the user's own settings for Pulumi and AWS from this process, because the Automation API passes all variables on. They could choose a debugged
@@ -15,7 +19,9 @@ export function forgetUsersSettings(): void {
 
 /** With these variables the engine can't find the real providers, and those would find no credentials. */
 export function engineVariables(folder: string): Record<string, string> {
+  const kms = join(folder, KMS_ENDPOINT_FILE);
   return {
+    ...(existsSync(kms) && { AWS_ENDPOINT_URL_KMS: readFileSync(kms, "utf8") }),
     PATH: `${join(folder, "bin")}:${process.env["PATH"] ?? ""}`,
     // No metadata file beside each blob: if the engine is killed while it writes one, nobody can read the state any more.
     PULUMI_BACKEND_URL: `file://${join(folder, "backend")}?metadata=skip`,

@@ -7,17 +7,22 @@ import {
   serializeIdentifyingInputs,
 } from "../../../cli/commands/recovery/pending";
 import { repairPendingOperationsInState } from "../../../cli/commands/recovery/repair";
+import { listRecoverySteps } from "../../../cli/commands/recovery/steps";
+import { formatShellCommand } from "../../../cli/lib/terminal";
 import type { ExportedState } from "../../../model/state";
 import type { EngineStack } from "../engine/engine-stack";
 import type { Cloud, CloudResource } from "../mock-cloud/cloud";
 
-export interface Recovered {
-  /** The engine's message about the lock in the next run. */
-  readonly lock: string;
+export interface Repaired {
   /** Interrupted operations, as "creating <urn>". */
   readonly pending: readonly string[];
   /** Interrupted creations that had taken place. */
   readonly found: number;
+}
+
+export interface Recovered extends Repaired {
+  /** The engine's message about the lock in the next run. */
+  readonly lock: string;
 }
 
 /** Throws an Error if the killed run left no lock, because then it wasn't killed. */
@@ -26,21 +31,31 @@ export async function recover(stack: EngineStack): Promise<Recovered> {
   const lock = refused.printed.split("\n").find((line) => line.includes("locked"));
   if (refused.succeeded || lock === undefined) throw new Error(`the killed run left no lock: ${refused.printed}`);
   await stack.cancel();
+  return { lock: lock.trim(), ...(await repairState(stack)) };
+}
+
+/** Follows the steps that `recover` prints, up to the next `up`. Of two resources with one name, it deletes the one that `recover` recommends. */
+export async function repairState(stack: EngineStack): Promise<Repaired> {
   const state = stack.exported();
   const pending = listPendingOperations(state);
   const unknown = pending.filter(({ meaning }) => meaning === "unknown");
   const found = findCreatedResources(state, unknown, stack.cloud());
-  if (pending.length > 0) {
-    const absent = unknown.map(({ label }) => label).filter((label) => !found.has(label));
-    await stack.import(repairPendingOperationsInState(state, pending, { found, absent }, (_, id) => id).state);
-    const refreshed = await stack.refresh();
-    if (!refreshed.succeeded) throw new Error(`the refresh failed: ${refreshed.log.errors.join("; ")}`);
+  const absent = unknown.map(({ label }) => label).filter((label) => !found.has(label));
+  const deleted = pending.flatMap(({ label, live }) => {
+    const copy = found.get(label);
+    if (live === undefined || copy === undefined) return [];
+    return live.isPredecessor ? live.id : copy;
+  });
+  for (const command of listRecoverySteps(stack.name, stack.name, pending).flatMap(({ commands }) => commands)) {
+    if (command.includes("import"))
+      await stack.import(
+        repairPendingOperationsInState(state, pending, { found, absent, deleted }, (_, id) => id).state,
+      );
+    if (command[1] !== "refresh") continue;
+    const { succeeded, printed } = await stack.runPulumi(formatShellCommand(command));
+    if (!succeeded) throw new Error(`the refresh failed: ${printed}`);
   }
-  return {
-    lock: lock.trim(),
-    pending: pending.map(({ operation, urn }) => `${operation} ${urn}`),
-    found: found.size,
-  };
+  return { pending: pending.map(({ operation, urn }) => `${operation} ${urn}`), found: found.size };
 }
 
 /** Ids of the creations that took place, by their labels. Found by the same attributes that the AWS commands search for, never by URN. */

@@ -99,6 +99,7 @@ export const UNIQUE: Readonly<Record<string, Key>> = {
   "aws:ec2/routeTableAssociation:RouteTableAssociation": { of: ["subnetId"] },
   "aws:ec2/networkAclRule:NetworkAclRule": { of: ["networkAclId", "ruleNumber"], and: ["egress"] },
   "aws:ec2/networkInterface:NetworkInterface": { of: ["subnetId", "privateIps"] },
+  "aws:ec2/instance:Instance": { of: ["primaryNetworkInterface"] },
   "aws:ec2/launchTemplate:LaunchTemplate": { of: ["name"] },
   "aws:ec2/natGateway:NatGateway": { of: ["allocationId"] },
   "aws:lb/loadBalancer:LoadBalancer": { of: ["name"] },
@@ -176,16 +177,20 @@ export function findDeletionRejection(cloud: Cloud, resource: CloudResource): st
   if (lock !== undefined && resource.inputs[lock] === true && resource.inputs["forceDestroy"] !== true) {
     return `OperationNotPermitted: ${lock} is set on ${resource.id}`;
   }
-  const held = HELD_BY[resource.type];
-  if (held === undefined) return undefined;
+  const [holder] = listHolders(cloud, resource);
+  return holder && `${HELD_BY[resource.type]?.code}: ${resource.id} is used by ${holder.type} ${holder.id}`;
+}
+
+/** The resources that must be deleted before this one. */
+export function listHolders(cloud: Cloud, resource: CloudResource): readonly CloudResource[] {
+  const types = HELD_BY[resource.type]?.by ?? [];
   const names = namesOf(resource);
-  const holder = cloud.resources.find(
+  return cloud.resources.filter(
     (other) =>
-      held.by.includes(other.type) &&
+      types.includes(other.type) &&
       (GLOBAL.test(resource.type) || other.region === resource.region) &&
       textsIn(other.inputs).some((text) => names.has(text)),
   );
-  return holder === undefined ? undefined : `${held.code}: ${resource.id} is used by ${holder.type} ${holder.id}`;
 }
 
 /** Another resource with the same identity. */

@@ -13,6 +13,7 @@ import { deletesBeforeReplace, outputsSetAnew, replacingInputs } from "./aws-cha
 import { findCreationRejection, findDeletionRejection } from "./aws-constraints";
 import { changedPaths } from "./changes";
 import type { Cloud } from "./cloud";
+import { readMemberCopies } from "./member-copies";
 import type { ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
 
 /** Runs the functions that the program calls, in place of Lambda. */
@@ -23,9 +24,11 @@ export interface FunctionRunner {
 
 const LAUNCH_TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
 const INSTANCE = "aws:ec2/instance:Instance";
+const KEY = "aws:kms/key:Key";
 const FUNCTION = "aws:lambda/function:Function";
 const INSTANCES = "aws:ec2/getInstances:getInstances";
 const INVOCATION = "aws:lambda/getInvocation:getInvocation";
+const DEFAULT_EGRESS = { protocol: "-1", fromPort: 0, toPort: 0, cidrBlocks: ["0.0.0.0/0"] };
 
 export class AwsModel implements ProviderModel {
   readonly version: string;
@@ -47,7 +50,7 @@ export class AwsModel implements ProviderModel {
   difference(before: ResourceKnown, inputs: PropertyMap) {
     const changed = changedPaths(before.inputs, inputs);
     return {
-      changed,
+      changed: isDisabledKey(before) ? [...changed, "isEnabled"] : changed,
       // A refresh also compares types that only earlier releases created, which the tables lack.
       replacing:
         changed.length === 0 ? [] : replacingInputs(before.type, changed, { olds: before.inputs, news: inputs }),
@@ -74,6 +77,16 @@ export class AwsModel implements ProviderModel {
     return { id, outputs };
   }
 
+  /** A security group keeps AWS' default rule. Any other resource lacks its tags. */
+  leaveHalfMade(created: ResourceKnown): void {
+    const { type, urn, inputs, outputs } = created;
+    const untag = ({ tags: _, ...rest }: PropertyMap): PropertyMap => rest;
+    const values = type.endsWith(":SecurityGroup")
+      ? { inputs, outputs: { ...outputs, egress: [DEFAULT_EGRESS] } }
+      : { inputs: untag(inputs), outputs: untag(outputs) };
+    this.cloud.put({ ...this.placed(created), urn, ...values });
+  }
+
   previewUpdate({ type, inputs: before, outputs }: ResourceKnown, inputs: PropertyMap): PropertyMap {
     const anew = outputsSetAnew(type, changedPaths(before, inputs));
     return {
@@ -84,17 +97,31 @@ export class AwsModel implements ProviderModel {
   }
 
   update(before: ResourceKnown, inputs: PropertyMap): PropertyMap {
+    // The provider compares the new inputs with the recorded outputs, and makes no call if they agree.
+    const recorded = Object.entries(before.outputs).filter(([name]) => name in inputs || name in before.inputs);
+    if (changedPaths(Object.fromEntries(recorded), inputs).length === 0 && !isDisabledKey(before))
+      return before.outputs;
     const start = Date.now();
     const found = this.cloud.find(this.placed(before));
     throwIfRejected(before.type, found === undefined ? `NotFound: ${before.id} does not exist` : undefined);
-    const outputs = { ...givenOut(before.inputs, before.outputs), ...inputs, ...nextVersions(before, inputs) };
-    this.cloud.put({ ...this.placed(before), urn: before.urn, inputs, outputs });
+    const apply = ({ isEnabled: _, ...outputs }: PropertyMap) => ({
+      ...givenOut(before.inputs, outputs),
+      ...inputs,
+      ...nextVersions(before, inputs),
+    });
+    // The state's outputs may have copies of other resources, which the cloud doesn't keep.
+    this.cloud.put({ ...this.placed(before), urn: before.urn, inputs, outputs: apply(found?.outputs ?? {}) });
     this.cloud.note("update", before, start);
-    return outputs;
+    return apply(before.outputs);
   }
 
+  /** An import names a key of another region as "ID@REGION". A key that is pending deletion counts as gone. */
   read(known: ResourceKnown) {
-    return this.cloud.find(this.placed(known));
+    const [, id = known.id, region = this.regionOf(known.inputs)] =
+      known.type === KEY ? (/^(.+)@(.+)$/.exec(known.id) ?? []) : [];
+    const found = this.cloud.find({ type: known.type, id, region });
+    if (found === undefined || found.outputs["keyState"] === "PendingDeletion") return undefined;
+    return { ...found, outputs: { ...found.outputs, ...readMemberCopies(this.cloud, found) } };
   }
 
   delete(known: ResourceKnown): void {
@@ -168,6 +195,11 @@ export class AwsModel implements ProviderModel {
   private regionOf({ region }: PropertyMap): string {
     return typeof region === "string" ? region : this.place.region;
   }
+}
+
+/** The provider enables a key unless the program says otherwise. */
+function isDisabledKey({ type, outputs }: ResourceKnown): boolean {
+  return type === KEY && outputs["isEnabled"] === false;
 }
 
 /** Outputs that AWS computes. An input that is no longer set isn't one of them. */

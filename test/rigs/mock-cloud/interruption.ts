@@ -7,15 +7,19 @@ export const INTERRUPTION = "PALISADE_REHEARSAL_INTERRUPTION";
 export interface Interruption {
   /** A specific operation, or the first one that a provider's plugin gets. */
   readonly at: { readonly operation: CloudOperation; readonly urn: string } | "first";
-  /** Before the cloud has performed the operation, or after it but before the engine gets the result. */
-  readonly moment: "before" | "after";
+  /** Before the cloud has performed the operation, between the calls of a creation, or before the engine gets the result. */
+  readonly moment: "before" | "halfway" | "after";
 }
 
-export async function atOperation<T>(operation: CloudOperation, urn: string, work: () => T | Promise<T>): Promise<T> {
+export async function atOperation<T>(
+  operation: CloudOperation,
+  urn: string,
+  work: (isHalfway: boolean) => T | Promise<T>,
+): Promise<T> {
   const moment = momentOf(operation, urn);
   if (moment === "before") return await endEngine();
-  const result = await work();
-  return moment === "after" ? await endEngine() : result;
+  const result = await work(moment === "halfway");
+  return moment === undefined ? result : await endEngine();
 }
 
 function momentOf(operation: CloudOperation, urn: string): Interruption["moment"] | undefined {

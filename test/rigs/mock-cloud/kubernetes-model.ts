@@ -5,6 +5,7 @@
  */
 import { randomUUID } from "node:crypto";
 import type { PropertyMap, PropertyValue } from "../../../model/state";
+import { requireApiPath } from "./api-path";
 import { changedPaths } from "./changes";
 import type { Cloud, CloudResource } from "./cloud";
 import { apiGroup, type KubernetesObject, keepsItsNamespace, releaseOf, replacingFields } from "./kubernetes-objects";
@@ -25,6 +26,7 @@ export class KubernetesModel implements ProviderModel {
   readonly version: string;
   private readonly cloud: Cloud;
   private settings: PropertyMap = {};
+  private isReachable = false;
 
   constructor(version: string, cloud: Cloud) {
     this.version = version;
@@ -82,6 +84,7 @@ export class KubernetesModel implements ProviderModel {
   }
 
   read(known: ResourceKnown) {
+    this.isReachable ||= requireApiPath(this.cloud);
     return this.cloud.find(placed(known));
   }
 

@@ -1,8 +1,6 @@
 /** The common part of all plugins of the Pulumi engine: listens on loopback, prints its port, and exits when the engine has ended. */
 import * as grpc from "@grpc/grpc-js";
-
-/** Milliseconds between checks whether the engine still runs. After a kill no plugin may stay and give the next engine outdated answers. */
-const ENGINE_WATCH = 100;
+import { endWithParent } from "./parent-watch";
 
 /** 400 MiB, the engine's own limit for messages. */
 const MESSAGE_LIMIT = 400 * 2 ** 20;
@@ -12,7 +10,7 @@ export function servePlugin(service: grpc.ServiceDefinition, implementation: grp
     server.addService(service, implementation);
     process.stdout.write(`${port}\n`);
   });
-  endWithEngine();
+  endWithParent();
 }
 
 export function listen(): Promise<{ readonly server: grpc.Server; readonly port: number }> {
@@ -28,14 +26,6 @@ export function listen(): Promise<{ readonly server: grpc.Server; readonly port:
   });
 }
 
-/** When a process ends, its children get another parent. */
-function endWithEngine(): void {
-  const engine = process.ppid;
-  setInterval(() => {
-    if (process.ppid !== engine) process.exit(0);
-  }, ENGINE_WATCH);
-}
-
 export type Unary<Request, Response> = (request: Request) => Response | Promise<Response>;
 
 /** Handles a call with a single answer. An error becomes the error of the call, with its message. */
@@ -48,6 +38,7 @@ export function unary<Request, Response>(answer: Unary<Request, Response>): grpc
         (error: unknown) =>
           callback({
             code: grpc.status.UNKNOWN,
+            ...(error instanceof Error && "metadata" in error && { metadata: error.metadata as grpc.Metadata }),
             details: error instanceof Error ? error.message : String(error),
           }),
       );

@@ -33,12 +33,16 @@ export interface ProviderModel {
   configure(settings: PropertyMap): void;
   difference(before: ResourceKnown, inputs: PropertyMap): Difference;
   create(asked: ResourceAsked): Promise<CreatedResource> | CreatedResource;
+  /** Undoes what the calls after the first one have set, for a creation that doesn't finish. */
+  leaveHalfMade?(created: ResourceKnown): void;
   /** Outputs that are known in the preview of a creation. Ids and the like are unknown. */
   previewCreate(asked: ResourceAsked): PropertyMap;
   update(before: ResourceKnown, inputs: PropertyMap): Promise<PropertyMap> | PropertyMap;
   previewUpdate(before: ResourceKnown, inputs: PropertyMap): PropertyMap;
-  /** The current resource; undefined if it doesn't exist. */
-  read(known: ResourceKnown): { readonly inputs: PropertyMap; readonly outputs: PropertyMap } | undefined;
+  /** The current resource; undefined if it doesn't exist. The ID of an import may differ from the resource's. */
+  read(
+    known: ResourceKnown,
+  ): { readonly id?: string; readonly inputs: PropertyMap; readonly outputs: PropertyMap } | undefined;
   delete(known: ResourceKnown): Promise<void> | void;
   invoke(token: string, args: PropertyMap): Promise<PropertyMap> | PropertyMap;
 }

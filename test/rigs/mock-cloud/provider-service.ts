@@ -6,6 +6,7 @@ import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import type { PropertyMap } from "../../../model/state";
 import { changedPaths } from "./changes";
+import { createHalfwayError, isCallFailing } from "./failed-call";
 import { atOperation } from "./interruption";
 import { unary } from "./plugin-server";
 import type { ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
@@ -25,7 +26,12 @@ export function providerService(model: ProviderModel): UntypedServiceImplementat
     create: unary(async (request: proto.CreateRequest) => {
       const asked = askedFor(request, request.getProperties());
       if (request.getPreview()) return new proto.CreateResponse().setProperties(struct(model.previewCreate(asked)));
-      const { id, outputs } = await atOperation("create", asked.urn, () => model.create(asked));
+      const { id, outputs } = await atOperation("create", asked.urn, async (isHalfway) => {
+        const created = await model.create(asked);
+        if (isHalfway || isCallFailing(asked.urn)) model.leaveHalfMade?.({ ...asked, ...created });
+        return created;
+      });
+      if (isCallFailing(asked.urn)) throw createHalfwayError("creating", asked.urn, id, struct(outputs));
       return new proto.CreateResponse().setId(id).setProperties(struct(outputs));
     }),
     read: unary((request: proto.ReadRequest) => {
@@ -34,7 +40,7 @@ export function providerService(model: ProviderModel): UntypedServiceImplementat
       // An answer without an id says that the resource is gone.
       if (found === undefined) return new proto.ReadResponse();
       return new proto.ReadResponse()
-        .setId(known.id)
+        .setId(found.id ?? known.id)
         .setInputs(struct(found.inputs))
         .setProperties(struct(found.outputs));
     }),
@@ -44,6 +50,8 @@ export function providerService(model: ProviderModel): UntypedServiceImplementat
       if (request.getPreview()) {
         return new proto.UpdateResponse().setProperties(struct(model.previewUpdate(before, inputs)));
       }
+      if (isCallFailing(before.urn))
+        throw createHalfwayError("updating", before.urn, before.id, struct({ ...before.outputs, ...inputs }));
       const outputs = await atOperation("update", before.urn, () => model.update(before, inputs));
       return new proto.UpdateResponse().setProperties(struct(outputs));
     }),

@@ -1,0 +1,85 @@
+/** The part of the sweep in interruption.engine.ts that every change must pass: one accident for each stop of `up`. */
+import { cpSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { listPendingOperations } from "../../../cli/commands/recovery/pending";
+import { repairState } from "../../rigs/lifecycle/recovery";
+import { AccidentSite } from "./accident-site";
+import { removeStacks, succeeded } from "./engine-run";
+
+const REFRESH = { flags: { refresh: true } };
+let site: AccidentSite;
+
+beforeAll(async () => {
+  site = await AccidentSite.create();
+});
+beforeEach(() => site.reset("deployed"));
+afterAll(removeStacks);
+
+it("stops trusting a removed administrator after the role's update has failed", async () => {
+  const role = "Role::roles-talos-admin";
+  await site.configure({ access: { talos: { admin: ["arn:aws:iam::444455556666:role/successor"] } } });
+  expect((await site.up({ failedCall: site.findUrn(role) })).succeeded).toBe(false);
+  expect(site.read(role).inputs["assumeRolePolicy"]).not.toContain("successor");
+
+  expect(await site.followMessages()).toEqual(["pulumi refresh"]);
+  expect(site.read(role).inputs["assumeRolePolicy"]).toContain("successor");
+  await site.expectRepaired();
+});
+
+it("keeps the keys that are pending deletion, although a refresh has removed them from the state", async () => {
+  site.deleteByHand("Key::keys-volumes");
+  site.deleteByHand("Key::storage-replica-eu-west-1");
+  // The run stops, but it has no preview, and so it saves its refresh.
+  expect(await site.followMessages(REFRESH)).toEqual([
+    ...["aws kms cancel-key-deletion", "aws kms cancel-key-deletion", "up --refresh"],
+    ...["pulumi import", "pulumi import", "up --refresh"],
+  ]);
+  await site.expectRepaired();
+});
+
+it("removes no etcd member with a state from before the nodes were replaced", async () => {
+  const backups = join(site.stack.folder, "backend/.pulumi/backups/palisade/prod");
+  await site.configure({ talos: { image: { id: "ami-00000000000000003" } } });
+  succeeded(await site.up());
+  const members = site.readMembers();
+  const listCopies = () =>
+    readdirSync(backups)
+      .sort()
+      .map((name) => join(backups, name));
+  const stateFile = join(site.stack.folder, "backend/.pulumi/stacks/palisade/prod.json");
+  cpSync(listCopies()[0] ?? "", stateFile);
+
+  // The first run saves its refresh, so the second one finds no instance in the state.
+  for (const options of [REFRESH, {}]) {
+    const { log } = await site.up(options);
+    expect(log.errors.join()).toContain(`control plane node a: its instance ${members["a"]} is not in the state`);
+    expect(site.readMembers()).toEqual(members);
+  }
+  cpSync(listCopies().findLast((file) => readFileSync(file, "utf8").includes(members["a"] ?? "")) ?? "", stateFile);
+  expect(await site.followMessages(REFRESH)).toEqual([]);
+  await site.expectRepaired(/Instance::control-plane/);
+  expect(site.readMembers()).toEqual(members);
+});
+
+it("keeps the live VPC if recover runs only after another up", async () => {
+  const vpc = "Vpc::network";
+  await site.reset("empty");
+  await site.kill("create", vpc, "after");
+  const unused = site.read(vpc).id;
+
+  await site.configure({ requirements: { version: "0.8.0" } });
+  const stopped = await site.up();
+  expect(stopped.log.errors.join()).toMatch(/nothing was changed:.*Vpc::network.*npm run recover -- prod\n/s);
+  await site.configure({});
+  // This run fails if a pending resource has a fixed name.
+  expect((await site.up()).printed).toMatch(/warning: .*Vpc::network.*\n.*npm run recover -- prod\n/);
+  const live = listPendingOperations(site.stack.exported()).find(({ urn }) => urn.endsWith(vpc))?.live;
+  expect(live).toEqual({ id: expect.not.stringContaining(unused), isPredecessor: false });
+
+  await repairState(site.stack);
+  const before = site.stack.exported().deployment.resources?.filter((resource) => !resource.delete) ?? [];
+  await site.followMessages();
+  await site.expectRepaired(/Key::/);
+  expect(site.read(vpc).id).toBe(live?.id);
+  for (const { urn, id } of before.filter(({ type }) => type === "aws:kms/key:Key")) expect(site.read(urn).id).toBe(id);
+});
