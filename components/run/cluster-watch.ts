@@ -6,7 +6,6 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
 import type { AddOnsPlan } from "../../model/add-ons/plan";
-import { describeOldState } from "../../model/change/accidents";
 import type { DeployedEnvironment } from "../../model/change/deployed";
 import type { ClusterStatus, ControlPlaneNodeStatus } from "../../model/control-plane/cluster-target";
 import type { ReconcileLambdaPlan } from "../../model/control-plane/reconcile";
@@ -25,6 +24,7 @@ import {
 } from "../../model/control-plane/rolling-update";
 import {
   changesControlPlaneInstanceType,
+  describeOldState,
   type ExistingNodesManagedOrUnmanaged,
   findOldestApiServerVersion,
   listPlannedControlPlaneNodes,

@@ -1,12 +1,10 @@
 /**
- * Finds the traces of accidents in a stack's state: failed calls, deleted KMS keys, and a state that is older than its
- * cluster. Pulumi would continue after each of them, and lose a change or data.
+ * Finds the traces of accidents in a stack's state: failed calls and deleted KMS keys. Pulumi would continue after
+ * each of them, and lose a change or data.
  */
 import { getOwnProperty } from "../../config/read/schema-walk";
-import { formatDocsPath, formatPulumiCommand } from "../../policy/spelling";
-import type { ClusterStatus } from "../control-plane/cluster-target";
-import { getResourceNameFromUrn, getResourceTypeFromUrn, isLive, LOST_STATE_RUNBOOK, readProviderUrn } from "../state";
-import type { DeployedEnvironment, DeployedResource } from "./deployed";
+import { formatPulumiCommand } from "../../policy/spelling";
+import { getResourceNameFromUrn, getResourceTypeFromUrn, isLive, readProviderUrn, type StateResource } from "../state";
 
 /** The values of `PALISADE_ACCEPT_CHANGES` that each turn the stop after one kind of accident into a warning. */
 export const ACCIDENTS = ["pending-creations", "failed-calls", "deleted-keys", "old-state"] as const;
@@ -15,6 +13,8 @@ export type Accident = (typeof ACCIDENTS)[number];
 export const SECURITY_GROUP_TYPE = "aws:ec2/securityGroup:SecurityGroup";
 const KEY_TYPE = "aws:kms/key:Key";
 const ALIAS_TYPE = "aws:kms/alias:Alias";
+
+type Resource = Omit<StateResource, "type" | "inputs" | "outputs"> & { readonly inputs?: unknown };
 
 /** The URNs of the AWS resources whose creation or update failed halfway, by the Pulumi command that repairs them. */
 export interface HalfMadeResources {
@@ -29,11 +29,11 @@ export interface HalfMadeResources {
  * A security group whose creation failed may still have AWS' default rule, which allows all egress. Only a creation
  * revokes that rule, so the group must be deleted. Kubernetes resources are left out, because their provider retries.
  */
-export function listHalfMadeResources(state: readonly DeployedResource[]): HalfMadeResources {
+export function listHalfMadeResources(state: readonly Resource[]): HalfMadeResources {
   const failed = state
     .filter(isLive)
     .filter(({ urn, initErrors }) => initErrors?.length && getResourceTypeFromUrn(urn).startsWith("aws:"));
-  const isOpenGroup = ({ urn, initErrors = [] }: DeployedResource): boolean =>
+  const isOpenGroup = ({ urn, initErrors = [] }: Resource): boolean =>
     getResourceTypeFromUrn(urn) === SECURITY_GROUP_TYPE && initErrors.some((error) => error.startsWith("creating"));
   return {
     refresh: failed.filter((resource) => !isOpenGroup(resource)).map(({ urn }) => urn),
@@ -79,7 +79,7 @@ export interface DeployedKmsKey {
  * Lists the KMS keys among an environment's resources. The provider reads a key that is pending deletion as gone, so a
  * refresh removes it from the state. Its alias stays, and has the same name, parent and provider.
  */
-export function listDeployedKmsKeys(own: readonly DeployedResource[]): readonly DeployedKmsKey[] {
+export function listDeployedKmsKeys(own: readonly Resource[]): readonly DeployedKmsKey[] {
   const urns = new Set(own.map(({ urn }) => urn));
   return own.flatMap(({ urn, id = "", inputs, parent = "", provider = "" }): DeployedKmsKey | [] => {
     const type = getResourceTypeFromUrn(urn);
@@ -94,28 +94,4 @@ export function listDeployedKmsKeys(own: readonly DeployedResource[]): readonly 
     ];
     return { name, id: keyId, region, importArgs };
   });
-}
-
-/**
- * Describes the control plane instances that the cluster has and the state lacks. With such a state, a run would remove
- * a healthy etcd member in place of the instance that it knows, or overwrite the keys of a rotation. An instance whose
- * creation is pending isn't in the state yet, and an empty state has a check of its own.
- */
-export function describeOldState(
-  { controlPlanes }: ClusterStatus,
-  { instanceIds, pendingCreations = [], isEmpty }: DeployedEnvironment,
-): readonly string[] {
-  const unknown = controlPlanes.filter(
-    ({ identity, instance }) =>
-      instance !== undefined &&
-      instanceIds?.includes(instance) === false &&
-      !pendingCreations.some((urn) => urn.endsWith(`:Instance::control-plane-${identity}`)),
-  );
-  if (isEmpty || unknown.length === 0) return [];
-  return [
-    ...unknown.map(
-      ({ identity, instance }) => `control plane node ${identity}: its instance ${instance} is not in the state`,
-    ),
-    `The state is older than the cluster, so this run could remove a healthy etcd member or overwrite keys. Restore the newest copy of the state that has these instances (${formatDocsPath(LOST_STATE_RUNBOOK)}).`,
-  ];
 }

@@ -5,12 +5,13 @@
 
 import { getAtDottedPath } from "../../config/read/schema-walk";
 import { getInstanceArchitecture } from "../../config/schema/instance-type";
-import { formatCliCommand } from "../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { CLOUD_CONTROLLER_ADD_ON } from "../add-ons/cloud-controller";
 import type { AddOnsPlan } from "../add-ons/plan";
 import type { DeployedEnvironment } from "../change/deployed";
 import { computeControlPlaneConfigDigests } from "../machine/digests";
 import type { Plan } from "../plan";
+import { LOST_STATE_RUNBOOK } from "../state";
 import { type ClusterStatus, getMinorVersion } from "./cluster-target";
 import { listKeyRotationBlockers } from "./key-rotation";
 import {
@@ -120,6 +121,30 @@ export function listReasonsToRejectDeployment(
     ...(isHeld
       ? listUnpostponablePoolChanges(plan, findOldestApiServerVersion(plan, roll, status, deployed), deployed)
       : []),
+  ];
+}
+
+/**
+ * Describes the control plane instances that the cluster has and the state lacks. With such a state, a run would remove
+ * a healthy etcd member in place of the instance that it knows, or overwrite the keys of a rotation. An instance whose
+ * creation is pending isn't in the state yet, and an empty state has a check of its own.
+ */
+export function describeOldState(
+  { controlPlanes }: ClusterStatus,
+  { instanceIds, pendingCreations = [], isEmpty }: DeployedEnvironment,
+): readonly string[] {
+  const unknown = controlPlanes.filter(
+    ({ identity, instance }) =>
+      instance !== undefined &&
+      instanceIds?.includes(instance) === false &&
+      !pendingCreations.some((urn) => urn.endsWith(`:Instance::control-plane-${identity}`)),
+  );
+  if (isEmpty || unknown.length === 0) return [];
+  return [
+    ...unknown.map(
+      ({ identity, instance }) => `control plane node ${identity}: its instance ${instance} is not in the state`,
+    ),
+    `The state is older than the cluster, so this run could remove a healthy etcd member or overwrite keys. Restore the newest copy of the state that has these instances (${formatDocsPath(LOST_STATE_RUNBOOK)}).`,
   ];
 }
 

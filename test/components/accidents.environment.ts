@@ -1,9 +1,9 @@
 /** The program's stops after an accident. The state is written here, and KMS is a mock. */
 import * as pulumi from "@pulumi/pulumi";
 import { listAccidents } from "../../components/run/accidents";
-import { describeOldState } from "../../model/change/accidents";
 import { type DeployedResource, readDeployedEnvironment } from "../../model/change/deployed";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
+import { describeOldState } from "../../model/control-plane/run-start";
 import { buildPlan } from "../../model/plan";
 import type { RequirementsVersion } from "../../policy/requirements";
 import { AwsApi, reject } from "../rigs/aws-api/aws-api";
