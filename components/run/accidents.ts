@@ -76,17 +76,21 @@ async function describeDeletedKeys(plan: Plan, deployed: readonly DeployedKmsKey
     const isPending = states[index] === "PendingDeletion";
     const isMissing = importArgs !== undefined && states[index] !== undefined;
     if (!isPending && !isMissing) return [];
+    // KMS leaves a key disabled when its deletion is canceled, and a refresh can't read a secret without its key.
+    const actions = [
+      ...(isPending ? ["cancel-key-deletion"] : []),
+      ...(states[index] === "Enabled" ? [] : ["enable-key"]),
+    ];
     return [
       `KMS key ${name}: ${id} is ${isPending ? "pending deletion" : "missing from the state"}`,
-      ...(isPending ? [`  aws kms cancel-key-deletion --region ${region} --key-id ${quoteShellWord(id)}`] : []),
+      ...actions.map((action) => `  aws kms ${action} --region ${region} --key-id ${quoteShellWord(id)}`),
       ...(isMissing ? [`  ${formatPulumiCommand(plan.environment, importArgs)}`] : []),
     ];
   });
   if (lines.length === 0) return [];
   return [
     ...lines,
-    "Pulumi would create new keys, which can't decrypt the existing data. Run those commands, any aws command as an administrator, and then enable the keys:",
-    `  ${formatCliCommand("up", plan.environment, "--refresh")}`,
+    "Pulumi would create new keys, which can't decrypt the existing data. Run those commands, any aws command as an administrator, and then up again.",
   ];
 }
 

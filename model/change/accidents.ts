@@ -52,16 +52,33 @@ export function formatResourceLabel(urn: string): string {
 
 /** Describes the half-made resources, with the commands that repair them. */
 export function describeHalfMadeResources(environment: string, found: HalfMadeResources): readonly string[] {
-  const problems = {
-    refresh: "a call failed in an earlier run, and Pulumi would not repeat it. Read the real values from AWS",
-    destroy: "the creation did not finish, so the group may allow all egress. Delete it",
-  };
-  return (["refresh", "destroy"] as const)
-    .filter((command) => found[command].length > 0)
-    .flatMap((command) => [
-      `${found[command].map(formatResourceLabel).join(", ")}: ${problems[command]}, and then run up again:`,
-      `  ${formatPulumiCommand(environment, [command, ...buildTargetOptions(found[command])])}`,
-    ]);
+  const describe = (command: keyof HalfMadeResources, problem: string, notes: readonly string[]): readonly string[] =>
+    found[command].length === 0
+      ? []
+      : [
+          `${found[command].map(formatResourceLabel).join(", ")}: ${problem}, and then run up again:`,
+          `  ${formatPulumiCommand(environment, [command, ...buildTargetOptions(found[command])])}`,
+          ...notes,
+        ];
+  return [
+    ...describe(
+      "refresh",
+      "a call failed in an earlier run, and Pulumi would not repeat it. Read the real values from AWS",
+      warnOfOldFunctionCode(found.refresh),
+    ),
+    ...describe("destroy", "the creation did not finish, so the group may allow all egress. Delete it", [
+      "If Pulumi refuses because other resources depend on it, don't delete those. Revoke that rule by hand, and run the command with refresh in place of destroy.",
+    ]),
+  ];
+}
+
+/** Returns a warning if a function is half-made. The provider uploads its code after its settings, and never reads it. */
+export function warnOfOldFunctionCode(urns: readonly string[]): readonly string[] {
+  return urns.some((urn) => getResourceTypeFromUrn(urn) === "aws:lambda/function:Function")
+    ? [
+        "A refresh doesn't read a function's code. If the failed run changed that too, delete the function in AWS, and run up --refresh.",
+      ]
+    : [];
 }
 
 /** A KMS key that the state names. */

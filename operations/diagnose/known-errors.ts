@@ -67,6 +67,10 @@ export function explainKnownAwsError(environment: string, message: string): Diag
       summary: "EC2 cannot use the KMS key of a volume or of the AMI",
       next: `The key must be enabled, and for workers its key policy must allow the environment's service-linked role of Auto Scaling. ${formatCliCommand("up", environment, "--refresh")} restores Palisade's key policies. For another key, ask its owner.`,
     },
+    "DecryptionFailure|DisabledException|KMSInvalidStateException": {
+      summary: "a KMS key is disabled or pending deletion",
+      next: "As an administrator, cancel any deletion with aws kms cancel-key-deletion, and run aws kms enable-key. Without --refresh, up names each of Palisade's keys that is pending deletion.",
+    },
     "does not match the architecture '(\\w+)' of the specified AMI": {
       summary: "the AMI is for $1, but the instance type is not",
       next: "Set talos.image, or the pool's or bastion's own image, to an AMI of the instance type's architecture.",

@@ -70,7 +70,7 @@ it.each([
     "deleted-keys",
     [{ ...KEY, id: "pending" }, ALIAS],
     [],
-    "\n  aws kms cancel-key-deletion --region eu-central-1 --key-id pending\n",
+    "\n  aws kms cancel-key-deletion --region eu-central-1 --key-id pending\n  aws kms enable-key --region eu-central-1 --key-id pending\n",
   ],
   ["deleted-keys", [ALIAS], [], "-- pulumi import aws:kms/key:Key keys-logs enabled "],
 ])("stops with a cure, and only warns with the value %s", async (value, state, pending, cure) => {
@@ -95,6 +95,10 @@ it("doesn't take an update's own pending creations for those of an interrupted r
   expect(await check([], [VPC], "0.8.0", true)).toBe("");
   jest.mocked(pulumi.runtime.isDryRun).mockReturnValue(true);
   expect(await check([], [own])).toContain("Repository::shop");
+});
+
+it("says that a refresh doesn't find a function's old code", async () => {
+  expect(await check([{ ...ROLE, urn: `${ROOT}aws:lambda/function:Function::job` }])).toContain("function's code");
 });
 
 it("refreshes a security group whose update has failed", async () => {

@@ -86,8 +86,10 @@ function describeOperation(
   const creation = { ...shared, ...describeCreation(state, resource) };
   const live = state.deployment.resources?.find((candidate) => candidate.urn === urn && isLive(candidate));
   if (live?.id === undefined || creation.meaning === "cleared") return creation;
-  // Some creations, such as that of a bucket's policy, overwrite what exists, and so can't leave a second resource.
-  if (creation.id === live.id) return { ...shared, meaning: "cleared" };
+  // Inputs that give the same ID name the same thing in AWS, such as one target of a load balancer, so there is no
+  // copy. The ID in the state may have another form.
+  const sameIds = [live.id, describeCreation(state, { ...live, id: "" }).id];
+  if (creation.id !== undefined && sameIds.includes(creation.id)) return { ...shared, meaning: "cleared" };
   // The engine gives a pending replacement its predecessor's time of creation, and any other creation no time.
   const isPredecessor = resource.created !== undefined && resource.created === live.created;
   return { ...creation, live: { id: live.id, isPredecessor } };

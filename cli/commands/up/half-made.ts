@@ -1,5 +1,10 @@
 /** Prepares the repetition of the AWS calls that failed in an earlier run. */
-import { buildTargetOptions, formatResourceLabel, listHalfMadeResources } from "../../../model/change/accidents";
+import {
+  buildTargetOptions,
+  formatResourceLabel,
+  listHalfMadeResources,
+  warnOfOldFunctionCode,
+} from "../../../model/change/accidents";
 import type { StateResource } from "../../../model/state";
 import { readAcceptedKeys } from "../../../operations/state";
 import { ExpectedError } from "../../lib/exit";
@@ -18,6 +23,7 @@ export async function refreshHalfMadeResources(
   const urns = listHalfMadeResources(state).refresh;
   if (urns.length === 0 || readAcceptedKeys().includes("failed-calls")) return;
   printNotice(`${urns.map(formatResourceLabel).join(", ")}, because a call failed in an earlier run`, "Refresh: ");
+  for (const warning of warnOfOldFunctionCode(urns)) printNotice(warning, "Warning: ");
   const flags = ["--yes", "--skip-preview", "--non-interactive", "--suppress-outputs"];
   let isInterrupted = false;
   await runAsDeployRole({

@@ -127,12 +127,14 @@ describe("beside a live resource with the same URN", () => {
     expect(pending?.live).toEqual({ id: "i-old", isPredecessor });
   });
 
-  it("needs no answer if both can only have the same ID", () => {
-    const type = "aws:iam/role:Role";
-    const role = { ...begun, type, urn: `urn:pulumi:test::palisade::${type}::reader`, inputs: { name: "reader" } };
+  it.each([
+    ["aws:iam/role:Role", { name: "reader" }, "reader"],
+    [target.type, { targetGroupArn: "arn:group", targetId: "10.0.0.1", port: 6443 }, "arn:group-20270101"],
+  ])("is no copy if both are the same %s in AWS", (type, inputs, id) => {
+    const resource = { ...begun, type, urn: `urn:pulumi:test::palisade::${type}::same`, inputs };
     const deployment = {
-      resources: [provider, { ...role, id: "reader" }],
-      pending_operations: [{ type: "creating", resource: role }],
+      resources: [provider, { ...resource, id }],
+      pending_operations: [{ type: "creating", resource }],
     };
     expect(listPendingOperations({ version: 3, deployment })).toMatchObject([{ meaning: "cleared" }]);
   });

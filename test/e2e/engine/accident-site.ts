@@ -20,7 +20,7 @@ const KEY = "aws:kms/key:Key";
 const STORE = /^(?:tls|random|aws:(?:kms\/key|s3\/bucket|secretsmanager\/secret|cloudwatch\/logGroup|ec2\/instance)):/;
 const MAX_RUNS = 5;
 
-type Sections = Readonly<Record<string, object>>;
+type Sections = Readonly<Record<string, Record<string, unknown>>>;
 
 export class AccidentSite {
   readonly stack: EngineStack;
@@ -63,7 +63,7 @@ export class AccidentSite {
 
   /** Sets the stack file of `prod`, with these keys of its sections changed. */
   async configure(sections: Sections): Promise<void> {
-    const change = (file: StackFile, [section, values]: [string, object]) =>
+    const change = (file: StackFile, [section, values]: [string, Record<string, unknown>]) =>
       changeStackFileSection(file, section, values);
     await this.stack.configure(Object.entries(sections).reduce(change, this.loaded.stackFile));
   }
@@ -147,22 +147,25 @@ export class AccidentSite {
   }
 
   private async runCommand(command: string): Promise<void> {
-    const [, region, id] = /^aws kms cancel-key-deletion --region (\S+) --key-id (\S+)$/.exec(command) ?? [];
+    const [, action, region = "", id = ""] =
+      /^aws kms (cancel-key-deletion|enable-key) --region (\S+) --key-id (\S+)$/.exec(command) ?? [];
     if (command === "recover") await repairState(this.stack);
-    else if (region !== undefined && id !== undefined) this.cancelKeyDeletion(region, id);
+    else if (action !== undefined) this.changeKeyState(action, region, id);
     else {
       const { succeeded, printed } = await this.stack.runPulumi(command);
       if (!succeeded) throw new Error(`${command} failed:\n${printed.slice(-3000)}`);
     }
   }
 
-  /** KMS leaves the key disabled. */
-  private cancelKeyDeletion(region: string, id: string): void {
+  /** KMS leaves a key disabled when its deletion is canceled, and only then can it be enabled. */
+  private changeKeyState(action: string, region: string, id: string): void {
     const cloud = this.stack.cloud();
     const key = cloud.find({ type: KEY, region, id });
-    if (key?.outputs["keyState"] !== "PendingDeletion") throw new Error(`KMSInvalidStateException: ${id}`);
+    const isCancel = action === "cancel-key-deletion";
+    if (key === undefined || (key.outputs["keyState"] === "PendingDeletion") !== isCancel)
+      throw new Error(`KMSInvalidStateException: ${id}`);
     const { keyState: _, ...outputs } = key.outputs;
-    cloud.put({ ...key, outputs: { ...outputs, isEnabled: false } });
+    cloud.put({ ...key, outputs: isCancel ? { ...outputs, keyState: "Disabled" } : outputs });
   }
 
   /** The instance of each etcd member, by its node. */
@@ -197,9 +200,7 @@ export class AccidentSite {
 
 /** The KMS keys and the secrets bundle as one text, which no assertion may print. */
 function describeKeys(resources: readonly CloudResource[]): string {
-  const keys = resources
-    .filter(({ type }) => type === KEY)
-    .map(({ id, outputs }) => [id, outputs["keyState"], outputs["isEnabled"] !== false].join());
+  const keys = resources.filter(({ type }) => type === KEY).map(({ id, outputs }) => [id, outputs["keyState"]].join());
   const bundle = resources.find(({ urn }) => urn.endsWith("SecretVersion::node-secrets-bundle"));
   return [...keys.sort(), bundle?.inputs["secretString"]].join("\n");
 }

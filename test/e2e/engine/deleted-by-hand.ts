@@ -4,7 +4,7 @@ interface Deletion {
   readonly part: string;
   readonly labels: readonly string[];
   /** The commands that the messages name, until `up` succeeds. */
-  readonly cures: readonly string[];
+  readonly cures?: readonly string[];
 }
 
 const labelAll = (name: string, types: string): readonly string[] =>
@@ -14,7 +14,7 @@ export const DELETED_BY_HAND: readonly Deletion[] = [
   {
     part: "a key and an alias",
     labels: [":Key::keys-logs", ":Alias::keys-secrets"],
-    cures: ["aws kms cancel-key-deletion", "up --refresh", "pulumi import", "up --refresh"],
+    cures: ["aws kms cancel-key-deletion", "aws kms enable-key", "pulumi import"],
   },
   {
     part: "the path to the API",

@@ -30,10 +30,9 @@ it("keeps the keys that are pending deletion, although a refresh has removed the
   site.deleteByHand("Key::keys-volumes");
   site.deleteByHand("Key::storage-replica-eu-west-1");
   // The run stops, but it has no preview, and so it saves its refresh.
-  expect(await site.followMessages(REFRESH)).toEqual([
-    ...["aws kms cancel-key-deletion", "aws kms cancel-key-deletion", "up --refresh"],
-    ...["pulumi import", "pulumi import", "up --refresh"],
-  ]);
+  expect((await site.up(REFRESH)).log.errors.join()).toMatch(/KMS key keys-volumes: \S+ is pending deletion/);
+  const cure = ["aws kms cancel-key-deletion", "aws kms enable-key", "pulumi import"];
+  expect(await site.followMessages()).toEqual([...cure, ...cure]);
   await site.expectRepaired();
 });
 

@@ -166,10 +166,8 @@ describe("the sweep", () => {
     expect([...swept, ...Object.keys(NEVER_DELETED_ALONE)].sort()).toEqual([...types].sort());
   });
 
-  const deletions = EACH_TYPE
-    ? DELETED_BY_HAND.flatMap(({ labels }) =>
-        labels.map((label) => ({ part: label, labels: [label], cures: undefined })),
-      )
+  const deletions: typeof DELETED_BY_HAND = EACH_TYPE
+    ? DELETED_BY_HAND.flatMap(({ labels }) => labels.map((label) => ({ part: label, labels: [label] })))
     : DELETED_BY_HAND;
   it.each(deletions)("repairs what was deleted by hand: $part", async ({ labels, cures }) => {
     for (const label of labels) site.deleteByHand(label);
@@ -181,7 +179,7 @@ describe("the sweep", () => {
   it("enables a key that is pending deletion, if the preview has stopped the run", async () => {
     site.deleteByHand("Key::keys-backups");
     const preview = await site.stack.preview({ ...REFRESH, policies: false });
-    expect(await site.followMessages(REFRESH, preview)).toEqual(["aws kms cancel-key-deletion", "up --refresh"]);
+    expect(await site.followMessages(REFRESH, preview)).toEqual(["aws kms cancel-key-deletion", "aws kms enable-key"]);
     await site.expectRepaired();
   });
 

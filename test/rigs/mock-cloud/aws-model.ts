@@ -50,7 +50,7 @@ export class AwsModel implements ProviderModel {
   difference(before: ResourceKnown, inputs: PropertyMap) {
     const changed = changedPaths(before.inputs, inputs);
     return {
-      changed: isDisabledKey(before) ? [...changed, "isEnabled"] : changed,
+      changed,
       // A refresh also compares types that only earlier releases created, which the tables lack.
       replacing:
         changed.length === 0 ? [] : replacingInputs(before.type, changed, { olds: before.inputs, news: inputs }),
@@ -99,12 +99,11 @@ export class AwsModel implements ProviderModel {
   update(before: ResourceKnown, inputs: PropertyMap): PropertyMap {
     // The provider compares the new inputs with the recorded outputs, and makes no call if they agree.
     const recorded = Object.entries(before.outputs).filter(([name]) => name in inputs || name in before.inputs);
-    if (changedPaths(Object.fromEntries(recorded), inputs).length === 0 && !isDisabledKey(before))
-      return before.outputs;
+    if (changedPaths(Object.fromEntries(recorded), inputs).length === 0) return before.outputs;
     const start = Date.now();
     const found = this.cloud.find(this.placed(before));
     throwIfRejected(before.type, found === undefined ? `NotFound: ${before.id} does not exist` : undefined);
-    const apply = ({ isEnabled: _, ...outputs }: PropertyMap) => ({
+    const apply = (outputs: PropertyMap) => ({
       ...givenOut(before.inputs, outputs),
       ...inputs,
       ...nextVersions(before, inputs),
@@ -195,11 +194,6 @@ export class AwsModel implements ProviderModel {
   private regionOf({ region }: PropertyMap): string {
     return typeof region === "string" ? region : this.place.region;
   }
-}
-
-/** The provider enables a key unless the program says otherwise. */
-function isDisabledKey({ type, outputs }: ResourceKnown): boolean {
-  return type === KEY && outputs["isEnabled"] === false;
 }
 
 /** Outputs that AWS computes. An input that is no longer set isn't one of them. */
