@@ -1,4 +1,5 @@
 """Runs moto on a free port of loopback, prints the port, and ends when standard input closes."""
+import inspect
 import json
 import logging
 import os
@@ -12,6 +13,7 @@ from moto.awslambda.models import LambdaFunction
 from moto.cloudtrail.responses import CloudTrailResponse
 from moto.core.responses import ActionResult
 from moto.ec2.models.elastic_block_store import Volume
+from moto.ec2.models.security_groups import SecurityGroupRule
 from moto.ec2.responses.instances import InstanceResponse
 from moto.elbv2 import models as elbv2
 from moto.elbv2.responses import ELBV2Response
@@ -129,6 +131,18 @@ def set_baseline_throughput(self, *args, **keywords):
     if self.volume_type == "gp3":
         self.throughput = self.throughput or 125
 
+
+rule_signature = inspect.signature(SecurityGroupRule)
+
+
+@after(SecurityGroupRule, "__init__")
+def keep_peer_description(self, _, *args, **keywords):
+    """moto keeps a rule's description only if its peer is a CIDR block."""
+    prefix_list = rule_signature.bind(*args, **keywords).arguments.get("prefix_list_id")
+    self.peer_description = (prefix_list or self.source_group).get("Description")
+
+
+SecurityGroupRule.description = property(lambda self: self.ip_range.get("Description", self.peer_description))
 
 # moto's backends are not thread-safe: parallel deletions fail with "dictionary changed size during iteration".
 dispatch = DomainDispatcherApplication.__call__
