@@ -89,7 +89,7 @@ export const PARTS = {
         "samples.providers tls.providers rotation.providers domain-move additions.providers",
         "create existing-vpc.providers dns-firewall issuer-upgrade member-guard shop.providers charts.providers instance-sizes",
         "diagnose.providers change-tables replacing-inputs doctor-network",
-        "optional-parts load-balancer.providers",
+        "optional-parts load-balancer.providers refresh.providers",
         "event-patterns",
       ),
     },

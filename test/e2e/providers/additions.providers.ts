@@ -5,9 +5,14 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { IAM } from "@aws-sdk/client-iam";
-import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
+import {
+  evaluatePoliciesOnState,
+  getStackViewForPolicies,
+  type PulumiStateForPolicies,
+} from "../../../cli/evaluate/evaluator";
 import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
 import { applyPulumiRefreshLogToState } from "../../../cli/review/refresh-log";
+import { noAllPortsEgressPolicy } from "../../../policy/network/security-groups";
 import { noRulesAddedOutsidePulumiPolicy } from "../../../policy/stack/additions";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
@@ -60,6 +65,9 @@ test("a refresh that writes no state shows each addition, and no rule that up ha
     const created = listAdditions(readSaved());
     succeeded(await stack.refresh());
     const clean = listAdditions(readSaved());
+    // The finding is on the rule, and not on the copy in its group.
+    const { findings } = evaluatePoliciesOnState(readSaved(), [noAllPortsEgressPolicy]);
+    expect(findings.map(({ urn }) => urn.split("::").at(-1))).toEqual(["all"]);
     stack.edit({ file: "index.ts", find: "if (true)", replace: "if (false)" });
     succeeded(await stack.up({ policies: false }));
     const removed = listAdditions(await readFresh());
@@ -90,6 +98,16 @@ test("a refresh that writes no state shows each addition, and no rule that up ha
     });
     succeeded(await stack.refresh());
     expect(listAdditions(readSaved())).toEqual(added);
+
+    // A declared entry that was changed by hand is evaluated with what the log has for its own resource.
+    const widened = POLICY.replace("s3:GetObject", "s3:*");
+    await iam.putRolePolicy({ RoleName: "worker", PolicyName: "own", PolicyDocument: widened });
+    await ec2.replaceNetworkAclEntry({ NetworkAclId: findId("acl"), RuleAction: "allow", ...entry, Egress: false });
+    const { resources } = getStackViewForPolicies(await readFresh());
+    expect(Object.fromEntries(resources.map(({ name, props }) => [name, props]))).toMatchObject({
+      policy: { policy: expect.stringContaining("s3:*") },
+      entry: { cidrBlock: cidr },
+    });
   } finally {
     moto.stop();
   }

@@ -11,6 +11,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 interface Alarm {
   readonly AlarmName?: string;
+  readonly ActionsEnabled?: boolean;
   readonly Tags?: readonly { readonly Key: string }[] | undefined;
 }
 
@@ -119,6 +120,7 @@ export class MotoGaps {
       else response = this.dashboards.get(dashboard) ?? {};
     } else if (operation === "PutMetricAlarm") this.alarms.set(arn, { ...request, Tags: (alarm ?? request).Tags });
     else if (operation === "DeleteAlarms") this.alarms.delete(arn);
+    else if (operation === "DisableAlarmActions") this.alarms.set(arn, { ...alarm, ActionsEnabled: false });
     else if (operation === "DescribeAlarms") response = { MetricAlarms: alarm ? [{ ...alarm, AlarmArn: arn }] : [] };
     else if (operation === "ListTagsForResource") response = { Tags: alarm?.Tags ?? [] };
     else {
