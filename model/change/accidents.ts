@@ -41,8 +41,12 @@ export function listHalfMadeResources(state: readonly Resource[]): HalfMadeResou
   };
 }
 
-export function buildTargetOptions(urns: readonly string[]): readonly string[] {
-  return urns.flatMap((urn) => ["--target", urn]);
+/**
+ * Returns the options of a refresh of these resources. They are patterns, because Pulumi rejects a URN that the state
+ * lacks, as it does once another refresh has found the resource gone.
+ */
+export function buildRefreshTargets(urns: readonly string[]): readonly string[] {
+  return urns.flatMap((urn) => ["--target", `**${formatResourceLabel(urn)}`]);
 }
 
 /** Returns the type and name of a resource, such as "aws:ec2/vpc:Vpc::network". */
@@ -51,25 +55,26 @@ export function formatResourceLabel(urn: string): string {
 }
 
 /** Describes the half-made resources, with the commands that repair them. */
-export function describeHalfMadeResources(environment: string, found: HalfMadeResources): readonly string[] {
-  const describe = (command: keyof HalfMadeResources, problem: string, notes: readonly string[]): readonly string[] =>
-    found[command].length === 0
-      ? []
-      : [
-          `${found[command].map(formatResourceLabel).join(", ")}: ${problem}, and then run up again:`,
-          `  ${formatPulumiCommand(environment, [command, ...buildTargetOptions(found[command])])}`,
-          ...notes,
-        ];
-  return [
-    ...describe(
-      "refresh",
-      "a call failed in an earlier run, and Pulumi would not repeat it. Read the real values from AWS",
-      warnOfOldFunctionCode(found.refresh),
-    ),
-    ...describe("destroy", "the creation did not finish, so the group may allow all egress. Delete it", [
+export function describeHalfMadeResources(
+  environment: string,
+  { refresh, destroy }: HalfMadeResources,
+): readonly string[] {
+  const lines: string[] = [];
+  if (refresh.length > 0) {
+    lines.push(
+      `${refresh.map(formatResourceLabel).join(", ")}: a call failed in an earlier run, and Pulumi would not repeat it. Read the real values from AWS, and then run up again:`,
+      `  ${formatPulumiCommand(environment, ["refresh", ...buildRefreshTargets(refresh)])}`,
+      ...warnOfOldFunctionCode(refresh),
+    );
+  }
+  if (destroy.length > 0) {
+    lines.push(
+      `${destroy.map(formatResourceLabel).join(", ")}: the creation did not finish, so the group may allow all egress. Delete it, and then run up again:`,
+      `  ${formatPulumiCommand(environment, ["destroy", ...destroy.flatMap((urn) => ["--target", urn])])}`,
       "If Pulumi refuses because other resources depend on it, don't delete those. Revoke that rule by hand, and run the command with refresh in place of destroy.",
-    ]),
-  ];
+    );
+  }
+  return lines;
 }
 
 /** Returns a warning if a function is half-made. The provider uploads its code after its settings, and never reads it. */

@@ -111,7 +111,7 @@ describe("after a failed call", () => {
 
   it("refreshes that resource first", async () => {
     expect(await deploy("aws:iam/role:Role", "updating")).toBe(0);
-    expect(readFileSync(refreshed, "utf8")).toMatch(/--yes .*--target urn:pulumi:staging::p::aws:iam\/role:Role::a\n$/);
+    expect(readFileSync(refreshed, "utf8")).toMatch(/--yes .*--target \*\*aws:iam\/role:Role::a\n$/);
   });
 
   it("never refreshes a security group whose creation failed", async () => {

@@ -63,7 +63,7 @@ it.each([
     "failed-calls",
     [ROLE],
     [],
-    `\n  npm run shell -- prod -- pulumi refresh --target '${ROOT}aws:iam/role:Role::it'\\''s'\n`,
+    `\n  npm run shell -- prod -- pulumi refresh --target '**aws:iam/role:Role::it'\\''s'\n`,
   ],
   ["failed-calls", [GROUP], [], `\n  npm run shell -- prod -- pulumi destroy --target ${GROUP.urn}\n`],
   [

@@ -1,5 +1,5 @@
 /** Lists the steps that repair a stack after an interrupted run, with their commands. */
-import { buildTargetOptions, formatResourceLabel, SECURITY_GROUP_TYPE } from "../../../model/change/accidents";
+import { buildRefreshTargets, SECURITY_GROUP_TYPE } from "../../../model/change/accidents";
 import { formatCliCommand } from "../../../policy/spelling";
 import type { PendingOperation } from "./pending";
 
@@ -37,12 +37,11 @@ export function listRecoverySteps(
     commands: [formatCliCommand("up", environment).split(" ")],
   };
   // Only the interrupted resources are refreshed. A full refresh would fail without the Kubernetes API, and would clear
-  // the errors by which `up` finds half-made resources, such as an adopted security group. Unlike a URN, a pattern may
-  // match nothing.
+  // the errors by which `up` finds half-made resources, such as an adopted security group.
   const refreshed = pending.filter(({ type, operation }) => type !== SECURITY_GROUP_TYPE || operation !== "creating");
   const refresh = (operations: readonly PendingOperation[]): readonly string[] => [
     ...["pulumi", "refresh", ...stack],
-    ...buildTargetOptions(operations.map(({ urn }) => `**${formatResourceLabel(urn)}`)),
+    ...buildRefreshTargets(operations.map(({ urn }) => urn)),
   ];
   if (pending.every(({ meaning }) => meaning === "again" || meaning === "cleared")) {
     return [

@@ -1,6 +1,6 @@
 /** Prepares the repetition of the AWS calls that failed in an earlier run. */
 import {
-  buildTargetOptions,
+  buildRefreshTargets,
   formatResourceLabel,
   listHalfMadeResources,
   warnOfOldFunctionCode,
@@ -28,7 +28,7 @@ export async function refreshHalfMadeResources(
   let isInterrupted = false;
   await runAsDeployRole({
     ...options,
-    command: ["pulumi", "refresh", "--stack", stack, ...flags, ...buildTargetOptions(urns)],
+    command: ["pulumi", "refresh", "--stack", stack, ...flags, ...buildRefreshTargets(urns)],
     printsToStderr: true,
     onSignal: () => {
       isInterrupted = true;
