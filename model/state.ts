@@ -125,9 +125,7 @@ export function isEmptyState(resources: readonly StateResource[]): boolean {
   return !resources.some(({ type, external }) => type.startsWith("aws:") && !external);
 }
 
-export const LOST_STATE_RUNBOOK = "docs/runbooks/lost-region.md#a-lost-state";
+export const LOST_STATE_RUNBOOK: string = formatDocsPath("docs/runbooks/lost-region.md#a-lost-state");
 
-/** Returns what to do about an environment that exists although its state is empty. */
-export function adviseOnMissingState(): string {
-  return `set account.backend to the backend that has the state, copy the state with pulumi stack export and import, or restore it if it is lost (${formatDocsPath(LOST_STATE_RUNBOOK)})`;
-}
+/** What to do about an environment that exists although its state is empty. */
+export const MISSING_STATE_ADVICE: string = `set account.backend to the backend that has the state, copy the state with pulumi stack export and import, or restore it if it is lost (${LOST_STATE_RUNBOOK})`;

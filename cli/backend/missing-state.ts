@@ -1,6 +1,6 @@
 /** Keeps commands from concluding that an environment doesn't exist because they look for its state in the wrong place. */
 import { IAM } from "@aws-sdk/client-iam";
-import { adviseOnMissingState, isEmptyState, type StateResource } from "../../model/state";
+import { isEmptyState, MISSING_STATE_ADVICE, type StateResource } from "../../model/state";
 import { ignoreMissingResource } from "../../operations/aws-error";
 import { createRetryingAwsClient } from "../lib/aws/client";
 import type { LoadedEnvironment } from "../lib/environment";
@@ -14,7 +14,7 @@ export async function rejectMissingState(
   resources?: readonly StateResource[],
 ): Promise<void> {
   const problem = await findMissingState(loaded, backend, resources);
-  if (problem !== undefined) throw new ExpectedError(problem, { next: adviseOnMissingState() });
+  if (problem !== undefined) throw new ExpectedError(problem, { next: MISSING_STATE_ADVICE });
 }
 
 /** Describes the problem if the environment exists in AWS, although its state is empty or missing. */

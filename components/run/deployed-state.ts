@@ -23,7 +23,6 @@ import {
   readAcceptedKeys,
   StateExportError,
 } from "../../operations/state";
-import { formatDocsPath } from "../../policy/spelling";
 
 /**
  * Exports the stack's state and returns what it records as deployed. Secrets stay encrypted. Returns undefined, with a
@@ -98,6 +97,6 @@ export async function warnAboutOutages({ configuration }: DeployedEnvironment, p
 export function listEmptyPulumiStateErrors(): readonly string[] {
   if (readAcceptedKeys().some((key) => BACKEND_KEYS.includes(key))) return [];
   return [
-    `palisade:account.backend: the environment's cluster exists, but the stack's state is empty; restore this key or account.stateBucket, check pulumi login, or copy the state with pulumi stack export and import. If it is lost, see ${formatDocsPath(LOST_STATE_RUNBOOK)}`,
+    `palisade:account.backend: the environment's cluster exists, but the stack's state is empty; restore this key or account.stateBucket, check pulumi login, or copy the state with pulumi stack export and import. If it is lost, see ${LOST_STATE_RUNBOOK}`,
   ];
 }

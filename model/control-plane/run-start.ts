@@ -5,7 +5,7 @@
 
 import { getAtDottedPath } from "../../config/read/schema-walk";
 import { getInstanceArchitecture } from "../../config/schema/instance-type";
-import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { formatCliCommand } from "../../policy/spelling";
 import { CLOUD_CONTROLLER_ADD_ON } from "../add-ons/cloud-controller";
 import type { AddOnsPlan } from "../add-ons/plan";
 import type { DeployedEnvironment } from "../change/deployed";
@@ -144,7 +144,7 @@ export function describeOldState(
     ...unknown.map(
       ({ identity, instance }) => `control plane node ${identity}: its instance ${instance} is not in the state`,
     ),
-    `The state is older than the cluster, so this run could remove a healthy etcd member or overwrite keys. Restore the newest copy of the state that has these instances (${formatDocsPath(LOST_STATE_RUNBOOK)}).`,
+    `The state is older than the cluster, so this run could remove a healthy etcd member or overwrite keys. Restore the newest copy of the state that has these instances (${LOST_STATE_RUNBOOK}).`,
   ];
 }
 

@@ -4,10 +4,10 @@
  */
 
 import {
-  adviseOnMissingState,
   type ExportedState,
   getResourceNameFromUrn,
   getResourceTypeFromUrn,
+  MISSING_STATE_ADVICE,
   type StateResource,
 } from "../../model/state";
 import { formatCliCommand } from "../../policy/spelling";
@@ -53,7 +53,7 @@ export async function diagnosePulumiState(environment: string, source: PulumiSta
     const summary = await source.findMissingState(resources);
     if (summary !== undefined)
       return [
-        { status: "fail", summary, next: `Don't run up yet: ${adviseOnMissingState()}.`, needsStateRecovery: true },
+        { status: "fail", summary, next: `Don't run up yet: ${MISSING_STATE_ADVICE}.`, needsStateRecovery: true },
       ];
     if (state === undefined) return [];
     if (isLocked === undefined) return [{ status: "warn", summary: "no pending operation, but the lock is unknown" }];

@@ -1,7 +1,7 @@
 /** Runs `doctor`'s checks of the account before an environment's first deployment. */
 
 import { escapeControlCharacters } from "../../../config/read/visible-text";
-import { adviseOnMissingState } from "../../../model/state";
+import { MISSING_STATE_ADVICE } from "../../../model/state";
 import { type TemporaryCredentials, withCredentials } from "../../../operations/aws-client";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
@@ -40,7 +40,7 @@ export async function requireDeployableAccount(
   if (failed.size === 0) return;
   if (failed.has("names")) {
     printNotice(
-      `The stack's state is empty. If ${loaded.config.environment} is deployed already, delete nothing: ${adviseOnMissingState()}.`,
+      `The stack's state is empty. If ${loaded.config.environment} is deployed already, delete nothing: ${MISSING_STATE_ADVICE}.`,
     );
   }
   throw new ExpectedError(

@@ -27,6 +27,10 @@ it("knows nothing of an empty state, or of a team's own resources", () => {
   expect([readDeployedEnvironment([]), readDeployedEnvironment([own])]).toEqual(
     Array(2).fill({
       isEmpty: true,
+      halfMade: { destroy: [], refresh: [] },
+      instanceIds: [],
+      kmsKeys: [],
+      pendingCreations: [],
       standby: { ownsDnsRecords: false },
       awsResources: [],
       unretainedDnsRecords: [],
