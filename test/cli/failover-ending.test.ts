@@ -1,7 +1,9 @@
 /** How `failover` ends if a sensor or a policy pack crashes. Its sign-in, its steps and the cluster are mocks. */
 import { runFailoverCommand } from "../../cli/commands/failover/failover";
 import { requirePacksToPass } from "../../cli/commands/failover/packs";
+import { runUpCommand } from "../../cli/commands/up/up";
 import { confirmAndRunProcedure } from "../../cli/incident/procedure";
+import { planFailoverCommand } from "../../operations/failover/command";
 
 jest.mock("../../cli/lib/environment", () => ({
   loadEnvironment: () => ({
@@ -20,8 +22,9 @@ jest.mock("../../operations/aws-identity", () => ({
 }));
 jest.mock("../../operations/failover/command", () => ({
   needsBackup: () => false,
-  planFailoverCommand: async () => ({ situation: [], steps: [{}] }),
+  planFailoverCommand: jest.fn(async () => ({ situation: [], steps: [{}] })),
 }));
+jest.mock("../../cli/commands/up/up", () => ({ runUpCommand: jest.fn(async () => 0) }));
 jest.mock("../../operations/diagnose/diagnose", () => ({
   awaitAddOns: async () => [{ status: "fail", summary: "falco", evidence: [{ title: "Log", lines: ["no driver"] }] }],
 }));
@@ -32,6 +35,14 @@ test("stops before any step if a listed policy pack doesn't start", async () => 
   jest.mocked(requirePacksToPass).mockRejectedValueOnce(new Error("does not start"));
   await expect(runFailoverCommand("standby", {})).rejects.toThrow("does not start");
   expect(confirmAndRunProcedure).not.toHaveBeenCalled();
+});
+
+test("deploys with a warning in place of the stop for pending creations", async () => {
+  jest.mocked(confirmAndRunProcedure).mockResolvedValueOnce(1);
+  await runFailoverCommand("standby", {});
+  await jest.mocked(planFailoverCommand).mock.lastCall?.[0].deploy("active");
+  const variables = jest.mocked(runUpCommand).mock.lastCall?.[2].asStep?.variables;
+  expect(variables?.["PALISADE_ACCEPT_CHANGES"]?.split(",")).toContain("pending-creations");
 });
 
 test.each([undefined, true] as const)("skips a missing policy pack only with --end-rehearsal: %s", async (isEnding) => {

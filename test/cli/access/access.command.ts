@@ -68,8 +68,10 @@ describe("wait", () => {
     cluster.aws.answers.bastion = undefined;
     const { code, stdout, stderr } = await cluster.run(["cluster-access", "wait", "--minutes", "0.1"]);
     expect(code).toBe(2);
-    expect(stdout).toMatch(/^Waiting for the Kubernetes API: this machine cannot reach .* start the bastion\n$/);
-    expect(stderr).toMatch(/start the bastion \(waited 0.1 minutes\)\n$/);
+    expect(stdout).toMatch(
+      /^Waiting for the Kubernetes API: this machine cannot reach .* start the bastion, or replace a terminated one \(\S+\)\n$/,
+    );
+    expect(stderr).toMatch(/start the bastion, or replace a terminated one \(\S+\) \(waited 0.1 minutes\)\n$/);
   });
 });
 

@@ -286,6 +286,18 @@ describe("leads to the fix", () => {
     ],
     // https://github.com/siderolabs/talos/issues/4888
     ["a full etcd", RELEASE, "etcdserver: mvcc: database space exceeded", /full-etcd\.md/],
+    [
+      "a key policy that denies the deploy role",
+      "aws:kms/key:Key::keys-logs",
+      `AccessDeniedException: User: ${role} is not authorized to perform: kms:GetKeyPolicy on resource: * because no resource-based policy allows the kms:GetKeyPolicy action`,
+      /If this run created the resource, wait five minutes.*an administrator .* must restore the policy/,
+    ],
+    [
+      "a secret whose key is disabled",
+      "aws:secretsmanager/secretVersion:SecretVersion::node-secrets-bundle",
+      "operation error Secrets Manager: GetSecretValue, DecryptionFailure",
+      /aws kms enable-key/,
+    ],
     ["an unknown error", INSTANCE, "something new", /knows no fix/],
   ])("for %s", async (_, urn, message, next) => {
     failWith(urn, message);
