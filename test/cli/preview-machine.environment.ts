@@ -58,7 +58,7 @@ describe("machine configurations", () => {
     });
     const { code, stdout, stderr } = await runCliCommand("preview", NAME, "--config", file, "--full");
     expect({ code, stderr }).toEqual({ code: 0, stderr: SUPPORT_DATE_WARNING });
-    expect(stdout).toContain("machine-configs  palisade:talos:MachineConfigs  1");
+    expect(stdout).toContain("machine-configs  palisade:talos:MachineConfigs  2");
     expect(stdout).not.toContain("talos-secrets");
     const bundle = bundleIn(machine("control-plane-a"));
     expect(findBundleSecretsInText(machine("control-plane-a"), bundle)).toEqual(listBundleSecretPaths(bundle));
