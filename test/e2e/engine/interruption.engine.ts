@@ -196,6 +196,7 @@ describe("the sweep", () => {
   });
 
   it("deploys without a lost zone, in which a node's creation has failed", async () => {
+    const { a, c } = site.readMembers();
     site.deleteByHand(NODE_B);
     expect((await site.up({ ...REFRESH, failedCall: site.findUrn(NODE_B) })).succeeded).toBe(false);
     const unavailableZone = site.read("Subnet::network-control-plane-b").inputs["availabilityZone"];
@@ -203,7 +204,8 @@ describe("the sweep", () => {
 
     await site.configure({ account: { unavailableZone } });
     expect(await site.followMessages(REFRESH)).toEqual(["pulumi refresh"]);
-    expect(Object.keys(site.readMembers())).toEqual(["a", "c"]);
+    expect(site.readMembers()).toMatchObject({ a, c });
+    expect(() => site.read(NODE_B)).toThrow("the cloud has no");
     await site.configure({});
     expect(await site.followMessages(REFRESH)).toEqual([]);
     await site.expectRepaired();
