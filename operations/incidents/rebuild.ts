@@ -112,11 +112,16 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
    * the member's disk is already wiped.
    */
   const getSource = async (): Promise<RestorableSnapshot> => {
-    source ??= await operations.load(
-      await saveData(operations, survivor, notes).catch(
+    const saveTo = (place: "bucket" | "file"): Promise<string> =>
+      saveData(operations, survivor, notes, place).catch(
         rethrowWithAdvice("--backup with an ID, and --discard-unsaved"),
-      ),
-    );
+      );
+    // Reading a backup needs its age identity and access to the bucket. A file is encrypted for the given identity.
+    source ??= await operations.load(await saveTo("bucket")).catch(async (error: unknown) => {
+      operations.log(`the new backup can't be read, so the data goes to a file: ${formatErrorMessage(error)}`);
+      notes.push("A BACKUP COULD NOT BE READ. If you have lost its age identity, replace backups.recipients.");
+      return await operations.load(await saveTo("file"));
+    });
     return source;
   };
   const save: ProcedureStep = {
@@ -253,7 +258,7 @@ async function rejectChangedDatabases(
  * ID of the resulting backup or file. The data normally goes to the backup bucket. It goes to an encrypted local file
  * in these cases:
  *
- * - Backups are turned off.
+ * - Backups are turned off, or `place` asks for a file.
  * - The backup fails.
  * - No etcd snapshot can be taken from the member, so its database file was copied.
  */
@@ -261,11 +266,12 @@ async function saveData(
   operations: RebuildOperations,
   survivor: SurvivingEtcdMember | undefined,
   notes: string[],
+  place: "bucket" | "file" = "bucket",
 ): Promise<string> {
   let copy = survivor?.copy;
   if (copy === undefined) {
     try {
-      if (operations.hasBackups) return await operations.takeBackup(survivor?.node);
+      if (operations.hasBackups && place === "bucket") return await operations.takeBackup(survivor?.node);
     } catch (error) {
       operations.log(`no backup could be written, so the data goes to a file: ${formatErrorMessage(error)}`);
       notes.push(`A BACKUP FAILED. Check with: ${formatCliCommand("backups", operations.environment, "--now")}`);

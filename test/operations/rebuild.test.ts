@@ -151,6 +151,18 @@ it("compares a survivor with the newest intact backup before it asks which to re
   );
 });
 
+it("restores a survivor from a file if its new backup can't be read", async () => {
+  [nodes, fails] = [["survivor:11"], (event) => event === "read a" && files.length === 0];
+  expect(await rebuild({ backup: "survivor" })).toBe("");
+  expect(events.join(", ")).toContain("save a, keep a, wipe a, restore a");
+});
+
+it("wipes no survivor whose data can be read from neither a backup nor a file", async () => {
+  [nodes, fails] = [["survivor:11"], (event) => event === "read a"];
+  expect(await rebuild({ backup: "survivor" })).toContain("unreadable");
+  expect(events).toEqual(["save a", "keep a"]);
+});
+
 it.each(LATER_DAYS)("rebuilds on %s, after the end of support", async (day) => {
   jest.setSystemTime(new Date(day));
   nodes = ["survivor:11", "survivor:12", "silent"];
