@@ -157,6 +157,11 @@ async function assumeRole(
     const session = await assume();
     if (session !== undefined) return session;
     if (!TALOS_ROLES[role].needsMfa) return reject("");
+    if (caller.arn.includes(":assumed-role/AWSReservedSSO_") && !config.access.talos.identityCenterRequiresMfa) {
+      return reject(
+        `IAM can't see the MFA of IAM Identity Center. If that asks for MFA at every sign-in, set access.talos.identityCenterRequiresMfa to true and run ${formatCliCommand("up", config.environment)}. If it still fails, `,
+      );
+    }
     if (caller.type !== "user") return reject("use your own sign-in with MFA, not a role assumed from it, and ");
     if (mfa === undefined)
       return reject(`enter an MFA code in ${formatCliCommand("kubeconfig", config.environment, "--role", role)}, or `);

@@ -17,7 +17,7 @@ const ALICE = "arn:aws:iam::111122223333:user/alice";
 const MFA = ["--mfa-device", "arn:aws:iam::111122223333:mfa/alice", "--mfa-code"];
 
 let cluster: LocalCluster;
-let account: { needsMfa: boolean; isOutdated: boolean; bundle: SecretsBundle };
+let account: { caller: string; needsMfa: boolean; isOutdated: boolean; bundle: SecretsBundle };
 
 async function answer(request: IncomingMessage): Promise<readonly [status: number, body: string]> {
   const body = await text(request);
@@ -38,7 +38,7 @@ async function answer(request: IncomingMessage): Promise<readonly [status: numbe
   const form = new URLSearchParams(body);
   const name = form.get("Action");
   const wrap = (xml: string) => `<${name}Response><${name}Result>${xml}</${name}Result></${name}Response>`;
-  if (name === "GetCallerIdentity") return [200, wrap(`<Arn>${ALICE}</Arn>`)];
+  if (name === "GetCallerIdentity") return [200, wrap(`<Arn>${account.caller}</Arn>`)];
   if (needsMfa && form.get("TokenCode") !== "123456")
     return [403, "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>"];
   const keys = ["AccessKeyId", "SecretAccessKey", "SessionToken"].map((key) => `<${key}>session</${key}>`).join("");
@@ -73,7 +73,7 @@ beforeAll(async () => {
   await once(server.listen(0, "127.0.0.1"), "listening");
 });
 beforeEach(() => {
-  account = { needsMfa: false, isOutdated: false, bundle: cluster.bundle };
+  account = { caller: ALICE, needsMfa: false, isOutdated: false, bundle: cluster.bundle };
 });
 afterEach(() => {
   for (const kind of ["kubeconfig", "refusal", "session"] as const) rmSync(file(kind), { force: true });
@@ -89,6 +89,12 @@ it("opens the tunnel, names the user, and saves no secret", async () => {
   expect(await cluster.call(JSON.parse(stdout).status)).toContain(`${ALICE} of palisade:operators:`);
   expect(cluster.cli.sessions()).toHaveLength(1);
   expect(existsSync(file("session"))).toBe(false);
+});
+
+it("names the key for an administrator from IAM Identity Center", async () => {
+  account.needsMfa = true;
+  account.caller = "arn:aws:sts::111122223333:assumed-role/AWSReservedSSO_Admin_0123456789abcdef/alice";
+  expect(await writeKubeconfig()).toEqual(failure(/set access.talos.identityCenterRequiresMfa to true and run .* up/));
 });
 
 it("needs one MFA code for a session, and another if that is expired, damaged or another user's", async () => {
