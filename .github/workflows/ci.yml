@@ -26,11 +26,13 @@ jobs:
           persist-credentials: false
       - id: list
         run: |
+          if .github/is-team-clone.sh; then exit 0; fi
           list=$(.ci/run --list)
           echo "list=$list" >>"$GITHUB_OUTPUT"
 
   run:
     needs: parts
+    if: ${{ needs.parts.outputs.list != '' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     permissions:

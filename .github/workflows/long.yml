@@ -13,8 +13,27 @@ on:
 permissions: {}
 
 jobs:
+  parts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions:
+      contents: read
+    outputs:
+      list: ${{ steps.list.outputs.list }}
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          if .github/is-team-clone.sh; then exit 0; fi
+          list=$(.ci/long --list)
+          echo "list=$list" >>"$GITHUB_OUTPUT"
+
   # This job fails 60 days before the samples' versions lose their support. The tests can't, because their day is fixed.
   support:
+    needs: parts
+    if: ${{ needs.parts.outputs.list != '' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -36,6 +55,8 @@ jobs:
 
   # This job opens an issue for each newer version of a chart or of Talos. A closed issue isn't opened again.
   pins:
+    needs: parts
+    if: ${{ needs.parts.outputs.list != '' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -62,24 +83,9 @@ jobs:
               gh issue create --title "$title" --body 'See "Update a dependency" in dev/README.md.' </dev/null
           done <"$RUNNER_TEMP/updates"
 
-  parts:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 5
-    permissions:
-      contents: read
-    outputs:
-      list: ${{ steps.list.outputs.list }}
-    steps:
-      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
-        with:
-          persist-credentials: false
-      - id: list
-        run: |
-          list=$(.ci/long --list)
-          echo "list=$list" >>"$GITHUB_OUTPUT"
-
   long:
     needs: parts
+    if: ${{ needs.parts.outputs.list != '' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     permissions:

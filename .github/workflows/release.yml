@@ -8,7 +8,25 @@ on:
 permissions: {}
 
 jobs:
+  repository:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions:
+      contents: read
+    outputs:
+      name: ${{ steps.name.outputs.name }}
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - id: name
+        run: |
+          if .github/is-team-clone.sh; then exit 0; fi
+          echo name=palisade >>"$GITHUB_OUTPUT"
+
   pack:
+    needs: repository
+    if: ${{ needs.repository.outputs.name != '' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:

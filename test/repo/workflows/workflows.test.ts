@@ -71,6 +71,14 @@ test("a job that needs AWS runs only after a repository variable has turned it o
   for (const { job } of withRole) expect(job.if).toMatch(/^\$\{\{ vars\.[A-Z_]+ != '' (?:&& .* )?\}\}$/s);
 });
 
+test.each(["ci.yml", "long.yml", "release.yml"])("every job of %s waits for the test for a team's clone", (name) => {
+  const [first, ...others] = jobs.filter(({ file }) => file === name).map(({ job }) => job);
+  expect(first?.steps.at(-1)?.run).toMatch(/^if .github\/is-team-clone.sh; then exit 0; fi\n/);
+  // The job `publish` needs the job `pack`, and is skipped with it.
+  for (const job of others.filter(({ needs }) => needs !== "pack"))
+    expect(job.if).toMatch(new RegExp(`^\\$\\{\\{ needs.${job.needs}.outputs.\\w+ != '' \\}\\}$`));
+});
+
 test("npx downloads no package if Palisade is not installed", () => {
   const withNpx = WORKFLOWS.filter(({ text }) => text.includes("npx palisade"));
   expect(withNpx.map(({ workflow }) => workflow.env?.["npm_config_yes"])).toEqual(["false", "false", "false", "false"]);
