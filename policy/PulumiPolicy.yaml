@@ -2,5 +2,5 @@ description: Palisade's pre-production checklist as CrossGuard policies
 runtime:
   name: nodejs
   options:
-    # The compiled JavaScript of `npm run policy` is loaded: checking the types again at every preview costs seconds and most of a gigabyte.
+    # index.js loads the sources. Pulumi's compiler would check their types at every preview, in most of a gigabyte.
     typescript: false

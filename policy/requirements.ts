@@ -327,6 +327,12 @@ export const REQUIREMENTS = {
     enforcedBy: "commands",
     rejects: "a deployment while creations of an interrupted run are pending",
   },
+  shellPolicies: {
+    since: "0.8.0",
+    guide: "pulumi.md#use-the-pulumi-cli-directly",
+    enforcedBy: "commands",
+    rejects: "violations of the policies also if Pulumi runs in shell without the policy pack",
+  },
 } as const satisfies Record<string, Requirement>;
 
 export type RequirementName = keyof typeof REQUIREMENTS;

@@ -1,7 +1,7 @@
 /**
  * Formats commands and documentation paths for messages, so that they work both in a checkout of Palisade and in a
  * project that has installed the npm package. Code in any folder may import this file. It is in `policy/`, because the
- * policy pack is compiled on its own.
+ * policy pack imports no other folder.
  */
 
 /**
@@ -67,8 +67,7 @@ export function formatInstalledCliCommand(...parts: readonly string[]): string {
 function formatCommandWith(npmRun: string, parts: readonly string[]): string {
   const [name = "", ...given] = parts.join(" ").split(" ");
   const args = fillInEnvironment(name, given);
-  // `init` is always written with npx, because only the installed npm package, unlike a checkout of Palisade, has that
-  // command.
+  // `init` has no npm script.
   if (IS_PACKAGE || name === "init") return formatInstalledCliCommand(name, ...args);
   return [npmRun, name, ...(args.length === 0 ? [] : ["--", ...args])].join(" ");
 }

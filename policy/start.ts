@@ -1,10 +1,11 @@
 /** The entry point of the policy pack. `npx palisade init` writes the file that calls it. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { PolicyPack } from "@pulumi/policy";
+import { PolicyPack, type PolicyPackConfig } from "@pulumi/policy";
 import { POLICIES } from "./catalog";
 import { findLevelsFileProblems, hasPalisadeStackFile, readEnforcementLevels } from "./levels";
 import { stopAtPalisadeComponent, toCrossGuardPolicies } from "./pack";
+import { SHELL_PACK_VARIABLES } from "./shell-variables";
 import {
   addInheritedSuppressions,
   DEPLOYED_FINDINGS_ENV_VAR,
@@ -51,12 +52,25 @@ export function startPolicyPack(folder: string): void {
     if ("problems" in levels) throw new Error(levels.problems.join("\n"));
     return levels;
   });
-  new PolicyPack("palisade", {
-    displayName: "Palisade pre-production checklist",
-    description: "What must be true of a Talos Linux cluster on AWS before production",
-    enforcementLevel: "mandatory",
-    policies: stopAtPalisadeComponent(policies, findLevelsFileProblems(config, POLICIES)),
-  });
+  new PolicyPack(
+    "palisade",
+    {
+      displayName: "Palisade pre-production checklist",
+      description: "What must be true of a Talos Linux cluster on AWS before production",
+      enforcementLevel: "mandatory",
+      policies: stopAtPalisadeComponent(policies, findLevelsFileProblems(config, POLICIES)),
+    },
+    readLevelsOfShell(config),
+  );
+}
+
+/** Returns the enforcement levels of the environment in whose `shell` Pulumi runs, or undefined outside of one. */
+function readLevelsOfShell(folder: string): PolicyPackConfig | undefined {
+  const environment = process.env[SHELL_PACK_VARIABLES.environment];
+  if (environment === undefined) return undefined;
+  const levels = readEnforcementLevels(folder, environment, POLICIES);
+  if ("problems" in levels) throw new Error(levels.problems.join("\n"));
+  return { ...(levels.all && { all: levels.all }), ...Object.fromEntries(levels.policies) };
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Reads the YAML files that people write, into trees that have each value's position and whose aliases are resolved.
- * Code in any folder may import this file. It is in `policy/`, because the policy pack is compiled on its own.
+ * Code in any folder may import this file. It is in `policy/`, because the policy pack imports no other folder.
  */
 import {
   type DocumentOptions,

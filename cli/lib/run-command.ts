@@ -5,6 +5,7 @@ import { escapeControlCharacters } from "../../config/read/visible-text";
 import { findFailedIamAction } from "../../operations/aws-client";
 import { diagnoseAwsFailure } from "../../operations/aws-failure";
 import { formatErrorMessage } from "../../operations/step-error";
+import { removeShellPackVariables } from "../../policy/shell-variables";
 import { ExitCode, ExpectedError } from "./exit";
 import { settleNetworkVariables } from "./network-variables";
 import { getSystemErrorCode } from "./system";
@@ -41,6 +42,7 @@ export function runCommand(command: () => Promise<unknown>): void {
     process.exit();
   });
   settleNetworkVariables(process.env);
+  removeShellPackVariables(process.env);
   command()
     .catch((error: unknown) => {
       if (!isCommanderError(error)) return fail(error);

@@ -2,7 +2,6 @@
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { compilePolicyPack } from "../../cli/lib/policy-pack";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, showProgressLine } from "../../cli/lib/terminal";
 import { type EngineRun, EngineStack, engineFailure } from "../../test/rigs/engine/engine-stack";
@@ -35,7 +34,6 @@ export interface EngineBenchmarkTimes {
 export async function measureEngineTimes(runs: number): Promise<EngineBenchmarkTimes | undefined> {
   if (!existsSync(join(PALISADE_ROOT, ".palisade", "tools", "pulumi"))) return undefined;
   const pulumi = await findPulumi("tools");
-  compilePolicyPack({ silent: true });
   const previews: EngineBenchmarkTimes["previews"][number][] = [];
   let lifecycle: readonly number[] = [];
   for (const environment of ENVIRONMENTS) {

@@ -16,8 +16,8 @@ jest.mock("../../cli/lib/root", () => ({
   ...jest.requireActual("../../cli/lib/root"),
   PROJECT_FOLDER: require("node:fs").mkdtempSync(`${require("node:os").tmpdir()}/palisade-up-`),
 }));
-// Compiling the pack takes long, and the script doesn't load it.
-jest.mock("../../cli/lib/policy-pack", () => ({ preparePolicyPack: () => 0 }));
+// The project has no pack, and the script loads none.
+jest.mock("../../cli/lib/policy-pack", () => ({ validatePolicyPack: () => 0 }));
 jest.mock("../../operations/access/spare-relay", () => ({ startSpareRelay: jest.fn() }));
 
 const PULUMI = `#!/bin/sh

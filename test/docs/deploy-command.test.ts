@@ -1,4 +1,4 @@
-/** Plain `pulumi up` runs no policy, and works as typed in `palisade shell`. So nothing may send users to it. */
+/** Below the pin 0.8.0, plain `pulumi up` runs no policy in `palisade shell`. So nothing may send users to it. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
@@ -20,7 +20,7 @@ function findLines(files: readonly string[]): readonly string[] {
 it("names pulumi up in no message but the help of the command that runs it", () => {
   const files = SHIPPED.flatMap((folder) =>
     readdirSync(join(PALISADE_ROOT, folder), { recursive: true, encoding: "utf8" })
-      .filter((name) => /\.(?:ts|mjs|yml)$/.test(name) && !name.startsWith("dist"))
+      .filter((name) => /\.(?:ts|mjs|yml)$/.test(name))
       .map((name) => `${folder}/${name}`),
   );
   expect(findLines(files)).toEqual([
@@ -34,6 +34,7 @@ it("names pulumi up without the pack in no guide or runbook, except to say what 
   const pages = DOCS.filter((page) => !page.startsWith("docs/design/") && page !== "docs/reference/commands.md");
   expect(findLines(pages)).toEqual([
     expect.stringMatching(/^docs\/guides\/getting-started.md: .*runs `pulumi up` with .*the policy pack/),
+    expect.stringMatching(/^docs\/guides\/pulumi.md: From `requirements.version` 0.8.0 on/),
   ]);
 });
 

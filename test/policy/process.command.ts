@@ -1,9 +1,7 @@
-/** The compiled pack in the SDK's own runner, as the Pulumi engine starts it; stands in for the engine is only the gRPC client. */
+/** The checkout's pack in the SDK's own runner, as the Pulumi engine starts it; stands in for the engine is only the gRPC client. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { compilePolicyPack } from "../../cli/lib/policy-pack";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { POLICIES } from "../../policy/catalog";
 import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "../../policy/suppressions";
@@ -37,21 +35,7 @@ async function portOf(child: ChildProcess): Promise<number> {
   });
 }
 
-it("is compiled again only if its sources changed", () => {
-  const [entry, stamp] = ["index.js", "sources.sha256"].map((file) => join(PALISADE_ROOT, "policy", "dist", file));
-  if (entry === undefined || stamp === undefined) throw new Error("no names");
-  compilePolicyPack({ silent: true });
-  const { mtimeMs } = statSync(entry);
-  compilePolicyPack({ silent: true });
-  expect(statSync(entry).mtimeMs).toBe(mtimeMs);
-  writeFileSync(stamp, "others");
-  compilePolicyPack({ silent: true });
-  expect(statSync(entry).mtimeMs).toBeGreaterThan(mtimeMs);
-  expect(readFileSync(stamp, "utf8")).toMatch(/^[0-9a-f]{64}$/);
-});
-
-it("loads from compiled JavaScript and offers every rule at its level", async () => {
-  compilePolicyPack();
+it("loads from the sources and offers every rule at its level", async () => {
   const script = require.resolve("@pulumi/pulumi/cmd/run-policy-pack");
   runner = spawn(process.execPath, [script, "127.0.0.1:1", "."], {
     cwd: join(PALISADE_ROOT, "policy"),

@@ -69,6 +69,6 @@ function splitCsvLine(line: string): readonly string[] {
   return [...`${line},`.matchAll(/((?:"[^"]*")+|[^,]*),/g)].map(([, field]) => field || '""');
 }
 
-function quoteCsvField(text: string): string {
+export function quoteCsvField(text: string): string {
   return /[",]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

@@ -15,6 +15,7 @@ import { locateKubeconfig } from "../../session/credential-log";
 import { runAsDeployRole } from "../../session/role-process";
 import { assumeDeployRole, type MfaOptions } from "../../session/role-session";
 import { rejectSample } from "../../stack-file/sample";
+import { selectPackForShell } from "./shell-pack";
 
 /**
  * Runs the user's shell or the given command as the deploy role, and returns its exit code. It doesn't read the state,
@@ -22,9 +23,10 @@ import { rejectSample } from "../../stack-file/sample";
  */
 export async function runShellCommand(
   environment: string,
-  [program, ...args]: readonly string[],
+  command: readonly string[],
   mfa: MfaOptions,
 ): Promise<number> {
+  const [program, ...args] = command;
   const { config } = loadEnvironmentLeniently({ environment });
   rejectSample(config);
   warnOfConflictingBackend(config);
@@ -52,6 +54,7 @@ export async function runShellCommand(
       KUBECONFIG,
       ...backend.variables,
       PULUMI_STACK: backend.stack,
+      ...selectPackForShell(config, command),
       // Two variables that npm sets are removed. With `npm_config_prefix`, nvm doesn't load in the shell. With
       // `npm_package_json`, Palisade commands in the shell could resolve paths from the folder in which `shell` was
       // started (`INIT_CWD`, see cli/start.mjs).

@@ -28,7 +28,7 @@ import { findEnforcementLevelsFile } from "../../evaluate/policy-settings";
 import { type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { type PulumiRunSummary, readPulumiEventLog } from "../../lib/last-run";
-import { preparePolicyPack } from "../../lib/policy-pack";
+import { validatePolicyPack } from "../../lib/policy-pack";
 import { hasClosedVpnEndpoint, importRevocationList, selectRevocationListToImport } from "../../lib/revocation-list";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { readSupportDateLeniently } from "../../lib/support-date";
@@ -112,7 +112,7 @@ export async function runUpCommand(
   if (revocationList !== undefined && hasClosedVpnEndpoint(before ?? []))
     await withProgress(importRevocationList(config, revocationList, session?.first));
   const continuesOnError = before !== undefined && isContinueOnErrorFlagSafe(before);
-  preparePolicyPack({ silent: true, allowsExpired: true });
+  validatePolicyPack({ silent: true, allowsExpired: true });
   const args = [
     ...["up", "--stack", backend.stack, ...packArgs],
     ...(options.yes ? ["--yes"] : []),

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { LOAD_PACK } from "../../rigs/engine/project";
 import { createState, UNKNOWN_STRING } from "../../support/policy/fixture";
 import { createNestedResource, createOwnStack, WEAKENING_PATCH } from "../../support/policy/own-stack";
 import { EngineEvaluator } from "./engine-evaluator";
@@ -21,11 +22,10 @@ beforeEach(() => {
   project = mkdtempSync(join(tmpdir(), "palisade-own-"));
   mkdirSync(join(project, "policy", "config"), { recursive: true });
   symlinkSync(join(PALISADE_ROOT, "node_modules"), join(project, "node_modules"));
-  const start = JSON.stringify(join(PALISADE_ROOT, "policy", "dist", "start.js"));
   for (const [name, text] of Object.entries({
     "PulumiPolicy.yaml": "runtime:\n  name: nodejs\n  options:\n    typescript: false\n",
     "package.json": '{"name": "policy", "version": "1.0.0"}',
-    "index.js": `require(${start}).startPolicyPack(__dirname);`,
+    "index.js": `${LOAD_PACK}.startPolicyPack(__dirname);`,
     "config/test.json": '{"all": "advisory"}',
   }))
     writeFileSync(join(project, "policy", name), text);

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { LOAD_PACK } from "../../rigs/engine/project";
 import { createPodSpec } from "../../support/policy/kubernetes-fixture";
 import { onEngine, removeStacks } from "../engine/engine-run";
 
@@ -29,7 +30,7 @@ test("the pack renders a Release from the project's folder, with its values file
     "chart/templates/pod.yaml": `{{ if .Values.agent }}\n${JSON.stringify(pod)}\n{{ end }}`,
     "policy/PulumiPolicy.yaml": "runtime:\n  name: nodejs\n  options:\n    typescript: false\n",
     "policy/package.json": '{"name":"policy","version":"1.0.0","main":"index.js"}',
-    "policy/index.js": `require(${JSON.stringify(join(PALISADE_ROOT, "policy", "dist", "start.js"))}).startPolicyPack(__dirname);`,
+    "policy/index.js": `${LOAD_PACK}.startPolicyPack(__dirname);`,
   };
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(project, name)), { recursive: true });

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
+import { LOAD_PACK } from "../../rigs/engine/project";
 import { createStack, expectPassed, removeAccount, write } from "./first-preview";
 
 let team: string;
@@ -28,7 +29,7 @@ test.each(["dev", "prod"])(
   async (environment) => {
     write(join(team, "package.json"), "{}");
     const flags = ["--account", "123456789012", "--region", "eu-west-1", "--offline", "--yes"];
-    // The entry point of the installed package: that of the checkout has no init.
+    // The entry point of the installed package: that of the checkout would add the environment to the checkout.
     const main = ["--require", join(PALISADE_ROOT, "cli", "loader.cjs"), join(PALISADE_ROOT, "cli", "main.ts")];
     const env = { ...process.env, INIT_CWD: team };
     execFileSync(process.execPath, [...main, "init", environment, ...flags], { cwd: team, env });
@@ -37,7 +38,7 @@ test.each(["dev", "prod"])(
     const program = readFileSync(join(team, "index.ts"), "utf8").replace('"palisade"', '"./program/deploy"');
     write(join(stack.folder, "project", "index.ts"), program);
     mkdirSync(join(team, "node_modules", "palisade"), { recursive: true });
-    symlinkSync(join(PALISADE_ROOT, "policy", "dist", "start.js"), join(team, "node_modules", "palisade", "policy.js"));
+    write(join(team, "node_modules", "palisade", "policy.js"), `module.exports = ${LOAD_PACK};`);
     symlinkSync(join(PALISADE_ROOT, "node_modules", "@pulumi"), join(team, "node_modules", "@pulumi"));
     expectPassed(await stack.preview({ policiesOf: team }));
   },

@@ -3,7 +3,6 @@
 import { loadEnforcementLevels } from "../../../cli/evaluate/policy-settings";
 import { type EnvironmentSelection, loadEnvironment } from "../../../cli/lib/environment";
 import { ExitCode, ExpectedError } from "../../../cli/lib/exit";
-import { compilePolicyPack } from "../../../cli/lib/policy-pack";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
 import { clearProgressLine, showProgressLine } from "../../../cli/lib/terminal";
 import { POLICIES } from "../../../policy/catalog";
@@ -20,8 +19,6 @@ export async function enginePreview(
   const { plan, stackFile } = loadEnvironment(selection);
   const levels = loadEnforcementLevels(plan.environment);
   const pulumi = await findPulumi("PATH", selection.download).finally(clearProgressLine);
-  showProgressLine("compiling the policy pack ...");
-  compilePolicyPack({ silent: true });
   const stack = await EngineStack.create(previewFolder(plan.environment), pulumi, stackFile);
   const takeBack = cleanUpOnSignal(async () => {
     clearProgressLine();

@@ -4,7 +4,6 @@ import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync, wri
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { parse, stringify } from "yaml";
-import { compilePolicyPack } from "../../../cli/lib/policy-pack";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { getLocalChartPath } from "../../../model/add-ons/release";
 import { PINNED_ETCD_DOWNLOAD } from "../../../model/backups/backups";
@@ -47,7 +46,7 @@ export function copyProgram(folder: string): void {
   mkdirSync(folder, { recursive: true });
   for (const name of PROGRAM) cpSync(join(PALISADE_ROOT, name), join(folder, name), { recursive: true });
   // The program imports some of the pack's modules. The checkout's suppressions and levels are left out.
-  for (const file of globSync("policy/**/*.ts", { cwd: PALISADE_ROOT, exclude: (name) => name.endsWith("dist") }))
+  for (const file of globSync("policy/**/*.ts", { cwd: PALISADE_ROOT }))
     cpSync(join(PALISADE_ROOT, file), join(folder, file));
   // Where the manual puts the files of Talos patches.
   if (existsSync(join(PALISADE_ROOT, "patches")))
@@ -59,16 +58,17 @@ export function copyProgram(folder: string): void {
   writeMockEtcdArchive(folder);
 }
 
+/** The JavaScript that loads what the package exports as `palisade/policy`, from the checkout's sources. */
+export const LOAD_PACK = `(${["cli/loader.cjs", "policy/start.ts"]
+  .map((file) => `require(${JSON.stringify(join(PALISADE_ROOT, file))})`)
+  .join(", ")})`;
+
 /** Gives the project a folder of its own for suppressions and levels, which starts the checkout's pack. */
 export function linkPolicyPack(project: string): void {
-  compilePolicyPack({ silent: true });
-  mkdirSync(join(project, "policy/dist"), { recursive: true });
+  mkdirSync(join(project, "policy"), { recursive: true });
   for (const name of ["policy/PulumiPolicy.yaml", "policy/package.json"])
     cpSync(join(PALISADE_ROOT, name), join(project, name));
-  const [pack, folder] = [join(PALISADE_ROOT, "policy/dist/start"), join(project, "policy")].map((path) =>
-    JSON.stringify(path),
-  );
-  writeFileSync(join(project, "policy/dist/index.js"), `require(${pack}).startPolicyPack(${folder});\n`);
+  writeFileSync(join(project, "policy/index.js"), `${LOAD_PACK}.startPolicyPack(__dirname);\n`);
 }
 
 /** The engine reads every archive, to notice changes. An empty one stands in for etcd's release. */

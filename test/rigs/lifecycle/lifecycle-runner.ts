@@ -6,7 +6,6 @@ import {
   validateAndPlanEnvironment,
 } from "../../../cli/lib/environment";
 import { ExitCode } from "../../../cli/lib/exit";
-import { compilePolicyPack } from "../../../cli/lib/policy-pack";
 import { toAbsolutePathFromUserCwd } from "../../../cli/lib/root";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
 import { clearProgressLine, showProgressLine } from "../../../cli/lib/terminal";
@@ -36,8 +35,6 @@ export async function runLifecycleTest(
   const loaded = validateAndPlanEnvironment(selection.nodes ? applyLabVersions(stackFile) : stackFile);
   if (selection.nodes) prepareLab(loaded.plan.versions);
   const pulumi = await findPulumi("PATH", selection.download).finally(clearProgressLine);
-  showProgressLine("compiling the policy pack ...");
-  compilePolicyPack({ silent: true });
   const folder = getLifecycleTestFolder(loaded.plan.environment);
   let stopped = false;
   // A step that a signal interrupted has no result.

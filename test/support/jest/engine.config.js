@@ -6,7 +6,6 @@ module.exports = {
   rootDir: "../../..",
   roots: ["<rootDir>/test/e2e/engine"],
   testMatch: ["**/*.engine.ts"],
-  globalSetup: "<rootDir>/test/e2e/engine/compiled-pack.ts",
   // Creating, changing and destroying an environment takes minutes on a busy machine, and longer if the engine is
   // killed at each type of resource.
   testTimeout: process.env.PALISADE_KILLS === "types" ? 3 * 3_600_000 : 900_000,
