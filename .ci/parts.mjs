@@ -102,6 +102,7 @@ export const PARTS = {
           "upgrade.package preconditions released.package components.package",
           "backends.package adoption.package",
           "samples.package",
+          "checkout.package",
           "guardrails.package",
           "sandbox.package",
         ),

@@ -3,10 +3,8 @@
  * failed, and 2 if it could not produce a result.
  */
 import { createCommandLine } from "./commands/index";
-import { addInitCommand } from "./commands/init/commands";
 import { runCommand } from "./lib/run-command";
 
 runCommand(async () => {
-  const program = createCommandLine({ addInit: addInitCommand });
-  await program.parseAsync();
+  await createCommandLine().parseAsync();
 });

@@ -2,6 +2,7 @@
  * Installs what a checkout needs before a command can run, and lists the test suites. cli/start.mjs loads this file,
  * which is plain JavaScript because nothing may be installed yet.
  */
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -112,6 +113,7 @@ export function suite(name, rest) {
   if (rest.includes("--help") || rest.includes("-h")) return undefined;
   const found = SUITES[name] ?? Object.values(SUITES).find(({ alias }) => alias === name);
   if (found === undefined) return undefined;
+  requireGit(name);
   const { programs } = found;
   const config = (rest.length === 0 && found.withoutArguments) || found.config;
   const jest = join(ROOT, "node_modules", "jest", "bin", "jest.js");
@@ -119,4 +121,15 @@ export function suite(name, rest) {
     ...(programs.length === 0 ? [] : [[join(ROOT, "dev", "tools", "build.mjs"), ...programs]]),
     [jest, "--config", join(ROOT, config), ...rest],
   ];
+}
+
+/** Exits unless Git tracks the checkout. The scan for secrets and other tests get their list of files from Git. */
+function requireGit(name) {
+  const { status, error } = spawnSync("git", ["ls-files", "--error-unmatch", "package.json"], { cwd: ROOT });
+  if (status === 0) return;
+  fail(
+    error === undefined
+      ? `${name}: needs a Git repository, but Git doesn't track this folder.\nGet Palisade with git clone, or run: git init && git add --all`
+      : `${name}: needs Git, which is not on PATH; install it`,
+  );
 }

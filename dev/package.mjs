@@ -43,9 +43,11 @@ const COPIED = [
 /** The constant from which policy/spelling.ts learns that it runs as the installed package in a team's project. */
 const DEFINED = { PALISADE_IS_PACKAGE: "true" };
 
-// npm sets npm_package_resolved when it creates a package. An install runs this script too, but doesn't need dist/.
-if (process.env.npm_lifecycle_event !== "prepare" || process.env.npm_package_resolved !== undefined)
-  await makePackage();
+// npm sets npm_package_resolved when it creates a package, and when npx links the checkout into its cache. Neither npx
+// in the checkout nor an install there needs dist/.
+const isOwnNpx = process.env.npm_command === "exec" && process.env.npm_config_local_prefix === ROOT;
+const isPacking = process.env.npm_package_resolved !== undefined && !isOwnNpx;
+if (process.env.npm_lifecycle_event !== "prepare" || isPacking) await makePackage();
 
 async function makePackage() {
   rmSync(DIST, { recursive: true, force: true });

@@ -49,7 +49,7 @@ it("lists the commands for daily work and recovery, and all with --all", async (
   const list = async (line: string) =>
     (await runCliCommand(...line.split(" "))).stdout.match(/(?<=^ {2})\w[\w-]+(?= {2})/gm);
   const daily =
-    "bootstrap doctor up upgrade diagnose recover destroy preview gate shell kubeconfig status backups failover rebuild restore-namespace help";
+    "init bootstrap doctor up upgrade diagnose recover destroy preview gate shell kubeconfig status backups failover rebuild restore-namespace help";
   expect((await list("--help"))?.join(" ")).toBe(daily);
   const all = createCommandLine().commands.map((command) => command.name());
   for (const line of ["--help --all", "--all -h", "help --all"])

@@ -50,7 +50,7 @@ it.each(Object.keys(helps))("help of %s fits 80 columns", (name) => {
 it("lists every command under a task", () => {
   const help = helps["palisade"] ?? "";
   expect(help).not.toContain("Commands:");
-  expect(help).toMatch(/^Set up and deploy:\n {2}bootstrap /m);
+  expect(help).toMatch(/^Set up and deploy:\n {2}init /m);
   expect(help).toMatch(/^Develop Palisade:\n {2}test:lifecycle /m);
 });
 

@@ -73,6 +73,7 @@ it("writes a whole project, without an accepted finding", async () => {
     "identities/dev/snapshots.txt",
     "index.ts",
     "package.json",
+    "policy/.npmrc",
     "policy/PulumiPolicy.yaml",
     "policy/config/dev.json",
     "policy/index.js",

@@ -1,7 +1,7 @@
 /** The real npx in a clone without node_modules, against a registry on loopback that has another `palisade`. */
 import { execFile, execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { renderPackageJson, renderProjectFiles } from "../../cli/commands/init/template";
 import { locateNpmrc, NPMRC_FILE_CONTENT, warnIfNpxMayDownloadPalisade } from "../../cli/lib/npmrc";
 import { PALISADE_ROOT } from "../../cli/lib/root";
+import { git } from "../support/git";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-npx-"));
 const OTHER = { name: "palisade", version: "9.9.9", bin: { palisade: "run.sh" } };
@@ -93,12 +94,15 @@ it("asks no registry in this repository, whose own package has the command", asy
   expect(requests).toEqual([]);
 });
 
-it("has the setting in every example, because each is an npm project of its own", () => {
-  const examples = readdirSync(join(PALISADE_ROOT, "examples"), { withFileTypes: true }).filter((one) =>
-    one.isDirectory(),
-  );
-  for (const { name } of examples)
-    expect(readFileSync(join(PALISADE_ROOT, "examples", name, ".npmrc"), "utf8")).toBe(NPMRC_FILE_CONTENT);
+it("stops in the policy folder of a project that init wrote", async () => {
+  expect(await runNpx(join(writeFiles(PROJECT), "policy"), "palisade")).toEqual(STOPPED);
+});
+
+it("has the setting beside every package.json of this repository, because each starts an npm project", () => {
+  const files = git(PALISADE_ROOT, "ls-files", "*/package.json").split("\n");
+  expect(files).toContain("policy/package.json");
+  for (const file of files)
+    expect(readFileSync(join(PALISADE_ROOT, file, "..", ".npmrc"), "utf8")).toBe(NPMRC_FILE_CONTENT);
 });
 
 it.each([

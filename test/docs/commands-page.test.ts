@@ -12,8 +12,7 @@ const PRINT_HELPS = `
     below.configureOutput({ writeOut: (part) => { help += part; } }).outputHelp();
     return [{ name: name.join(" "), options: below.options.filter(({ hidden }) => !hidden).map(({ flags }) => flags), help }, ...list(below, name)];
   });
-  const addInit = require("./cli/commands/init/commands").addInitCommand;
-  console.log(JSON.stringify(list(require("./cli/commands").createCommandLine({ addInit }), [])));`;
+  console.log(JSON.stringify(list(require("./cli/commands").createCommandLine(), [])));`;
 
 const COMMANDS = JSON.parse(
   execFileSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", PRINT_HELPS], {

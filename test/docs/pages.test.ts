@@ -27,7 +27,6 @@ const PRINT_OPTIONS = `
     return [...[name.join(" "), ...below.aliases()].map((one) => [one, syntax]), ...list(below, name)];
   });
   const programs = [require("./cli/commands").createCommandLine(), require("./dev/commands").createCheckoutCommandLine()];
-  require("./cli/commands/init/commands").addInitCommand(programs[0]);
   console.log(JSON.stringify(programs.map((program) => Object.fromEntries(list(program)))));`;
 
 const [PACKAGE, CHECKOUT] = JSON.parse(

@@ -91,7 +91,9 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
     ...workflows.files,
     ...renderEnvironmentFiles(templateValues),
   };
-  let text = `# yaml-language-server: $schema=${locateSchema(folder)}\n${files[name]}`;
+  // Only the package has the schema.
+  const schemaLine = folder === PALISADE_ROOT ? "" : `# yaml-language-server: $schema=${locateSchema(folder)}\n`;
+  let text = `${schemaLine}${files[name]}`;
   const project = readProjectFile(folder);
   const check = () => validateAndPlanEnvironment(parseStackFile(name, environment, text, project));
   const { inherited = [] } = parseStackFile(name, environment, text, project);
@@ -254,15 +256,13 @@ export function chooseUnusedVpcCidr(production: boolean, taken: readonly string[
   );
 }
 
-/**
- * Returns whether `init` has already created a project in the folder. In that case, `init` adds an environment to it.
- */
+/** Returns whether the folder is a checkout, or a project that `init` has created. `init` adds an environment to it. */
 function isProject(folder: string): boolean {
   const pack = join(folder, "policy", "index.js");
   return (
     existsSync(join(folder, "Pulumi.yaml")) &&
     existsSync(pack) &&
-    readFileSync(pack, "utf8").includes("palisade/policy")
+    readFileSync(pack, "utf8").includes("startPolicyPack")
   );
 }
 

@@ -51,6 +51,8 @@ export function renderProjectFiles(suppressions: string, isModule = false, progr
     "index.ts": isModule ? program.replace("export =", "export default") : program,
     ".gitignore": "node_modules/\n.palisade/\n",
     ".npmrc": NPMRC_FILE_CONTENT,
+    // npx takes each folder with a package.json for a project of its own.
+    "policy/.npmrc": NPMRC_FILE_CONTENT,
     "policy/PulumiPolicy.yaml": POLICY_YAML,
     "policy/package.json": POLICY_PACKAGE,
     "policy/index.js": POLICY_PACK,

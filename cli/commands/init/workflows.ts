@@ -85,6 +85,7 @@ function planGithub({ folder, project, root }: ProjectLocation, install: string,
   const read = (path: string): string | undefined => tryOrUndefined(() => readFileSync(join(folder, path), "utf8"));
   const render = (name: string): string =>
     readFileSync(join(WORKFLOW_TEMPLATES_FOLDER, name), "utf8")
+      .replaceAll(/node_modules\/palisade\/(\S+)/g, (_, page: string) => formatDocsPath(page))
       .replaceAll("npm ci", () => install)
       .replace('branches: ["main"]', () => `branches: [${JSON.stringify(branch)}]`)
       .replace('PROJECT: "."', () => `PROJECT: ${JSON.stringify(project)}`);

@@ -1,25 +1,26 @@
 /**
- * The README's commands deploy both samples from a fresh clone, with the Pulumi CLI and without an edit. AWS is a
- * hardened account on moto. Only the Kubernetes provider is a mock. The clone has the checkout's last commit, so commit
- * first. It links the checkout's node_modules instead of installing them. The transcripts go to .palisade/samples-*.txt.
+ * The commands of the README of 0.7.0 still deploy `staging` from a fresh clone, with the Pulumi CLI and without an edit.
+ * checkout.package.ts follows today's README. AWS is a hardened account on moto. Only the Kubernetes provider is a mock.
+ * The clone has the checkout's last commit, so commit first. It links the checkout's node_modules instead of installing
+ * them. The transcript goes to .palisade/samples-staging.txt.
  */
 import { statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { identityToRecipient } from "age-encryption";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { chooseBackupRegion } from "../../../cli/stack-file/defaults";
-import { readBlocks } from "../../docs/pages";
 import { Account, expectEnd, REGION } from "./account";
 import { prepareDeployment } from "./deployment";
 import { done, run } from "./team";
 
-const BLOCK = readBlocks("README.md", "sh").find((block) => block.includes("pulumi up")) ?? "";
+const README = done(run(PALISADE_ROOT, ["git", "show", "d19f17f6:README.md"]));
+const BLOCK = /^npm run bootstrap[^`]*/m.exec(README)?.[0] ?? "";
 
-describe.each(["staging", "prod"])("the sample %s", (environment) => {
+describe("the sample staging", () => {
+  const environment = "staging";
   const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION)] });
   const { enter } = prepareDeployment(account, `samples-${environment}`, ["aws", "tls", "random"]);
   const commands = BLOCK.replaceAll(/\\\n */g, "")
-    .replaceAll("staging", environment)
     .trim()
     .split("\n");
   const [bootstrap, doctor = "", policy = "", shell, preview, up] = commands;
@@ -64,7 +65,7 @@ describe.each(["staging", "prod"])("the sample %s", (environment) => {
 
   it("doctor passes", () => succeed(doctor));
 
-  it("compiles the policy pack", () => succeed(policy));
+  it("checks the policy pack", () => succeed(policy));
 
   // A test has no terminal for an interactive shell, so it passes each of Pulumi's commands to `shell`.
   it("pulumi preview passes the policy pack", async () => {

@@ -1,6 +1,6 @@
 /** A checkout with a mock of npm, which prints its arguments. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
@@ -30,4 +30,17 @@ test.each([
   const { status, stdout } = spawnSync(process.execPath, ["-e", code], { cwd, encoding: "utf8" });
   rmSync(cwd, { recursive: true });
   expect([status, stdout]).toEqual([0, expected]);
+});
+
+it("stops the tests of a download without Git, and says what to do", () => {
+  const cwd = mkdtempSync(join(tmpdir(), "palisade-download-"));
+  for (const file of ["dev/checkout.mjs", "cli/node-binary.mjs"]) cpSync(join(PALISADE_ROOT, file), join(cwd, file));
+  writeFileSync(join(cwd, "package.json"), "{}");
+  const code = 'import("./dev/checkout.mjs").then(({ suite }) => suite("test", []))';
+  const start = () => spawnSync(process.execPath, ["-e", code], { cwd, encoding: "utf8" });
+  const stopped = start();
+  expect(stopped).toMatchObject({ status: 2, stderr: expect.stringContaining("git clone") });
+  spawnSync("sh", ["-c", /run: (.*)/.exec(stopped.stderr)?.[1] ?? ""], { cwd });
+  expect(start().status).toBe(0);
+  rmSync(cwd, { recursive: true });
 });

@@ -23,6 +23,18 @@ it("names every table of the refresh script with its file, and no other", () => 
   }
 });
 
+it("denies the install script of every dependency that has one", () => {
+  const { packages } = JSON.parse(readPage("package-lock.json")) as {
+    readonly packages: Readonly<Record<string, { readonly hasInstallScript?: true }>>;
+  };
+  const names = Object.entries(packages).flatMap(([path, { hasInstallScript }]) =>
+    path !== "" && hasInstallScript ? path.replace(/.*node_modules\//, "") : [],
+  );
+  expect(JSON.parse(readPage("package.json")).allowScripts).toEqual(
+    Object.fromEntries(names.map((name) => [name, false])),
+  );
+});
+
 describe("Dependabot", () => {
   const { updates } = parse(readPage(".github/dependabot.yml")) as {
     readonly updates: readonly {

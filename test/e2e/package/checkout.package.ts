@@ -1,0 +1,170 @@
+/**
+ * A user deploys `prod` from a fresh clone, pushes it, and loses its region. The commands are those of the README, the
+ * gate's workflow and the runbook. AWS is a hardened account on moto, and only the Kubernetes provider is a mock. The
+ * clone has the checkout's last commit, so commit first. The transcript goes to .palisade/checkout.txt.
+ */
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { EC2 } from "@aws-sdk/client-ec2";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { readBlocks, readPage } from "../../docs/pages";
+import { readWorkflows } from "../../repo/workflows/steps";
+import { commitAll, git } from "../../support/git";
+import { Account, type Ended, expectEnd, REGION } from "./account";
+import { prepareDeployment } from "./deployment";
+import { done, run } from "./team";
+
+const AWS_CLI_VERSION = "2.36.47";
+const NPM_VERSIONS = ["10.9.11", "11.19.1"];
+const STANDBY_REGION = "eu-central-1";
+const RUNBOOK = "docs/runbooks/lost-region.md";
+
+const account = new Account({ allowedRegions: [REGION, STANDBY_REGION] });
+const { enter } = prepareDeployment(account, "checkout", ["aws", "tls", "random"]);
+const at = (...names: readonly string[]) => join(account.folder, ...names);
+
+/** Returns the README's command that contains `text`, for `prod`. */
+function findStep(text: string): string {
+  const lines = readBlocks("README.md", "sh")
+    .join("")
+    .replaceAll(/\\\n */g, "")
+    .split("\n");
+  return (lines.find((line) => line.includes(text)) ?? `no step with ${text}`).replaceAll("staging", "prod");
+}
+
+/** A test has no terminal for an interactive shell, so it passes each of Pulumi's commands to `shell`. */
+const inShell = (command: string) => `${findStep("palisade shell")} -- ${command}`;
+
+async function succeed(line: string, ...parts: readonly string[]): Promise<void> {
+  const ended = await enter(line);
+  expect(account.listViolations()).toEqual([]);
+  expectEnd(ended, 0, ...parts);
+}
+
+function installAwsCli(): string {
+  const prefix = join(PALISADE_ROOT, ".palisade", "tools", `awscli-${AWS_CLI_VERSION}`);
+  const flags = ["--quiet", "--yes", "--override-channels", "--channel", "conda-forge", "--prefix", prefix];
+  if (!existsSync(join(prefix, "bin", "aws")))
+    execFileSync("micromamba", ["create", ...flags, `awscli==${AWS_CLI_VERSION}`]);
+  return join(prefix, "bin");
+}
+
+/** Runs the commands of a workflow's job in GitHub's default shell, and returns what they wrote as outputs. */
+function runJob(file: string, job: string, folder: string, skipped = /^$/): string {
+  const { workflow } = readWorkflows(join(folder, ".github", "workflows")).find((one) => one.file === file) ?? {};
+  const variables = { RUNNER_TEMP: at(), GITHUB_STEP_SUMMARY: at("summary.md"), GITHUB_OUTPUT: at("outputs") };
+  writeFileSync(at("outputs"), "");
+  const commands = (workflow?.jobs[job]?.steps ?? []).flatMap(({ run: command }) => command ?? []);
+  expect(commands).not.toEqual([]);
+  for (const command of commands.filter((one) => !skipped.test(one)))
+    done(run(folder, ["bash", "-e", "-c", command], { ...workflow?.env, ...variables }));
+  return readFileSync(at("outputs"), "utf8");
+}
+
+it("is cloned, and runs Palisade's own workflows while it has only samples", () => {
+  // .ci/long records the result for the files on disk.
+  expect(git(PALISADE_ROOT, "status", "--porcelain")).toBe("");
+  // `git clone` would reject the folder, which already has the mock charts.
+  git(account.project, "init");
+  git(account.project, "pull", "--depth=1", PALISADE_ROOT, "HEAD");
+  expect(runJob("ci.yml", "parts", account.project)).toContain('"part":"test"');
+});
+
+it.each(NPM_VERSIONS)("npx of npm %s runs the current sources, and builds no package", (version) => {
+  mkdirSync(at(version));
+  done(run(at(version), ["npm", "install", "--prefix", ".", "--ignore-scripts", `npm@${version}`]));
+  const npx = [process.execPath, at(version, "node_modules/npm/bin/npx-cli.js"), "palisade"];
+  const docs = join(account.project, "docs");
+  expect(done(run(account.project, [...npx, "policy"]))).toContain("policy/ is ready");
+  account.edit("cli/lib/policy-pack.ts", (text) => text.replace("is ready", "has changed"));
+  expect(run(docs, [...npx, "policy"])).toEqual({
+    code: 0,
+    stdout: expect.stringContaining("has changed"),
+    stderr: "",
+  });
+  git(account.project, "checkout", "cli");
+  expect(existsSync(join(account.project, "dist"))).toBe(false);
+  expect(git(account.project, "status", "--porcelain")).toBe("");
+});
+
+it("deploys prod with the README's steps", async () => {
+  await succeed(`${findStep("palisade bootstrap")} --yes`, "move them to a safe place");
+  await succeed(findStep("palisade doctor"));
+  await succeed(inShell(`${findStep("pulumi up")} --yes`), " created", "palisade@v");
+});
+
+it("gets the gate's workflow, and runs none of Palisade's own", async () => {
+  await succeed(findStep("--workflows"), "palisade-gate.yml");
+  expect(account.read(".github/workflows/palisade-gate.yml")).not.toContain("node_modules/palisade");
+  commitAll(account.project);
+  for (const [file, job] of Object.entries({ "ci.yml": "parts", "long.yml": "parts", "release.yml": "repository" }))
+    expect(runJob(file, job, account.project)).toBe("");
+});
+
+it("gets the gate's comment on a pull request", () => {
+  git(account.project, "switch", "--create", "topic");
+  account.edit("Pulumi.prod.yaml", (text) => text.replace("retentionDays: 400", "retentionDays: 365"));
+  commitAll(account.project);
+  git(account.folder, "clone", "--depth=2", `file://${account.project}`, "runner");
+  git(account.project, "switch", "main");
+  runJob("palisade-gate.yml", "gate", at("runner"));
+  expect(readFileSync(at("reports", "all.md"), "utf8")).toMatch(/Palisade: prod passed.*retentionDays` 400 → 365/s);
+});
+
+it("stops a bare pulumi up in shell for a raised policy, from the pin 0.8.0 on", async () => {
+  const raised = "volume-keys-must-not-follow-from-the-node";
+  const setPin = (pin: string) =>
+    account.edit("Pulumi.prod.yaml", (text) => text.replace(/(requirements:\n(?: *#.*\n)* *version: )\S+/, `$1"${pin}"`));
+  account.edit("policy/config/prod.json", (text) => JSON.stringify({ ...JSON.parse(text), [raised]: "mandatory" }));
+  setPin("0.7.0");
+  expectEnd(await enter(inShell("pulumi preview --policy-pack policy")), 0);
+  setPin("0.8.0");
+  const stopped = await enter(inShell("pulumi up --yes"));
+  expect(stopped.code).not.toBe(0);
+  expect(stopped.text).toContain(`[mandatory] [severity: medium] ${raised}`);
+  expect(stopped.text).not.toContain("Updating (");
+  git(account.project, "checkout", "policy");
+});
+
+it("runs palisade up inside that shell, with the pack once", async () => {
+  const ended = await enter(inShell("npx palisade up prod --yes --no-wait"));
+  expectEnd(ended, 0, "(local: policy)");
+  git(account.project, "checkout", ".");
+});
+
+it("creates a standby outside the lost region, and another environment", async () => {
+  const [init = ""] = readBlocks(RUNBOOK, "sh").filter((block) => block.includes("--standby-of"));
+  await succeed(`${init.trim()} --offline`, `${STANDBY_REGION}a`);
+  await succeed("npx palisade preview prod2", `${STANDBY_REGION}, from Pulumi.prod2.yaml`);
+  await succeed("npx palisade init dev --account 123456789012 --region us-east-2 --offline --yes");
+  await succeed("npx palisade preview dev", "PASSED dev");
+});
+
+it("leaves no worker after the runbook's fence", async () => {
+  const PATH = [installAwsCli(), account.variables["PATH"]].join(delimiter);
+  const paste = (block: string): Promise<Ended> => account.run(["bash", "-c", block], { PATH });
+  const section = /^## Fence the primary\n.*?(?=^## )/ms.exec(readPage(RUNBOOK))?.[0] ?? "";
+  const [preview = "", fence = "", check = ""] = readBlocks(RUNBOOK, "sh").filter((block) => section.includes(block));
+  const countRunning = async (role: string): Promise<number> => {
+    const Filters = [
+      { Name: "tag:palisade:role", Values: [role] },
+      { Name: "instance-state-name", Values: ["running"] },
+    ];
+    const { Reservations = [] } = await new EC2(account.moto.settings).describeInstances({ Filters });
+    return Reservations.flatMap(({ Instances = [] }) => Instances).length;
+  };
+  expectEnd(await paste(preview), 0);
+  expect((await paste(check)).stdout.match(/\bi-\w+/g)).toHaveLength(3);
+  const standby = await paste(`${fence.replace("=prod\n", "=prod2\n")}echo "the shell is open after $?"`);
+  expectEnd(standby, 0, `prod2 in ${STANDBY_REGION}`, "found no worker group", "the shell is open after 1");
+  expect(await countRunning("worker")).toBe(3);
+  expectEnd(await paste(fence), 0, `prod in ${REGION}`);
+  expect((await paste(check)).stdout).not.toContain("i-");
+  expect([await countRunning("worker"), await countRunning("control-plane")]).toEqual([0, 3]);
+});
+
+it("still passes npm test", () => {
+  commitAll(account.project);
+  done(run(account.project, ["npm", "test"]));
+});
