@@ -95,7 +95,7 @@ export function addIncidentCommands(program: Command): void {
   ${formatCliCommand("rebuild prod --identity ../snapshots.txt --backup survivor")}
   ${formatCliCommand("rebuild prod --identity ../snapshots.txt --file ../etcd.db")}
   ${formatCliCommand("rebuild prod2 --identity ../snapshots.txt --replace-running")} \\
-    --from prod --region eu-west-1 --profile prod`,
+    --from prod --region eu-central-1 --profile prod`,
       ),
     )
     .action(async (environment: string, options: RebuildCommandOptions) => {

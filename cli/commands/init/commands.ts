@@ -64,7 +64,7 @@ Examples:
   ${formatCliCommand("init prod --region eu-west-1 --alarm-email ops@example.com")}
   ${formatCliCommand("init dev --account 123456789012 --region eu-west-1 --offline")}
   ${formatCliCommand("init prod --vpc vpc-0a1b2c3d --subnets worker=subnet-1a,... ...")}
-  ${formatCliCommand("init prod2 --standby-of prod --region eu-west-1")}
+  ${formatCliCommand("init prod2 --standby-of prod")}
   ${formatCliCommand("init --workflows")}
 
 Files: Pulumi.<environment>.yaml and policy/config/<environment>.json. For the

@@ -51,7 +51,8 @@ Examples:
   ${formatCliCommand("preview staging --config /path/to/changed.yaml")}
 
 Files: .palisade/<environment>/state.json, plan.json, preview.json, and
-machine/*.yaml, with temporary secrets created for this run
+machine/*.yaml, with temporary secrets created for this run. Scripts may rely
+on .account.id, .account.region and .prefix in plan.json.
 
 Exit codes:
   0  every mandatory policy passed; with --against: as for gate --baseline
