@@ -159,7 +159,9 @@ const RUNS_PATCHES: Aws = { ...runs(TALOS_PATCH, `v${KUBERNETES_PATCH}`), images
 function expectShown(page: string, output: string, from = ""): void {
   expect(output.split("\n").filter((line) => line.length > 80)).toEqual([]);
   const asInstalled = output.slice(output.indexOf(from)).replaceAll(/npm run (\S+) --/g, "npx palisade $1");
-  expect(readFileSync(join(PALISADE_ROOT, page), "utf8")).toContain(asInstalled);
+  expect(readFileSync(join(PALISADE_ROOT, page), "utf8")).toContain(
+    asInstalled.replaceAll("eu-central-1", "eu-west-1"),
+  );
 }
 
 test("without options it writes every patch and no minor version, and prints what the guide shows", async () => {

@@ -90,8 +90,8 @@ it("runs every step, and prints the removal script for its own environment", asy
   const { code, output, ran } = await runSuite(ID);
   expect([code, ran]).toEqual([0, "init preview bootstrap up kubeconfig shell shell shell up destroy"]);
   const [, environment] = /^Testing (sandbox[0-9a-f]{5}) /m.exec(output) ?? [];
-  expect(output.match(/^ENVIRONMENT=.*/gm)).toEqual([`ENVIRONMENT=${environment}`]);
-  expect(output).toMatch(/^export AWS_REGION=eu-west-1$.*^aws iam delete-role /ms);
+  expect(output.match(/ENVIRONMENT=.*/g)).toEqual(Array(3).fill(`ENVIRONMENT=${environment}`));
+  expect(output).toMatch(/--region eu-west-1\b.*^ +aws iam delete-role /ms);
 });
 
 it("diagnoses both attempts of a failed up, destroys, and names nobody in the report", async () => {

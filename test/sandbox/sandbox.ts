@@ -26,7 +26,7 @@ export async function testSandboxAccount(account: string, region: string, option
   const caller = await identifyCaller({ region });
   requireConsent(account, caller);
 
-  // A name of 12 characters appears unshortened in the names of AWS resources, which the removal script expects.
+  // A name of 12 characters appears unshortened in the names of AWS resources.
   const environment = `sandbox${randomBytes(3).toString("hex").slice(1)}`;
   const target = { environment, account, region };
   const folder = toAbsolutePathFromUserCwd(options.folder ?? join(dirname(PALISADE_ROOT), `palisade-${environment}`));
@@ -142,9 +142,9 @@ function describeRemoval({ environment, region }: Target, folder: string, result
   return [
     "The rest is yours to remove. Delete any EBS volume that destroy has listed with",
     `aws ec2 delete-volume --region ${region}. Then follow this section of`,
-    "docs/guides/removal.md:",
+    `docs/guides/removal.md in ${folder}:`,
     "",
-    section.replace(/^ENVIRONMENT=.*/m, `export AWS_REGION=${region}\nENVIRONMENT=${environment}`).trim(),
+    section.replaceAll(/ENVIRONMENT=.*/g, `ENVIRONMENT=${environment}`).trim(),
   ].join("\n");
 }
 
