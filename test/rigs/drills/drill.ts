@@ -22,7 +22,7 @@ import { Writer } from "../lifecycle/nodes/writer";
 import { buildWorkloads } from "../services/services";
 import { Application, listApplicationSettings, WITH_WORKLOADS } from "./application/application";
 import { Project } from "./project";
-import { findCommand } from "./runbook";
+import { findCommand, HOME_REGION } from "./runbook";
 import { planOf, type Settings, Site } from "./site";
 import { adoptGeneratedSecrets } from "./stack-site";
 
@@ -66,6 +66,11 @@ export interface FollowOptions {
 
 /** The lab starts a node for each group whose minimum is above zero. */
 const ONE_WORKER = { workers: [{ name: "general", instanceType: "m7i.large", size: 1, min: 1, max: 4 }] };
+const IN_HOME_REGION = {
+  "account.region": HOME_REGION,
+  "account.zones": [`${HOME_REGION}a`, `${HOME_REGION}b`],
+  "talos.image.name": `talos-v1.14.1-${HOME_REGION}-amd64`,
+};
 const ERROR_CHARACTERS = 10_000;
 /** Pulumi prints advisory results after the mandatory ones, which they would push out of the excerpt. */
 const ADVICE = /^( +)- \[advisory\].*\n(?:\1 .*\n)*/gm;
@@ -83,10 +88,15 @@ const SUPPRESSION = {
 
 export async function runDrill(name: string, scenario: Scenario): Promise<number> {
   const { populated = false, environment = "drill" } = scenario;
-  buildLab(planOf({ ...scenario.settings }, environment).versions);
+  buildLab(planOf({ ...IN_HOME_REGION, ...scenario.settings }, environment).versions);
   if (populated) buildWorkloads();
   process.stderr.write(`Starting the cluster, which takes ${populated ? "about ten" : "two to three"} minutes ...\n`);
-  const settings = { ...ONE_WORKER, ...(populated && listApplicationSettings()), ...scenario.settings };
+  const settings = {
+    ...IN_HOME_REGION,
+    ...ONE_WORKER,
+    ...(populated && listApplicationSettings()),
+    ...scenario.settings,
+  };
   const site = await Site.start(`drill-${name}`, settings, { environment, ...(populated && WITH_WORKLOADS) });
   const application = populated ? new Application() : undefined;
   let drill: Drill | undefined;
@@ -263,7 +273,11 @@ export class Drill {
    */
   async moveTo(environment: string, settings: Settings, { newSecrets = false } = {}): Promise<void> {
     const { secrets } = this.site;
-    this.site = await Site.start(environment, { ...ONE_WORKER, ...settings }, { environment, secrets });
+    this.site = await Site.start(
+      environment,
+      { ...IN_HOME_REGION, ...ONE_WORKER, ...settings },
+      { environment, secrets },
+    );
     this.project = await Project.create(this.site);
     if (newSecrets) adoptGeneratedSecrets(this.site, this.project.fleet);
     await this.project.installPulumi();

@@ -3,6 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 
+/** The region of the samples, and that of their backups' copies. The runbooks' output shows the same. */
+export const HOME_REGION = "eu-west-1";
+export const BACKUP_REGION = "eu-central-1";
+
 const EXAMPLE = /\bprod(?=\d?\b)/g;
 
 /** The code blocks of docs/runbooks/RUNBOOK.md, with the drill's environment in place of `prod`. */

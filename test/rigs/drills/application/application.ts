@@ -25,6 +25,7 @@ import { REPOSITORY } from "../../services/git-server";
 import { type Services, startServices } from "../../services/services";
 import { BUCKET, describeCronJob, describeVolumeUser } from "../program/objects";
 import type { Project } from "../project";
+import { HOME_REGION } from "../runbook";
 import type { Settings, Site } from "../site";
 import { quote } from "../terminal";
 import { printDiagnostics } from "./diagnostics";
@@ -51,7 +52,7 @@ export const WORKLOAD_BY_PVC = {
   "notes/notes": "deployment/notes",
 } as const;
 
-const REPOSITORY_NAME = "111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/";
+const REPOSITORY_NAME = `111122223333.dkr.ecr.${HOME_REGION}.amazonaws.com/shop/`;
 /** The other add-ons get mock charts, which start no pods. */
 const ADD_ONS = [EBS_DRIVER_ADD_ON, SNAPSHOT_CONTROLLER_ADD_ON, CERT_MANAGER_ADD_ON, FLUX_ADD_ON];
 const START_SECONDS = 600;

@@ -27,7 +27,7 @@ export async function updateStandby(drill: Drill, loss: RegionLoss): Promise<voi
   const failover = `${findCommand("lost-region", "palisade failover", "prod")} </dev/null`;
   assert.match(await drill.execute(failover, { code: 2 }), /Differs from prod:\s+application:image/);
   drill.say("check", "the prompt of failover says that the standby has an older image");
-  assert.match(await drill.follow("lost-region", "--standby-of prod --region"), /application:image/);
+  assert.match(await drill.follow("lost-region", "--standby-of prod"), /application:image/);
 }
 
 /** Presses Ctrl-C when half of the volumes have been requested. */

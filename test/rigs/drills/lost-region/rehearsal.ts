@@ -16,7 +16,7 @@ import {
 export async function createStandby(drill: Drill): Promise<void> {
   await suspend(drill.site);
   drill.site.fault = searchCatalog;
-  assert.doesNotMatch(await drill.follow("lost-region", "--standby-of prod --region"), /unverified/);
+  assert.doesNotMatch(await drill.follow("lost-region", "--standby-of prod"), /unverified/);
   drill.site.fault = undefined;
   await drill.moveToStandby(STANDBY);
   await drill.follow("lost-region", "palisade bootstrap prod2");

@@ -8,10 +8,11 @@ import type { Drill, Place } from "../drill";
 import type { AwsCall, Reply } from "../moto";
 import { LEAP_DAY } from "../program/objects";
 import { replicateBackups, snapshotVolumes } from "../replication";
+import { BACKUP_REGION } from "../runbook";
 import type { Site } from "../site";
 
 export const STANDBY = "prod2";
-export const REGION = "eu-west-1";
+export const REGION = BACKUP_REGION;
 export const PVC_COUNT = Object.keys(WORKLOAD_BY_PVC).length;
 export const PROGRESS = /^(\[\d+\/\d+\]|Done|Not finished| +(FAILED|waiting:))/;
 

@@ -4,11 +4,12 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { FolderVolumes } from "../../services/folder-volumes";
 import type { Drill, Place } from "../drill";
 import { snapshotVolumes } from "../replication";
+import { HOME_REGION } from "../runbook";
 import { installApplication, readRows, writeRow } from "./rows";
 import { listDataVolumes, PROGRESS, REGION, STANDBY, searchCatalog, suspend } from "./setup";
 
 const RUNBOOK = "old-primary";
-const FIRST_REGION = "eu-central-1";
+const FIRST_REGION = HOME_REGION;
 const THIRD_REGION = "eu-west-3";
 
 /** What `init` and the first failover have left in the stack file. */

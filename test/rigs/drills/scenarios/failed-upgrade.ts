@@ -4,6 +4,7 @@ import { parseClusterStatus } from "../../../../model/control-plane/cluster-targ
 import { PREVIOUS_KUBERNETES } from "../../lab/images";
 import { KUBERNETES } from "../../lab/programs";
 import { type Drill, UP } from "../drill";
+import { HOME_REGION } from "../runbook";
 import { backdateInstances } from "../schedule";
 import type { Settings, Site } from "../site";
 
@@ -11,7 +12,7 @@ const BROKEN = "ami-0123456789abcdef1";
 const FIRST = "control-plane-a";
 
 export const settings = {
-  "account.zones": ["eu-central-1a", "eu-central-1b", "eu-central-1c"],
+  "account.zones": [`${HOME_REGION}a`, `${HOME_REGION}b`, `${HOME_REGION}c`],
   "controlPlane.count": 5,
   "kubernetes.version": PREVIOUS_KUBERNETES.slice(1),
 };

@@ -7,14 +7,14 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import type { StatusRow } from "../../../../operations/status";
 import { LATER_DAYS } from "../../../support/setup/support-date";
 import type { Drill } from "../drill";
+import { BACKUP_REGION } from "../runbook";
 import type { Site } from "../site";
 
-const REGION = "eu-west-1";
 const SMALL = { "controlPlane.count": 1, "protection.disposable": true };
 const [, , IN_60_MONTHS] = LATER_DAYS;
 const AFTER_END_OF_SUPPORT = `export PALISADE_SUPPORT_DATE=${IN_60_MONTHS}`;
 
-export const settings = { ...SMALL, "account.backupRegions": [REGION] };
+export const settings = { ...SMALL, "account.backupRegions": [BACKUP_REGION] };
 export const pulumi = {};
 
 export async function run(drill: Drill): Promise<void> {
@@ -29,12 +29,12 @@ export async function run(drill: Drill): Promise<void> {
   await old.stop();
   drill.say("fault", "the region is gone, with nodes, buckets, KMS keys, secrets and Pulumi's state");
 
-  drill.step(`writes Pulumi.drill2.yaml for ${REGION}, and two AWS profiles`);
+  drill.step(`writes Pulumi.drill2.yaml for ${BACKUP_REGION}, and two AWS profiles`);
   await drill.moveTo("drill2", {
     ...SMALL,
-    "account.region": REGION,
-    "account.zones": [`${REGION}a`, `${REGION}b`],
-    "talos.image.name": `talos-${old.plan.versions.talos}-${REGION}-amd64`,
+    "account.region": BACKUP_REGION,
+    "account.zones": [`${BACKUP_REGION}a`, `${BACKUP_REGION}b`],
+    "talos.image.name": `talos-${old.plan.versions.talos}-${BACKUP_REGION}-amd64`,
     // Only adds keys to Cilium's values, which a refresh would not notice without their digest.
     "encryption.wireGuard": true,
   });
@@ -46,7 +46,7 @@ export async function run(drill: Drill): Promise<void> {
     drill.step(command);
     return drill.execute(`${AFTER_END_OF_SUPPORT}\n${command}`, show && { show });
   };
-  const source = `--region ${REGION} --profile drill`;
+  const source = `--region ${BACKUP_REGION} --profile drill`;
   await type("npx palisade bootstrap drill2");
   await type(
     `npx palisade restore drill ${source} --secrets --identity secrets.txt -o - | npx palisade shell drill2 -- pulumi config set --secret palisade:secretsBundle`,
@@ -85,7 +85,7 @@ async function expectUnsupportedVersions(drill: Drill): Promise<void> {
 
 function describeProfile({ plan }: Site, environment: string): string {
   const role = `arn:aws:iam::${plan.account.id}:role/palisade-${environment}-deploy`;
-  return `[profile ${environment}]\nrole_arn = ${role}\nsource_profile = default\nregion = ${REGION}\n`;
+  return `[profile ${environment}]\nrole_arn = ${role}\nsource_profile = default\nregion = ${BACKUP_REGION}\n`;
 }
 
 /** S3 replication, which moto lacks. Returns a function that creates the replica on another Site. */
@@ -100,7 +100,7 @@ async function replicate({ account: { s3 }, plan }: Site): Promise<(to: Site) =>
     }),
   );
   return async ({ account }) => {
-    await account.s3.createBucket({ Bucket, CreateBucketConfiguration: { LocationConstraint: REGION } });
+    await account.s3.createBucket({ Bucket, CreateBucketConfiguration: { LocationConstraint: BACKUP_REGION } });
     for (const object of objects) await account.s3.putObject(object);
   };
 }

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import type { Drill } from "../drill";
+import { HOME_REGION } from "../runbook";
 
-const ZONE = "eu-central-1a";
+const ZONE = `${HOME_REGION}a`;
 
-export const settings = { "account.zones": [ZONE, "eu-central-1b", "eu-central-1c"] };
+export const settings = { "account.zones": [ZONE, `${HOME_REGION}b`, `${HOME_REGION}c`] };
 export const pulumi = { "application:version": "old" };
 
 export async function run(drill: Drill): Promise<void> {
@@ -11,8 +12,8 @@ export async function run(drill: Drill): Promise<void> {
   await project.fleet.loseZone(ZONE);
   drill.say("fault", `${ZONE} is gone, with control plane node a and the only worker`);
   await drill.follow("lost-zone", ["kubeconfig", "get nodes"]);
-  await drill.follow("lost-zone", "delete nodes");
-  await drill.follow("lost-zone", "config set");
+  await drill.follow("lost-zone", "delete nodes", { fill: { ZONE } });
+  await drill.follow("lost-zone", "config set", { fill: { ZONE } });
   drill.say("team", "commits a new version of its application");
   project.configure({ "application:version": "new" });
   await drill.follow("lost-zone", "palisade up");

@@ -51,7 +51,7 @@ ${KUBECTL} rollout status deployment/web --timeout=240s`);
   assert.doesNotMatch(withSecrets, /service-account-token/);
   // The lab runs one cluster at a time, so this step comes earlier than in the runbook.
   await drill.follow(RUNBOOK, "--replicas 0");
-  await drill.follow(RUNBOOK, "--standby-of");
+  await drill.follow(RUNBOOK, "--standby-of", { fill: { REGION: old.plan.account.region } });
   const first = drill.site;
   await drill.moveToStandby("drill2");
   await first.stop();

@@ -7,6 +7,7 @@ import { KUBERNETES, PREVIOUS_MINOR, TALOS } from "../../lab/programs";
 import { build } from "../../lab/run";
 import { until } from "../../lab/until";
 import { type Drill, UP } from "../drill";
+import { HOME_REGION } from "../runbook";
 import {
   assertVersions,
   type KubernetesNode,
@@ -20,7 +21,7 @@ const NEXT: Versions = { talos: TALOS, kubernetes: KUBERNETES };
 
 export const settings = {
   "talos.version": PREVIOUS_MINOR.talos,
-  "talos.image.name": `talos-${PREVIOUS_MINOR.talos}-eu-central-1-amd64`,
+  "talos.image.name": `talos-${PREVIOUS_MINOR.talos}-${HOME_REGION}-amd64`,
   "kubernetes.version": PREVIOUS_MINOR.kubernetes.slice(1),
 };
 export const pulumi = { "application:version": "1" };
