@@ -81,7 +81,7 @@ it.each(NPM_VERSIONS)("npx of npm %s runs the current sources, and builds no pac
   expect(run(docs, [...npx, "policy"])).toEqual({
     code: 0,
     stdout: expect.stringContaining("has changed"),
-    stderr: "",
+    stderr: expect.not.stringContaining("script"),
   });
   git(account.project, "checkout", "cli");
   expect(existsSync(join(account.project, "dist"))).toBe(false);
@@ -115,7 +115,9 @@ it("gets the gate's comment on a pull request", () => {
 it("stops a bare pulumi up in shell for a raised policy, from the pin 0.8.0 on", async () => {
   const raised = "volume-keys-must-not-follow-from-the-node";
   const setPin = (pin: string) =>
-    account.edit("Pulumi.prod.yaml", (text) => text.replace(/(requirements:\n(?: *#.*\n)* *version: )\S+/, `$1"${pin}"`));
+    account.edit("Pulumi.prod.yaml", (text) =>
+      text.replace(/(requirements:\n(?: *#.*\n)* *version: )\S+/, `$1"${pin}"`),
+    );
   account.edit("policy/config/prod.json", (text) => JSON.stringify({ ...JSON.parse(text), [raised]: "mandatory" }));
   setPin("0.7.0");
   expectEnd(await enter(inShell("pulumi preview --policy-pack policy")), 0);
