@@ -24,6 +24,8 @@ config:
     serviceCidr: 100.97.0.0/20
     nat: single
     endpoints: all
+    # Every namespace but kube-system denies the traffic that no network policy allows.
+    defaultDeny: true
     # Private endpoints that only your pods would call: events, sns.
     workloadEndpoints: []
     # Your own ALBs and NLBs in front of Services.
@@ -65,6 +67,8 @@ config:
     auditWrites: true
     # A changed admission policy or webhook raises an alarm.
     admissionAlarm: true
+    # Failed handshakes with the Talos API are logged, and a foreign certificate raises an alarm.
+    talosHandshakes: true
     # Alarms for the root user and for sign-ins without MFA read this trail, which records all regions.
     trail: { mode: own, signInAlarms: true }
     retentionDays: 90

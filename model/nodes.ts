@@ -10,10 +10,12 @@ import type { AmiSelector, NodeVolumeConfig, StackConfig, WorkerPool } from "../
 import { isRequirementEnforced } from "../policy/requirements";
 import { getPoolNodeLabels } from "./applications";
 import { InternalError } from "./internal-error";
+import { buildHandshakeLogDocuments } from "./machine/host";
 import { getPhysicalName } from "./names";
 import { getAddressAtOffset } from "./network/cidr";
 import { getTierPlan, getZoneLetter, type NetworkPlan } from "./network/network";
 import type { SubnetPlan } from "./network/subnet-tiers";
+import { encodeUserData, renderCanonicalDocuments } from "./user-data";
 import { type CpuAndMemory, findMaxWorkerAllocatable } from "./node-size";
 import { omitUndefined } from "./optional-properties";
 
@@ -43,6 +45,11 @@ export interface ControlPlanePlan {
    * from `pulumi destroy`, which fails on the protected `DestroyGuard` resource.
    */
   readonly liftsProtection?: boolean;
+  /**
+   * True if the Talos API logs failed TLS handshakes. The setting must be in the user data, because the API starts in
+   * maintenance mode, and keeps its environment variables until the node reboots.
+   */
+  readonly talosHandshakes?: true;
 }
 
 export interface WorkerGroupPlan {
@@ -112,7 +119,17 @@ export function planControlPlane(config: StackConfig, network: NetworkPlan): Con
     volume,
     terminationProtection: config.protection.deletionProtection,
     liftsProtection: config.protection.deletionProtection && !config.protection.disposable,
+    ...(config.logs.talosHandshakes === true && { talosHandshakes: true }),
   };
+}
+
+/** Returns the encoded user data of control plane nodes, which has no secret. Changing it replaces the instances. */
+export function encodeControlPlaneUserData(plan: {
+  readonly controlPlane: ControlPlanePlan;
+  readonly bootFirewall: readonly object[];
+}): string {
+  const documents = [...plan.bootFirewall, ...buildHandshakeLogDocuments(plan.controlPlane)];
+  return encodeUserData(renderCanonicalDocuments(documents), "controlPlane");
 }
 
 function chooseZone(config: StackConfig, index: number): string {

@@ -2,9 +2,8 @@ import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import { MACHINE_CONFIG_DIGEST_TAG } from "../../model/control-plane/cluster-target";
 import type { HostFirewallDocument } from "../../model/network/host-firewall";
-import type { ControlPlaneNodePlan, ControlPlanePlan } from "../../model/nodes";
+import { type ControlPlaneNodePlan, type ControlPlanePlan, encodeControlPlaneUserData } from "../../model/nodes";
 import { omitUndefined } from "../../model/optional-properties";
-import { encodeUserData, renderCanonicalDocuments } from "../../model/user-data";
 import { Component, planned, tagged } from "../component";
 import { describeDeferredPropertyChanges, pairDeployedAndPlannedEbsSettings } from "./held-changes";
 import { getSubnetId, INSTANCE_METADATA_OPTIONS, resolveAmiId, type SubnetIdsByTierAndZone } from "./instance";
@@ -116,7 +115,7 @@ export class ControlPlane extends Component {
     const { controlPlane } = args;
     const shared: SharedInstanceInputs = {
       ami: resolveAmiId(controlPlane.image, controlPlane.architecture, { parent: this }),
-      userData: encodeUserData(renderCanonicalDocuments(args.bootFirewall), "controlPlane"),
+      userData: encodeControlPlaneUserData(args),
     };
     const instances: Record<string, ec2.Instance> = {};
     const changed: NodeUpdateDependency[] = [];

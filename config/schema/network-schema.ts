@@ -9,6 +9,8 @@ import {
   IF_LIST_ELEMENT_ADDED,
   IF_LIST_ELEMENT_REMOVED,
   IF_NEWLY_SET,
+  IF_REMOVED,
+  IF_SET_AFTER_CHANGE,
   ifChangedTo,
   narrowChangeCondition,
   ON_ANY_CHANGE,
@@ -219,6 +221,20 @@ export const networkSchema = z.strictObject({
           isMet: (_, after) => Boolean(after["network.vpcId"]),
         },
       ),
+    ],
+  }),
+  defaultDeny: defineStackFileKey(z.boolean().optional(), {
+    meaning:
+      "Whether [every namespace but `kube-system`](../guides/network-policies.md#other-namespaces) denies all traffic that no network policy allows, also one that was created by hand. `init` turns it on.",
+    limits: "`true`, `false`",
+    absent: "a namespace without network policies allows all traffic",
+    example: true,
+    onChange: [
+      defineAccessChangeEffect(
+        "cuts off pods outside kube-system, except for what a network policy allows; first run verify, which lists the namespaces, because an unreachable webhook can block API writes",
+        IF_SET_AFTER_CHANGE,
+      ),
+      defineProtectionLossEffect("lets pods without a network policy send and receive all traffic", IF_REMOVED),
     ],
   }),
   workloadEndpoints: defineStackFileKey(z.array(z.enum(WORKLOAD_ENDPOINT_SERVICES)).optional(), {

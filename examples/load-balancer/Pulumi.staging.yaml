@@ -61,6 +61,8 @@ config:
     vpcCidr: 10.20.0.0/16
     podCidr: 100.96.0.0/16
     serviceCidr: 100.97.0.0/20
+    # Every namespace but kube-system denies the traffic that no network policy allows.
+    defaultDeny: true
     workloadEndpoints: []
     nat: single
     # shop: HTTPS for the internet, and a TCP port for the users of the bastion.
@@ -117,6 +119,8 @@ config:
     alarmEmails: [shop-team@example.com]
     auditWrites: true
     admissionAlarm: true
+    # Failed handshakes with the Talos API are logged, and a foreign certificate raises an alarm.
+    talosHandshakes: true
     trail: { mode: own, signInAlarms: true }
   palisade:protection:
     # Only the deploy role writes the state. Others' changes of the functions or the issuer raise an alarm.

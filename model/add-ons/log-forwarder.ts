@@ -14,7 +14,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { ALERT_LOG_GROUP_SHORT_NAMES, getLogGroupName, type IamRoleShortName, type LogGroupShortName } from "../arns";
 import { planPodIdentity } from "../iam/pod-identity";
 import { type KubernetesObject, type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "../kubernetes/object";
-import { LOG_ALARM_RULES } from "../monitoring/log-alarms";
+import { getAlarmLinePattern, LOG_ALARM_RULES } from "../monitoring/log-alarms";
 import { getPhysicalName } from "../names";
 import { omitUndefined } from "../optional-properties";
 import { chooseImageReferenceToPull } from "../registries";
@@ -65,6 +65,12 @@ const NODE_NAME_VARIABLE = "${NODE_NAME}";
  * are dropped.
  */
 const RETRY_SETTINGS = { retry_limit: "no_limits", "storage.total_limit_size": "1G" } as const;
+
+/**
+ * The setting for an input whose pattern also matches rotated files, because a file may be rotated while the forwarder
+ * is down. When this time is over, Fluent Bit forgets a rotated file's offset, and so would send the file again.
+ */
+const KEEP_ROTATED = { rotate_wait: "365d" } as const;
 
 const NOT_CONTROL_PLANE = { matchExpressions: [{ key: CONTROL_PLANE_LABEL, operator: "DoesNotExist" }] };
 /** The fields of a pod spec that keep the pod off control plane nodes. */
@@ -197,11 +203,12 @@ function buildFluentBitConfig(config: StackConfig, { hasAuditLog }: Forwarder): 
     service: buildServiceSettings(STATE_FOLDER),
     parsers: [{ name: "json", format: "json" }],
     pipeline: {
-      // The path patterns of the audit log and of Talos' logs match rotated files too, because a file may be rotated
-      // while the forwarder is down.
       inputs: [
-        ...(hasAuditLog ? [buildTailInput("audit", "/var/log/audit/kube/*.log", { parser: "json" })] : []),
+        ...(hasAuditLog
+          ? [buildTailInput("audit", "/var/log/audit/kube/*.log", { ...KEEP_ROTATED, parser: "json" })]
+          : []),
         buildTailInput("talos", "/var/log/*.log,/var/log/*.log.1", {
+          ...KEEP_ROTATED,
           tag: "node.talos.<service>",
           tag_regex: "(?<service>[^/]+)\\.log",
         }),
@@ -223,7 +230,7 @@ function buildFluentBitConfig(config: StackConfig, { hasAuditLog }: Forwarder): 
         ...ALERT_LOG_GROUP_SHORT_NAMES.map((key) => ({
           name: "rewrite_tag",
           match_regex: LOG_ALARM_RULES[key].source.source,
-          rule: `$log ${LOG_ALARM_RULES[key].line.source} ${key} true`,
+          rule: `$log ${getAlarmLinePattern(config, key)} ${key} true`,
           "emitter_storage.type": "filesystem",
         })),
       ],

@@ -8,9 +8,9 @@ import { z } from "zod";
 import type { SettingValue } from "../../config/schema/change-conditions";
 import type { StackConfig } from "../../config/schema/schema";
 import { computeControlPlaneConfigDigests, computeMachineConfigDigest } from "../machine/digests";
+import { encodeControlPlaneUserData } from "../nodes";
 import type { Plan } from "../plan";
 import { toIssuerSetting } from "../token-issuer";
-import { encodeUserData, renderCanonicalDocuments } from "../user-data";
 import { iamStatementSummarySchema, listBootstrapIamStatements } from "./permissions";
 import { computeJsonDigest, formatImageName, normalizeSettingsForComparison } from "./settings";
 
@@ -134,7 +134,7 @@ export function buildConfigSnapshot(
 export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolean): ConfigSnapshot {
   const { account, audit, controlPlane, machines, storage } = plan;
   const digests = computeControlPlaneConfigDigests(machines);
-  const userData = computeJsonDigest(encodeUserData(renderCanonicalDocuments(plan.bootFirewall), "controlPlane"));
+  const userData = computeJsonDigest(encodeControlPlaneUserData(plan));
   const buckets = [...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)];
   const stores = [
     ...[...audit.logGroups, ...buckets].map(({ name }) => name),

@@ -138,6 +138,7 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
     account: { ...account, deployRoleArns: listDeployRoleArns(config), stateBucket: getStateBucketName(config) },
     network: {
       ...network,
+      defaultDeny: network.defaultDeny || undefined,
       dnsZone: plan.dns.zone,
       databaseZones: network.vpcId ? undefined : findZones("database"),
       subnets: plan.network.declaredSubnets,
@@ -201,6 +202,7 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
       ...logs,
       admissionAlarm: logs.admissionAlarm || undefined,
       auditWrites: plan.machines.cluster.auditWrites,
+      talosHandshakes: logs.talosHandshakes || undefined,
       trail: { ...logs.trail, signInAlarms: readsSignInsFromTrail(config) || undefined },
       namespaces: logs.namespaces?.map((entry) => ({
         ...entry,

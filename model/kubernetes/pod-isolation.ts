@@ -30,6 +30,29 @@ const NODE_SERVICE_PORTS = [50000, 50001, 2379, 2380, 2381, 2383];
  */
 const METRICS_SERVER = "metrics-server";
 
+/**
+ * The policy of `network.defaultDeny`. It allows nothing, not even DNS, because rules add up, and it would open what a
+ * namespace's own policies deny. Deny rules can't be used either, because they would override those policies.
+ */
+export const DEFAULT_DENY_POLICY = {
+  apiVersion: "cilium.io/v2",
+  kind: "CiliumClusterwideNetworkPolicy",
+  metadata: { name: "pods-deny-by-default", labels: MANAGED_BY_PALISADE_LABEL },
+  spec: {
+    endpointSelector: {
+      matchExpressions: [
+        // `NotIn` alone would also select the endpoints without a namespace: Cilium's health checks, and the gateway.
+        { key: CILIUM_POD_NAMESPACE_LABEL, operator: "Exists" },
+        { key: CILIUM_POD_NAMESPACE_LABEL, operator: "NotIn", values: ["kube-system"] },
+      ],
+    },
+    enableDefaultDeny: { ingress: true, egress: true },
+    // Cilium denies by default only in a direction that has a rule, and its empty rule allows nothing.
+    ingress: [{}],
+    egress: [{}],
+  },
+} as const satisfies KubernetesObject;
+
 type Condition = readonly [key: string, operator: "In" | "NotIn", ...values: string[]];
 
 /** A set of `egressDeny` rules, and the service accounts whose pods they don't apply to. */
@@ -40,8 +63,8 @@ interface Denial {
 
 /**
  * Plans the cluster-wide Cilium policies that keep pods from reaching the nodes' services, the kubelets and the
- * instance metadata service. The metrics scraper, the node agents with `kubelet: true` and metrics-server get
- * exceptions for the metrics that they read.
+ * instance metadata service, and the default deny. The metrics scraper, the node agents with `kubelet: true` and
+ * metrics-server get exceptions for the metrics that they read.
  */
 export function planPodIsolation(config: StackConfig): KubernetesObjectGroup {
   const { scraper, nodeAgents = [] } = config.applications;
@@ -73,6 +96,7 @@ export function planPodIsolation(config: StackConfig): KubernetesObjectGroup {
       buildDenyPolicy("system-pods-reach-no-kubelet", systemPods, ...denyKubelets(true)),
       ...(scraper === undefined ? [] : planScraperAccess(scraper, scraped)),
       ...buildNodeAgentAccessObjects(kubeletReaders),
+      ...(config.network.defaultDeny === true ? [DEFAULT_DENY_POLICY] : []),
     ],
   };
 }

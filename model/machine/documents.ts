@@ -8,6 +8,7 @@ import type { SecretsBundle } from "../../pki/bundle";
 import { renderYamlDocuments, sortBy } from "../user-data";
 import { createTalosDocument } from "./document";
 import {
+  buildHandshakeLogDocuments,
   buildHostDnsSettings,
   buildHostnameDocument,
   buildKubeSpanDocuments,
@@ -126,6 +127,7 @@ const getSharedControlPlaneDocuments = cachePerCluster(buildControlPlaneDocument
 const getHostDocuments = cachePerCluster((cluster) => [
   buildHostnameDocument(),
   buildTimeSyncDocument(),
+  ...buildHandshakeLogDocuments(cluster),
   ...buildKubeSpanDocuments(cluster),
   ...buildVolumeEncryptionDocuments(cluster),
   ...buildRegistryMirrorDocuments(cluster),

@@ -55,6 +55,8 @@ export interface ClusterWideMachineSettings extends RegistrySettings {
   readonly singleSignOn?: StackConfig["access"]["singleSignOn"];
   /** True if the audit log has the content of users' writes, from `logs.auditWrites`. */
   readonly auditWrites?: true;
+  /** True if the Talos API logs failed TLS handshakes, from `logs.talosHandshakes`. */
+  readonly talosHandshakes?: true;
   /** The components whose metrics the scraper reads, from `applications.scraper.components`. */
   readonly scrapedComponents?: readonly MetricsScrapeTarget[];
   /** The host firewall documents for each node role, generated from the entire port matrix. */
@@ -170,6 +172,7 @@ function planCluster(config: StackConfig): Omit<ClusterWideMachineSettings, "con
       keys: Object.keys(config.keys ?? {}).length === 0 ? undefined : config.keys,
       singleSignOn: config.access.singleSignOn,
       auditWrites: config.logs.auditWrites || undefined,
+      talosHandshakes: config.logs.talosHandshakes || undefined,
       scrapedComponents: config.applications.scraper?.components,
     }),
   };

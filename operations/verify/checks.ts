@@ -18,9 +18,11 @@ import { CONTROL_PLANE_LOG_FORWARDER_ACCOUNT } from "../../model/add-ons/service
 import { planGateways } from "../../model/applications";
 import { getLogGroupName } from "../../model/arns";
 import { VERIFY_COMMAND_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
+import { DEFAULT_DENY_POLICY } from "../../model/kubernetes/pod-isolation";
 import type { ByteStream } from "../../pki/age-stream";
 import { isAllowAllRule } from "../../policy/kubernetes/allow-all";
 import { isRequirementEnforced, REQUIREMENTS } from "../../policy/requirements";
+import { formatCliCommand } from "../../policy/spelling";
 import { callAwsWithErrorContext } from "../aws-call";
 import { createClient, SLOW_CALL_OPTIONS } from "../aws-client";
 import type { ClusterInspectionOptions } from "../certificates/inspect";
@@ -222,49 +224,63 @@ export async function verifyPrivilegedPodsRejected({
 }
 
 /**
- * Checks that every namespace with pods, except kube-system and those of `verify` itself, has a default-deny network
- * policy, and that no policy cancels one by allowing everything. Whatever that finds, it then tests in the temporary
- * namespace that a default-deny policy really blocks a pod's connections.
+ * Checks that every namespace with pods, except kube-system and those of `verify` itself, denies traffic by default, and
+ * that no policy cancels that by allowing everything. Whatever that finds, it then tests in the temporary namespace
+ * that a pod's connections are really blocked.
  */
 export async function verifyDefaultDenyPolicy(context: VerifyContext): Promise<VerifyCheckOutcome> {
   const { api, config } = context;
   const namespaces = await listKubernetesObjects<ListedObject>(api, "/api/v1/namespaces");
-  const open = await listNamespacesWithoutDefaultDeny(api, namespaces);
+  // The cluster decides, and not the stack file, so that the namespaces are also listed between the edit and `up`.
+  const isClusterWide = (
+    await listObjectsOfOptionalKind<ListedNetworkPolicy>(api, NETWORK_POLICY_PATHS.CiliumClusterwideNetworkPolicy)
+  ).some(({ metadata }) => metadata.name === DEFAULT_DENY_POLICY.metadata.name);
+  const open = isClusterWide ? [] : await listNamespacesWithoutDefaultDeny(api, namespaces);
   const { accepted, others } = await listAllowAllPolicies(api, namespaces);
   const outcomes: VerifyCheckOutcome[] = [];
-  if (open.length > 0) outcomes.push([false, `no such policy in ${open.join(", ")}`]);
+  if (open.length > 0)
+    outcomes.push([false, `no such policy in ${open.join(", ")}, which network.defaultDeny would cut off`]);
+  if (config.network.defaultDeny === true && !isClusterWide)
+    outcomes.push([
+      false,
+      `the cluster lacks the policy of network.defaultDeny; run ${formatCliCommand("up", config.environment, "--refresh")}`,
+    ]);
   if (others.length > 0) {
     const advice = `limit such rules to peers or ports, or accept them by labeling the Namespace (or cluster-wide policy) with ${ACCEPTED_LABEL_TEXT}`;
     outcomes.push(failOrWarn(config, `everything is allowed by ${others.join(", ")}; ${advice}`));
   }
   if (accepted.length > 0) outcomes.push([true, `accepted: everything is allowed by ${accepted.join(", ")}`]);
-  return joinOutcomes([...outcomes, await probeDefaultDeny(context).catch(toUnknownOutcome)]);
+  return joinOutcomes([...outcomes, await probeDefaultDeny(context, isClusterWide).catch(toUnknownOutcome)]);
 }
 
-/** Tests that a pod in the temporary namespace connects without a default-deny policy, and doesn't with one. */
-async function probeDefaultDeny(context: VerifyContext): Promise<VerifyCheckOutcome> {
+/**
+ * Tests in the temporary namespace that a pod is blocked by default, and that it connects otherwise. With the
+ * cluster-wide default deny, the pod first has no policy, and then one that allows the connection. Without it, the pod
+ * first has no policy, and then one that denies everything.
+ */
+async function probeDefaultDeny(context: VerifyContext, isClusterWide: boolean): Promise<VerifyCheckOutcome> {
   const { api, namespace, controlPlanes } = context;
   const calls = controlPlanes.map(({ address }) => `/bin/busybox nc -w 2 ${address} ${KUBERNETES_PORT}`).join(" || ");
+  // A pod tries up to five times, because a new network policy takes a moment to reach the node.
+  const repeat = (step: string): string => `for try in 1 2 3 4 5; do ${step}; /bin/busybox sleep 1; done; exit 1`;
+  const addPolicy = (spec: object): Promise<void> =>
+    postKubernetesObject(api, `/apis/networking.k8s.io/v1/namespaces/${namespace}/networkpolicies`, {
+      metadata: { name: "probe" },
+      spec: { podSelector: {}, ...spec },
+    });
   await postKubernetesObject(api, `/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: "probe" } });
-  if (!(await runProbePod(context, "open", calls)))
-    throw new Error(
-      "the test pod cannot reach the API server even without a network policy, so default deny cannot be tested",
-    );
-  await postKubernetesObject(api, `/apis/networking.k8s.io/v1/namespaces/${namespace}/networkpolicies`, {
-    metadata: { name: "default-deny" },
-    spec: { podSelector: {}, policyTypes: ["Ingress", "Egress"] },
-  });
-  // The pod tries to connect up to five times, and succeeds as soon as it is blocked. It needs several tries, because a
-  // new network policy takes a moment to reach the node.
-  const isBlocked = await runProbePod(
-    context,
-    "closed",
-    `for try in 1 2 3 4 5; do ${calls} || exit 0; /bin/busybox sleep 1; done; exit 1`,
-  );
-  return [
-    isBlocked,
-    isBlocked ? "default deny works in a test namespace" : "a test pod connects in spite of the policy",
-  ];
+  if (isClusterWide) {
+    if (!(await runProbePod(context, "closed", `${calls} || exit 0; exit 1`)))
+      return [false, "a test pod connects in a namespace without network policies"];
+    await addPolicy({ policyTypes: ["Egress"], egress: [{ ports: [{ port: KUBERNETES_PORT }] }] });
+  }
+  if (!(await runProbePod(context, "open", repeat(`${calls} && exit 0`))))
+    throw new Error("the test pod cannot reach the API server where it may, so default deny cannot be tested");
+  if (isClusterWide) return [true, "a new namespace denies traffic until a policy allows it"];
+  await addPolicy({ policyTypes: ["Ingress", "Egress"] });
+  return (await runProbePod(context, "closed", repeat(`${calls} || exit 0`)))
+    ? [true, "default deny works in a test namespace"]
+    : [false, "a test pod connects in spite of the policy"];
 }
 
 /**

@@ -2,6 +2,7 @@
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import type { StackConfig } from "../../config/schema/schema";
 import { isHelmRelease } from "../../model/add-ons/plan";
+import { DEFAULT_DENY_POLICY } from "../../model/kubernetes/pod-isolation";
 import { describeEnforcement, listPlannedAdmissionObjects } from "../../model/verification";
 import { AwsTargetGroups } from "../../operations/reconcile/api-targets";
 import { verifyAdmissionMatchesPlan } from "../../operations/verify/admission";
@@ -27,12 +28,14 @@ const KINDS_BY_COLLECTION: Readonly<Record<string, string>> = {
   mutatingadmissionpolicies: "MutatingAdmissionPolicy",
   mutatingadmissionpolicybindings: "MutatingAdmissionPolicyBinding",
   namespaces: "Namespace",
+  "pods?limit=1": "Pod",
   networkpolicies: "NetworkPolicy",
   ciliumnetworkpolicies: "CiliumNetworkPolicy",
   ciliumclusterwidenetworkpolicies: "CiliumClusterwideNetworkPolicy",
 };
 
 let mockStored: StoredObject[] = [];
+let mockFailingPod = "";
 let mockNow = 0;
 /** How long each pod runs, and how long each log line takes to arrive, in milliseconds. */
 let mockDelay = 0;
@@ -44,7 +47,8 @@ function mockHasHappened(what: string): boolean {
 }
 
 function mockList(path: string): readonly object[] {
-  if (path.includes("fieldSelector")) return [{ status: { phase: mockHasHappened(path) ? "Succeeded" : "Pending" } }];
+  const end = path.endsWith(`name=${mockFailingPod}`) ? "Failed" : "Succeeded";
+  if (path.includes("fieldSelector")) return [{ status: { phase: mockHasHappened(path) ? end : "Pending" } }];
   return mockStored.filter(({ kind }) => kind === KINDS_BY_COLLECTION[path.split("/").at(-1) ?? ""]);
 }
 
@@ -92,6 +96,7 @@ function buildContext(config: StackConfig, seconds = 1): VerifyContext {
 
 beforeEach(() => {
   mockStored = [];
+  mockFailingPod = "";
   mockDelay = 0;
   mockFirstAsked.clear();
 });
@@ -296,6 +301,30 @@ describe("the check of default deny", () => {
     const seen = `${FOUND}; ${ADVICE}; the test pod did not finish within 1 s`;
     expect(await verify("0.5.0")).toEqual([false, expect.stringContaining(seen)]);
     expect(await verify("0.4.0")).toEqual(["unknown", expect.stringContaining(`${WARNING}${seen}`)]);
+  });
+
+  describe("with network.defaultDeny", () => {
+    const config = { ...pinTo("0.7.0"), network: { ...prod.network, defaultDeny: true } };
+    const manual = [buildNamespace("manual", {}), { kind: "Pod", metadata: { name: "a", namespace: "manual" } }];
+
+    test("lists the namespaces that it would cut off until it is deployed", async () => {
+      mockStored = manual;
+      expect(await verifyDefaultDenyPolicy(buildContext(config))).toEqual([
+        false,
+        expect.stringMatching(
+          /^no such policy in manual, which network.defaultDeny would cut off; .* lacks the policy/,
+        ),
+      ]);
+    });
+
+    test.each([
+      ["", [true, "a new namespace denies traffic until a policy allows it"]],
+      ["closed", [false, "a test pod connects in a namespace without network policies"]],
+      ["open", ["unknown", expect.stringContaining("cannot be tested")]],
+    ])("proves the denial, and notices if the pod %j fails", async (pod, expected) => {
+      [mockStored, mockFailingPod] = [[...manual, DEFAULT_DENY_POLICY], pod];
+      expect(await verifyDefaultDenyPolicy(buildContext(config))).toEqual(expected);
+    });
   });
 
   test("accepts the planned policies, limited rules, and everything in kube-system", async () => {

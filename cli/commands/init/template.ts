@@ -171,6 +171,8 @@ config:
     # Changing vpcCidr, podCidr or serviceCidr later means rebuilding the cluster. Pods can't reach
     # a network of yours that overlaps one of them. Each node takes a /24 of podCidr.
     vpcCidr: ${vpcCidr}${values.vpc === undefined ? ranges + network : ""}
+    # Every namespace but kube-system denies the traffic that no network policy allows.
+    defaultDeny: true
     # Private endpoints that only your pods would call: events, sns.
     workloadEndpoints: []
     # Your own ALBs and NLBs in front of Services.
@@ -219,6 +221,8 @@ const AUDIT_KEYS = `
     auditWrites: true
     # A changed admission policy or webhook raises an alarm.
     admissionAlarm: true
+    # Failed handshakes with the Talos API are logged, and a foreign certificate raises an alarm.
+    talosHandshakes: true
     # Alarms for the root user and for sign-ins without MFA read this trail, which records all regions.
     trail: { mode: own, signInAlarms: true }`;
 

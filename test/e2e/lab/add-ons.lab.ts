@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
+import { DEFAULT_DENY_POLICY } from "../../../model/kubernetes/pod-isolation";
 import type { VerifyResultRow } from "../../../operations/verify/verify";
 import { Site } from "../../rigs/drills/site";
 import { capture } from "../../rigs/lab/capture";
@@ -323,12 +324,13 @@ describe("traffic", () => {
   });
 });
 
+async function verify(): Promise<VerifyResultRow | undefined> {
+  const { stdout, said } = await site.command(["verify", "--json"]);
+  if (stdout === "") throw new Error(said);
+  return (JSON.parse(stdout) as readonly VerifyResultRow[]).find(({ id }) => id === "INF-20");
+}
+
 test("verify names a missing default deny and what allows everything, and passes once those are gone", async () => {
-  const verify = async (): Promise<VerifyResultRow | undefined> => {
-    const { stdout, said } = await site.command(["verify", "--json"]);
-    if (stdout === "") throw new Error(said);
-    return (JSON.parse(stdout) as readonly VerifyResultRow[]).find(({ id }) => id === "INF-20");
-  };
   // No log forwarder runs, and the check of audit lines would wait for one.
   site.fault = ({ action }) =>
     action === "logs:FilterLogEvents" ? { text: '{"events":[{"message":""}]}' } : undefined;
@@ -343,7 +345,10 @@ test("verify names a missing default deny and what allows everything, and passes
     "limit such rules to peers or ports, or accept them by labeling the Namespace (or cluster-wide policy) with palisade/verify=accepted";
   const probed = "default deny works in a test namespace";
   const seen = `${allowAll}; ${advice}; ${probed}`;
-  expect(await verify()).toMatchObject({ result: "FAIL", seen: `no such policy in open; ${seen}` });
+  expect(await verify()).toMatchObject({
+    result: "FAIL",
+    seen: `no such policy in open, which network.defaultDeny would cut off; ${seen}`,
+  });
   await lab.kubectl("delete namespace open");
   expect(await verify()).toMatchObject({ result: "FAIL", seen });
   await lab.kubectl("label namespace shop palisade/verify=accepted");
@@ -351,6 +356,65 @@ test("verify names a missing default deny and what allows everything, and passes
   await lab.kubectl("label namespace shop palisade/verify-");
   await lab.kubectl("delete networkpolicy/all ciliumnetworkpolicy/all --namespace=shop");
   expect(await verify()).toMatchObject({ result: "pass", seen: probed });
+});
+
+describe("the cluster-wide default deny", () => {
+  let targets: readonly string[] = [];
+  const expectOpen = (...open: readonly string[]) =>
+    expectConnections(
+      "manual/a",
+      Object.fromEntries(targets.map((to) => [to, open.includes(to) ? "open" : "dropped"])),
+    );
+
+  test("cuts off a pod in a namespace that was made by hand", async () => {
+    await lab.kubectl("create namespace manual");
+    await retry(() => lab.apply(...buildProbe("manual/a"), ...buildProbe("manual/a-cp")));
+    await lab.kubectl("wait pods --namespace=manual --all --for=condition=Ready --timeout=5m");
+    const [peer] = await lab.get("pod a-cp --namespace=manual", ".status.podIP");
+    const [system] = await lab.get("pod system-cp --namespace=kube-system", ".status.podIP");
+    const [dns] = await lab.get("service kube-dns --namespace=kube-system", ".spec.clusterIP");
+    targets = [`${peer}:8080`, `${system}:8080`, `${dns}:53`, `${findAddress(CONTROL_PLANE)}:6443`, `${OUTSIDE}:443`];
+    await expectOpen(...targets);
+    await lab.apply(DEFAULT_DENY_POLICY);
+    await expectOpen();
+    await expectConnections("kube-system/system-cp", { [`${peer}:8080`]: "dropped", [`${dns}:53`]: "open" });
+  });
+
+  test("lets a policy allow one connection", async () => {
+    const ports = [{ port: 8080 }];
+    const spec = {
+      podSelector: {},
+      ingress: [{ from: [{ podSelector: {} }], ports }],
+      egress: [{ to: [{ podSelector: {} }], ports }],
+    };
+    const metadata = { name: "inside", namespace: "manual" };
+    await lab.apply({ apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata, spec });
+    await expectOpen(...targets.slice(0, 1));
+  });
+
+  test("keeps other namespaces' traffic, the kubelet's probes and Cilium's health checks", async () => {
+    await expectConnections("shop/web", { "database.shop:5432": "open", "kubernetes.default:443": "open" });
+    expect(await lab.get("pods --namespace=manual", ".items[*].status.containerStatuses[0].ready")).toEqual([
+      "true",
+      "true",
+    ]);
+    const endpoints = JSON.parse(await runInAgent(WORKER, "cilium-dbg endpoint list --output json")) as readonly {
+      readonly status: {
+        readonly identity: { readonly labels: string[] };
+        readonly policy: { readonly realized: object };
+      };
+    }[];
+    const health = endpoints.find(({ status }) => status.identity.labels.includes("reserved:health"));
+    expect(health?.status.policy.realized).toMatchObject({ "policy-enabled": "none" });
+  });
+
+  test("is proved by verify", async () => {
+    expect(await verify()).toMatchObject({
+      result: "pass",
+      seen: "a new namespace denies traffic until a policy allows it",
+    });
+    await lab.kubectl("delete namespace manual");
+  });
 });
 
 describe("DNS", () => {

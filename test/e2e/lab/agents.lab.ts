@@ -5,12 +5,13 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, readlinkSync, renameSync, writeFileSync } from "node:fs";
 import { createServer as createHttps } from "node:https";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { json } from "node:stream/consumers";
+import { setTimeout } from "node:timers/promises";
 import { createServer, type Server } from "node:tls";
 import { parse, stringify } from "yaml";
 import { isHelmRelease } from "../../../model/add-ons/plan";
@@ -18,6 +19,7 @@ import { createSelfSignedCa } from "../../../pki/certificate-authority";
 import { Site } from "../../rigs/drills/site";
 import { until } from "../../rigs/lab/until";
 import { issueTestServerCertificate } from "../../support/operations/certificates";
+import { callWithCertificate } from "./talos-strangers";
 
 const AGENTS = process.env["PALISADE_AGENTS"] ?? "";
 
@@ -76,7 +78,12 @@ async function stopForwarder(signal: NodeJS.Signals): Promise<void> {
 beforeAll(async () => {
   const authority = await createSelfSignedCa({ algorithm: "Ed25519", organization: "talos", now: new Date() });
   const siem = { endpoint: "tls://siem.example.com:6514", cidrs: ["198.51.100.0/28"], certificates: authority.crt };
-  site = await Site.start("agents", { "controlPlane.count": 1, protection: { disposable: true }, "logs.siem": siem });
+  site = await Site.start("agents", {
+    "controlPlane.count": 1,
+    protection: { disposable: true },
+    "logs.siem": siem,
+    "logs.talosHandshakes": true,
+  });
   await site.form();
   const { crt: cert, key } = await issueTestServerCertificate("localhost", authority);
   servers = [
@@ -147,7 +154,38 @@ test("a rejected call to the Talos API raises its alarm", async () => {
   expect(await arrives("alert-talos-api", "EtcdDefragment")).toBe(true);
 });
 
-test("so do lines as the kernel and Falco write them, but not their notices", async () => {
+test("another cluster's certificate raises that alarm, and an expired one doesn't", async () => {
+  for (const kind of ["expired", "foreign"] as const) await callWithCertificate(site, "control-plane-a", kind);
+  expect(await arrives("nodes", "has expired")).toBe(true);
+  expect(await arrives("alert-talos-api", "unknown authority")).toBe(true);
+  expect(linesOf("alert-talos-api").join()).not.toContain("expired");
+});
+
+test("each line of a rotated log is sent once, and a deleted log is released", async () => {
+  const files = {
+    "rotated.log": "rotated.log.1",
+    "audit/kube/rotated.log": "audit/kube/rotated-2027-01-01T00-00-00.000.log",
+  };
+  const count = (text: string) => linesOf("CloudWatch").filter((line) => line.includes(text)).length;
+  for (const round of [1, 2]) {
+    for (const [name, rotated] of Object.entries(files)) {
+      appendFileSync(logFile(name), `{"log":"round ${round} of ${name}"}\n`);
+      expect(await arrives("CloudWatch", `round ${round} of ${name}`)).toBe(true);
+      // The second round replaces the file of the first.
+      renameSync(logFile(name), logFile(rotated));
+      writeFileSync(logFile(name), "");
+    }
+    await setTimeout(20_000);
+  }
+  expect([1, 2].flatMap((round) => Object.keys(files).map((name) => count(`round ${round} of ${name}`)))).toEqual([
+    1, 1, 1, 1,
+  ]);
+  const folder = `/proc/${forwarder?.pid}/fd`;
+  const open = readdirSync(folder).map((name) => readlinkSync(join(folder, name)));
+  expect(open.filter((path) => /rotated.*\(deleted\)/.test(path))).toEqual([]);
+});
+
+test("lines as the kernel and Falco write them raise alarms, but not their notices", async () => {
   appendFileSync(
     logFile("auditd.log"),
     "type=AVC msg=avc:  denied  { read } for pid=1 permissive=1\ntype=AVC msg=avc:  denied  { read } for pid=1 permissive=0\n",

@@ -24,7 +24,8 @@ const SETTINGS = {
   access: { serviceAccountIssuer: "https://d111111abcdef8.cloudfront.net" },
   controlPlane: { count: Number(process.env["PALISADE_CONTROL_PLANES"] ?? 1) },
   protection: { deletionProtection: false, disposable: true },
-  network: { workloadBuckets: ["shop-uploads"], destinations: DESTINATIONS },
+  logs: { talosHandshakes: true },
+  network: { defaultDeny: true, workloadBuckets: ["shop-uploads"], destinations: DESTINATIONS },
   applications: {
     exposure: "internet",
     pool: "ingress",

@@ -6,6 +6,7 @@ import { getEc2PrivateDnsDomain } from "../../../model/names";
 import { getAddressAtOffset } from "../../../model/network/cidr";
 import { getTierPlan } from "../../../model/network/network";
 import type { SubnetTier } from "../../../model/network/subnet-tiers";
+import { encodeControlPlaneUserData } from "../../../model/nodes";
 import type { Plan } from "../../../model/plan";
 import { encodeUserData, renderCanonicalDocuments } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";
@@ -29,7 +30,7 @@ const FIRST_FREE = 20;
 export function plannedCluster(plan: Plan, secrets: SecretsBundle): PlannedCluster {
   const { cluster, controlPlanes, workers } = plan.machines;
   const { talos } = plan.versions;
-  const firewall = encodeUserData(renderCanonicalDocuments(plan.bootFirewall), "controlPlane");
+  const firewall = encodeControlPlaneUserData(plan);
   const arn = (name: string) => `arn:aws:secretsmanager:${plan.account.region}:${plan.account.id}:secret:lab/${name}`;
   return {
     network: plannedNetwork(plan),

@@ -1,0 +1,75 @@
+/** `logs.talosHandshakes` on a control plane node and a worker that have never rebooted. Prints what it adds at rest. */
+import { globSync, readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { getAlarmLinePattern } from "../../../model/monitoring/log-alarms";
+import { Site } from "../../rigs/drills/site";
+import { until } from "../../rigs/lab/until";
+import { loadTestEnvironment } from "../../support/stack/test-environments";
+import { callWithCertificate } from "./talos-strangers";
+
+const NODES = ["control-plane-a", "worker-general"];
+const MEASURED_SECONDS = 120;
+/** Matches a line of gRPC's own logger, which writes only errors without the key. */
+const GRPC_LINE = /\d\d:\d\d:\d\d (?:INFO|WARNING): /;
+const { config } = loadTestEnvironment("staging");
+const ALARM = new RegExp(
+  getAlarmLinePattern({ ...config, logs: { ...config.logs, talosHandshakes: true } }, "alert-talos-api"),
+);
+
+let site: Site;
+
+/** Returns the lines of the files that the log forwarder reads. */
+function readLines(node: string, pattern: string): readonly string[] {
+  const files = globSync(site.file(`nodes/${node}/disk/var/log/${pattern}`));
+  return files.flatMap((file) => readFileSync(file, "utf8").split("\n"));
+}
+
+beforeAll(async () => {
+  const settings = { "controlPlane.count": 1, protection: { disposable: true }, "logs.talosHandshakes": true };
+  site = await Site.start("talos-handshakes", settings);
+  await site.form();
+});
+afterAll(() => site?.stop());
+
+test("the key less than doubles the logs of an idle node", async () => {
+  // The components' first requests are over by then.
+  await setTimeout(45_000);
+  const measure = (node: string) => {
+    const lines = readLines(node, "{*.log,*.log.1,audit/kube/*.log}");
+    return { all: lines.join("\n").length, added: lines.filter((line) => GRPC_LINE.test(line)).join("\n").length };
+  };
+  const before = NODES.map(measure);
+  await setTimeout(MEASURED_SECONDS * 1000);
+  const sums = { all: 0, added: 0 };
+  for (const [index, node] of NODES.entries()) {
+    const after = measure(node);
+    const [all = 0, added = 0] = (["all", "added"] as const).map(
+      (part) => ((after[part] - (before[index]?.[part] ?? 0)) / MEASURED_SECONDS) * 0.0864,
+    );
+    process.stderr.write(`${node}: ${added.toFixed(1)} of ${all.toFixed(1)} MB/day\n`);
+    Object.assign(sums, { all: sums.all + all, added: sums.added + added });
+    expect(after.added).toBeGreaterThan(0);
+  }
+  expect(sums.added).toBeLessThan(sums.all / 2);
+});
+
+test("Palisade's own provisioning and commands raise no alarm", async () => {
+  for (const command of [["status"], ["talosconfig", "--exec", "talosctl version"]]) await site.command(command);
+  expect(NODES.flatMap((node) => readLines(node, "apid.log*").filter((line) => ALARM.test(line)))).toEqual([]);
+});
+
+describe.each(NODES)("%s", (node) => {
+  test.each([
+    ["foreign", "unknown authority", true],
+    ["other-cluster", "bad certificate", true],
+    ["expired", "has expired", false],
+  ] as const)("logs the address of a client whose certificate is %s", async (kind, text, raisesAlarm) => {
+    const findLine = () => readLines(node, "apid.log*").find((line) => line.includes(text));
+    expect(findLine()).toBeUndefined();
+    await callWithCertificate(site, node, kind);
+    await until(() => findLine() !== undefined, 30, 1);
+    process.stderr.write(`${findLine()}\n`);
+    expect(findLine()).toMatch(/ServerHandshake\(\\?"\d+(?:\.\d+){3}:\d+\\?"\)/);
+    expect(ALARM.test(findLine() ?? "")).toBe(raisesAlarm);
+  });
+});
