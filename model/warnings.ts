@@ -64,7 +64,7 @@ export function findStackFileWarnings(
     listEnvoyRestartWarnings,
     listDnsFirewallWarnings,
     warnOfDnsServers,
-    warnOfGatewayPool,
+    warnOfTargetPools,
     warnOfHiddenNames,
     warnOfRepositoryNamespaces,
     warnOfOldKubernetes,
@@ -143,19 +143,26 @@ function warnOfTagNames({ backups, logs, tags }: StackConfig): readonly Problem[
 }
 
 /**
- * Warns if the gateway's pool may scale to zero nodes. The gateway is a DaemonSet, so its nodes look empty to the
- * autoscaler, and no pending pod triggers a new node.
+ * Warns if a pool that a load balancer sends requests to may scale to zero nodes. No pending pod then triggers a new
+ * node, because the gateway is a DaemonSet, and a node port needs no pod on its node.
  */
-function warnOfGatewayPool({ applications, workers }: StackConfig): readonly Problem[] {
+function warnOfTargetPools({ applications, network, workers }: StackConfig): readonly Problem[] {
+  const uses = [
+    { pool: applications.pool, title: "the gateway's pool (applications.pool)" },
+    ...(network.loadBalancers ?? []).map(({ pool, name }) => ({
+      pool,
+      title: `the pool of the load balancer ${name}`,
+    })),
+  ];
   return workers.flatMap(({ min, name }, index) =>
-    min === 0 && name === applications.pool
-      ? {
-          path: `palisade:workers[${index}].min`,
-          message: "lets the gateway's pool (applications.pool) scale to no nodes and stay there",
-          got: "0",
-          fix: "use 1, or 2 to survive the loss of a node",
-        }
-      : [],
+    uses
+      .filter(({ pool }) => min === 0 && pool === name)
+      .map(({ title }) => ({
+        path: `palisade:workers[${index}].min`,
+        message: `lets ${title} scale to no nodes and stay there`,
+        got: "0",
+        fix: "use 1, or 2 to survive the loss of a node",
+      })),
   );
 }
 

@@ -33,7 +33,7 @@ import { toAwsError } from "./aws-error";
 import { formatBackupAge } from "./backup/source";
 import type { Backup, RestoreTestRecord } from "./backup/store";
 import { buildFluxRows } from "./flux-status";
-import { checkGatewayTargetHealth } from "./gateways";
+import { checkDeclaredTargetHealth, checkGatewayTargetHealth } from "./target-health";
 import { abbreviateList, computeBasicHealthMetrics } from "./health-readings";
 import type { HealthCheckResult } from "./reconcile/health";
 import type { WorkerHealingReport } from "./reconcile/worker-healing";
@@ -49,7 +49,7 @@ import type { EbsVolumeOrSnapshot } from "./volumes/sources";
 /** One row of the `status` command's output. */
 export interface StatusRow {
   readonly name: string;
-  /** `warning` is a problem that fails only with a newer pin. */
+  /** `warning` is a problem that may be harmless, or that fails only with a newer pin. */
   readonly state: "ok" | "warning" | "failed" | "unknown";
   readonly detail: string;
   /**
@@ -102,6 +102,7 @@ export async function readStatusRows(
       .then((result) => (plan.gitOps ? buildFluxRows(result, mustRepositoriesWork(plan)) : []))
       .catch(reportAsUnknown("flux")),
     plan.gateways.length === 0 ? [] : describeGateways(plan).catch(reportAsUnknown("gateways")),
+    plan.loadBalancers.length === 0 ? [] : describeLoadBalancers(plan),
     describeBackups(plan, sources, "backup", home),
     ...replicas.map(({ region }) => describeBackups(plan, sources, `backup ${region}`, region)),
     describeVolumes(plan, sources),
@@ -253,6 +254,11 @@ async function describeGateways({ account, gateways }: Plan): Promise<StatusRow>
     name: "gateways",
     ...toRowResult(...(await checkGatewayTargetHealth(account.region, gateways)), GATEWAY_RUNBOOK),
   };
+}
+
+async function describeLoadBalancers({ account, loadBalancers }: Plan): Promise<StatusRow> {
+  const [isOk, detail] = await checkDeclaredTargetHealth(account.region, loadBalancers);
+  return { name: "load balancers", state: isOk ? "ok" : "warning", detail };
 }
 
 async function describeBackups(

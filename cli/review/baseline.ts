@@ -90,7 +90,9 @@ const baselineSchema = z.object({
   owners: objectOwnersSchema.optional().catch(undefined),
   packs: z.array(reportedPackSchema).optional(),
   release: z.string().optional(),
-  notEvaluated: z.object({ values: z.array(z.string()).readonly().optional() }).optional(),
+  notEvaluated: z
+    .object({ values: z.array(z.string()).readonly().optional(), costs: z.array(z.string()).readonly().optional() })
+    .optional(),
   warnings: z.array(z.string()).optional(),
   secrets: z.string().optional(),
   esc: z.string().optional(),

@@ -88,9 +88,15 @@ export interface ChangeImpact {
   readonly gatewaysWithSamePorts: readonly string[];
   /**
    * The estimated monthly cost in USD before and after the change. `before` is missing if an older baseline report has
-   * no cost. `unpriced` lists the added and changed resources that the estimate leaves out.
+   * no cost. `unpriced` lists the added and changed resources that the estimate leaves out. `unpricedItems` lists
+   * other items without a price, such as instance types, if they may distort the difference.
    */
-  readonly cost: { readonly before?: number; readonly after?: number; readonly unpriced: readonly string[] };
+  readonly cost: {
+    readonly before?: number;
+    readonly after?: number;
+    readonly unpriced: readonly string[];
+    readonly unpricedItems?: readonly string[];
+  };
 }
 
 /** The fields of a gate report, current or baseline, that are needed to assess the impact of a change. */
@@ -103,7 +109,7 @@ export interface GateReportForComparison extends GateReportResourceData {
   readonly monthlyCost?: number | undefined;
   readonly nodeCosts?: Readonly<Record<string, number>> | undefined;
   readonly notEvaluated?:
-    | { readonly costs?: readonly string[]; readonly values?: readonly string[] | undefined }
+    | { readonly costs?: readonly string[] | undefined; readonly values?: readonly string[] | undefined }
     | undefined;
 }
 
@@ -189,6 +195,7 @@ export function assessChangeImpact(
   const hasHiddenSecret = keyEffects === undefined && NODE_SECRET_KEYS.some((key) => now.configuration?.settings[key]);
   const changesNoKey = keyEffects?.every(({ causes }) => causes.length === 0) === true;
   const neededParts = [keyEffects && before.resources, before.properties, before.lifecycles, before.flows];
+  const unpricedItems = listDistortingItems(now, before);
   return {
     effects,
     resourceEffects,
@@ -213,6 +220,7 @@ export function assessChangeImpact(
       unpriced: [...added, ...changedBeyondTags].filter((urn) =>
         now.notEvaluated?.costs?.includes(getResourceTypeFromUrn(urn)),
       ),
+      ...(unpricedItems.length > 0 && { unpricedItems }),
     },
   };
 }
@@ -449,4 +457,17 @@ function estimateCost(now: GateReportForComparison, before: GateReportForCompari
   // If the estimate is within 1 USD of the baseline's cost, report the cost as unchanged, because both totals are
   // rounded.
   return Math.abs(estimate - (before.monthlyCost ?? 0)) <= 1 ? before.monthlyCost : Math.round(estimate);
+}
+
+/**
+ * Returns the items without a price, such as "m6id.large instances", that only one report has. If the cost falls, it
+ * returns all of them, because a pool may have moved to a type that another pool already had.
+ */
+function listDistortingItems(now: GateReportForComparison, before: GateReportForComparison): readonly string[] {
+  // Resource types have colons, and are named by their resources instead.
+  const [old = [], current = []] = [before, now].map(({ notEvaluated }) =>
+    notEvaluated?.costs?.filter((item) => !item.includes(":")),
+  );
+  const isSaving = (estimateCost(now, before) ?? 0) < (before.monthlyCost ?? 0);
+  return [...new Set([...old, ...current])].filter((item) => isSaving || old.includes(item) !== current.includes(item));
 }

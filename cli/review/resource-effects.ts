@@ -313,12 +313,22 @@ function describeReplacement(
   // prediction, only a possible loss of data applies to them.
   const isUpdated = is === "certain" || immutable.length > 0 || /:(?:ConfigMap|Secret)$/.test(type);
   if (isInHelmRelease(urn) && isUpdated) return immutable;
+  const blocker = findReplacementBlocker(comparison, urn);
+  // Nothing is at stake if a replacement is only possible, and would be prevented.
+  if (is === "possible" && blocker !== undefined && !isFromStackFile(urn)) {
+    const text = `may need a replacement, which ${blocker} prevents`;
+    return [...immutable, createEffect(urn, toEffectKind(type), text, { inputs: replacement.inputs })];
+  }
   const effects = [...immutable, ...describeDisruption(comparison, urn, replacement, hasData)];
   return hasData ? [...effects, describeDataLoss(comparison, urn, replacement)] : effects;
 }
 
-function createWarning(urn: string, text: string, inputs: readonly string[]): ChangeEffectOnResource {
-  return createEffect(urn, "capacity", text, { inputs, isWarning: true });
+/**
+ * Returns what prevents the replacement of a resource. `protect` counts only if it is set both before and after the
+ * change, because Pulumi's engine allows the replacement if the same `pulumi up` removes it.
+ */
+function findReplacementBlocker({ before, now }: BaselineResourceComparison, urn: string): string | undefined {
+  return findDeletionBlocker(before, urn, hasOption(before, urn, "protect") && hasOption(now, urn, "protect"));
 }
 
 function toReplacementVerb({ is }: ReplacementPrediction): string {
@@ -350,23 +360,16 @@ function describeDisruption(
   replacement: ReplacementPrediction,
   hasData: boolean,
 ): readonly ChangeEffectOnResource[] {
-  const { now, before } = comparison;
   const { is, inputs, changesRegion, onlyFollows } = replacement;
   const type = getResourceTypeFromUrn(urn);
-  // The resource counts as protected only if it has the `protect` option both before and after the change. If the same
-  // `pulumi up` removes `protect`, Pulumi's engine allows the replacement.
-  const isProtected = hasOption(before, urn, "protect") && hasOption(now, urn, "protect");
-  const blocker = findDeletionBlocker(before, urn, isProtected);
+  const blocker = findReplacementBlocker(comparison, urn);
   const verb = toReplacementVerb(replacement);
   if (blocker !== undefined && is === "certain") return [createRejection(urn, verb, blocker, inputs)];
   if (isFromStackFile(urn)) return [];
-  if (blocker !== undefined) {
-    return [createWarning(urn, `up fails if this needs a replacement, which ${blocker} prevents`, inputs)];
-  }
   const hasFixedName = /^aws:(?!route53\/)/.test(type) && keepsName(comparison, urn) && !changesRegion;
-  if (hasFixedName && (is === "certain" || !hasData)) {
+  if (hasFixedName && is === "certain") {
     const text = `${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`;
-    return [createWarning(urn, text, inputs)];
+    return [createEffect(urn, "capacity", text, { inputs, isWarning: true })];
   }
   if (hasData || DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type)) return [];
   const cause = onlyFollows !== undefined && type.startsWith("kubernetes:") ? { follows: onlyFollows } : {};

@@ -117,9 +117,9 @@ export const DATA_RETENTION_CONFIG_TYPE_PATTERN =
 
 /** Matches the resource types that serve requests, or that route requests to those that do. */
 const REQUEST_SERVING_TYPES =
-  /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/(?:loadBalancer|listener)|route53\/record|cloudfront\/distribution|lambda\/function|\w+\/clusterInstance|apigateway\w*\/(?:api|restApi|stage)):/;
+  /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/loadBalancer|route53\/record|cloudfront\/distribution|lambda\/function|\w+\/clusterInstance|apigateway\w*\/(?:api|restApi|stage)):/;
 const ACCESS_CONTROL_TYPES =
-  /^aws:(?:iam|cognito|ssoadmin|ram|wafv2)\/|^aws:.*(?<!Lifecycle|Backup|Redrive|Cache|scaling\/policy:)(?:Policy|Permission|Grant|Acl)$|^kubernetes:(?:rbac|gateway|admissionregistration)\.|NetworkPolicy$|:Ingress$/;
+  /^aws:(?:iam|cognito|ssoadmin|ram|wafv2)\/|^aws:a?lb\/listener(?:Rule)?:|^aws:.*(?<!Lifecycle|Backup|Redrive|Cache|scaling\/policy:)(?:Policy|Permission|Grant|Acl)$|^kubernetes:(?:rbac|gateway|admissionregistration)\.|NetworkPolicy$|:Ingress$/;
 
 const DATA_FLOW_TYPES =
   /SecurityGroup(?:Ingress|Egress)?Rule$|:(?:SecurityGroup|TopicSubscription|LogSubscriptionFilter|BucketReplicationConfig|VpcPeeringConnection)$/;

@@ -387,10 +387,12 @@ function changesSpotShare({ key, before, after }: SettingChange): boolean {
 }
 
 function describeCost({ cost, effects }: ChangeImpact, style: MarkupEscaper): readonly string[] {
-  const { before, after, unpriced } = cost;
+  const { before, after, unpriced, unpricedItems = [] } = cost;
   const format = (amount: number): string => amount.toLocaleString("en-US");
   const parts: string[] = [];
-  if (after !== undefined && before !== undefined && after !== before) {
+  if (unpricedItems.length > 0) {
+    parts.push(`the difference is unknown, because ${style.text(unpricedItems.join(" and "))} have no price`);
+  } else if (after !== undefined && before !== undefined && after !== before) {
     const sign = after > before ? "+" : "";
     parts.push(`${sign}${format(after - before)} USD a month (${format(before)} → ${format(after)})`);
   }

@@ -4,9 +4,9 @@
  */
 import { z } from "zod";
 import { findOverlappingCidrFaults } from "./access-schema";
-import { type ChangeCondition, type SettingValue, toSettingList } from "./change-conditions";
+import { type ChangeCondition, type SettingChange, type SettingValue, toSettingList } from "./change-conditions";
 import { createLimitedListSchema, MAX_LIST_ENTRIES, peerNameSchema } from "./destination-schema";
-import { defineAccessChangeEffect, defineCapacityLossEffect, describeListChange } from "./effects";
+import { defineAccessChangeEffect, defineCapacityLossEffect, defineInPlaceEffect, describeListChange } from "./effects";
 import { teamNamespaceSchema } from "./git-ops-schema";
 import { defineStackFileKey, withCustomValidation } from "./key-declaration";
 import { type CidrLimits, createIntegerRangeSchema, createPatternSchema, validateCidr } from "./value-schema";
@@ -68,6 +68,33 @@ const targetSchema = z.strictObject({
 /** Splits each target, such as "shop:30050 HTTP", into its namespace, port and protocol. */
 const splitTargets = (targets: SettingValue): readonly string[][] =>
   toSettingList(targets).map((target) => String(target).split(/[: ]/));
+
+/** Returns the change of the targets without their settings, because a target that keeps its port is the same. */
+function omitTargetSettings(change: SettingChange): SettingChange {
+  const listPorts = (targets: SettingValue) => splitTargets(targets).map((parts) => parts.slice(0, 2).join(":"));
+  return { ...change, before: listPorts(change.before), after: listPorts(change.after) };
+}
+
+const describeTargetPorts = describeListChange(
+  "lets the load balancer's clients reach the added targets",
+  "ends the traffic to the dropped targets",
+);
+
+const IF_PORTS_DIFFER: ChangeCondition = {
+  label: "if a port is added or dropped",
+  isMet: (change) => describeTargetPorts(omitTargetSettings(change)) !== "",
+};
+
+/** Matches a change in which a target keeps its namespace and port, but `differs` in its other parts. */
+function ifTargetChanges(label: string, differs: (old: string[], now: string[]) => boolean): ChangeCondition {
+  return {
+    label,
+    isMet: ({ before, after }) =>
+      splitTargets(before).some(([namespace, port, ...old]) =>
+        splitTargets(after).some(([other, same, ...now]) => other === namespace && same === port && differs(old, now)),
+      ),
+  };
+}
 
 const IF_PORT_CHANGES_NAMESPACE: ChangeCondition = {
   label: "if a port gets another namespace",
@@ -150,11 +177,14 @@ const loadBalancerSchema = z.strictObject({
       "The Services of type NodePort that the load balancer forwards to. Each gets a target group. Another port or protocol is another target group: add it, switch the listener, and then remove the old one.",
     limits: `1 to ${MAX_LIST_ENTRIES} targets; at most ${MAX_TARGETS} in all entries`,
     onChange: [
-      defineAccessChangeEffect(
-        describeListChange(
-          "lets the load balancer's clients reach the added targets",
-          "ends the traffic to the dropped targets",
-        ),
+      defineAccessChangeEffect((change) => describeTargetPorts(omitTargetSettings(change)), IF_PORTS_DIFFER),
+      defineInPlaceEffect(
+        "changes a target, whose requests fail unless the pods serve its new protocol, health path or PROXY header",
+        ifTargetChanges("if a target's settings change", (old, now) => old.join() !== now.join()),
+      ),
+      defineCapacityLossEffect(
+        "interrupts traffic, because another protocol needs another target group",
+        ifTargetChanges("if a target's protocol changes", ([old], [now]) => old !== now),
       ),
       defineAccessChangeEffect(
         "leaves the port's requests with the old namespace until its Service is deleted; use a new port instead",

@@ -29,7 +29,8 @@ export = async () => {
       name,
       image: AGNHOST,
       args: ["serve-hostname", `--port=${port}`, ...args],
-      // A drain loses no request: one pod stays ready, and the other serves until every node has removed it.
+      // In a drain, one pod stays ready, and the other serves until every node has removed it. That protects only new
+      // connections: after SIGTERM, your application must finish its requests, and answer with `Connection: close`.
       readinessProbe: { tcpSocket: { port } },
       lifecycle: { preStop: { sleep: { seconds: 10 } } },
       securityContext: {

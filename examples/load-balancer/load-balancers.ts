@@ -25,10 +25,10 @@ export function createLoadBalancers(
   cluster: Cluster,
   nodePorts: { web: number; stock: number },
 ): Record<string, pulumi.Output<string>> {
-  return {
-    web: createWebBalancer(cluster, nodePorts.web).dnsName,
-    stock: createStockBalancer(cluster, nodePorts.stock).dnsName,
-  };
+  const [web, stock] = [createWebBalancer(cluster, nodePorts.web), createStockBalancer(cluster, nodePorts.stock)];
+  watchTargets(cluster, "shop", web, nodePorts.web);
+  watchTargets(cluster, "stock", stock, nodePorts.stock);
+  return { web: web.dnsName, stock: stock.dnsName };
 }
 
 function getEntry(cluster: Cluster, name: string): DeclaredLoadBalancer {
@@ -53,6 +53,30 @@ function createBalancer(cluster: Cluster, entry: string, args: aws.lb.LoadBalanc
     },
     // A target group serves only one load balancer at a time.
     { provider: cluster.aws, deleteBeforeReplace: true },
+  );
+}
+
+/** Raises an alarm while no node passes the health checks of a target group. Palisade's topic needs the prefix. */
+function watchTargets(cluster: Cluster, entry: string, balancer: aws.lb.LoadBalancer, nodePort: number): void {
+  const group = pulumi.output(getEntry(cluster, entry).targetGroupArns[nodePort] ?? "");
+  new aws.cloudwatch.MetricAlarm(
+    entry,
+    {
+      name: `${prefix}-${entry}-targets`,
+      alarmDescription: `The load balancer ${entry} has no healthy target`,
+      namespace: balancer.loadBalancerType.apply((type) => `AWS/${type === "network" ? "Network" : "Application"}ELB`),
+      metricName: "HealthyHostCount",
+      dimensions: { LoadBalancer: balancer.arnSuffix, TargetGroup: group.apply((arn) => arn.replace(/.*:/, "")) },
+      statistic: "Maximum",
+      comparisonOperator: "LessThanThreshold",
+      threshold: 1,
+      period: 60,
+      evaluationPeriods: 5,
+      // A group without targets sends no metric.
+      treatMissingData: "breaching",
+      alarmActions: [cluster.outputs.alarmTopicArn],
+    },
+    { provider: cluster.aws },
   );
 }
 

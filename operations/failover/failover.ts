@@ -12,6 +12,7 @@ import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubern
 import { resumeCronJobs } from "../rehearsal/cron-jobs";
 import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
+import { checkDeclaredTargetHealth } from "../target-health";
 import { createPvcFromVolumeOrSnapshot, type NewVolume } from "../volumes/binding";
 import type { PvcWithRestoreSource } from "../volumes/choice";
 import { endPvcReplacements, planPvcDeletions, requirePromisedPvcs, requireUnchangedPvcs } from "../volumes/decisions";
@@ -285,6 +286,9 @@ function planWorkloads(
       const minutes = ignoreUnready ? 0 : READY_TIMEOUT_MINUTES;
       const unready = await awaitReadiness(operations, { ...contents, mounted }, minutes);
       for (const problem of unready) reportFailure(problem);
+      const { account, loadBalancers } = operations.plan;
+      const [areHealthy, targets] = await checkDeclaredTargetHealth(account.region, loadBalancers);
+      if (!areHealthy) notes.push(`Warning: your load balancers may not serve: ${targets}`);
       const claims = contents.claims.map(({ manifest }) => manifest);
       for (const object of [...claims, ...contents.secrets, ...contents.objects]) await cluster.linkOwners(object);
       await requirePromisedPvcs(cluster, config.environment, outcomes).catch((error: unknown) => {

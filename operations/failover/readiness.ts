@@ -1,7 +1,7 @@
 /** Finds what keeps a cluster from serving its applications, without changing anything. */
 import { groupByKey } from "../../model/grouping";
 import type { Plan } from "../../model/plan";
-import { checkGatewayTargetHealth } from "../gateways";
+import { checkGatewayTargetHealth } from "../target-health";
 import { findCertificateProblem, type KubernetesWorkload, readDesiredAndReadyPodCounts } from "../kubernetes/add-ons";
 import { hasReadyCondition, type ObjectWithConditions } from "../kubernetes/api";
 import { isFluxSource, readFluxStates } from "../kubernetes/flux";

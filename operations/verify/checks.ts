@@ -19,6 +19,7 @@ import { planGateways } from "../../model/applications";
 import { getLogGroupName } from "../../model/arns";
 import { VERIFY_COMMAND_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
 import { DEFAULT_DENY_POLICY } from "../../model/kubernetes/pod-isolation";
+import { planLoadBalancers } from "../../model/network/load-balancers";
 import type { ByteStream } from "../../pki/age-stream";
 import { isAllowAllRule } from "../../policy/kubernetes/allow-all";
 import { isRequirementEnforced, REQUIREMENTS } from "../../policy/requirements";
@@ -26,7 +27,7 @@ import { formatCliCommand } from "../../policy/spelling";
 import { callAwsWithErrorContext } from "../aws-call";
 import { createClient, SLOW_CALL_OPTIONS } from "../aws-client";
 import type { ClusterInspectionOptions } from "../certificates/inspect";
-import { checkGatewayTargetHealth } from "../gateways";
+import { checkDeclaredTargetHealth, checkGatewayTargetHealth } from "../target-health";
 import {
   findKubernetesObject,
   type KubernetesApiConnection,
@@ -407,6 +408,12 @@ export async function verifyGatewayHealthAndAccessLogs(context: VerifyContext): 
       return [false, `no request of the ${kind} gateway in ${group} after ${seconds} s`];
   }
   return [true, detail];
+}
+
+/** Reports the targets of a team's own load balancers. The check always passes. */
+export async function warnOfUnhealthyTargets({ config }: VerifyContext): Promise<VerifyCheckOutcome> {
+  const [isOk, detail] = await checkDeclaredTargetHealth(config.account.region, planLoadBalancers(config));
+  return [true, isOk ? detail : `warning: ${detail}`];
 }
 
 /**

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { KUBE_BENCH_ADD_ON } from "../../model/add-ons/kube-bench";
 import { planGateways } from "../../model/applications";
 import { VERIFY_COMMAND_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
+import { planLoadBalancers } from "../../model/network/load-balancers";
 import { chooseImageReferenceToPull } from "../../model/registries";
 import { WARNING_DAYS } from "../../model/talos-access";
 import { issueClientCertificateAndKey } from "../../pki/client-certificate";
@@ -27,6 +28,7 @@ import {
   verifyPrivilegedPodsRejected,
   verifySecretsEncrypted,
   verifyTls12Rejected,
+  warnOfUnhealthyTargets,
 } from "./checks";
 import { listPlannedSensors, verifySensorsRun } from "./sensors";
 
@@ -119,6 +121,9 @@ function runVerifyChecks(
     ...(planGateways(context.config).length === 0
       ? []
       : [toResultRow("K8S-22", "gateways answer and log", verifyGatewayHealthAndAccessLogs(context))]),
+    ...(planLoadBalancers(context.config).length === 0
+      ? []
+      : [toResultRow("K8S-25", "load balancers have targets", warnOfUnhealthyTargets(context))]),
     toResultRow(
       "CRT-07",
       `${WARNING_DAYS} days left, CAs a year`,

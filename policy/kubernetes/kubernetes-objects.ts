@@ -117,9 +117,12 @@ export function isNamespace(object: KubernetesObject): boolean {
   return isKind(object, "/Namespace");
 }
 
+/** The annotation of a Namespace that lists its node ports in `network.loadBalancers`, separated by commas. */
+export const NODE_PORTS_ANNOTATION = "palisade/node-ports";
+
 /** Returns whether an object is a Namespace with a target in the stack file's `network.loadBalancers`. */
 export function isTargetNamespace(object: KubernetesObject): boolean {
-  const nodePorts = getAtPath(object.body, "metadata", "annotations", "palisade/node-ports");
+  const nodePorts = getAtPath(object.body, "metadata", "annotations", NODE_PORTS_ANNOTATION);
   return isNamespace(object) && typeof nodePorts === "string";
 }
 

@@ -1,5 +1,5 @@
 /** Derives the connections that objects imply beyond their namespace, whether or not network policies allow them. */
-import type { KubernetesObject } from "../kubernetes/kubernetes-objects";
+import { type KubernetesObject, NODE_PORTS_ANNOTATION } from "../kubernetes/kubernetes-objects";
 import { appendToMapList } from "../stack/stack";
 import { getAtPath, listNestedStrings, type ResourceValue, toArrayOrEmpty } from "../stack/value";
 import type { AccountPermissions } from "./api-access";
@@ -26,7 +26,7 @@ export interface Connection {
   readonly purpose: string;
   /** What else the reader should know if the connection is blocked, as a sentence without a full stop. */
   readonly remark?: string | undefined;
-  readonly from: Workload | "kubernetes-api";
+  readonly from: Workload | "kubernetes-api" | "load-balancer";
   readonly to: Workload | UnseenPods | "kubernetes-api" | "aws";
   /** The ports to open. */
   readonly ports: readonly ContainerPort[];
@@ -77,7 +77,32 @@ export function listImpliedConnections(context: TrafficContext): readonly Connec
         ...readNames(workload).flatMap((name) => listNamedConnections(context, workload, name)),
       ];
     });
-  return [...listApiServerConnections(context), ...ofWorkloads];
+  return [...listApiServerConnections(context), ...listLoadBalancerConnections(context), ...ofWorkloads];
+}
+
+/** Returns the connections to the pods behind the node ports that `network.loadBalancers` declares. */
+function listLoadBalancerConnections(context: TrafficContext): readonly Connection[] {
+  return context
+    .listOfKind("/Service")
+    .filter(context.isSubject)
+    .flatMap((object) => {
+      const namespace = context.find("/Namespace", undefined, String(object.namespace));
+      const declared = String(getAtPath(namespace?.body, "metadata", "annotations", NODE_PORTS_ANNOTATION)).split(",");
+      return toArrayOrEmpty(getAtPath(object.body, "spec", "ports")).flatMap((entry) => {
+        const nodePort = getAtPath(entry, "nodePort");
+        if (typeof nodePort !== "number" || !declared.includes(String(nodePort))) return [];
+        return context.workloads.listBackends(object).map(
+          ({ workload, targets }): Connection => ({
+            object,
+            purpose: `is called by a load balancer on the node port ${nodePort}`,
+            remark: "Its requests and health checks are dropped",
+            from: "load-balancer",
+            to: workload,
+            ports: targets.filter((one) => one.servicePort === getAtPath(entry, "port") && one.protocol === "TCP"),
+          }),
+        );
+      });
+    });
 }
 
 /** Returns the Services that the API server calls. */

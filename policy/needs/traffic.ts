@@ -55,18 +55,19 @@ export const findBlockedTraffic: NeedFinder = (needsContext) => {
   ];
 };
 
-function toPeer(end: End): PodSelection | "kubernetes-api" | "aws" {
-  if (typeof end === "string") return end;
+/** What network policies see of the ends that aren't pods. A node relays a load balancer's request as "world". */
+const ENTITIES = { "kubernetes-api": "kube-apiserver", aws: "aws", "load-balancer": "world" } as const;
+
+function toPeer(end: End): PodSelection | (typeof ENTITIES)[keyof typeof ENTITIES] {
+  if (typeof end === "string") return ENTITIES[end];
   return "pods" in end ? end.pods : { namespace: end.namespace, labels: {} };
 }
 
-/** Returns the flows by which the network policies at a connection's ends see it. The API and AWS have no policies. */
+/** Returns the flows by which the network policies at a connection's ends see it. Only pods have policies. */
 function listFlows({ from, to }: Connection, port: ContainerPort): readonly QueriedFlow[] {
   const view = (direction: TrafficDirection, ownEnd: End, otherEnd: End): readonly QueriedFlow[] => {
     const [own, peer] = [toPeer(ownEnd), toPeer(otherEnd)];
-    return typeof own === "string"
-      ? []
-      : [{ ...port, direction, own, peer: peer === "kubernetes-api" ? "kube-apiserver" : peer }];
+    return typeof own === "string" ? [] : [{ ...port, direction, own, peer }];
   };
   return [...view("egress", from, to), ...view("ingress", to, from)];
 }
@@ -106,7 +107,7 @@ function toSelector(context: TrafficContext, end: End, home?: string): SettingVa
 
 /** Returns the part of an entry's name that stands for an end. */
 function nameEnd(context: TrafficContext, end: End, home: string): string {
-  if (typeof end === "string") return end === "aws" ? end : "kubernetes";
+  if (typeof end === "string") return end === "kubernetes-api" ? "kubernetes" : end;
   const labels = chooseLabels(context, end);
   return namePods(end.namespace === home ? labels : { "": end.namespace, ...labels });
 }

@@ -3,6 +3,9 @@ import { type CheckResult, fail, type PolicyResult, toPolicyResults } from "../d
 import type { EquivalentNetworkInterfaces } from "../reachability/network";
 import type { ReachabilityAnalysis } from "../reachability/port-matrix-comparison";
 import { describeTrafficSet, isTrafficEmpty, portRangeToTraffic, subtractTraffic } from "../reachability/traffic";
+import { LISTENER_RULE } from "../stack/aws-types";
+import type { StackView } from "../stack/stack";
+import { getAtPath, toArrayOrEmpty } from "../stack/value";
 import { findLoadBalancerEntryName, readPalisadeRoleTag } from "./security-group-rules";
 
 /**
@@ -10,11 +13,15 @@ import { findLoadBalancerEntryName, readPalisadeRoleTag } from "./security-group
  * entry declares. Such a load balancer gets no traffic through, and any other member of the group would reach the node
  * ports without passing a listener.
  */
-export function checkDeclaredLoadBalancers(analysis: ReachabilityAnalysis): readonly PolicyResult[] {
+export function checkDeclaredLoadBalancers(stack: StackView, analysis: ReachabilityAnalysis): readonly PolicyResult[] {
   const places = new Set(analysis.network.spots.map(({ place }) => place));
   const results = [...places].flatMap((place) =>
     place.owners.flatMap(({ urn }) =>
-      toPolicyResults(urn, [...checkMember(analysis, place), ...checkListeners(analysis, place)]),
+      toPolicyResults(urn, [
+        ...checkMember(analysis, place),
+        ...checkListeners(analysis, place),
+        ...checkSignIn(stack, analysis, place),
+      ]),
     ),
   );
   // A resource has a place in each of its subnets, which all give the same results.
@@ -58,4 +65,25 @@ function checkListeners(
         "Add the TCP port to the entry's ports in the stack file, or remove the listener.",
       );
     });
+}
+
+/** Reports an ALB that signs users in, but may not call their identity provider. An unknown action doesn't count. */
+function checkSignIn(
+  stack: StackView,
+  { network, matrix }: ReachabilityAnalysis,
+  place: EquivalentNetworkInterfaces,
+): readonly CheckResult[] {
+  const name = findLoadBalancerEntryName(place.role);
+  if (name === undefined || matrix?.flows.some(([from, to]) => from === place.role && to === "internet")) return [];
+  const actions = network.forwards
+    .filter(({ balancer }) => place.resources.includes(balancer))
+    .flatMap(({ listener }) => [listener, ...stack.referrers(listener, LISTENER_RULE, "listenerArn").resources])
+    .flatMap(({ props }) => toArrayOrEmpty(props["defaultActions"] ?? props["actions"]));
+  if (!actions.some((action) => /^authenticate-/.test(String(getAtPath(action, "type"))))) return [];
+  return [
+    fail(
+      `signs users in, but its entry ${name} in network.loadBalancers doesn't let it call the identity provider`,
+      "Set signIn: true in the entry, which needs subnets: public. Otherwise, each sign-in fails with the status 500.",
+    ),
+  ];
 }

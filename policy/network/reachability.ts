@@ -76,7 +76,7 @@ export const networkMatchesPortMatrixPolicy = defineStackPolicy({
       ...reportEmptySubnetGroups(stack),
       ...reportUnreachableDatabaseSubnetServices(stack),
       ...checkDestinationSubnetsAndPortsMatch(stack, matrix),
-      ...checkDeclaredLoadBalancers(analysis),
+      ...checkDeclaredLoadBalancers(stack, analysis),
       ...analysis.differences.map((difference) => evaluateDifference(analysis, environment, difference)),
       ...listSideEffects(analysis).map((connection) => ({ urn: environment.urn, ...exempt(SIDE_EFFECT, connection) })),
     ];

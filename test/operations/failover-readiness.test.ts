@@ -1,12 +1,12 @@
 import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
 import type { Plan } from "../../model/plan";
 import { describeUnreadyObjects } from "../../operations/failover/readiness";
-import { checkGatewayTargetHealth } from "../../operations/gateways";
+import { checkGatewayTargetHealth } from "../../operations/target-health";
 import { findKubernetesObject, listKubernetesObjectPages } from "../../operations/kubernetes/api";
 import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
 import { buildPvc } from "./memory-cluster";
 
-jest.mock("../../operations/gateways");
+jest.mock("../../operations/target-health");
 jest.mock("../../operations/kubernetes/api", () => ({
   ...jest.requireActual("../../operations/kubernetes/api"),
   findKubernetesObject: jest.fn(),

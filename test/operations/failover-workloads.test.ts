@@ -80,7 +80,7 @@ async function failOver(saved: readonly TestObject[], running: readonly TestObje
   let hasWrittenDns = false;
   const operations: FailoverOperations = {
     config: { ...prodConfig, standby: { stage: "workloads" } },
-    plan: { account: {}, gateways: [] } as unknown as Plan,
+    plan: { account: {}, gateways: [], loadBalancers: [] } as unknown as Plan,
     cluster: new KubernetesObjectClient(memory.deployed),
     deploy: async (stage) => {
       hasWrittenDns ||= stage === "active";

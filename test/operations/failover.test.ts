@@ -1,5 +1,5 @@
 import type { StandbyStage } from "../../config/schema/standby-schema";
-import { buildPlan } from "../../model/plan";
+import { buildPlan, type Plan } from "../../model/plan";
 import { readFailoverObjectsFromBackup } from "../../operations/failover/contents";
 import {
   type FailoverOperations,
@@ -13,9 +13,11 @@ import { describeUnreadyObjects } from "../../operations/failover/readiness";
 import { chooseVolumeOrSnapshotForEachPvc, type PvcRestoreSourceOptions } from "../../operations/failover/sources";
 import { inspectStandby } from "../../operations/failover/standby-state";
 import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
+import { AwsTargetGroups } from "../../operations/reconcile/api-targets";
 import { type EbsVolumeOrSnapshot, listEbsVolumesAndSnapshots } from "../../operations/volumes/sources";
 import { convertToCel, evaluateCelExpression } from "../../policy/admission/cel";
 import { prodConfig } from "../support/model/environments";
+import { LOAD_BALANCERS } from "../support/model/node-ports";
 import { buildNewVolumes, buildPvc, buildSource, buildVolume, MemoryCluster, storeObjects } from "./memory-cluster";
 
 jest.mock("../../operations/kubernetes/api");
@@ -168,13 +170,15 @@ describe("the source of a PVC", () => {
 });
 
 describe("the steps", () => {
-  const plan = buildPlan(prodConfig);
+  let plan: Plan;
+  let advice: readonly string[];
   let memory: MemoryCluster;
   let adoptions: boolean[];
   let onDeploy: (stage: string) => Promise<void>;
 
   beforeEach(() => {
     memory = new MemoryCluster();
+    plan = buildPlan(prodConfig);
     adoptions = [];
     onDeploy = async () => {};
     jest.mocked(describeUnreadyObjects).mockResolvedValue([]);
@@ -215,7 +219,9 @@ describe("the steps", () => {
       {},
     );
     const problems: string[] = [];
-    for (const { run } of planFailover(effects, restoration, choices).steps) await run((one) => problems.push(one));
+    const { steps, afterwards } = planFailover(effects, restoration, choices);
+    for (const { run } of steps) await run((one) => problems.push(one));
+    advice = afterwards;
     return problems;
   }
 
@@ -307,6 +313,14 @@ describe("the steps", () => {
     const effects = { config: { ...prodConfig, applications: { ...prodConfig.applications, ...gateway } }, plan };
     const { steps, afterwards } = planFailover(effects as FailoverOperations, undefined, {});
     expect([steps[0]?.text, afterwards[0]]).toEqual([expect.stringMatching(step), expect.stringMatching(advice)]);
+  });
+
+  test("only warn of a team's unhealthy targets", async () => {
+    plan = buildPlan({ ...prodConfig, network: { ...prodConfig.network, loadBalancers: LOAD_BALANCERS } });
+    jest.spyOn(AwsTargetGroups.prototype, "list").mockResolvedValue([{ arn: "", states: { a: "unhealthy" } }]);
+    expect(await failOver()).toEqual([]);
+    expect(memory.changes).toContain("up active");
+    expect(advice.join()).toContain("Warning: your load balancers may not serve: front:30050: 0 of 1 healthy");
   });
 
   test("go on after a failed up only with --ignore-unready, and never after an interrupted one", async () => {

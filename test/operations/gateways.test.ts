@@ -2,9 +2,15 @@ import { loadEnvironment } from "../../cli/lib/environment";
 import { planGateways } from "../../model/applications";
 import { listGatewayTargetGroupNames } from "../../model/control-plane/cluster-target";
 import { planGatewayObjects } from "../../model/kubernetes/gateway";
+import { planLoadBalancers } from "../../model/network/load-balancers";
 import { AwsTargetGroups } from "../../operations/reconcile/api-targets";
 import { readStatusRows } from "../../operations/status";
-import { type VerifyContext, verifyGatewayHealthAndAccessLogs } from "../../operations/verify/checks";
+import {
+  type VerifyContext,
+  verifyGatewayHealthAndAccessLogs,
+  warnOfUnhealthyTargets,
+} from "../../operations/verify/checks";
+import { LOAD_BALANCERS } from "../support/model/node-ports";
 import { selectReleasedSample } from "../support/stack/released-samples";
 
 jest.mock("@aws-sdk/client-cloudwatch-logs", () => ({ paginateFilterLogEvents: () => [] }));
@@ -16,6 +22,16 @@ const planBoth = (exposure: "networks" | "internet") =>
   planGateways({ ...config, applications: { ...config.applications, exposure, secondGateway } });
 const gateways = planBoth("networks");
 const HEALTHY = [{ arn: "", states: { a: "healthy" } }];
+const fail = () => Promise.reject(new Error("down"));
+const sources = {
+  health: fail,
+  backups: fail,
+  restoreTest: fail,
+  refreshes: fail,
+  alarms: fail,
+  volumes: fail,
+  readsReplicas: true,
+};
 
 test.each<[Record<string, string> | undefined, string, string]>([
   [{ a: "healthy", b: "initial", c: "draining" }, "ok", "1 of 3 healthy, b initial, c draining"],
@@ -28,21 +44,25 @@ test.each<[Record<string, string> | undefined, string, string]>([
     .spyOn(AwsTargetGroups.prototype, "list")
     .mockResolvedValueOnce(HEALTHY)
     .mockResolvedValueOnce(states ? [{ arn: "", states }] : []);
-  const fail = () => Promise.reject(new Error("down"));
-  const sources = {
-    health: fail,
-    backups: fail,
-    restoreTest: fail,
-    refreshes: fail,
-    alarms: fail,
-    volumes: fail,
-    readsReplicas: true,
-  };
   expect(await readStatusRows({ ...plan, gateways }, sources)).toContainEqual({
     name: "gateways",
     state,
     detail: expect.stringContaining(`internal: 1 of 1 healthy; public: ${detail}`),
   });
+});
+
+test.each([
+  [async () => HEALTHY, "ok", "front:30050: 1 of 1 healthy"],
+  [async () => [{ arn: "", states: { a: "unhealthy" } }], "warning", "0 of 1 healthy, a unhealthy; see"],
+  [async () => [], "warning", "no target group palisade-prod-http30050"],
+  [fail, "warning", "down"],
+])("status and verify only warn of a team's targets %#", async (list, state, detail) => {
+  jest.spyOn(AwsTargetGroups.prototype, "list").mockImplementation(list);
+  const declared = { ...config, network: { ...config.network, loadBalancers: LOAD_BALANCERS } };
+  const rows = await readStatusRows({ ...plan, loadBalancers: planLoadBalancers(declared) }, sources);
+  expect(rows).toContainEqual({ name: "load balancers", state, detail: expect.stringContaining(detail) });
+  const [holds, seen] = await warnOfUnhealthyTargets({ config: declared } as VerifyContext);
+  expect([holds, seen.startsWith("warning: "), seen.includes(detail)]).toEqual([true, state === "warning", true]);
 });
 
 test("verify fails for a healthy gateway whose access log doesn't arrive", async () => {

@@ -8,7 +8,7 @@ import { compareWithBaseline, parseBaselineReport } from "../../../cli/review/ba
 import { assessChangeImpact } from "../../../cli/review/impact";
 import { createFindingLocator } from "../../../cli/review/locations";
 import { normalizeInputsForDigest } from "../../../cli/review/stable-inputs";
-import { summarizeGateReport } from "../../../cli/review/summary";
+import { describeUpRisk, summarizeGateReport } from "../../../cli/review/summary";
 import { createResource, type FixtureProperties } from "../../support/policy/fixture";
 import { createScriptedResource, reportOf } from "./reports";
 
@@ -55,6 +55,56 @@ const unknown = (inputs: FixtureProperties = {}) => create("aws:qldb/ledger:Ledg
 const logs = (inputs: FixtureProperties) => create("aws:cloudwatch/logGroup:LogGroup", "shop", inputs);
 const BUCKET = "aws:s3/bucket:Bucket";
 const ORDERS = "rds.Instance orders";
+
+describe("a replacement that is only possible", () => {
+  const acl = (action: string) => create("aws:wafv2/webAcl:WebAcl", "shop", { name: "shop", rules: [{ action }] });
+  const guarded = (inputs: FixtureProperties) => database(inputs, { protect: true });
+
+  it.each([
+    ["under a fixed name", acl("block"), acl("count"), "Access", ""],
+    ["with protected data", guarded({}), guarded({ timezone: "UTC" }), "Other", ""],
+    ["with unprotected data", database(), database({ timezone: "UTC" }), "Data", "up may delete data"],
+  ])("%s gets a line without advice, and the right headline", (_, before, now, section, headline) => {
+    const baseline = parseBaselineReport(JSON.stringify(reportOf([before])), "test");
+    if ("wrong" in baseline) throw new Error(baseline.wrong);
+    expect(describeUpRisk(reportOf([now]), compareWithBaseline(reportOf([now]), baseline))).toBe(headline);
+    expect(compare([before], [now], section)).toEqual([expect.stringMatching(/^(?!.*up fails).* may .*replace/)]);
+  });
+});
+
+it.each([
+  ["aws:lb/listener:Listener", "defaultActions"],
+  ["aws:alb/listenerRule:ListenerRule", "actions"],
+])("a removed sign-in of %s counts as access", (type, input) => {
+  const withActions = (...types: readonly string[]) =>
+    create(type, "shop", { [input]: types.map((one) => ({ type: one })) });
+  const lines = compare([withActions("authenticate-oidc", "forward")], [withActions("forward")], "Access");
+  expect(lines).toEqual([expect.stringContaining("authenticate-oidc")]);
+});
+
+it.each([
+  [[], ["m6id.large instances"], 563, "the difference is unknown, because m6id.large instances have no price"],
+  [["m6id.large instances"], [], 900, "the difference is unknown, because m6id.large instances have no price"],
+  [undefined, ["m6id.large instances"], 563, "the difference is unknown, because m6id.large instances have no price"],
+  [
+    ["g5.xlarge instances"],
+    ["g5.xlarge instances"],
+    563,
+    "the difference is unknown, because g5.xlarge instances have no price",
+  ],
+  [["g5.xlarge instances"], ["g5.xlarge instances"], 900, "+72 USD a month (828 → 900)"],
+])("without prices for %j and then for %j, a cost of %d USD is no saving", (old, costs, monthlyCost, expected) => {
+  const { notEvaluated, ...plain } = reportOf([]);
+  const before = { ...plain, monthlyCost: 828, ...(old && { notEvaluated: { ...notEvaluated, costs: old } }) };
+  const baseline = parseBaselineReport(JSON.stringify(before), "test");
+  if ("wrong" in baseline) throw new Error(baseline.wrong);
+  const report = { ...plain, monthlyCost, notEvaluated: { ...notEvaluated, costs } } as ReturnType<typeof reportOf>;
+  const { sections } = summarizeGateReport(report, compareWithBaseline(report, baseline), {
+    code: String,
+    text: String,
+  });
+  expect(sections.find(({ title }) => title.startsWith("Cost"))?.lines).toEqual([expected]);
+});
 
 describe("data", () => {
   const kept = { backupRetentionPeriod: 7 };

@@ -16,11 +16,16 @@ function compare(key: string, before: SettingValue, after: SettingValue) {
 }
 
 const BLOG = "gitOps.repositories[blog]";
+const TARGETS = "network.loadBalancers[shop].targets";
 const permit = (...actions: readonly string[]) => [{ actions, resources: ["arn:aws:sqs:::jobs"] }];
 
 it.each<[string, SettingValue, SettingValue, RegExp]>([
   ["network.nat", "per-zone", "single", /per-zone → single: .* through eu-central-1b: if that zone fails, no zone/],
   ["kubernetes.dnsReplicas", null, 4, /unset → 4: runs 4 CoreDNS pods$/],
+  [TARGETS, ["shop:30050 HTTP /a"], ["shop:30050 HTTP /b"], /: changes a target, whose requests fail unless [^;]*$/],
+  [TARGETS, ["shop:30050 TCP"], ["shop:30050 TCP PROXY"], /: changes a target, .* PROXY header$/],
+  [TARGETS, ["shop:30050 HTTP"], ["shop:30050 HTTPS"], /^(?!.*dropped).*needs another target group/],
+  [TARGETS, ["shop:30050 HTTP"], ["shop:30051 HTTP"], /the added targets; ends the traffic to the dropped targets$/],
   ["network.nat", "single", "per-zone", /outgoing addresses change$/],
   ["tags", { team: "a", owner: "x" }, { team: "b", owner: "x" }, /^tags \(team a → b\): changes the tags/],
   [`${BLOG}.tag`, "v1", "v2", /v1 → v2: lets Flux apply another revision, whose objects the gate doesn't see$/],

@@ -3,9 +3,13 @@
  * groups and network ACLs, and HAProxy as the load balancers. The tests build on each other. Every address is one of
  * the lab, whose network has no link to the machine's.
  */
+import { execFileSync } from "node:child_process";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { LoadBalancerConfig } from "../../../config/schema/load-balancer-schema";
+import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
 import { buildNamespaceObjects, type NamespaceOptions } from "../../../model/kubernetes/namespace";
 import type { KubernetesObject } from "../../../model/kubernetes/object";
 import { GatewayPool } from "../../rigs/drills/gateway-pool";
@@ -16,9 +20,10 @@ import { addHost } from "../../rigs/lab/host";
 import type { Lab } from "../../rigs/lab/lab";
 import { freeAddress, plannedCluster } from "../../rigs/lab/planned-cluster";
 import { WebBalancer } from "../../rigs/lab/web-balancer";
+import { applyFix, readPrintedFixes } from "../providers/printed-fixes";
 import { buildProbe, CiliumCluster, retry } from "./cilium-cluster";
 import { CLIENT, sendLoad, startNodes, WORKERS } from "./gateway-site";
-import { recordExample } from "./shop-fixtures";
+import { recordExample, recordProgram } from "./shop-fixtures";
 
 const NODE_PORTS = { web: 30050, stock: 30060, blog: 30070 } as const;
 /** A second team's entry, beside those of the example. */
@@ -34,6 +39,7 @@ const BLOG: LoadBalancerConfig = {
 const WHOLE = "5000000 bytes";
 const DROPPED = "dropped";
 const CURL_TIMEOUT = 28;
+const WEB_PODS = "pods --namespace=shop --selector=app=web";
 
 let site: Site;
 let lab: CiliumCluster;
@@ -58,7 +64,7 @@ async function download(from: Lab["inside"], address: string, port: number): Pro
 
 /** Calls the node port of `web` on both workers. A new policy takes a moment to reach them. */
 async function expectAnswers(from: Lab["inside"], ofPodsNode: string, ofOtherNode = ofPodsNode): Promise<void> {
-  const hosts = await lab.get("pods --namespace=shop --selector=app=web", ".items[*].status.hostIP");
+  const hosts = await lab.get(WEB_PODS, ".items[*].status.hostIP");
   expect(hosts).toHaveLength(1);
   const nodes = [...hosts, ...WORKERS.map(findAddress).filter((address) => !hosts.includes(address))];
   await retry(async () => {
@@ -108,16 +114,25 @@ async function listLost(during: string, work: () => Promise<unknown>, keepAlive 
   return lost;
 }
 
+/** Lets the example's pods run the probe, because the lab can't pull their image. */
+function runProbes(objects: readonly KubernetesObject[]): readonly KubernetesObject[] {
+  const text = JSON.stringify(objects).replaceAll(/"image":"[^"]+"/g, `"image":"${PROBE}"`);
+  return JSON.parse(text.replaceAll(/"args":\[[^\]]*"--port=(\d+)"[^\]]*\]/g, '"args":["serve","$1"]'));
+}
+
+function applyWithOnePod(objects: readonly KubernetesObject[]): Promise<string> {
+  return lab.apply(...JSON.parse(JSON.stringify(objects).replaceAll(/"replicas":\d+/g, '"replicas":1')));
+}
+
 beforeAll(async () => {
   const { stackFile, objects } = recordExample("load-balancer");
   loadBalancers = [...(validateAndPlanEnvironment(stackFile).config.network.loadBalancers ?? []), BLOG];
-  // The lab can't pull the example's image, so its pods run the probe.
-  const text = JSON.stringify(objects).replaceAll(/"image":"[^"]+"/g, `"image":"${PROBE}"`);
-  example = JSON.parse(text.replaceAll(/"args":\[[^\]]*"--port=(\d+)"[^\]]*\]/g, '"args":["serve","$1"]'));
+  example = runProbes(objects);
 
   // The nodes start from a stack file without the entries.
   const settings = {
     "controlPlane.count": 1,
+    "network.defaultDeny": true,
     protection: { disposable: true },
     "applications.images": ["lab.invalid/"],
   };
@@ -162,8 +177,7 @@ describe("with two workers and one pod", () => {
     });
     await lab.enforceNetworkAcls();
     await lab.install("team-isolation");
-    const withOnePod = JSON.parse(JSON.stringify(example).replaceAll(/"replicas":\d+/g, '"replicas":1'));
-    await retry(() => lab.apply(...withOnePod.filter((object: KubernetesObject) => !isWebPolicy(object))));
+    await retry(() => applyWithOnePod(example.filter((object) => !isWebPolicy(object))));
     await awaitRollout();
   });
 
@@ -192,6 +206,37 @@ describe("with two workers and one pod", () => {
     for (const _ of WORKERS) expect(await download(client, balancers.shop.address, 443)).toBe(WHOLE);
   });
 
+  test("a new container port drops packets, as the preview warns, and its printed entry restores them", async () => {
+    const project = copyExampleProject("load-balancer");
+    const files = { program: join(project, "index.ts"), stackFile: join(project, "Pulumi.staging.yaml") };
+    const listFixes = () =>
+      readPrintedFixes(
+        String(execFileSync(process.execPath, [...PALISADE_NODE_ARGS, "preview", "staging"], { cwd: project })),
+      );
+    const deploy = async (objects = runProbes(recordProgram(project, "staging"))): Promise<void> => {
+      // `kubectl apply` would merge the Service's ports by their numbers, and keep the old one.
+      await lab.kubectl("delete service web --namespace=shop");
+      await retry(() => applyWithOnePod(objects));
+      await awaitRollout();
+      await retry(async () => expect(await lab.get(WEB_PODS, ".items[*].metadata.name")).toHaveLength(1), 90);
+    };
+    writeFileSync(files.program, readFileSync(files.program, "utf8").replace('run("web", 8080)', 'run("web", 3000)'));
+    const fixes = listFixes();
+    expect(fixes).toMatchObject([{ lines: expect.arrayContaining([expect.stringContaining("3000")]) }]);
+    await deploy();
+    await expectAnswers(balancers.shop.host, DROPPED);
+    await expectHealth(balancers.shop, "unhealthy");
+    for (const fix of fixes) applyFix(files, fix);
+    expect(listFixes()).toEqual([]);
+    await deploy();
+    await expectAnswers(balancers.shop.host, WHOLE);
+    await expectHealth(balancers.shop, "healthy");
+    await deploy(example);
+    await lab.kubectl("delete ciliumnetworkpolicy allow-load-balancer-to-web --namespace=shop");
+    await expectAnswers(balancers.shop.host, WHOLE);
+    rmSync(project, { recursive: true });
+  });
+
   test("a host outside the security group is dropped, as is another entry's load balancer", async () => {
     const neighbor = await addHost(site.cluster.lab, freeAddress(site.plan, "public", 6));
     for (const host of [neighbor, balancers.blog.host, client, site.bastion]) await expectAnswers(host, DROPPED);
@@ -209,7 +254,7 @@ describe("with two workers and one pod", () => {
     await retry(() => lab.apply(...objects));
     await lab.kubectl("wait pods --all --namespace=blog --for=condition=Ready --timeout=5m");
     const direct = [
-      ...(await lab.get("pods --namespace=shop --selector=app=web", ".items[*].status.podIP")),
+      ...(await lab.get(WEB_PODS, ".items[*].status.podIP")),
       ...(await lab.get("service web --namespace=shop", ".spec.clusterIP")),
     ];
     const targets = [
@@ -277,7 +322,7 @@ describe("with two pods, a client with 50 requests a second", () => {
 
   test("loses none during a rollout", async () => {
     const lost = await listLost("a rollout", async () => {
-      const old = await lab.get("pods --namespace=shop --selector=app=web", ".items[*].metadata.name");
+      const old = await lab.get(WEB_PODS, ".items[*].metadata.name");
       await lab.kubectl("rollout restart deployment/web --namespace=shop");
       await awaitRollout();
       await lab.kubectl("wait pods --namespace=shop --for=delete --timeout=2m", ...old);
@@ -298,7 +343,7 @@ describe("with two pods, a client with 50 requests a second", () => {
   }, 1_200_000);
 
   test("loses none while a worker with one of the pods is drained and replaced", async () => {
-    const hosts = await lab.get("pods --namespace=shop --selector=app=web", ".items[*].status.hostIP");
+    const hosts = await lab.get(WEB_PODS, ".items[*].status.hostIP");
     const old = WORKERS.find((worker) => hosts.includes(findAddress(worker))) ?? "";
     const lost = await listLost("a worker's replacement", async () => {
       await pool.launch("worker-3");

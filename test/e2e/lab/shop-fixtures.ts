@@ -49,7 +49,7 @@ export function recordHello(): readonly KubernetesObject[] {
 }
 
 /** Previews a project, and returns the objects that its program adds to the cluster, with the Namespaces first. */
-function recordProgram(project: string, environment: string): readonly KubernetesObject[] {
+export function recordProgram(project: string, environment: string): readonly KubernetesObject[] {
   execFileSync(process.execPath, [...PALISADE_NODE_ARGS, "preview", environment], { cwd: project });
   const state = JSON.parse(readFileSync(join(project, ".palisade", environment, "state.json"), "utf8")) as StackExport;
   return state.deployment.resources

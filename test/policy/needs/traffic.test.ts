@@ -46,6 +46,28 @@ const createCiliumPolicy = (spec: FixtureProperties) =>
 
 const [web, db] = [{ app: "web" }, { app: "db" }];
 
+describe("a Service on a declared node port", () => {
+  const loadBalancers = [{ name: "shop", targets: [{ namespace: "shop", nodePort: 30050 }] }] as never;
+  const serve = (nodePort: number) => [
+    createWorkload("web"),
+    createService("web", [{ port: 80, targetPort: 8080, nodePort }], { type: "NodePort" }),
+  ];
+  const entry = (port: number) => ({ from: "load-balancer", to: web, ports: [port] }) as const;
+
+  test.each([
+    ["no entry", {}],
+    ["the Service's port in its entry", { web: entry(80) }],
+    ["an entry for other pods", { web: { ...entry(8080), to: db } }],
+  ])("needs its container's port, with %s", (_, shop) => {
+    expect(advise(serve(30050), { loadBalancers, allow: { shop } })).toEqual({ "load-balancer-to-web": entry(8080) });
+  });
+
+  test("needs nothing with the entry, or on a port that isn't declared", () => {
+    expect(listMessages(serve(30050), { loadBalancers, allow: { shop: { web: entry(8080) } } })).toEqual([]);
+    expect(listMessages(serve(30051), { loadBalancers })).toEqual([]);
+  });
+});
+
 describe("a Service that the API server calls", () => {
   const server = [
     createWorkload("web", { container: { ports: [{ name: "hook", containerPort: 9443 }] } }),

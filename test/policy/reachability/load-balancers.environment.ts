@@ -121,6 +121,21 @@ test("declared load balancers pass, also with a port and a target that no listen
   expect(listFindings(served)).toEqual([]);
 });
 
+test.each([
+  ["shop", "authenticate-oidc", []],
+  ["office", "forward", []],
+  ["office", "authenticate-oidc", [expect.stringMatching(/^office-443: signs users in, but its entry office/)]],
+])("the load balancer %s with the action %s in a rule has the findings %j", (name, type, expected) => {
+  const { resources } = served.deployment;
+  const listener = resources.find(({ urn }) => urn.endsWith(`:Listener::${name}-443`));
+  const inputs = { listenerArn: listener?.outputs["arn"], actions: [{ type }] };
+  const urn = `${listener?.urn}`.replace("listener:Listener", "listenerRule:ListenerRule");
+  const rule = { ...listener, urn, type: "aws:lb/listenerRule:ListenerRule", inputs, outputs: inputs };
+  const dependencies = { propertyDependencies: { listenerArn: [listener?.urn] } };
+  const deployment = { ...served.deployment, resources: [...resources, { ...rule, ...dependencies }] };
+  expect(listFindings({ ...served, deployment } as State)).toEqual(expected);
+});
+
 test("entries pass before the program has their load balancers", async () => {
   expect(listFindings(await record(DECLARED))).toEqual([]);
 }, 60_000);

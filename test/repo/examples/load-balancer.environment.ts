@@ -56,6 +56,29 @@ test("the primary passes the policies, and overwrites nobody's name", () => {
   });
 });
 
+test("each load balancer has an alarm on its targets, which may publish to Palisade's topic", () => {
+  const alarms = preview("staging").filter(({ type }) => type.endsWith(":MetricAlarm"));
+  const expected = (name: string, namespace: string) =>
+    expect.objectContaining({
+      name: `palisade-staging-${name}-targets`,
+      namespace,
+      dimensions: { LoadBalancer: expect.any(String), TargetGroup: expect.stringMatching(/^targetgroup\//) },
+      alarmActions: [expect.stringContaining(":sns:")],
+    });
+  expect(alarms.map(({ inputs }) => inputs)).toEqual(
+    expect.arrayContaining([expected("shop", "AWS/ApplicationELB"), expected("stock", "AWS/NetworkELB")]),
+  );
+});
+
+test("the preview warns of a load balancer's pool that can have no node", () => {
+  const file = join(project, "Pulumi.staging.yaml");
+  const text = readFileSync(file, "utf8");
+  writeFileSync(file, text.replace(/min: \d+/, "min: 0"));
+  const output = run("preview", "staging").replaceAll(/\s+/g, " ");
+  writeFileSync(file, text);
+  expect(output).toContain("lets the pool of the load balancer shop scale to no nodes");
+});
+
 describe("its standby", () => {
   const file = join(project, "Pulumi.staging2.yaml");
   const bucket = "palisade-staging2-shop-111122223333-eu-west-1";

@@ -4,6 +4,7 @@ import { parse } from "yaml";
 import { getStackViewForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { type Allowed, validateNetworkAllowRules } from "../../../config/schema/allow";
+import type { LoadBalancerConfig } from "../../../config/schema/load-balancer-schema";
 import { buildNamespaceObjects, type NamespaceOptions } from "../../../model/kubernetes/namespace";
 import { collectKubernetesObjects, type KubernetesObject } from "../../../policy/kubernetes/kubernetes-objects";
 import type { ClusterFacts, NamespaceForm } from "../../../policy/needs/facts";
@@ -92,6 +93,7 @@ export interface TrafficSetup {
   readonly form?: NamespaceForm;
   readonly settings?: Partial<NamespaceOptions>;
   readonly facts?: Partial<ClusterFacts>;
+  readonly loadBalancers?: readonly LoadBalancerConfig[];
   /** Further objects of the cluster, which get no warnings. */
   readonly known?: readonly UntypedStateResource[];
 }
@@ -101,9 +103,9 @@ export function findTraffic(
   resources: readonly UntypedStateResource[],
   setup: TrafficSetup = {},
 ): readonly UnmetNeed[] {
-  const { allow = {}, form = "stack-file", settings, facts, known = [] } = setup;
+  const { allow = {}, form = "stack-file", settings, facts, known = [], loadBalancers = [] } = setup;
   const planned = ["shop", "stock"].flatMap((name) =>
-    buildNamespaceObjects({ name, allow: allow[name], ...settings }, {}),
+    buildNamespaceObjects({ name, allow: allow[name], ...settings }, { loadBalancers }),
   );
   const others = toObjects([...toKubernetesResources(planned), ...known]);
   return findBlockedTraffic(

@@ -1,0 +1,62 @@
+/**
+ * Checks whether the targets of load balancers are healthy: those of the gateways, and those of a team's own load
+ * balancers. A target is a worker, which serves a gateway or relays a node port.
+ */
+import type { Plan } from "../model/plan";
+import { formatDocsPath } from "../policy/spelling";
+import { abbreviateList } from "./health-readings";
+import { AwsTargetGroups } from "./reconcile/api-targets";
+import { formatErrorMessage } from "./step-error";
+
+type TargetHealth = readonly [isOk: boolean, detail: string];
+
+export function checkGatewayTargetHealth(region: string, gateways: Plan["gateways"]): Promise<TargetHealth> {
+  return checkTargetGroups(
+    region,
+    gateways.map(({ kind, loadBalancer }) => ({ label: kind, name: loadBalancer.name })),
+  );
+}
+
+/**
+ * Checks the target groups of `network.loadBalancers`, and never rejects. Callers only warn of the result, because an
+ * ALB still forwards to all targets if none is healthy, as for an application that redirects its health checks.
+ */
+export async function checkDeclaredTargetHealth(
+  region: string,
+  loadBalancers: Plan["loadBalancers"],
+): Promise<TargetHealth> {
+  const groups = loadBalancers.flatMap((entry) =>
+    entry.targetGroups.map(({ name, nodePort }) => ({ label: `${entry.name}:${nodePort}`, name })),
+  );
+  const [isOk, detail] = await checkTargetGroups(region, groups).catch(
+    (error: unknown): TargetHealth => [false, formatErrorMessage(error)],
+  );
+  return [isOk, isOk ? detail : `${detail}; see ${formatDocsPath("docs/guides/load-balancers.md#unhealthy-targets")}`];
+}
+
+/**
+ * Returns whether every target group has a healthy target and no failing one, and a summary of the targets. Targets
+ * that are registering or draining don't count as failing, because every rolling update has them.
+ */
+async function checkTargetGroups(
+  region: string,
+  groups: readonly { readonly label: string; readonly name: string }[],
+): Promise<TargetHealth> {
+  const results = await Promise.all(
+    groups.map(async ({ label, name }) => {
+      const [group] = await new AwsTargetGroups(region, [name]).list();
+      if (group === undefined) return { isOk: false, detail: `${label}: no target group ${name}` };
+      const targets = Object.entries(group.states);
+      const notHealthy = targets.filter(([, state]) => state !== "healthy");
+      const healthy = targets.length - notHealthy.length;
+      return {
+        isOk: healthy > 0 && notHealthy.every(([, state]) => state === "initial" || state === "draining"),
+        detail: abbreviateList([
+          `${label}: ${healthy} of ${targets.length} healthy`,
+          ...notHealthy.map((idAndState) => idAndState.join(" ")),
+        ]),
+      };
+    }),
+  );
+  return [results.every(({ isOk }) => isOk), results.map(({ detail }) => detail).join("; ")];
+}
