@@ -19,14 +19,14 @@ const PREAMBLE = `(
   set -eu
   ENVIRONMENT=NAME
   PLAN=.palisade/$ENVIRONMENT/plan.json
-  REGION=$(jq -er .account.region "$PLAN")
-  echo "$ENVIRONMENT in \${REGION:?}"
+  REGION=$(jq -r .account.region "$PLAN" || true)
+  echo "$ENVIRONMENT in \${REGION:?run the preview first}"
 `;
 
 /** Follows the preamble if a block finds resources by a name or tag, which another account can have too. */
 const ACCOUNT_CHECK = `  ACCOUNT=$(jq -er .account.id "$PLAN")
   CALLER=$(aws sts get-caller-identity --region "$REGION" --query Account --output text)
-  [ "$CALLER" = "$ACCOUNT" ] || { echo "Sign in to account $ACCOUNT" >&2; exit 1; }
+  [ "$CALLER" = "$ACCOUNT" ] || { echo "The preview has account $ACCOUNT" >&2; exit 1; }
 `;
 
 /** Returns a block's AWS commands. One that follows `palisade shell NAME --` has that environment's role. */

@@ -51,14 +51,13 @@ function installAwsCli(): string {
 }
 
 /** Runs the commands of a workflow's job in GitHub's default shell, and returns what they wrote as outputs. */
-function runJob(file: string, job: string, folder: string, skipped = /^$/): string {
+function runJob(file: string, job: string, folder: string): string {
   const { workflow } = readWorkflows(join(folder, ".github", "workflows")).find((one) => one.file === file) ?? {};
   const variables = { RUNNER_TEMP: at(), GITHUB_STEP_SUMMARY: at("summary.md"), GITHUB_OUTPUT: at("outputs") };
   writeFileSync(at("outputs"), "");
   const commands = (workflow?.jobs[job]?.steps ?? []).flatMap(({ run: command }) => command ?? []);
   expect(commands).not.toEqual([]);
-  for (const command of commands.filter((one) => !skipped.test(one)))
-    done(run(folder, ["bash", "-e", "-c", command], { ...workflow?.env, ...variables }));
+  for (const command of commands) done(run(folder, ["bash", "-e", "-c", command], { ...workflow?.env, ...variables }));
   return readFileSync(at("outputs"), "utf8");
 }
 
@@ -97,6 +96,7 @@ it("deploys prod with the README's steps", async () => {
 it("gets the gate's workflow, and runs none of Palisade's own", async () => {
   await succeed(findStep("--workflows"), "palisade-gate.yml");
   expect(account.read(".github/workflows/palisade-gate.yml")).not.toContain("node_modules/palisade");
+  expect(account.read(".github/workflows/palisade-deploy.yml")).toContain("npm ci --strict-allow-scripts");
   commitAll(account.project);
   for (const [file, job] of Object.entries({ "ci.yml": "parts", "long.yml": "parts", "release.yml": "repository" }))
     expect(runJob(file, job, account.project)).toBe("");
