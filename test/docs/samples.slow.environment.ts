@@ -74,3 +74,15 @@ it.each(SAMPLES)("$page passes the gate (sample $#)", async (sample) => {
   expect(blocking.map(({ policy, urn, message }) => `${policy} ${urn}: ${message}`)).toEqual(expected);
   expect(passed).toBe(expected.length === 0);
 });
+
+it("has an application with a route, a volume and a connection, whose preview names no finding or need", async () => {
+  const [sample, ...others] = assembleSamples("docs/guides/applications.md");
+  const { withSecrets } = await recordSample(sample as Sample);
+  const own = withSecrets.deployment.resources.filter(({ urn }) => /::notes/.test(urn));
+  expect(others).toEqual([]);
+  expect(own.map(({ type }) => type.replace(/.*:/, ""))).toEqual(
+    expect.arrayContaining(["Namespace", "NetworkPolicy", "StatefulSet", "Service", "HTTPRoute"]),
+  );
+  const { findings } = evaluatePoliciesOnState(withSecrets, POLICIES);
+  expect(findings.filter(({ urn }) => own.some((one) => one.urn === urn))).toEqual([]);
+});
