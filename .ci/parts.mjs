@@ -111,6 +111,12 @@ export const PARTS = {
       ],
     },
 
+    // This part needs Pulumi's released CLI and plugins, and fails if a substitute would run in their place.
+    "released-pulumi": {
+      needs: "pulumi",
+      commands: ["PALISADE_RELEASED_PULUMI=1 npm run test:package --silent -- samples.package"],
+    },
+
     // The remaining parts run real Talos nodes.
     lab: {
       prepare: [PACKAGE_LISTS, build("talos-validators kube-apiserver-1.37")],

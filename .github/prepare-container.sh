@@ -4,7 +4,8 @@ set -euo pipefail
 
 apt-get update -qq
 apt-get install -y --no-install-recommends \
-  bzip2 e2fsprogs iproute2 jq netbase openssl procps python3 python3-venv unzip xz-utils
+  bzip2 default-jdk-headless e2fsprogs iproute2 jq libicu72 maven netbase openssl procps python3 python3-pip \
+  python3-venv unzip xz-utils
 
 # Git rejects a repository that belongs to another user, here the runner's.
 chown -R root: "$GITHUB_WORKSPACE"

@@ -50,7 +50,7 @@ const SUITES = {
   },
   "test:charts": {
     alias: "review",
-    programs: ["helm"],
+    programs: ["helm", "kubectl"],
     config: "test/support/jest/review.config.js",
   },
   "test:package": {

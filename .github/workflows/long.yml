@@ -127,6 +127,17 @@ jobs:
         run: |
           .github/install-agents.sh /opt/agents
           echo PALISADE_AGENTS=/opt/agents >>"$GITHUB_ENV"
+      - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
+        if: ${{ matrix.needs == 'pulumi' }}
+        with:
+          pulumi-version: 3.280.0
+      - name: Install Pulumi's plugins
+        if: ${{ matrix.needs == 'pulumi' }}
+        run: |
+          for name in aws random tls; do
+            version=$(jq -er --arg name "@pulumi/$name" '.dependencies[$name]' package.json)
+            pulumi plugin install resource "$name" "$version"
+          done
       # Only for these parts, because test:lab then builds every add-on.
       - name: Allow real Cilium
         if: ${{ matrix.needs == 'privileges' }}

@@ -23,12 +23,14 @@ import {
   type Reply,
   startMoto,
 } from "../../rigs/drills/moto";
+import { hasLanguageHost } from "../../rigs/engine/mock-plugins";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
 import { LateResources } from "../../rigs/providers/late-resources";
+import { NEEDS_RELEASED_PULUMI } from "../../rigs/providers/plugins";
 
 export const ID = "123456789012";
 export const REGION = "eu-west-1";
-export const PULUMI = join(PALISADE_ROOT, ".palisade", "tools", "pulumi");
+export const PULUMI = NEEDS_RELEASED_PULUMI ? findReleasedCli() : join(PALISADE_ROOT, ".palisade", "tools", "pulumi");
 export const NEWEST_BASTION = "al2023-ami-2023.12.20261201.0-kernel-6.18-x86_64";
 export const NEWEST_ARM_BASTION = NEWEST_BASTION.replace("x86_64", "arm64");
 
@@ -52,6 +54,14 @@ const IMAGES = [
   architecture: name === NEWEST_ARM_BASTION ? "arm64" : "x86_64",
   creation_date: `2026-12-0${index + 1}T00:00:00.000Z`,
 }));
+
+/** Only a released CLI has the language host beside it. */
+function findReleasedCli(): string {
+  const places = (process.env["PATH"] ?? "").split(delimiter).map((folder) => join(folder, "pulumi"));
+  const found = places.find(hasLanguageHost);
+  if (found === undefined) throw new Error("PALISADE_RELEASED_PULUMI: needs Pulumi's released CLI on PATH");
+  return found;
+}
 
 export interface Ended {
   readonly code: number | null;

@@ -74,6 +74,19 @@ describe("the sample staging", () => {
 
   it("pulumi up creates the environment", () => succeed(`${shell} -- ${up} --yes`, " created", "palisade@v"));
 
+  it("has none of the bundle's keys in the state in plain text", async () => {
+    const exportState = async (...options: readonly string[]) =>
+      (await account.run([...`${shell} -- pulumi stack export`.split(" "), ...options])).stdout;
+    const shown = await exportState("--show-secrets");
+    const values = [...shown.matchAll(/\b(?:secretboxencryptionsecret|key): ([\w+/=]{40,})/g)].map(
+      ([, value]) => value,
+    );
+    const state = await exportState();
+    expect([shown.includes("secretboxencryptionsecret: "), state.includes("ciphertext")]).toEqual([true, true]);
+    expect(new Set(values).size).toBeGreaterThan(5);
+    expect(values.filter((value = "") => state.includes(value))).toHaveLength(0);
+  });
+
   it("a second run changes nothing", async () => {
     const before = account.read(stackFile);
     await succeed(`${bootstrap} --yes`, "Nothing to change");

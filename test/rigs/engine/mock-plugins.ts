@@ -29,7 +29,7 @@ function quoted(text: string): string {
   return text.replaceAll("'", `'\\''`);
 }
 
-function hasLanguageHost(cli: string): boolean {
+export function hasLanguageHost(cli: string): boolean {
   const places = cli.includes("/") ? [cli] : (process.env["PATH"] ?? "").split(":").map((part) => join(part, cli));
   const found = places.find((place) => existsSync(place));
   return found !== undefined && existsSync(join(dirname(realpathSync(found)), LANGUAGE_HOST));

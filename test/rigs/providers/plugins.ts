@@ -26,6 +26,9 @@ const BRIDGE = join(TOOLS, "bridge");
 /** Read on load, because EngineStack removes Pulumi's variables from the process. */
 const PLUGINS = join(process.env["PULUMI_HOME"] || join(homedir(), ".pulumi"), "plugins");
 
+/** Whether Pulumi's released CLI and plugins must run, and no program of dev/tools/ in their place. */
+export const NEEDS_RELEASED_PULUMI = process.env["PALISADE_RELEASED_PULUMI"] === "1";
+
 interface Plugin {
   readonly command: readonly string[];
   /** For the bridge, whose next argument is a file with them. */
@@ -71,6 +74,10 @@ function findPlugin(name: ProviderName): Plugin {
   const program = `pulumi-resource-${name}`;
   const own = join(PLUGINS, `resource-${name}-v${readPackageVersion(name)}`, program);
   if (existsSync(own)) return { command: [own] };
+  if (NEEDS_RELEASED_PULUMI)
+    throw new ExpectedError(`${own}: is missing`, {
+      next: `run pulumi plugin install resource ${name} ${readPackageVersion(name)}`,
+    });
   const build = join(PALISADE_ROOT, "dev", "tools", "build.mjs");
   if (name === "kubernetes") {
     install(name, process.execPath, [build, program]);
