@@ -124,7 +124,7 @@ it("stops a bare pulumi up in shell for a raised policy, from the pin 0.8.0 on",
   setPin("0.8.0");
   const stopped = await enter(inShell("pulumi up --yes"));
   expect(stopped.code).not.toBe(0);
-  expect(stopped.text).toContain(`[mandatory] [severity: medium] ${raised}`);
+  expect(stopped.text).toContain(`[mandatory] [severity: low] ${raised}`);
   expect(stopped.text).not.toContain("Updating (");
   git(account.project, "checkout", "policy");
 });
