@@ -32,7 +32,7 @@ const NODES: Record<string, () => ByteStream> = {
 };
 
 async function saved(...controlPlanes: string[]) {
-  const { file, recipient } = await generateAgeIdentity();
+  const [{ file, recipient }, ofSecrets] = await Promise.all([generateAgeIdentity(), generateAgeIdentity()]);
   const files = new Map<string, Buffer>();
   const write: BackupStore["write"] = async (_, name, content) => {
     files.set(name, typeof content === "string" ? Buffer.from(content) : await buffer(content));
@@ -43,7 +43,7 @@ async function saved(...controlPlanes: string[]) {
       about: { environment: "test", talos: "v1.14.1", kubernetes: "1.36.2" },
       bundle: PLACEHOLDER_SECRETS_BUNDLE,
       recipients: [recipient],
-      secretsRecipients: [recipient],
+      secretsRecipients: [ofSecrets.recipient],
       signers: [],
       controlPlanes,
       raftIndexOf: async () => 1,
@@ -54,7 +54,7 @@ async function saved(...controlPlanes: string[]) {
     },
     new Date(),
   ).then(() => undefined, String);
-  return { files, error, decrypter: createAgeDecrypter(file) };
+  return { files, error, decrypter: createAgeDecrypter(file), secretsDecrypter: createAgeDecrypter(ofSecrets.file) };
 }
 
 it("takes the next control plane if a stream is cut, and writes the manifest last", async () => {
@@ -67,4 +67,12 @@ it("writes nothing if every stream is cut, and says why for each", async () => {
   const { files, error } = await saved("broken", "short");
   expect(error).toMatch(/broken: .*connection reset; short: .*150000 bytes do not end with a matching checksum/);
   expect(files.size).toBe(0);
+});
+
+it("encrypts the snapshot and the secrets bundle only to their own recipients", async () => {
+  const { files, decrypter, secretsDecrypter } = await saved("sound");
+  const read = (name: string): Uint8Array => new Uint8Array(files.get(name) ?? []);
+  await expect(decrypter.decrypt(read("secrets"))).rejects.toThrow();
+  await expect(secretsDecrypter.decrypt(read("snapshot"))).rejects.toThrow();
+  expect(String(Buffer.from(await secretsDecrypter.decrypt(read("secrets"))))).toBe("bundle");
 });

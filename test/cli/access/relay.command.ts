@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
-import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, Server, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import {
   ApiRelay,
@@ -75,6 +75,15 @@ async function sendAndReceive(port: number, text: string): Promise<string> {
 
 afterEach(() => {
   for (const server of servers.splice(0)) server.close();
+});
+
+it("listens only on the loopback address", async () => {
+  const listen = jest.spyOn(Server.prototype, "listen");
+  const relay = await ApiRelay.listen({ port: 0, upstream: new MockUpstream(), log: () => {} });
+  const addresses = (listen.mock.contexts as Server[]).map((server) => server.address());
+  listen.mockRestore();
+  await relay.end("the test is over");
+  expect(addresses).toMatchObject([{ address: "127.0.0.1" }]);
 });
 
 /** Starts like a TLS connection. */
