@@ -173,7 +173,7 @@ function planIsolationSteps(
       ...step("Start EBS snapshots of its volumes", () => startEvidenceSnapshots(machines, node.id, disk.uuid)),
       ...step("Remove its member from etcd", () => removeMember(deployed, node), !isWorker && keepsQuorum),
       ...step(
-        "Cordon it, and delete its pods so that they start elsewhere",
+        "Cordon it, and delete its CiliumNode and its pods, which start elsewhere",
         () => movePods(deployed, node),
         keepsQuorum,
       ),

@@ -120,14 +120,17 @@ export const OUT_OF_SERVICE_TAINT = {
 };
 
 /**
- * Marks an isolated node as out of service, and force-deletes its pods regardless of their disruption budgets.
- * Evictions would not work, because the kubelet of an isolated node never confirms them.
+ * Marks an isolated node as out of service, deletes its CiliumNode, and force-deletes its pods regardless of their
+ * disruption budgets. Evictions would not work, because the kubelet of an isolated node never confirms them.
  */
 export async function forceDrainIsolatedNode(api: KubernetesApiConnection, address: string): Promise<void> {
   for (const node of await listNodesWithAddress(api, address)) {
     const { name } = node.metadata;
     const others = (node.spec?.taints ?? []).filter(({ key }) => key !== OUT_OF_SERVICE_TAINT.key);
     await cordon(api, name, { taints: [...others, OUT_OF_SERVICE_TAINT] });
+    // A WireGuard tunnel is one long UDP flow, which security groups keep tracking. Without the CiliumNode, the other
+    // nodes drop the node's key.
+    await deleteKubernetesObject(api, `/apis/cilium.io/v2/ciliumnodes/${name}`);
     for (const { metadata } of await listPodsToEvict(api, name)) {
       await deleteKubernetesObject(
         api,
