@@ -67,21 +67,26 @@ import { kubernetesSchema, talosSchema } from "./version-schema";
 export const encryptionSchema = z.strictObject({
   kubeSpan: defineBooleanStackFileKey(false, {
     meaning:
-      "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan [the port matrix no longer holds](port-matrix.md#with-kubespan) between nodes: every worker can connect to etcd, the kubelets and the Talos API of control plane nodes, and only certificates protect these.",
+      "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan [the port matrix no longer holds](port-matrix.md#with-kubespan) between nodes: every worker can connect to etcd, the kubelets and the Talos API of control plane nodes, and only certificates protect these. Turning it on or off can interrupt the pods' traffic between nodes until all nodes are replaced.",
     limits: "not together with `wireGuard`: traffic would be encrypted twice, and each layer reduces the MTU",
     example: true,
     onChange: [
       ...REPLACES_ALL_NODES,
+      defineCapacityLossEffect("can interrupt the pods' traffic between nodes until all nodes are replaced"),
       defineAccessChangeEffect("lets workers reach every port of control plane nodes", ifChangedTo(true)),
       defineProtectionLossEffect("turns off KubeSpan's encryption between nodes", IF_TURNED_OFF),
     ],
   }),
   wireGuard: defineBooleanStackFileKey(false, {
-    meaning: "Transparent encryption of pod traffic between nodes by Cilium (WireGuard, 51871/udp).",
+    meaning:
+      "Transparent encryption of pod traffic between nodes by Cilium (WireGuard, 51871/udp). Turning it on or off interrupts that traffic until the nodes are replaced and Cilium has restarted, so plan for downtime.",
     limits: "not together with `kubeSpan`",
     example: true,
     onChange: [
       ...REPLACES_ALL_NODES,
+      defineCapacityLossEffect(
+        "interrupts the pods' traffic between nodes until the nodes are replaced and Cilium has restarted",
+      ),
       defineProtectionLossEffect("turns off Cilium's encryption between nodes", IF_TURNED_OFF),
       defineInPlaceEffect("encrypts the traffic of pods between nodes", ifChangedTo(true)),
     ],

@@ -18,3 +18,11 @@ it("only a new alarm address has to be confirmed", () => {
   expect(describe("c@example.com")).toContain("confirm");
   expect(describe("a@example.com")).not.toContain("confirm");
 });
+
+it.each(["encryption.wireGuard", "encryption.kubeSpan"])("%s announces an interruption in both directions", (key) => {
+  const effects = CHANGE_EFFECTS_BY_STACK_FILE_KEY[key]?.filter(({ kind }) => kind === "capacity") ?? [];
+  for (const after of [true, false]) {
+    const texts = effects.map((effect) => effect.describe?.({ key, before: !after, after }, {})?.text);
+    expect(texts.join()).toMatch(/interrupts? the pods' traffic/);
+  }
+});
