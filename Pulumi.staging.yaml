@@ -79,6 +79,8 @@ config:
   palisade:protection:
     # Only the deploy role writes the state. Others' changes of the functions or the issuer raise an alarm.
     namedWriters: true
+    # The roles that read the CA keys work only in their own Lambda functions.
+    functionBoundRoles: true
     deletionProtection: true
   palisade:backups:
     # bootstrap creates these keys, and writes their identities to identities/staging.

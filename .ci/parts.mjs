@@ -73,7 +73,7 @@ export const PARTS = {
       commands: [
         ...select(
           "engine",
-          "levels rules own-stack kubernetes monitor.engine",
+          "levels rules own-stack kubernetes monitor.engine denied-functions",
           "policies interruption.engine released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
           "replaced-primary deferrals company-packs relative-backend",
         ),

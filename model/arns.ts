@@ -147,6 +147,11 @@ export function getRoleName(config: StackConfig, key: IamRoleShortName): string 
   return getPhysicalName(config, key);
 }
 
+/** Lists the names of the Lambda functions' roles, whether or not the environment has each function. */
+export function listFunctionRoleNames(config: StackConfig): readonly string[] {
+  return LAMBDA_FUNCTION_SHORT_NAMES.map((key) => getRoleName(config, key === "reconcile" ? "provisioning" : key));
+}
+
 export function getRoleArn(config: StackConfig, key: IamRoleShortName): string {
   return buildRoleArn(config, getRoleName(config, key));
 }

@@ -149,6 +149,20 @@ export const protectionSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
+  functionBoundRoles: defineStackFileKey(z.boolean().optional(), {
+    meaning:
+      "Whether the roles of Palisade's Lambda functions can read the CA keys and sign certificates only in their own functions. A denied attempt raises the alarm `secret-read`. This is untested on AWS: [if a function is denied](../guides/troubleshooting.md#if-the-function-fails), remove the key. `init` turns it on.",
+    limits: "`true`, `false`",
+    absent: "whoever may pass such a role to Lambda gets the keys unnoticed",
+    example: true,
+    onChange: [
+      defineProtectionLossEffect("lets the functions' roles use the CA keys in any function, unnoticed", IF_REMOVED),
+      defineAccessChangeEffect(
+        "denies the functions' roles the CA keys outside their own functions, with an alarm. If AWS denies the functions too, provisioning and backups stop until you remove the key",
+        IF_SET_AFTER_CHANGE,
+      ),
+    ],
+  }),
   confirmRemoval: defineStackFileKey(environmentNameSchema.optional(), {
     meaning:
       "Confirms that you are [removing this environment](../guides/removal.md#remove-an-environment). The policies accept `disposable` in production only with it.",

@@ -76,6 +76,8 @@ config:
   palisade:protection:
     # Only the deploy role writes the state. Others' changes of the functions or the issuer raise an alarm.
     namedWriters: true
+    # The roles that read the CA keys work only in their own Lambda functions.
+    functionBoundRoles: true
     # Allows a single control plane node and zone. Nothing is protected from deletion.
     disposable: true
     deletionProtection: false

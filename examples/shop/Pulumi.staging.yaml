@@ -142,6 +142,8 @@ config:
   palisade:protection:
     # Only the deploy role writes the state. Others' changes of the functions or the issuer raise an alarm.
     namedWriters: true
+    # The roles that read the CA keys work only in their own Lambda functions.
+    functionBoundRoles: true
   palisade:tags:
     owner: shop-team
     cost-center: "4711"

@@ -197,7 +197,11 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
       secondGateway: applications.secondGateway && resolveGateway(applications.secondGateway),
       ecrCredentialProvider: applications.ecrCredentialProvider ?? true,
     },
-    protection: { ...config.protection, namedWriters: config.protection.namedWriters || undefined },
+    protection: {
+      ...config.protection,
+      namedWriters: config.protection.namedWriters || undefined,
+      functionBoundRoles: config.protection.functionBoundRoles || undefined,
+    },
     logs: {
       ...logs,
       admissionAlarm: logs.admissionAlarm || undefined,

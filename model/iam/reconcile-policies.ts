@@ -69,6 +69,12 @@ const INTERFACE_CHANGES = [
 const INTERFACE_READS = ["ec2:DescribeNetworkInterfaces", "ec2:DescribeSubnets"] as const;
 
 /**
+ * The actions that `protection.functionBoundRoles` limits to a role's own function. kms:Decrypt can't be among them,
+ * because Lambda decrypts a function's environment variables without a source function ARN.
+ */
+export const FUNCTION_BOUND_ACTIONS: readonly string[] = ["kms:Sign", "secretsmanager:GetSecretValue"];
+
+/**
  * Builds the IAM policy with which Lambda, using a function's own role, connects the function to its subnets and writes
  * its log. The permissions can't be limited to certain network interfaces, because Lambda rejects such a role. The
  * function's code has the same credentials, so the policy explicitly denies the EC2 actions to that code.
@@ -81,6 +87,15 @@ export function buildLambdaRuntimePolicy(config: StackConfig, key: LambdaFunctio
     Resource: "*",
     Condition: { ArnEquals: { "lambda:SourceFunctionArn": getLambdaFunctionArn(config, key) } },
   };
+  // This statement must not get a policy of its own. Pulumi deletes a resource only at the end of a run, which waits for
+  // the `reconcile` function, so a denial of that function could not be removed.
+  const denyOtherFunctions: IamPolicyStatement = {
+    Sid: "OwnFunctionOnly",
+    Effect: "Deny",
+    Action: FUNCTION_BOUND_ACTIONS,
+    Resource: "*",
+    Condition: { ArnNotEquals: { "lambda:SourceFunctionArn": getLambdaFunctionArn(config, key) } },
+  };
   const inAccount = buildArn(config, "ec2", "*");
   // In an existing VPC the ARN matches any account, because the ARN of a shared subnet contains its owner's account.
   const resources = config.network.vpcId === undefined ? inAccount : inAccount.replace(`:${config.account.id}:`, ":*:");
@@ -89,6 +104,7 @@ export function buildLambdaRuntimePolicy(config: StackConfig, key: LambdaFunctio
     allowActions("FindConnections", INTERFACE_READS, "*"),
     denyFunctionCode,
     allowActions("WriteLog", ["logs:CreateLogStream", "logs:PutLogEvents"], `${getLogGroupArn(config, key)}:*`),
+    ...(config.protection.functionBoundRoles ? [denyOtherFunctions] : []),
   );
 }
 

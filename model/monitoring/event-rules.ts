@@ -10,6 +10,7 @@ import {
   GLOBAL_EVENTS_REGION,
   getEventRuleName,
   listDeployRoleArns,
+  listFunctionRoleNames,
 } from "../arns";
 import { FAILED_SNAPSHOT_RUNBOOK } from "../backups/backup-alarms";
 import { buildArn, getLogGroupOrSecretName, getPhysicalName } from "../names";
@@ -124,20 +125,42 @@ const THREATS = {
  *
  * The event of a denied read may have no request parameters, and then names the secret only in its error message. That
  * message is matched too, unless the deploy roles' ARNs are so long that the pattern would exceed its quota.
+ *
+ * With `protection.functionBoundRoles`, the pattern also matches denied reads and signatures of the functions' roles.
  */
 function matchUnauthorizedSecretReads(config: StackConfig): EventRulePlan["pattern"] {
-  const matchReadsByOthers = (matchName: (name: string) => object) =>
-    matchSecretReads({
-      $or: Object.entries({
-        [SECRETS_BUNDLE_NAME_PREFIX]: listSecretsBundleReaderArns(config),
-        [MACHINE_CONFIG_SECRET_PREFIX]: listMachineConfigReaderArns(config),
-      }).map(([name, readers]) => ({ ...matchName(name), userIdentity: matchCallersOtherThan(readers) })),
+  const readers = Object.entries({
+    [SECRETS_BUNDLE_NAME_PREFIX]: listSecretsBundleReaderArns(config),
+    [MACHINE_CONFIG_SECRET_PREFIX]: listMachineConfigReaderArns(config),
+  });
+  const matchReadsByOthers = (matchName: (name: string) => object): EventRulePlan["pattern"] => {
+    if (!config.protection.functionBoundRoles) {
+      return matchSecretReads({
+        $or: readers.map(([name, arns]) => ({ ...matchName(name), userIdentity: matchCallersOtherThan(arns) })),
+      });
+    }
+    // Both secrets share one list of readers to save quota. A read of the other secret is denied, and so matches too.
+    const byOthers = {
+      $or: readers.map(([name]) => matchName(name)),
+      userIdentity: matchCallersOtherThan([...new Set(readers.flatMap(([, arns]) => arns))]),
+    };
+    return matchAnyApiCall(["kms", "secretsmanager"], [byOthers, matchDeniedFunctionRoles(config)], {
+      eventName: ["GetSecretValue", "Sign"],
     });
+  };
   const inRequest = (name: string) => ({ requestParameters: matchSecret(config, name) });
   // EventBridge rejects a rule with more than a few wildcards, so one filter covers both the name and the ARN.
   const inError = (name: string) => ({ errorMessage: [{ wildcard: `*${getLogGroupOrSecretName(config, name)}*` }] });
   const pattern = matchReadsByOthers((name) => ({ $or: [inRequest(name), inError(name)] }));
   return JSON.stringify(pattern).length <= MAX_PATTERN_CHARACTERS ? pattern : matchReadsByOthers(inRequest);
+}
+
+/** Returns a pattern for the denied calls of the functions' roles. Their names take less of the quota than ARNs. */
+function matchDeniedFunctionRoles(config: StackConfig): object {
+  return {
+    errorCode: [{ prefix: "AccessDenied" }],
+    userIdentity: { sessionContext: { sessionIssuer: { userName: listFunctionRoleNames(config) } } },
+  };
 }
 
 const matchSecretReads = (detail: object) => matchApiCalls("secretsmanager", ["GetSecretValue"], detail);

@@ -31,6 +31,8 @@ const WRITE_EVENTS: LookupAttribute = { AttributeKey: "ReadOnly", AttributeValue
  * those events count as read-only, so the lookup of write events misses them.
  */
 const KMS_EVENTS: LookupAttribute = { AttributeKey: "EventSource", AttributeValue: "kms.amazonaws.com" };
+/** The lookup attribute that selects reads of secrets, which `protection.functionBoundRoles` can deny. */
+const SECRET_READS: LookupAttribute = { AttributeKey: "EventName", AttributeValue: "GetSecretValue" };
 
 /**
  * Returns warnings for the access denials and known errors, such as exceeded limits, that CloudTrail recorded for the
@@ -46,6 +48,7 @@ export async function diagnoseCloudTrailErrors(context: DiagnosisContext): Promi
   const events = await Promise.all([
     ...listCloudTrailEventRegions(config).map((region) => lookUpEvents(context, region, WRITE_EVENTS).catch(ignoreScp)),
     lookUpEvents(context, plan.account.region, KMS_EVENTS),
+    config.protection.functionBoundRoles ? lookUpEvents(context, plan.account.region, SECRET_READS) : [],
   ]);
   const arns = [...listDeployRoleArns(config), getAutoScalingRoleArn(config)];
   const roles = [...plan.roles.map(({ name }) => name), ...arns.map((arn) => arn.split("/").at(-1))];

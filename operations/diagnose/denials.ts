@@ -3,7 +3,8 @@
  * messages".
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { listDeployRoleArns } from "../../model/arns";
+import { listDeployRoleArns, listFunctionRoleNames } from "../../model/arns";
+import { FUNCTION_BOUND_ACTIONS } from "../../model/iam/reconcile-policies";
 import { buildArn, getLogGroupOrSecretName } from "../../model/names";
 import { listSecretsBundleReaderArns, SECRETS_BUNDLE_NAME_PREFIX } from "../../model/secrets";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
@@ -36,6 +37,8 @@ const DETAILED_DENIAL_PATTERN =
  * Matches the message in which GuardDuty reports the caller's missing permission as a bad request instead of a denial.
  */
 const REQUIRED_PERMISSION_PATTERN = /do not have the required ([a-z0-9-]+:\w+) permission/;
+/** Matches the reconcile Lambda function's report of a denied read, unless it blames a policy of the organization. */
+const DENIED_RECONCILE_PATTERN = /read-configuration: AWS denied secretsmanager:GetSecretValue(?!.*AWS organization)/;
 
 export function isAccessDeniedMessage(message: string): boolean {
   return DENIAL_PATTERN.test(message) || REQUIRED_PERMISSION_PATTERN.test(message);
@@ -67,6 +70,26 @@ function toArn(config: StackConfig, action: string, resource: string): string {
     return buildArn(config, "secretsmanager", `secret:${resource}-??????`);
   }
   return "*";
+}
+
+/**
+ * Returns a finding if `protection.functionBoundRoles` may have caused the error. `message` is AWS' own message, or a
+ * problem that the reconcile Lambda function reports.
+ */
+export function explainDeniedFunction(config: StackConfig, message: string): DiagnosisFinding | undefined {
+  if (!config.protection.functionBoundRoles) return undefined;
+  const { principal = "", action = "", reason = "" } = parseAccessDenial(config, message) ?? {};
+  const isDeniedByOwnPolicy =
+    listFunctionRoleNames(config).includes(principal) &&
+    FUNCTION_BOUND_ACTIONS.includes(action) &&
+    /explicit deny(?! in an? (?!identity))/.test(reason);
+  if (!isDeniedByOwnPolicy && !DENIED_RECONCILE_PATTERN.test(message)) return undefined;
+  return {
+    status: "fail",
+    summary: `AWS denied the cluster's keys to ${principal ? `the role ${principal}` : "the reconcile function"}`,
+    evidence: [{ title: "Error", lines: [message] }],
+    next: `If Palisade's own function keeps failing, remove protection.functionBoundRoles from Pulumi.${config.environment}.yaml, and run ${formatCliCommand("up", config.environment)}, which works while the functions are denied. If the function works, somebody may have used its role elsewhere: find the caller in CloudTrail.`,
+  };
 }
 
 /**

@@ -3,12 +3,14 @@
  * as Kubernetes sees them.
  */
 import type { Instance } from "@aws-sdk/client-ec2";
+import type { StackConfig } from "../../config/schema/schema";
 import { getLogGroupName } from "../../model/arns";
 import {
   type ClusterStatus,
   type ControlPlaneNodeStatus,
   ISOLATED_NODE_TAG,
 } from "../../model/control-plane/cluster-target";
+import { formatReconcileLambdaFailure } from "../../model/control-plane/rolling-update";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { getEc2Tag } from "../aws-call";
 import { CHECK_CONNECTION_ADVICE } from "../aws-failure";
@@ -17,6 +19,7 @@ import { buildLearnerReplacementAdvice } from "../reconcile/persistent-problems"
 import { TALOS_PORT } from "../talos/client";
 import type { ConsoleAnalysis } from "./console";
 import type { DiagnosisContext } from "./context";
+import { explainDeniedFunction } from "./denials";
 import {
   type DiagnosisFinding,
   type DiagnosisFindings,
@@ -81,13 +84,15 @@ export async function diagnoseControlPlane(context: DiagnosisContext): Promise<D
     }),
   );
   return passIfNoFindings(
-    [...nodeFindings.flat(), ...describeProblem(status), ...unregistered],
+    [...nodeFindings.flat(), ...describeProblem(config, status), ...unregistered],
     `${count} of ${count} vote and serve the API`,
   );
 }
 
-function describeProblem({ problem }: ClusterStatus): DiagnosisFindings {
+function describeProblem(config: StackConfig, { problem }: ClusterStatus): DiagnosisFindings {
   if (problem === undefined) return [];
+  const denied = explainDeniedFunction(config, formatReconcileLambdaFailure(problem));
+  if (denied !== undefined) return [denied];
   const next =
     problem.next === CHECK_CONNECTION_ADVICE
       ? "The reconcile function, not this machine, cannot reach AWS. The management subnets need a VPC endpoint for that service, or a route to a NAT or transit gateway, and port 443 open in their network ACL. For an existing VPC, doctor evaluates them."

@@ -3,7 +3,7 @@
 import type { StackConfig } from "../../config/schema/schema";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
-import { explainAccessDenials, type FailedAwsCall, isAccessDeniedMessage } from "./denials";
+import { explainAccessDenials, explainDeniedFunction, type FailedAwsCall, isAccessDeniedMessage } from "./denials";
 import { adviseApiPathRepair, type DiagnosisFinding, type DiagnosisFindings } from "./finding";
 import { explainKnownAwsError, explainKnownKubernetesError } from "./known-errors";
 import { adviseStateRecovery } from "./state";
@@ -71,7 +71,7 @@ export function explainRunErrors(
       evidence: [{ title: "Error", lines: message.split("\n") }],
       next: `Follow the error's own advice, or search ${formatDocsPath("docs/guides/troubleshooting.md")} for it. diagnose knows no fix, and without one up may fail the same way.`,
     };
-    const explained = explainKnownAwsError(config.environment, message);
+    const explained = explainDeniedFunction(config, message) ?? explainKnownAwsError(config.environment, message);
     if (/failed to save snapshot/.test(message)) {
       const next = `Don't run up yet: resources may be missing from the state. Sign in to AWS again, check that you can write to the state bucket, and ${adviseStateRecovery(config.environment)}`;
       unsaved.push({ ...failure, summary: "Pulumi could not save the state", next, needsStateRecovery: true });

@@ -32,6 +32,12 @@ export class Audit {
   /** The IAM actions, in lower case, of all reviewed requests. Implied ones are left out. */
   readonly recorded = new Set<string>();
   deployment: Deployment;
+  /** Returns the ARN of the Lambda function whose code sends a role's requests, or undefined for any other caller. */
+  findSourceFunction = (role: string): string | undefined => {
+    const { plan } = this.deployment;
+    if (role === "provisioning") return plan.reconcile.arn;
+    return this.#isOfFunction(role) ? plan.reconcile.arn.replace(/reconcile$/, role) : undefined;
+  };
 
   constructor(deployment: Deployment, state = new AccountState(deployment.plan.account.id)) {
     this.deployment = deployment;
@@ -103,6 +109,7 @@ export class Audit {
       "kms:CallerAccount": accountId,
       ...context,
     };
+    const sourceFunction = this.findSourceFunction(role);
     // Tests talk HTTP to moto, but every client uses TLS for AWS' endpoints.
     const global = {
       "aws:PrincipalArn": principal,
@@ -110,6 +117,7 @@ export class Audit {
       "aws:PrincipalIsAWSService": "false",
       "aws:RequestedRegion": region,
       "aws:SecureTransport": "true",
+      ...(sourceFunction && { "lambda:SourceFunctionArn": sourceFunction }),
     };
     return simulatePolicySet(
       { principal, action, resource, accountId, context: { ...global, ...keepSupported(action, resource, offered) } },
@@ -132,11 +140,15 @@ export class Audit {
     return (secret ?? owners.find(({ arn }) => resource.startsWith(arn)) ?? this.state.get(owner)).policy;
   }
 
+  #isOfFunction(role: string): boolean {
+    const { roles } = this.deployment.plan;
+    return roles.some(({ key, trust }) => key === role && JSON.stringify(trust).includes("lambda.amazonaws.com"));
+  }
+
   /** Lambda functions reach AWS only through the VPC's endpoints. */
   #passesEndpoint(role: string, { action, resource }: Authorization): boolean {
-    const { roles, endpoints, account } = this.deployment.plan;
-    if (!roles.some(({ key, trust }) => key === role && JSON.stringify(trust).includes("lambda.amazonaws.com")))
-      return true;
+    const { endpoints, account } = this.deployment.plan;
+    if (!this.#isOfFunction(role)) return true;
     const endpoint = [...endpoints.interfaces, { service: "s3", ...endpoints.s3 }].find(({ service }) =>
       action.startsWith(`${service}:`),
     );

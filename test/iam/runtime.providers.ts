@@ -65,7 +65,9 @@ import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
 import { loadTestEnvironment } from "../support/stack/test-environments";
 import { Audit } from "./audit";
 
-const loaded = loadTestEnvironment("prod");
+const loaded = validateAndPlanEnvironment(
+  changeSections(loadTestEnvironment("prod").stackFile, { protection: { functionBoundRoles: true } }),
+);
 const { config, plan } = loaded;
 const { region } = plan.account;
 const BACKUP = { id: "20261224T031500Z-4f2a", generation: "recent" } as const;
@@ -73,6 +75,8 @@ const group = plan.workers[0]?.name ?? "";
 
 const exchanges: Parameters<Observer>[] = [];
 const calledOperations = new Set<string>();
+/** The reviewed requests that read or use a key of the cluster, by role. */
+const keyRequests = new Map<string, readonly Parameters<Observer>[]>();
 let moto: Moto;
 let audit: Audit;
 let account: Account;
@@ -105,7 +109,10 @@ function answer(call: AwsCall): Reply | undefined {
 }
 
 function review(role: string, count = exchanges.length): readonly string[] {
-  const { requests, operations, problems } = audit.review(role, exchanges.splice(0, count));
+  const reviewed = exchanges.splice(0, count);
+  const ofKeys = reviewed.filter(([{ headers }]) => /\.(?:GetSecretValue|Sign)$/.test(String(headers["x-amz-target"])));
+  keyRequests.set(role, [...(keyRequests.get(role) ?? []), ...ofKeys]);
+  const { requests, operations, problems } = audit.review(role, reviewed);
   expect(requests).toBeGreaterThan(0);
   for (const operation of operations) calledOperations.add(operation.replace(/.*:/, "").toLowerCase());
   return problems;
@@ -320,6 +327,22 @@ describe("with a control plane node", () => {
     }
     expect(review("deploy")).toEqual([]);
   });
+});
+
+test.each([
+  ["provisioning", ["secretsmanager:GetSecretValue"]],
+  ["etcd-backup", ["secretsmanager:GetSecretValue"]],
+  ["talosconfig", ["kms:Sign", "secretsmanager:GetSecretValue"]],
+  ["certificate-monitor", ["kms:Sign"]],
+])("%s is denied its requests for keys outside its own function", (role, actions) => {
+  const own = audit.findSourceFunction(role) ?? "";
+  const sibling = audit.findSourceFunction("restore-test");
+  for (const source of [`${own}-copy`, own.replace(region, "us-west-2"), sibling, undefined]) {
+    const elsewhere = new Audit(audit.deployment, audit.state);
+    elsewhere.findSourceFunction = () => source;
+    const { problems } = elsewhere.review(role, keyRequests.get(role) ?? []);
+    expect(problems.map((problem) => / (\S+) on \S+ is denied$/.exec(problem)?.[1]).toSorted()).toEqual(actions);
+  }
 });
 
 test("volumes, in every region", async () => {

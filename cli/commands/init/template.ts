@@ -226,9 +226,11 @@ const AUDIT_KEYS = `
     # Alarms for the root user and for sign-ins without MFA read this trail, which records all regions.
     trail: { mode: own, signInAlarms: true }`;
 
-const NAMED_WRITERS = `
+const PROTECTION_KEYS = `
     # Only the deploy role writes the state. Others' changes of the functions or the issuer raise an alarm.
-    namedWriters: true`;
+    namedWriters: true
+    # The roles that read the CA keys work only in their own Lambda functions.
+    functionBoundRoles: true`;
 
 /** The parts of the stack file that differ between the trial template and the production template. */
 interface TemplateVariant {
@@ -265,7 +267,7 @@ function buildTrialVariant({ region, alarmEmail }: EnvironmentTemplateValues): T
       volume: { sizeGiB: 30, iops: 3000, throughputMiBps: 125 }
   palisade:logs:${AUDIT_KEYS}
     retentionDays: 30${alarmEmail === undefined ? "" : `\n    alarmEmails: ${formatYamlValue([alarmEmail])}`}
-  palisade:protection:${NAMED_WRITERS}
+  palisade:protection:${PROTECTION_KEYS}
     # Allows one control plane node and one zone. For a permanent cluster use init --production.
     disposable: true
     deletionProtection: false`,
@@ -300,7 +302,7 @@ function buildProductionVariant({ region, alarmEmail }: EnvironmentTemplateValue
     alarmEmails: ${alarmEmail === undefined ? `[${PLACEHOLDER_ALARM_EMAIL}] ${UNVERIFIED_VALUE_YAML_COMMENT}` : formatYamlValue([alarmEmail])}
     # "own" creates the region's GuardDuty detector, "existing" uses the one that is there.
     threatDetection: own ${UNVERIFIED_VALUE_YAML_COMMENT}
-  palisade:protection:${NAMED_WRITERS}
+  palisade:protection:${PROTECTION_KEYS}
     deletionProtection: true`,
   };
 }

@@ -8,6 +8,7 @@ import { loadEnvironment } from "../../../cli/lib/environment";
 import { saveFailedRun } from "../../../cli/lib/last-run";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { getAlarmTopicArn } from "../../../model/arns";
+import { formatReconcileLambdaFailure } from "../../../model/control-plane/rolling-update";
 import { addOperationContextToAwsError } from "../../../operations/aws-call";
 import type { DiagnosisCheckResult } from "../../../operations/diagnose/finding";
 import { buildStatusForFailedObservation } from "../../../operations/reconcile/cluster-status";
@@ -27,6 +28,7 @@ const stack = parseDocument(readFileSync(join(PALISADE_ROOT, "test/support/stack
 stack.setIn(["config", "palisade:talos", "patches"], [{ machine: { env: { LICENSE: inPatch } } }]);
 stack.setIn(["config", "palisade:addOns"], { falco: { values: { podAnnotations: { license: inValues } } } });
 stack.setIn(["config", "palisade:alarmWebhook"], { secure: `v1:${ciphertext}:${ciphertext}` });
+stack.setIn(["config", "palisade:protection", "functionBoundRoles"], true);
 writeFileSync(file, String(stack));
 const loaded = loadEnvironment({ environment, file });
 const mock = new EnvironmentMock(loaded);
@@ -173,6 +175,41 @@ test("a Region deny of us-east-1 hides none of the home region's events", async 
   const trailEvents = [{ userIdentity: { arn }, errorCode: "AccessDenied", errorMessage }];
   const { code, rows } = await diagnose({ trailEvents, deniedRegion: "us-east-1" });
   expect([code, rows]).toEqual([0, expect.stringMatching(/warn CloudTrail .*sqs:CreateQueue/)]);
+});
+
+describe("with protection.functionBoundRoles", () => {
+  const REMOVAL = /remove protection\.functionBoundRoles .* run npm run up/;
+  const denyRead = (message: string) =>
+    addOperationContextToAwsError("read-configuration", "a", "secretsmanager:GetSecretValue", {
+      name: "AccessDeniedException",
+      message,
+    });
+
+  test("a denied reconcile function gets the advice to remove the key, also after a failed up", async () => {
+    const error = denyRead("with an explicit deny in an identity-based policy");
+    const look = buildStatusForFailedObservation(error);
+    expect((await diagnose({ look })).problem).toMatch(REMOVAL);
+    failWith("pulumi:pulumi:Stack::dev", `waited for the cluster: ${formatReconcileLambdaFailure(error)}`);
+    const { problem } = await diagnose({ look });
+    expect(problem).toMatch(REMOVAL);
+    expect(problem).not.toContain("deployPermissions");
+  });
+
+  test("a denial by the organization doesn't", async () => {
+    const look = buildStatusForFailedObservation(denyRead("with an explicit deny in a service control policy"));
+    expect((await diagnose({ look })).problem).toContain("ask the organization's administrators");
+  });
+
+  test.each([
+    ["etcd-backup", "secretsmanager", "GetSecretValue"],
+    ["certificate-monitor", "kms", "Sign"],
+  ])("CloudTrail shows that %s is denied", async (role, service, eventName) => {
+    const arn = `arn:aws:sts::111122223333:assumed-role/palisade-${environment}-${role}/function`;
+    const errorMessage = `User: ${arn} is not authorized to perform: ${service}:${eventName} on resource: * with an explicit deny in an identity-based policy`;
+    const event = { eventSource: `${service}.amazonaws.com`, eventName, readOnly: true, errorCode: "AccessDenied" };
+    const { rows } = await diagnose({ trailEvents: [{ ...event, userIdentity: { arn }, errorMessage }] });
+    expect(rows).toMatch(REMOVAL);
+  });
 });
 
 test("a tunnel that doesn't open has the bastion's console", async () => {

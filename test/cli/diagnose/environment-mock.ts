@@ -190,8 +190,12 @@ export class EnvironmentMock {
         });
       case "GetSecretValue":
         return json({ SecretString: this.#bundle });
-      case "LookupEvents":
-        return JSON.stringify({ Events: facts.trailEvents.map((one) => ({ CloudTrailEvent: JSON.stringify(one) })) });
+      case "LookupEvents": {
+        // A read-only event is found only by its source or its name.
+        const isNamed = (one: object): boolean => Object.values(one).some((value) => body.includes(`:"${value}"`));
+        const events = facts.trailEvents.filter((one) => !("readOnly" in one) || isNamed(one));
+        return JSON.stringify({ Events: events.map((one) => ({ CloudTrailEvent: JSON.stringify(one) })) });
+      }
       case "ListSubscriptionsByTopic":
         if (!facts.isDeployed) return MISSING;
         return query("Subscriptions member", nest("Protocol", "email") + nest("SubscriptionArn", facts.subscription));

@@ -27,6 +27,11 @@ type Resource = Pick<CloudResource, "type" | "id" | "inputs">;
 export const TALOS_VERSIONS = "talos-versions.json";
 /** A node of this AMI never answers. */
 export const UNBOOTABLE_AMI = "ami-00000000000000bad";
+/**
+ * A file in the cloud's folder. While it exists, IAM gives the function's requests no source function ARN. Its number is
+ * how many more calls are denied after the role's Deny statement is gone.
+ */
+export const DENIED_CALLS = "denied-calls";
 /** By instance, from the machine configuration that it has applied. */
 const KUBERNETES_VERSIONS = "kubernetes-versions.json";
 
@@ -46,6 +51,12 @@ export class ClusterModel implements FunctionRunner {
     const target = JSON.parse(variables["PALISADE_CLUSTER"] ?? "") as ClusterTarget;
     const { request, step } = JSON.parse(payload) as { readonly request: string; readonly step?: string };
     const instances = this.instances();
+    if (this.isDenied()) {
+      const problem = { step: "read-configuration", message: "AWS denied secretsmanager:GetSecretValue", next: "" };
+      if (request === "member") throw new Error(problem.message);
+      const status = { version: 1, cluster: "degraded", settled: false, apiReady: false };
+      return JSON.stringify({ ...status, controlPlanes: [], extraMembers: [], problem });
+    }
     // A mock node takes its configuration at once.
     if (step === "apply") this.applyConfigurations(instances, target);
     if (request === "single-node") return JSON.stringify({ configuration: "current", apiReady: true, fixed: {} });
@@ -76,6 +87,16 @@ export class ClusterModel implements FunctionRunner {
     const node = controlPlanes.find(({ instance }) => isSilent(instance))?.identity;
     const problem = node && { node, step: "connect", message: "Talos does not answer", next: "read its console" };
     return JSON.stringify({ problem, ...status, ...this.describeRunning(after, target), guardsMembers, controlPlanes });
+  }
+
+  private isDenied(): boolean {
+    const file = join(this.folder, DENIED_CALLS);
+    if (!existsSync(file)) return false;
+    const policies = this.resources().filter(({ inputs }) => String(inputs["role"]).endsWith("-provisioning"));
+    if (policies.some(({ inputs }) => /"Deny"[^}]*GetSecretValue/.test(String(inputs["policy"])))) return true;
+    const remaining = Number(readFileSync(file, "utf8"));
+    writeFileSync(file, String(Math.max(remaining - 1, 0)));
+    return remaining > 0;
   }
 
   private readConfiguration(identity: string | undefined, { controlPlanes }: ClusterTarget): string {

@@ -19,7 +19,7 @@ export const ISSUER_DOMAIN = "d111111abcdef8.cloudfront.net";
 export const WATCHED_CONFIG: StackConfig = {
   ...prodConfig,
   access: { ...prodConfig.access, serviceAccountIssuer: `https://${ISSUER_DOMAIN}` },
-  protection: { ...prodConfig.protection, namedWriters: true },
+  protection: { ...prodConfig.protection, namedWriters: true, functionBoundRoles: true },
 };
 
 type Call = readonly [action: string, role: string, region: string, detail: object];
@@ -50,6 +50,9 @@ const onDistribution = (domainName: string) => ({
   ...request({ id: "E1" }),
   responseElements: { distribution: { domainName } },
 });
+const ACCESS_DENIED = { errorCode: "AccessDenied", ...request(null) };
+const onSecret = (name: string) => request({ secretId: `/palisade/prod/${name}-1` });
+const READ_SECRET = "secretsmanager:GetSecretValue";
 const FUNCTION_ARN = "arn:aws:lambda:eu-central-1:111122223333:function:";
 const [ISSUER, STATE] = ["prod-issuer-111122223333-eu-central-1", "state-prod-111122223333"];
 const [NEW_CODE, NEW_SETTINGS] = [
@@ -60,6 +63,15 @@ const [NEW_CODE, NEW_SETTINGS] = [
 /** The calls that must be reported, by the rule that reports them. */
 const REPORTED: Readonly<Record<string, readonly Call[]>> = {
   "key-change": [["kms:ScheduleKeyDeletion", "prod-deploy", BACKUP, {}]],
+  "secret-read": [
+    [READ_SECRET, "admin", HOME, onSecret("talos-secrets")],
+    [READ_SECRET, "a user", HOME, { ...USER, ...onSecret("machine-config-a") }],
+    [READ_SECRET, "prod-restore-test", HOME, onSecret("talos-secrets")],
+    [READ_SECRET, "prod-provisioning", HOME, ACCESS_DENIED],
+    [READ_SECRET, "prod-etcd-backup", HOME, { ...onSecret("talos-secrets"), errorCode: "AccessDeniedException" }],
+    ["kms:Sign", "prod-talosconfig", HOME, ACCESS_DENIED],
+    ["kms:Sign", "prod-certificate-monitor", HOME, ACCESS_DENIED],
+  ],
   "trail-change": [
     ["ec2:DeleteSnapshot", "admin", HOME, {}],
     ["ec2:DeleteSnapshot", "a user", BACKUP, { userIdentity: { type: "IAMUser" } }],
@@ -147,6 +159,13 @@ const REPORTED: Readonly<Record<string, readonly Call[]>> = {
 };
 
 const ROUTINE: readonly Call[] = [
+  [READ_SECRET, "prod-provisioning", HOME, onSecret("machine-config-a")],
+  [READ_SECRET, "prod-deploy", HOME, onSecret("machine-config-a")],
+  [READ_SECRET, "prod-etcd-backup", HOME, { ...onSecret("talos-secrets"), errorCode: "ThrottlingException" }],
+  [READ_SECRET, "prod-pod-shop", HOME, ACCESS_DENIED],
+  ["kms:Sign", "prod-talosconfig", HOME, request({ keyId: "1" })],
+  ["kms:Sign", "prod-eu-talosconfig", HOME, ACCESS_DENIED],
+  ["kms:Decrypt", "prod-talosconfig", HOME, ACCESS_DENIED],
   ["ec2:DeleteSnapshot", "prod-volume-snapshots", HOME, {}],
   ["ec2:DeleteSnapshot", "prod-volume-snapshots", BACKUP, {}],
   ["ec2:DeleteSnapshot", "prod2-volume-snapshots", BACKUP, {}],
@@ -216,8 +235,9 @@ const CASES = [
   ...ROUTINE.map((call) => ({ call, expected: [] as string[] })),
 ].map(({ call: [action, role, region, detail], expected }, index) => {
   const [service, eventName] = action.split(":");
+  const userName = `palisade-${role}`;
   const userIdentity = {
-    sessionContext: { sessionIssuer: { arn: `arn:aws:iam::111122223333:role/palisade-${role}` } },
+    sessionContext: { sessionIssuer: { userName, arn: `arn:aws:iam::111122223333:role/${userName}` } },
   };
   const event = {
     source: `aws.${service}`,

@@ -66,6 +66,6 @@ export function buildLargest(
       ...nameGateway("d", dnsLength),
       secondGateway: nameGateway("e", dnsLength),
     },
-    protection: { deletionProtection: false, disposable: true, namedWriters: true },
+    protection: { deletionProtection: false, disposable: true, namedWriters: true, functionBoundRoles: true },
   };
 }
