@@ -20,7 +20,7 @@ it.each([
     const { policies = [] } = planRoles(config).find(({ key }) => key === role) ?? {};
     const attached = { Effect: "Allow", Action: "*", Resource: "*" } as const;
     const Statement = [attached, ...policies.flatMap(({ document }) => document.Statement)];
-    const context = source === undefined ? {} : { "lambda:SourceFunctionArn": source };
+    const context: Record<string, string> = source === undefined ? {} : { "lambda:SourceFunctionArn": source };
     return simulateSinglePolicy({ Statement }, { action, resource: "*", context });
   };
   const unbound = { ...bound, protection: { ...bound.protection, functionBoundRoles: false } };
