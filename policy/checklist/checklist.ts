@@ -192,7 +192,7 @@ export const UNSUPPORTED_CHECKLIST_ITEMS: Readonly<Partial<Record<ChecklistItemI
   "CRT-11":
     "Talos reads the keys of the cluster's CAs from the machine configuration, so they are on control plane nodes, in Secrets Manager and in the state. Only the CA for users' Talos certificates is in KMS",
   "MON-13":
-    "etcd has no audit log. A patch in the monitoring guide logs reads and writes with the client's address and the key, but no watches, no client's name, and only a sample under load",
+    "etcd has no audit log. A patch in the guide to security logs records reads and writes with the client's address and the key, but no watches, no client's name, and only a sample under load",
 };
 
 /**
