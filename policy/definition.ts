@@ -30,6 +30,11 @@ export interface PolicyResult {
   readonly digest?: string | undefined;
   /** What a lasting suppression must list in order to accept the result. Without it, only a dated one can. */
   readonly choices?: readonly Choice[] | undefined;
+  /**
+   * The release that added or widened this finding, if its policy is older. Below that pin, the finding only warns,
+   * whatever the levels say. Only stack policies see the pin.
+   */
+  readonly since?: RequirementsVersion | undefined;
   /** Set if the policy's `adviceName` applies to this result. */
   readonly isAdvisable?: boolean | undefined;
   /** Set if the result says that the internet or every AWS account can reach the resource. */
@@ -297,7 +302,7 @@ export function toPolicyResults(urn: string, checks: readonly CheckResult[]): re
   const pass: PolicyResult = { urn, ...PASS, ...(caveats.length > 0 && { caveats }) };
   if (byMessage.size === 0) return [pass];
   return [...byMessage].map(([message, same], index) => {
-    const { outcome, advice, digest, isPublic, edit } = same[0] ?? PASS;
+    const { outcome, advice, digest, isPublic, edit, since } = same[0] ?? PASS;
     // Checks with the same message are one result, which can be accepted only if each of them can.
     const hasChoices = same.every(({ choices = [] }) => choices.length > 0);
     return {
@@ -308,6 +313,7 @@ export function toPolicyResults(urn: string, checks: readonly CheckResult[]): re
       ...(digest && { digest }),
       ...(isPublic && { isPublic }),
       ...(edit && { edit }),
+      ...(since && same.every((check) => check.since === since) && { since }),
       ...(hasChoices && { choices: same.flatMap(({ choices = [] }) => choices) }),
       ...(same.every(({ isAdvisable }) => isAdvisable) && { isAdvisable: true }),
       ...(index === 0 && caveats.length > 0 && { caveats }),

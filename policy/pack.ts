@@ -7,7 +7,7 @@ import type {
   ResourceValidationArgs,
   StackValidationArgs,
 } from "@pulumi/policy";
-import { isAdvice, mayBeAdvice } from "./acceptance/advice";
+import { findNewerPin, isAdvice, mayBeAdvice } from "./acceptance/advice";
 import { listLastingSuppressions } from "./acceptance/lasting-suppressions";
 import { describeNetworkAssumptions, listNetworkAssumptions } from "./assumptions";
 import { describeInapplicableChecks, describeTypesWithoutPolicies, findTypesWithoutPolicies } from "./coverage";
@@ -49,7 +49,7 @@ const NO_COSTS_NOTICE = `No costs: ${formatCliCommand("preview ENVIRONMENT")} es
  *
  * @param suppressions The accepted findings, which are not reported as violations. An additional policy validates the
  * suppressions file.
- * @param notify Receives warnings, notices about what was not evaluated, and the findings of policies that are newer
+ * @param notify Receives warnings, notices about what was not evaluated, and the findings and policies that are newer
  * than the stack's `requirements.version`. These aren't reported as violations, because a level such as `"all":
  * "mandatory"` would turn them into failures.
  * @param loadLevels Returns the enforcement levels of an environment. It may throw.
@@ -99,15 +99,17 @@ export function toCrossGuardPolicies(
           ? definition.evaluate(stack)
           : [...listPostponedResults(definition, stack, inputs), ...(definition.evaluateStack?.(stack) ?? [])];
       });
+      const warnBelow = (pin: RequirementsVersion): ReportViolation =>
+        createWarningReporter(definition, `enforced from requirements.version ${pin}`, notify);
       const send =
-        stack !== undefined && isDeferredInStack(definition, stack)
-          ? createWarningReporter(definition, `enforced from requirements.version ${definition.since}`, notify)
-          : reportViolation;
+        stack !== undefined && isDeferredInStack(definition, stack) ? warnBelow(definition.since) : reportViolation;
       const advise = createWarningReporter(definition, "advice", notify);
       const violations: StackViolation[] = [];
       const collect: ReportViolation = (message, urn = "") => void violations.push({ message, urn });
       for (const result of results) {
-        const report = stack !== undefined && isAdvice(definition, result, stack) ? advise : collect;
+        const newerPin = stack && findNewerPin(result, stack);
+        const enforce = newerPin === undefined ? collect : warnBelow(newerPin);
+        const report = stack !== undefined && isAdvice(definition, result, stack) ? advise : enforce;
         reportViolations(definition, [result], currentSuppressions, report, stack);
       }
       for (const { message, urn } of isOwnStack({ resources }) ? mergeViolations(violations) : violations)

@@ -19,6 +19,8 @@ export interface EvaluationFinding {
    * version, which makes the finding advisory.
    */
   readonly deferred?: RequirementsVersion;
+  /** Set if `deferred` is this finding's own version. It then only warns, even if a pull request adds it. */
+  readonly newerThanPolicy?: true;
   /** Set if the date causes the finding: the support of a version has ended, or can no longer be confirmed. */
   readonly endOfSupport?: true;
   readonly outcome: Exclude<PolicyOutcome, "pass">;
@@ -102,7 +104,7 @@ export interface PolicySummary {
    * count it as lowered, whatever its outcome.
    */
   readonly lowered?: true;
-  /** Set if `level` is "advisory" only because `requirements.advice` covers all open findings of a mandatory policy. */
+  /** Set if `level` is "advisory" only because `requirements` makes all open findings of a mandatory policy advice. */
   readonly advised?: true;
   /**
    * The requirements version that added the policy. It is set if the policy only warns because the stack's

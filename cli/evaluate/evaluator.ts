@@ -4,7 +4,7 @@
  */
 
 import { escapeControlCharacters } from "../../config/read/visible-text";
-import { isAdvice } from "../../policy/acceptance/advice";
+import { findNewerPin, isAdvice } from "../../policy/acceptance/advice";
 import { identifyResult, isHelmResource } from "../../policy/acceptance/finding-ids";
 import { listLastingSuppressions } from "../../policy/acceptance/lasting-suppressions";
 import { listNetworkAssumptions } from "../../policy/assumptions";
@@ -290,7 +290,8 @@ interface EvaluatedPolicy {
  * `requirements.version`.
  */
 function markDeferred(evaluation: EvaluatedPolicy, since: RequirementsVersion): EvaluatedPolicy {
-  const { findings, result } = evaluation;
+  const { findings } = evaluation;
+  const { advised: _, ...result } = evaluation.result;
   const mark = { level: "advisory", deferred: since } as const;
   return {
     ...evaluation,
@@ -442,11 +443,14 @@ function toFindings(
     const advice = chooseAdvice(definition, result, stack);
     const bundle = indexBundles(stack).get(urn) ?? "";
     const chart = isHelmResource(bundle) && !isFromStackFile(urn) ? bundle : undefined;
+    const isMandatory = toFindingLevel(level) === "mandatory" && !isAdvice(definition, result, stack);
+    const newerPin = isMandatory ? findNewerPin(result, stack) : undefined;
     const finding: EvaluationFinding = {
       id,
       policy,
       severity,
-      level: isAdvice(definition, result, stack) ? "advisory" : toFindingLevel(level),
+      level: isMandatory && newerPin === undefined ? "mandatory" : "advisory",
+      ...(newerPin && { deferred: newerPin, newerThanPolicy: true }),
       outcome,
       urn,
       message,

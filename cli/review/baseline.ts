@@ -195,15 +195,20 @@ export interface BaselineComparisonOptions {
  * mandatory for the comparison, so that a change which adds a finding still fails the gate.
  *
  * Policies that the baseline didn't evaluate are left as they are, because it is not known whether their findings are
- * new. So are the findings about an end of support, which an earlier release didn't report.
+ * new. So are the findings about an end of support and those newer than their policy, which an earlier release didn't
+ * report.
  */
 function enforceDeferredPolicies(report: GateReport, baseline: BaselineReport): readonly [GateReport, BaselineReport] {
   const evaluated = new Set(baseline.rules.flatMap(({ policy, outcome }) => (outcome === "disabled" ? [] : policy)));
   const deferred = new Set(
-    report.findings.flatMap(({ policy, deferred, endOfSupport }) => (deferred && !endOfSupport ? policy : [])),
+    report.findings.flatMap(({ policy, deferred, endOfSupport, newerThanPolicy }) =>
+      deferred && !endOfSupport && !newerThanPolicy ? policy : [],
+    ),
   );
   const enforce = <AnyFinding extends BaselineReport["findings"][number]>(finding: AnyFinding): AnyFinding =>
-    deferred.has(finding.policy) && evaluated.has(finding.policy) ? { ...finding, level: "mandatory" } : finding;
+    deferred.has(finding.policy) && evaluated.has(finding.policy) && !("newerThanPolicy" in finding)
+      ? { ...finding, level: "mandatory" }
+      : finding;
   return [
     { ...report, findings: report.findings.map(enforce) },
     { ...baseline, findings: baseline.findings.map(enforce) },

@@ -321,10 +321,10 @@ export function describeFindings(
   { code, text }: MarkupEscaper,
 ): readonly string[] {
   return groupIdenticalFindings(sortFindingsBySeverity(findings)).map(({ first, findings: group, what, resources }) => {
-    const { id, policy, remediation, suppression, deferred, endOfSupport } = first;
+    const { id, policy, remediation, suppression, deferred, endOfSupport, newerThanPolicy } = first;
     const locations = [...new Set(group.flatMap(({ source }) => (source ? [`${source.file}:${source.line}`] : [])))];
     const where = locations.length === 0 ? "" : ` (${formatTruncatedList(locations, 4)})`;
-    const effect = endOfSupport ? "this only warns" : "only a new finding fails";
+    const effect = endOfSupport || newerThanPolicy ? "this only warns" : "only a new finding fails";
     const pin = deferred === undefined ? "" : ` Below requirements.version ${deferred}, ${effect}.`;
     const note =
       suppression === undefined

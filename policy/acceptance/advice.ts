@@ -1,10 +1,11 @@
-/** The findings that `requirements.advice` turns into advice, for the team's own resources only. */
+/** The findings that only warn because of the stack file's `requirements`, although their policy is mandatory. */
 import type { PolicyMetadata, PolicyResult } from "../definition";
-import { readSettingsForPolicies } from "../stack/environment";
+import { isEnforcedUnderRequirementsPin, type RequirementsVersion } from "../requirements";
+import { readRequirementsPin, readSettingsForPolicies } from "../stack/environment";
 import type { StackView } from "../stack/stack";
 import { isPalisadeResource } from "./ownership";
 
-/** Returns whether the stack file can make a result advice. */
+/** Returns whether `requirements.advice` can make a result advice. It covers only the team's own resources. */
 export function mayBeAdvice({ isAdvisable, urn }: PolicyResult): boolean {
   return isAdvisable === true && !isPalisadeResource(urn);
 }
@@ -13,4 +14,9 @@ export function mayBeAdvice({ isAdvisable, urn }: PolicyResult): boolean {
 export function isAdvice(policy: PolicyMetadata, result: PolicyResult, stack: StackView): boolean {
   const { advice = [] } = readSettingsForPolicies(stack);
   return mayBeAdvice(result) && advice.some((name) => name === policy.adviceName);
+}
+
+/** Returns the pin from which a result is enforced, if that is newer than the stack's. */
+export function findNewerPin({ since }: PolicyResult, stack: StackView): RequirementsVersion | undefined {
+  return since === undefined || isEnforcedUnderRequirementsPin(since, readRequirementsPin(stack)) ? undefined : since;
 }

@@ -46,7 +46,7 @@ export const objectsHaveWhatTheyNeedPolicy = defineStackPolicy({
  * Returns a failed check. Its message is a line that describes the need, followed by the lines of its fixes. The fixes are part of
  * the message, because Pulumi's engine shows nothing else of a finding.
  */
-function toCheckResult({ object, message, fixes, identity, blocksDeployment }: UnmetNeed): CheckResult {
+function toCheckResult({ object, message, fixes, identity, blocksDeployment, since }: UnmetNeed): CheckResult {
   // An object whose name is generated is known by its resource.
   const name =
     typeof object.name === "string" && object.name !== object.resource.urn ? object.name : object.resource.name;
@@ -57,5 +57,5 @@ function toCheckResult({ object, message, fixes, identity, blocksDeployment }: U
     line.replaceAll(/[\r\n]/g, " "),
   );
   const check = offerObjectChoice(object, fail(lines[0] ?? ""), "need", toResourceProperties({ identity }));
-  return { ...check, message: lines.join("\n") };
+  return { ...check, message: lines.join("\n"), since };
 }

@@ -1,4 +1,4 @@
-/** A policy that is newer than the pin, in every place that evaluates it. */
+/** A policy or a finding that is newer than the pin, in every place that evaluates it. */
 
 import { buildOscalAssessmentResults } from "../../cli/commands/report/oscal";
 import { renderReportPage } from "../../cli/commands/report/page";
@@ -13,6 +13,7 @@ import {
   type PolicyDefinition,
   type PolicyMetadataArgs,
   requireThat,
+  toPolicyResults,
 } from "../../policy/definition";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels, parseEnforcementLevels } from "../../policy/levels";
 import { toCrossGuardPolicies } from "../../policy/pack";
@@ -29,7 +30,7 @@ import {
 const createTestPolicy = (
   name: string,
   field: string,
-  facts: Pick<PolicyMetadataArgs, "since"> & Partial<PolicyMetadataArgs>,
+  facts: Pick<PolicyMetadataArgs, "since"> & Partial<Parameters<typeof defineStackPolicyPerResource>[0]>,
 ): PolicyDefinition =>
   defineStackPolicyPerResource({
     id: "BCK-01",
@@ -74,6 +75,12 @@ function createReport(
     state,
     evaluatePoliciesOnState(state, rules, suppressions, levels),
   );
+}
+
+function compare(before: GateReport, report: GateReport) {
+  const baseline = parseBaselineReport(JSON.stringify(before), "test");
+  if ("wrong" in baseline) throw new Error(baseline.wrong);
+  return compareWithBaseline(report, baseline);
 }
 
 async function runPack(
@@ -155,6 +162,59 @@ describe("offline and in the pack", () => {
   });
 });
 
+describe("a finding that is newer than the pin", () => {
+  const WIDENED = createTestPolicy("new-must-hold", "new", {
+    since: "0.3.0",
+    check: ({ props }) => [
+      requireThat(props["older"] !== true, "it was always wrong"),
+      { ...requireThat(props["new"] !== true, "it is wrong"), since: "0.8.0" },
+    ],
+  });
+
+  it.each<[string, object]>([
+    ["0.7.0", {}],
+    ["0.7.0", { all: "mandatory" }],
+    ["0.7.0", { "new-must-hold": "mandatory" }],
+    ["0.2.0", {}],
+  ])("only warns with the pin %s and the levels %j", async (pin, json) => {
+    const state = createPinnedState(pin, "a");
+    const evaluation = evaluatePoliciesOnState(state, [OLD, WIDENED], undefined, parseLevels(json));
+    expect(evaluation).toMatchObject({ passed: true, findings: [{ level: "advisory", deferred: "0.8.0" }] });
+    expect(renderPolicyEvaluation(evaluation, "with-findings")).toContain("enforced from requirements.version 0.8.0");
+    expect(await runPack(state, WIDENED, parseLevels(json))).toEqual({
+      violations: 0,
+      warnings: [expect.stringContaining("(enforced from requirements.version 0.8.0: BCK-01 new-must-hold)")],
+    });
+  });
+
+  it.each<[string, PulumiStateForPolicies]>([
+    ["from its own pin", createPinnedState("0.8.0", "a")],
+    [
+      "beside an older finding of its policy",
+      createState(
+        ...createPinnedState("0.7.0").deployment.resources,
+        createResource(TYPE, "a", { older: true, new: true }),
+      ),
+    ],
+  ])("has one violation %s", async (_, state) => {
+    expect(evaluatePoliciesOnState(state, [OLD, WIDENED]).passed).toBe(false);
+    expect((await runPack(state, WIDENED, DEFAULT_ENFORCEMENT_LEVELS)).violations).toBe(1);
+  });
+
+  it.each(["0.2.0", "0.7.0"])("doesn't fail the pull request that upgrades Palisade, with the pin %s", (pin) => {
+    const [without, found] = [createPinnedState(pin), createPinnedState(pin, "a")].map((state) =>
+      createReport(state, [OLD, WIDENED]),
+    ) as [GateReport, GateReport];
+    expect(compare(without, found)).toMatchObject({ fresh: [], worsened: [], lowered: [], advice: [{}] });
+    expect(compare(found, without).lowered).toEqual([]);
+  });
+
+  it("doesn't hide an older finding with the same message", () => {
+    const check = requireThat(false, "it is wrong");
+    expect(toPolicyResults("urn", [{ ...check, since: "0.8.0" }, check])[0]?.since).toBeUndefined();
+  });
+});
+
 describe("a newer critical policy", () => {
   it("makes all: advisory an error only once it is enforced", () => {
     const read = (pin: "0.2.0" | "0.3.0") => parseEnforcementLevels('{"all": "advisory"}', [OLD, CRITICAL], pin);
@@ -173,11 +233,6 @@ describe("a newer critical policy", () => {
 });
 
 describe("a pull request", () => {
-  function compare(before: GateReport, report: GateReport) {
-    const baseline = parseBaselineReport(JSON.stringify(before), "test");
-    if ("wrong" in baseline) throw new Error(baseline.wrong);
-    return compareWithBaseline(report, baseline);
-  }
   const listFailing = (before: GateReport, report: GateReport): readonly (string | undefined)[] => {
     const { fresh, worsened } = compare(before, report);
     return [...fresh, ...worsened].map(({ urn }) => urn.split("::").at(-1));

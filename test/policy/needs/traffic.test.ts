@@ -336,6 +336,7 @@ describe("the pods of one namespace", () => {
   test("get it if a chart's own policy opens only their ingress", () => {
     const policy = createPolicy({ podSelector: {}, ingress: [{}] });
     expect(advise([server, client, createService("web", ports), policy])).toEqual(inside);
+    expect(findTraffic([server, client, createService("web", ports), policy])).toMatchObject([{ since: "0.7.0" }]);
   });
 
   test("don't get it if the team has chosen narrower entries", () => {
