@@ -166,7 +166,8 @@ export const ADVICE_WITHOUT_STACK_FILE: Readonly<Record<string, string>> = {
   "audit-log-must-leave-the-node-over-tls":
     "Run a DaemonSet on control plane nodes that sends /var/log/audit/kube to your log collector over TLS.",
   "cluster-administrators-must-be-listed": "Bind a role that has only the permissions that the subject needs.",
-  "images-must-be-signed-by-somebody-known": "Add an ImageVerificationConfig document with a rule that names a signer.",
+  "images-must-be-signed-by-somebody-known":
+    "First check that the images which a rule matches are signed, or nodes can't pull them. Then add an ImageVerificationConfig document with a rule that names their signer.",
   "kubernetes-api-load-balancer-must-be-internal-or-limited":
     "Set internal: true, or give the load balancer a security group that admits only your clients' networks.",
   "kubernetes-api-must-admit-the-cluster-and-administrators-only": `${NARROW_SOURCE_ADVICE} admin, api-load-balancer, control-plane or worker.`,

@@ -14,9 +14,9 @@ import { isObjectValue, type ResourceValue } from "../stack/value";
 import {
   checkFieldIsFalseOrUnset,
   checkFieldIsTrue,
+  getInstallerImage,
   getNestedField,
   type MachineConfig,
-  type TalosDocumentLayout,
   type ValueWithFieldPath,
 } from "./machine-config";
 import { defineMachineConfigPolicy } from "./machine-config-evaluation";
@@ -70,10 +70,14 @@ const TALOS_ARGUMENTS: Readonly<Record<KubernetesOrEtcdComponentName, Arguments>
   etcd: {},
 };
 
-const API_SERVER_TLS: Readonly<Record<TalosDocumentLayout, string>> = {
-  "1.13": "VersionTLS12",
-  "1.14": "VersionTLS13",
-};
+/**
+ * Returns Talos' own `tls-min-version` for kube-apiserver, which is higher from 1.14 on. An upgraded node keeps the
+ * layout of 1.13, so the installer's tag counts too.
+ */
+function findApiServerTls(config: MachineConfig): string {
+  const minor = Number(/:v1\.(\d+)\./.exec(String(getInstallerImage(config).value))?.[1]);
+  return config.layout === "1.14" || minor >= 14 ? "VersionTLS13" : "VersionTLS12";
+}
 
 /**
  * The arguments for which Talos adds the value from `extraArgs` to its own value. For any other argument, the value
@@ -101,7 +105,7 @@ export class KubernetesOrEtcdCommandLineArgs {
     const { field, value } = getNestedField(getKubernetesComponentConfig(config, component), "extraArgs");
     this.field = field;
     this.given = isObjectValue(value) ? value : {};
-    const tls: Arguments = component === "kube-apiserver" ? { "tls-min-version": API_SERVER_TLS[config.layout] } : {};
+    const tls: Arguments = component === "kube-apiserver" ? { "tls-min-version": findApiServerTls(config) } : {};
     this.own = { ...TALOS_ARGUMENTS[component], ...tls };
   }
 
@@ -141,22 +145,22 @@ export class KubernetesOrEtcdCommandLineArgs {
   }
 
   /** Checks that an argument is set, and that its last value meets the requirement. */
-  needs(name: string, { message, allows }: CommandLineFlagRequirement): CheckResult {
+  needs(name: string, { message, allows, prerequisite }: CommandLineFlagRequirement): CheckResult {
     const value = this.last(name);
     const byDefault = this.own[name];
     const advice =
       byDefault !== undefined && allows(byDefault)
-        ? `Remove ${this.nameOf(name)}, so that Talos' default applies.`
+        ? formatFix(prerequisite, `Remove ${this.nameOf(name)}, so that Talos' default applies.`)
         : undefined;
     return requireThat(value !== undefined && allows(value), `${this.nameOf(name)} ${message}`, advice);
   }
 
   /** Checks that every element of a list argument meets the requirement. An argument that is not set passes. */
-  allows(name: string, { message, allows }: CommandLineFlagRequirement): CheckResult {
+  allows(name: string, { message, allows, prerequisite }: CommandLineFlagRequirement): CheckResult {
     return requireThat(
       this.elements(name).every(allows),
       `${this.nameOf(name)} ${message}`,
-      `Remove the values that are not allowed from ${this.nameOf(name)}.`,
+      formatFix(prerequisite, `Remove the values that are not allowed from ${this.nameOf(name)}.`),
     );
   }
 }
@@ -166,6 +170,12 @@ export interface CommandLineFlagRequirement {
   /** The text that follows the argument's name in a finding, such as "must be true". */
   readonly message: string;
   allows(value: string): boolean;
+  /** The sentence that says what must be done before the value changes on a running cluster. */
+  readonly prerequisite?: string;
+}
+
+function formatFix(prerequisite: string | undefined, fix: string): string {
+  return prerequisite === undefined ? fix : `${prerequisite} ${fix}`;
 }
 
 /** Builds the requirement that an argument has one of the given values. */
@@ -274,13 +284,13 @@ const HARMLESS_GATES = [
   "RotateKubeletServerCertificate",
   "UserNamespacesSupport",
 ];
-export const HARMLESS_FEATURE_GATES_REQUIREMENT = requireEachCommaSeparatedValue(
-  "has a feature gate that may remove a protection",
-  (gate) => {
+export const HARMLESS_FEATURE_GATES_REQUIREMENT: CommandLineFlagRequirement = {
+  prerequisite: "First check that no object or setting needs the feature.",
+  ...requireEachCommaSeparatedValue("has a feature gate that may remove a protection", (gate) => {
     const [name = "", on] = gate.split("=").map((word) => word.trim());
     return HARMLESS_GATES.includes(name) && parseBooleanArgument(on) === true;
-  },
-);
+  }),
+};
 
 /**
  * Requires a log verbosity (`--v`) of at most 5. At higher levels, Kubernetes' components write the content of requests
@@ -365,7 +375,8 @@ export const componentArgumentsSafePolicy = defineMachineConfigPolicy({
     "CIS Kubernetes: Ensure that the --service-account-private-key-file argument is set as appropriate",
     "CIS Kubernetes: Ensure that the --root-ca-file argument is set as appropriate",
   ],
-  remediation: "Remove the argument from extraArgs. If you need it and know that it is safe, add a suppression.",
+  remediation:
+    "First check what depends on the argument, such as a sign-in or a scraper, and replace that. Then remove it from extraArgs. If you need it and know that it is safe, add a suppression.",
   check: (config, facts) => listArgumentProblems(config, facts).map((message) => fail(message)),
 });
 
@@ -389,7 +400,14 @@ export function listArgumentProblems(config: MachineConfig, facts: MachineConfig
 const PID_LIMIT_REQUIREMENT: CommandLineFlagRequirement = {
   message: "must be a number above 0",
   allows: (value) => /^[1-9]\d*$/.test(value),
+  prerequisite: "First count the threads of your largest pod, which the limit must exceed.",
 };
+const SERVING_CERTIFICATE_REQUIREMENT: CommandLineFlagRequirement = {
+  ...requireBoolean(true),
+  prerequisite:
+    "First install an approver for the kubelets' serving certificates, or kubectl logs, exec and metrics fail.",
+};
+const SECCOMP_PREREQUISITE = "First check that pods without a seccomp profile work with RuntimeDefault.";
 
 /**
  * The requirements for the kubelet's settings, by argument name. Each applies both to the command-line argument and to
@@ -410,9 +428,9 @@ const KUBELET_REQUIREMENTS: Readonly<Record<string, CommandLineFlagRequirement>>
   "protect-kernel-defaults": requireBoolean(true),
   "read-only-port": requireOneOf("0"),
   "rotate-certificates": requireBoolean(true),
-  "rotate-server-certificates": requireBoolean(true),
-  "seccomp-default": requireBoolean(true),
-  "server-tlsbootstrap": requireBoolean(true),
+  "rotate-server-certificates": SERVING_CERTIFICATE_REQUIREMENT,
+  "seccomp-default": { ...requireBoolean(true), prerequisite: SECCOMP_PREREQUISITE },
+  "server-tlsbootstrap": SERVING_CERTIFICATE_REQUIREMENT,
   "streaming-connection-idle-timeout": {
     message: "must be a time above 0, in hours, minutes or seconds",
     allows: (value) => /^[1-9]\d*[hms](?:\d+[ms]){0,2}$/.test(value),
@@ -435,7 +453,8 @@ export const kubeletHardenedPolicy = defineMachineConfigPolicy({
     "CIS Kubernetes: Verify that the RotateKubeletServerCertificate argument is set to true",
     "CIS Kubernetes: Ensure that a limit is set on pod PIDs",
   ],
-  remediation: "Correct that kubelet setting in the machine configuration.",
+  remediation:
+    "First check that nothing depends on that kubelet setting, as static pods do on the manifests directory. Then correct it.",
   check: (config) => {
     const kubelet = getKubernetesComponentConfig(config, "kubelet");
     const isDocument = config.has("KubeletConfig");
@@ -446,7 +465,7 @@ export const kubeletHardenedPolicy = defineMachineConfigPolicy({
       requireThat(
         args.last(argument) !== undefined || Object.hasOwn(settings, setting),
         `${file.field}.${setting} ${message}`,
-        `Add ${setting} to ${file.field}.`,
+        formatFix(KUBELET_REQUIREMENTS[argument]?.prerequisite, `Add ${setting} to ${file.field}.`),
       );
     return [
       ...Object.keys(args.given).map((name) => checkKubeletSetting(args.nameOf(name), name, args.values(name))),
@@ -455,26 +474,31 @@ export const kubeletHardenedPolicy = defineMachineConfigPolicy({
       ),
       checkIsSet("rotate-server-certificates", "serverTLSBootstrap", "must be true"),
       checkIsSet("pod-max-pids", "podPidsLimit", "must be a number above 0"),
-      ...withAdvice("Set defaultRuntimeSeccompProfileEnabled: true for the kubelet.", [
+      ...withAdvice(`${SECCOMP_PREREQUISITE} Set defaultRuntimeSeccompProfileEnabled: true for the kubelet.`, [
         checkFieldIsTrue(getNestedField(kubelet, "defaultRuntimeSeccompProfileEnabled")),
       ]),
       // `disableManifestsDirectory` is checked only in the v1alpha1 document. A KubeletConfig document has no such
       // field, because with that document Talos starts the kubelet without the directory for static pod manifests.
       isDocument ? PASS : checkFieldIsTrue(getNestedField(kubelet, "disableManifestsDirectory")),
       // `skipNodeRegistration` is rejected, because Talos then sets the kubelet's authorization mode to AlwaysAllow.
-      ...withAdvice("Remove skipNodeRegistration.", [
-        checkFieldIsFalseOrUnset(
-          getNestedField(config.section("KubeNodeConfig", "machine", "kubelet"), "skipNodeRegistration"),
-          ": otherwise the kubelet accepts unauthenticated requests",
-        ),
-      ]),
+      ...withAdvice(
+        "First check that the node may join the cluster and run its pods. Then remove skipNodeRegistration.",
+        [
+          checkFieldIsFalseOrUnset(
+            getNestedField(config.section("KubeNodeConfig", "machine", "kubelet"), "skipNodeRegistration"),
+            ": otherwise the kubelet accepts unauthenticated requests",
+          ),
+        ],
+      ),
     ];
   },
 });
 
 function checkKubeletSetting(field: string, name: string, values: readonly string[]): CheckResult {
   const problem = explainWhySettingIsUnsafe(name, values, KUBELET_REQUIREMENTS);
-  return requireThat(problem === undefined, `${field} ${problem}`, `Remove ${field}, or set it to an allowed value.`);
+  const prerequisite = KUBELET_REQUIREMENTS[name]?.prerequisite ?? "First check that no pod or client depends on it.";
+  const fix = `${prerequisite} Remove ${field}, or set it to an allowed value.`;
+  return requireThat(problem === undefined, `${field} ${problem}`, fix);
 }
 
 /**

@@ -33,6 +33,10 @@ const listControlPlaneArgs = (config: MachineConfig) => [
   readSchedulerArgs(config),
 ];
 
+const NEEDS_TCP_CHECKS = "First change load balancers' health checks of the Kubernetes API to TCP.";
+const NEEDS_RBAC = "First grant with RBAC what users and pods get from the other authorizers.";
+const NEEDS_LABELS = "First label each namespace with the Pod Security level that its pods need.";
+
 /**
  * Checks that the API server rejects anonymous requests. Talos 1.13 rejects them unless an argument allows them. With
  * the documents of Talos 1.14, the authentication configuration file decides. If the file leaves the setting out,
@@ -45,11 +49,13 @@ export const anonymousRequestsRejectedPolicy = defineMachineConfigPolicy({
   statement: "The Kubernetes API answers no anonymous requests, on any path",
   severity: "critical",
   references: ["CIS Kubernetes, API server: Ensure that the --anonymous-auth argument is set to false"],
-  remediation: "Set configuration.anonymous.enabled: false in KubeAuthenticationConfig.",
+  remediation: `${NEEDS_TCP_CHECKS} In one patch, set configuration.anonymous.enabled: false in KubeAuthenticationConfig, and startupProbes: false in KubeAPIServerConfig, because the probes are anonymous.`,
   of: "control-plane",
   check: (config) => {
     if (!config.has("KubeAPIServerConfig"))
-      return [readApiServerArgs(config).needs("anonymous-auth", requireBoolean(false))];
+      return [
+        readApiServerArgs(config).needs("anonymous-auth", { ...requireBoolean(false), prerequisite: NEEDS_TCP_CHECKS }),
+      ];
     const anonymous = getNestedField(config.document("KubeAuthenticationConfig"), "configuration", "anonymous");
     const enabled = getNestedField(anonymous, "enabled");
     if (!isObjectValue(anonymous.value))
@@ -81,7 +87,7 @@ export const nodeAndRbacAuthorizersPolicy = defineMachineConfigPolicy({
     "CIS Kubernetes: Ensure that the --authorization-mode argument includes Node",
     "CIS Kubernetes: Ensure that the --authorization-mode argument includes RBAC",
   ],
-  remediation: "Remove every authorizer other than Node and RBAC.",
+  remediation: `${NEEDS_RBAC} Remove every authorizer other than Node and RBAC.`,
   of: "control-plane",
   check: (config) => {
     const documents = config.all("KubeAuthorizerConfig");
@@ -110,9 +116,13 @@ export const nodeAndRbacAuthorizersPolicy = defineMachineConfigPolicy({
       requireThat(
         webhook === undefined,
         `${args.nameOf(webhook ?? "")} must not be set: an external webhook would authorize requests`,
-        "Remove the arguments that begin with authorization-webhook-.",
+        `${NEEDS_RBAC} Remove the arguments that begin with authorization-webhook-, together with the mode Webhook.`,
       ),
-      args.allows("authorization-mode", { message, allows: (mode) => AUTHORIZERS.includes(mode) }),
+      args.allows("authorization-mode", {
+        message,
+        allows: (mode) => AUTHORIZERS.includes(mode),
+        prerequisite: NEEDS_RBAC,
+      }),
       ...(args.has("authorization-mode") ? [] : checks),
     ];
   },
@@ -150,7 +160,8 @@ export const admissionPluginsEnabledPolicy = defineMachineConfigPolicy({
     "CIS Kubernetes: Ensure that the admission control plugin ServiceAccount is set",
     "CIS Kubernetes: Ensure that the admission control plugin NamespaceLifecycle is set",
   ],
-  remediation: "Remove the plugin from the argument.",
+  remediation:
+    "First check that your workloads pass the plugins that this turns on. Then remove the plugin from the argument.",
   of: "control-plane",
   check: (config) =>
     ["enable-admission-plugins", "disable-admission-plugins"].flatMap((argument) =>
@@ -182,11 +193,15 @@ export const controlPlaneRequiresTls13Policy = defineMachineConfigPolicy({
   statement: "The Kubernetes API and the other control-plane components require TLS 1.3",
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the API Server only makes use of Strong Cryptographic Ciphers"],
-  remediation: "Set tls-min-version to VersionTLS13 in the component's extraArgs.",
+  remediation:
+    "First check that all clients support TLS 1.3. Set tls-min-version to VersionTLS13 in kube-apiserver's extraArgs only on Talos 1.13, and remove it before an upgrade to 1.14, which doesn't start kube-apiserver with it. If the node already runs 1.14, update the installer image's tag instead.",
   of: "control-plane",
   check: (config) =>
     listControlPlaneArgs(config).flatMap((args) => [
-      args.needs("tls-min-version", requireOneOf("VersionTLS13")),
+      args.needs("tls-min-version", {
+        ...requireOneOf("VersionTLS13"),
+        prerequisite: "First check that all clients support TLS 1.3.",
+      }),
       // TLS 1.3 ignores `tls-cipher-suites`, but a weak suite would be used as soon as somebody lowers the minimum
       // version.
       args.allows("tls-cipher-suites", STRONG_CIPHERS_REQUIREMENT),
@@ -422,6 +437,7 @@ function checkBindAddress(
   return readComponentArguments(config, component).needs("bind-address", {
     message: `must be 127.0.0.1; for its metrics in a Palisade environment, remove it and list ${component} in applications.scraper.components`,
     allows: (address) => allowed.includes(address),
+    prerequisite: "First check that no scraper reads its metrics from another node.",
   });
 }
 
@@ -438,7 +454,8 @@ export const controlPlaneHardenedPolicy = defineMachineConfigPolicy({
     "CIS Kubernetes: Ensure that the --service-account-extend-token-expiration parameter is set to false",
     "CIS Kubernetes: Ensure that the RotateKubeletServerCertificate argument is set to true",
   ],
-  remediation: 'Set service-account-extend-token-expiration to "false" in kube-apiserver\'s extraArgs.',
+  remediation:
+    'First check that pods reload their tokens: the metric serviceaccount_stale_tokens_total must not grow. Then set service-account-extend-token-expiration to "false" in kube-apiserver\'s extraArgs.',
   of: "control-plane",
   check: (config, facts) => [
     ...listControlPlaneArgs(config).flatMap((args) => [
@@ -480,7 +497,7 @@ export const podSecurityDefaultSetPolicy = defineMachineConfigPolicy({
   statement: "Pod Security enforces baseline or more in namespaces without labels, and exempts kube-system only",
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the cluster has at least one active policy control mechanism in place"],
-  remediation: "Configure the plugin PodSecurity: enforce baseline, audit and warn restricted, exempt kube-system.",
+  remediation: `${NEEDS_LABELS} Configure the plugin PodSecurity: enforce baseline, audit and warn restricted, exempt kube-system.`,
   of: "control-plane",
   check: (config) => {
     const args = readComponentArguments(config, "kube-apiserver");
@@ -496,7 +513,7 @@ export const podSecurityDefaultSetPolicy = defineMachineConfigPolicy({
       requireThat(
         !args.has(file),
         `${args.nameOf(file)} must not be set: it replaces the configuration of every plugin`,
-        "Remove the argument, and configure admission plugins in the machine configuration.",
+        "First copy the file's settings to the machine configuration. Then remove the argument.",
       ),
       requireThat(podSecurityPlugins.length > 0, `${field} must have a configuration for PodSecurity`),
       ...podSecurityPlugins.flatMap((plugin) => checkPodSecurityPlugin(getNestedField(plugin, "configuration"), minor)),
@@ -513,11 +530,12 @@ function checkPodSecurityPlugin(configuration: ValueWithFieldPath, minor: number
     return requireThat(
       listStringsInArray(value).every((item) => allowed.includes(item)),
       `${field} ${message}`,
-      "Remove the exemption, and label the namespace with the Pod Security level that it needs.",
+      `${NEEDS_LABELS} Remove the exemption.`,
     );
   };
   return [
     ...Object.entries(POD_SECURITY_LEVELS).flatMap(([mode, levels]) => {
+      const prerequisite = mode === "enforce" ? `${NEEDS_LABELS} ` : "";
       const level = getNestedField(configuration, "defaults", mode);
       const version = getNestedField(configuration, "defaults", `${mode}-version`);
       const pinnedMinor = Number(/^v1\.(\d+)$/.exec(String(version.value))?.[1] ?? Number.NaN);
@@ -529,7 +547,7 @@ function checkPodSecurityPlugin(configuration: ValueWithFieldPath, minor: number
         requireThat(
           levels.includes(String(level.value)),
           `${level.field} must be ${levels.join(" or ")}`,
-          `Set defaults.${mode} to ${levels.join(" or ")} in the PodSecurity configuration.`,
+          `${prerequisite}Set defaults.${mode} to ${levels.join(" or ")} in the PodSecurity configuration.`,
         ),
         // A Pod Security version that is older than the cluster's Kubernetes release is rejected. The level would be
         // enforced as the older release defined it, and would admit pod settings that have since been found to be
@@ -537,7 +555,7 @@ function checkPodSecurityPlugin(configuration: ValueWithFieldPath, minor: number
         requireThat(
           !version.value || version.value === "latest" || isRecent,
           `${version.field} must be latest, or no older than the release in the tag of kube-apiserver's image`,
-          `Set defaults.${mode}-version to latest in the PodSecurity configuration.`,
+          `${prerequisite}Set defaults.${mode}-version to latest in the PodSecurity configuration.`,
         ),
       ];
     }),

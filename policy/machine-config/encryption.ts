@@ -35,7 +35,8 @@ export const secretsEncryptedInEtcdPolicy = defineMachineConfigPolicy({
     "CIS Kubernetes: Ensure that the --encryption-provider-config argument is set as appropriate",
     "CIS Kubernetes: Ensure that encryption providers are appropriately configured",
   ],
-  remediation: "In KubeEtcdEncryptionConfig, make secretbox with a random 32-byte key the first provider for secrets.",
+  remediation:
+    "In KubeEtcdEncryptionConfig, first add secretbox with one random 32-byte key as the last provider for secrets on every control plane node. Then make it the first. Keep the other providers, or identity if there were none, until every Secret is rewritten.",
   of: "control-plane",
   check: (config) => [
     config.has("KubeEtcdEncryptionConfig") ? checkEncryptionDocument(config) : checkLegacyEncryptionKey(config),
@@ -48,7 +49,7 @@ function checkLegacyEncryptionKey(config: MachineConfig): CheckResult {
   return requireThat(
     isKey(secretbox.value) || isKey(aescbc.value),
     `${secretbox.field} must be set: without it secrets are written in plain text`,
-    "Set cluster.secretboxEncryptionSecret to 32 random bytes in base64.",
+    "First back up etcd. Set cluster.secretboxEncryptionSecret to the same 32 random bytes in base64 on all control plane nodes at once: one without the key can't read new Secrets.",
   );
 }
 
@@ -155,16 +156,21 @@ const KEY_SOURCES = ["kms", "nodeID", "tpm"];
  */
 const CIPHERS = ["aes-xts-plain64", "xchacha12,aes-adiantum-plain64", "xchacha20,aes-adiantum-plain64"];
 
+/** Talos encrypts only an empty volume, and doesn't mount one that has a plain file system instead. */
+const NEEDS_EMPTY_VOLUME =
+  "First back up etcd and the volume's data: this needs an empty volume, so replace or wipe one node at a time.";
+const REPLACE_KEY = "in another slot, and reboot. Remove the old key only after that, or nothing opens the volume.";
+
 export const systemVolumesEncryptedPolicy = defineMachineConfigPolicy({
   ...SHARED_METADATA,
   name: "system-volumes-must-be-encrypted",
   since: "0.2.0",
   statement: "Talos' volumes are encrypted with LUKS2, and their keys are not in the configuration",
   severity: "high",
-  remediation: "Give the volume a VolumeConfig with provider luks2 and a key of tpm, kms or nodeID.",
+  remediation: `${NEEDS_EMPTY_VOLUME} Give the volume a VolumeConfig with provider luks2 and a key of tpm, kms or nodeID.`,
   check: (config) => [
     ...[...listSystemVolumes(config), ...listOtherVolumes(config)].flatMap(checkEncryption),
-    ...withAdvice("Replace machine.disks with an encrypted UserVolumeConfig.", [
+    ...withAdvice(`${NEEDS_EMPTY_VOLUME} Replace machine.disks with an encrypted UserVolumeConfig.`, [
       checkFieldIs(
         config.main("machine", "disks"),
         "empty: Talos cannot encrypt these disks, so use a UserVolumeConfig",
@@ -174,13 +180,16 @@ export const systemVolumesEncryptedPolicy = defineMachineConfigPolicy({
     ...["VolumeConfig", "UserVolumeConfig", "ExistingVolumeConfig", "ExternalVolumeConfig"]
       .flatMap((kind) => config.all(kind))
       .flatMap((volume) =>
-        withAdvice("Remove mount.secure from the volume, or set it to true.", [
-          checkFieldIs(
-            getNestedField(volume, "mount", "secure"),
-            "true: a program on the volume could escalate its privileges",
-            (value) => (parseTalosBoolean(value) ?? true) === true,
-          ),
-        ]),
+        withAdvice(
+          "First check that no pod runs programs or opens devices on the volume. Then remove mount.secure from the volume, or set it to true.",
+          [
+            checkFieldIs(
+              getNestedField(volume, "mount", "secure"),
+              "true: a program on the volume could escalate its privileges",
+              (value) => (parseTalosBoolean(value) ?? true) === true,
+            ),
+          ],
+        ),
       ),
   ],
 });
@@ -192,7 +201,7 @@ export const noNodeIdVolumeKeysPolicy = defineMachineConfigPolicy({
   statement: "No key of an encrypted volume is derived from the node's id",
   severity: "low",
   level: "advisory",
-  remediation: "Replace the nodeID key with a tpm key. The AMI and the instance type must support NitroTPM.",
+  remediation: `The AMI and the instance type must support NitroTPM. First add a tpm key ${REPLACE_KEY}`,
   check: (config) =>
     listSystemVolumes(config)
       .flatMap(listVolumeEncryptionKeys)
@@ -217,12 +226,12 @@ function checkEncryption(volume: SystemVolume): readonly CheckResult[] {
     requireThat(
       !cipher.value || CIPHERS.includes(String(cipher.value)),
       `${cipher.field} must be one of ${CIPHERS.join(" and ")}`,
-      "Remove cipher, so that the default applies.",
+      `${NEEDS_EMPTY_VOLUME} Remove cipher, so that the default applies.`,
     ),
     requireThat(
       parseDecimalInteger(size.value ?? "256") >= 256,
       `${size.field} must be at least 256 bits`,
-      "Remove keySize, so that the default applies.",
+      `${NEEDS_EMPTY_VOLUME} Remove keySize, so that the default applies.`,
     ),
     requireThat(keys.length > 0, `${encryption.field}.keys must have a key`),
     ...keys.flatMap(checkKey),
@@ -240,7 +249,7 @@ function checkKey(key: ValueWithFieldPath): readonly CheckResult[] {
     requireThat(
       staticKey.value === undefined,
       `${staticKey.field} must not be set: the configuration would hold the volume's key`,
-      "Replace the static key with a tpm, kms or nodeID key.",
+      `First add a tpm, kms or nodeID key ${REPLACE_KEY}`,
     ),
     requireThat(
       has("static") || KEY_SOURCES.some((source) => has(source)),
@@ -249,12 +258,12 @@ function checkKey(key: ValueWithFieldPath): readonly CheckResult[] {
     requireThat(
       !has("kms") || /^(?:https|grpcs):\/\//.test(String(endpoint.value)),
       `${endpoint.field} must be an https:// address`,
-      "Set the key's kms.endpoint to an https:// URL.",
+      "First make the same KMS server accept TLS, with a certificate that the node trusts. Then set the key's kms.endpoint to an https:// URL.",
     ),
     requireThat(
       !has("tpm", "options") || listStringsInArray(pcrs.value).includes("7"),
       `${pcrs.field} must include PCR 7, which records the Secure Boot state`,
-      "Add 7 to tpm.options.pcrs.",
+      `First add a tpm key with 7 in options.pcrs ${REPLACE_KEY}`,
     ),
   ];
 }

@@ -1,5 +1,6 @@
 import { type CheckResult, defineStackPolicy, requireThat } from "../definition";
 import { blockContains, type CidrBlock, isPrivateBlock, parseCidrBlock } from "../network/cidr-block";
+import { formatDocsPath } from "../spelling";
 import { readAccessAndDeletionSettings } from "../stack/environment";
 import type { ResourceValue } from "../stack/value";
 import {
@@ -13,6 +14,8 @@ import { evaluateMachineConfigs } from "./machine-config-evaluation";
 
 const KUBERNETES_API = "6443/tcp";
 const ETCD_PORTS = [2379, 2380];
+const TRY_FIRST =
+  "Test it on one node with talosctl patch machineconfig --mode=try, which undoes the change after a minute.";
 
 /**
  * Checks that Talos' host firewall blocks ingress by default, and opens no port to public networks, except the
@@ -27,7 +30,7 @@ export const hostFirewallBlocksByDefaultPolicy = defineStackPolicy({
   statement: "Talos' host firewall blocks by default, and opens no port to public networks that are not listed",
   severity: "critical",
   references: ["NSA Kubernetes Hardening Guide: network separation"],
-  remediation: "Add a NetworkDefaultActionConfig document with ingress: block.",
+  remediation: `First write a NetworkRuleConfig for each port that the node serves, such as those of the Talos API, trustd, the Kubernetes API, etcd, the kubelet and the CNI (${formatDocsPath("docs/reference/port-matrix.md")}). In the same patch, add a NetworkDefaultActionConfig document with ingress: block. ${TRY_FIRST}`,
   evaluate: (stack) => {
     const clients = readAccessAndDeletionSettings(stack)?.apiClientBlocks ?? [];
     return evaluateMachineConfigs(stack, { of: "any", check: (config) => checkHostFirewall(config, clients) });
@@ -76,7 +79,7 @@ function checkRule(
         return requireThat(
           false,
           `${subnet.field} must be a network`,
-          "Set subnet to a CIDR block, such as 10.0.0.0/16.",
+          "Set subnet to a CIDR block, such as 10.0.0.0/16, that has the port's clients.",
         );
       const isClient =
         opened === KUBERNETES_API && block.prefix > 0 && clients.some((client) => blockContains(client, block));
@@ -88,7 +91,7 @@ function checkRule(
       return requireThat(
         isPrivateBlock(block) || isClient,
         `${subnet.field} must not open ${opened} to ${sourceDescription}`,
-        "Set the rule's subnet to a private CIDR block.",
+        `First give the port's clients a private path, such as a VPN. Then set the rule's subnet to their private CIDR block. ${TRY_FIRST}`,
       );
     }),
   ];

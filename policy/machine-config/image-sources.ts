@@ -30,7 +30,8 @@ export const isolatedNodesUseMirrorsPolicy = defineStackPolicy({
   statement:
     "Nodes without internet access have mirrors for ghcr.io and registry.k8s.io, and no mirror falls back to its registry",
   severity: "high",
-  remediation: "Name a mirror for each registry in registryMirrors (RegistryMirrorConfig with skipFallback).",
+  remediation:
+    "First copy the images to a mirror. Then name it for each registry in registryMirrors (RegistryMirrorConfig with skipFallback).",
   evaluate: (stack) =>
     readMachineConfigPolicySettings(stack).isolated === true
       ? evaluateMachineConfigs(stack, { of: "complete", check: checkMirrors })
@@ -48,7 +49,8 @@ export const imageSignaturesVerifiedPolicy = defineMachineConfigPolicy({
   statement: "Nodes have at least one rule that requires a known signer of images",
   severity: "low",
   level: "advisory",
-  remediation: "Name signers in talos.imageVerification (ImageVerificationConfig); without internet by public key.",
+  remediation:
+    "First check that the images which a rule matches are signed, or nodes can't pull them. Name signers in talos.imageVerification (ImageVerificationConfig); without internet by public key.",
   stackFileKeys: ["talos.imageVerification"],
   check: (config) => [checkSigners(config)],
 });
@@ -74,7 +76,7 @@ function checkMirrors(config: MachineConfig): readonly CheckResult[] {
 function checkMirror(mirror: ValueWithFieldPath): readonly CheckResult[] {
   const endpoints = getNestedField(mirror, "endpoints");
   return [
-    ...withAdvice("Set skipFallback: true for the mirror.", [
+    ...withAdvice("First check that the mirror has every image. Then set skipFallback: true for it.", [
       checkFieldIsTrue(getNestedField(mirror, "skipFallback"), ": otherwise the node asks the public registry next"),
     ]),
     requireThat(

@@ -313,7 +313,11 @@ function adviseOnProblem({ name, problem }: { readonly name: string; readonly pr
       program: `Build ${name} from values that are known in a preview, so that policies can check whether it is a Talos machine configuration.`,
     };
   if (problem === NO_FIREWALL_PROBLEM.problem)
-    return { stackFile, program: "Add a NetworkDefaultActionConfig document with ingress: block to the user data." };
+    return {
+      stackFile,
+      program:
+        "Add a NetworkRuleConfig that opens the Talos API to whoever configures the node, and a NetworkDefaultActionConfig document with ingress: block, to the user data.",
+    };
   return {
     stackFile,
     program: `Make ${name} a valid Talos machine configuration. talosctl validate shows its errors.`,

@@ -110,6 +110,13 @@ export function getNestedField(section: ValueWithFieldPath, ...path: readonly (s
   return { field: [...(field === "" ? [] : [field]), ...path].join("."), value: getAtPath(value, ...path) };
 }
 
+export function getInstallerImage(config: MachineConfig): ValueWithFieldPath {
+  const document = "UnattendedInstallConfig";
+  return config.has(document)
+    ? getNestedField(config.document(document), "installer", "image")
+    : config.main("machine", "install", "image");
+}
+
 /** Returns the elements of a list, each with its field path, or an empty list if the value is not a list. */
 export function listElementsWithFieldPaths(section: ValueWithFieldPath): readonly ValueWithFieldPath[] {
   return Array.isArray(section.value) ? section.value.map((_, index) => getNestedField(section, index)) : [];

@@ -2,7 +2,7 @@
  * Defines the policies for what is installed on a node, and for the Talos features and kernel parameters that it uses.
  */
 
-import { type CheckResult, type PolicyResult, requireThat } from "../definition";
+import { type CheckResult, type PolicyResult, requireThat, withAdvice } from "../definition";
 import { CONTROL_PLANE_ROLE_LABEL } from "../kubernetes/kubernetes-objects";
 import { readSettingsForPolicies } from "../stack/environment";
 import type { StackView } from "../stack/stack";
@@ -13,6 +13,7 @@ import {
   checkFieldIs,
   checkFieldIsFalseOrUnset,
   checkFieldIsTrue,
+  getInstallerImage,
   getNestedField,
   listStringsInArray,
   type MachineConfig,
@@ -29,7 +30,7 @@ export const installerPinnedPolicy = defineMachineConfigPolicy({
   since: "0.2.0",
   statement:
     "The installer has a release tag or a digest and wipes no disk, and the discovery service is explicitly on or off",
-  remediation: "Give the installer image a version tag other than latest, or a digest.",
+  remediation: "Give the installer image the tag of the Talos version that the node runs, or its digest.",
   check: (config) => {
     const document = "UnattendedInstallConfig";
     const image = getInstallerImage(config);
@@ -59,7 +60,7 @@ export const installerPinnedPolicy = defineMachineConfigPolicy({
       requireThat(
         hasNoLegacyDiscovery || typeof parseTalosBoolean(discovery.value) === "boolean",
         `${discovery.field} must say whether nodes use a discovery service`,
-        `Set ${discovery.field} to true or false.`,
+        `Set ${discovery.field} to true if KubeSpan or anything else uses discovery, and otherwise to false.`,
       ),
     ];
   },
@@ -80,7 +81,8 @@ type Product = keyof typeof OLDEST_ACCEPTED_MINOR;
 /** The advice for a product's old version. That of Kubernetes is the policy's own. */
 export const UPGRADE_ADVICE: Partial<Record<Product, PolicyResult["advice"]>> = {
   talos: {
-    program: "Upgrade Talos by one minor release at a time.",
+    program:
+      "First back up etcd. Upgrade Talos by one minor release at a time. Before 1.14, remove tls-min-version from kube-apiserver's extraArgs.",
     stackFile: "Raise talos.version by one minor release at a time.",
     keys: ["talos.version"],
   },
@@ -93,7 +95,7 @@ export const talosAndKubernetesSupportedPolicy = defineMachineConfigPolicy({
   since: "0.2.0",
   statement: "Nodes run releases of Talos and Kubernetes that still get security fixes",
   remediation:
-    "Upgrade by one minor release at a time. Upgrade Talos first if it does not support the new Kubernetes version.",
+    "First back up etcd, and replace the APIs that the next release removes. Upgrade by one minor release at a time, and Talos before Kubernetes if it does not support the new Kubernetes version.",
   check: (config) =>
     PRODUCTS.map(([product, name]) => {
       const oldest = Math.min(...listImageMinorVersions(config, product));
@@ -141,13 +143,6 @@ function listImageMinorVersions(config: MachineConfig, product: Product): readon
   return images.flatMap(({ value }) => /:v1\.(\d+)\.\d+/.exec(String(value))?.[1] ?? []).map(Number);
 }
 
-function getInstallerImage(config: MachineConfig): ValueWithFieldPath {
-  const document = "UnattendedInstallConfig";
-  return config.has(document)
-    ? getNestedField(config.document(document), "installer", "image")
-    : config.main("machine", "install", "image");
-}
-
 /**
  * Rejects dangerous settings on every node, requires KubePrism, and requires that control plane nodes run no workloads.
  * Configurations without a v1alpha1 document are checked for dangerous settings too, because a node applies them while
@@ -161,7 +156,7 @@ export const unusedFeaturesOffPolicy = defineMachineConfigPolicy({
     "Control plane nodes are tainted, KubePrism is on, and no setting that is known to open up the host is used",
   severity: "high",
   remediation:
-    "Remove or correct that setting in the machine configuration. If you need it and know that it is safe, add a suppression.",
+    "First check what depends on that setting, such as a CNI on its manifest or clients on their CA, and replace that. Then remove or correct the setting. If you need it and know that it is safe, add a suppression.",
   of: "any",
   check: (config) => {
     const dangerous = checkDangerousSettings(config);
@@ -201,6 +196,8 @@ function checkHostDnsForwarding({ field, value }: ValueWithFieldPath): CheckResu
   );
 }
 
+const NEEDS_WORKERS = "First check that workers have room for the pods that run on control plane nodes.";
+
 /**
  * Checks that control plane nodes are tainted. With the v1alpha1 document, Talos taints them unless scheduling is
  * allowed. A KubeNodeConfig is applied as written, so it must list the taint.
@@ -213,12 +210,15 @@ function checkControlPlaneTaint(config: MachineConfig): readonly CheckResult[] {
       requireThat(
         /(?:^|:)No(?:Schedule|Execute)$/.test(String(taint)),
         `${field} must have ${CONTROL_PLANE_ROLE_LABEL} with effect NoSchedule`,
-        "Add that taint, so that application pods stay off control plane nodes.",
+        `${NEEDS_WORKERS} Then add that taint with the effect NoSchedule.`,
       ),
     ];
   }
-  return ["allowSchedulingOnControlPlanes", "allowSchedulingOnMasters"].map((key) =>
-    checkFieldIsFalseOrUnset(config.main("cluster", key)),
+  return withAdvice(
+    `${NEEDS_WORKERS} Then remove the setting.`,
+    ["allowSchedulingOnControlPlanes", "allowSchedulingOnMasters"].map((key) =>
+      checkFieldIsFalseOrUnset(config.main("cluster", key)),
+    ),
   );
 }
 
@@ -233,7 +233,8 @@ export const workloadIsolationEnabledPolicy = defineMachineConfigPolicy({
   since: "0.2.0",
   statement: "Containers run in namespaces of their own, apart from Talos' processes (Talos 1.14)",
   severity: "medium",
-  remediation: "Add SecurityProfileConfig with workloadIsolation true.",
+  remediation:
+    "First move in-tree iSCSI volumes to a CSI driver. Then add SecurityProfileConfig with workloadIsolation true.",
   layout: "1.14",
   check: (config) => [checkFieldIsTrue(getNestedField(config.document("SecurityProfileConfig"), "workloadIsolation"))],
 });
@@ -250,7 +251,8 @@ export const kubeSpanDisabledPolicy = defineMachineConfigPolicy({
   severity: "medium",
   level: "advisory",
   references: ["NSA Kubernetes Hardening Guide: network separation"],
-  remediation: "Turn KubeSpan off, and encrypt traffic between nodes with Cilium's WireGuard.",
+  remediation:
+    "First check that nodes reach each other without KubeSpan, and encrypt their pods' traffic with Cilium's WireGuard. Then turn KubeSpan off.",
   check: (config) => {
     const { field, value } = getNestedField(
       config.section("KubeSpanConfig", "machine", "network", "kubespan"),
@@ -291,7 +293,7 @@ export const podTalosApiAccessLimitedPolicy = defineMachineConfigPolicy({
       requireThat(
         listStringsInArray(roles.value).every((role) => ALLOWED_TALOS_ROLES.includes(role)),
         `${roles.field} must list only ${ALLOWED_TALOS_ROLES.join(" and ")}`,
-        "Remove the other roles from allowedRoles.",
+        "First check which pods use the other roles, and move their work out of the cluster. Then remove those roles from allowedRoles.",
       ),
       requireThat(
         named.length > 0 && !named.includes("*"),
@@ -361,7 +363,8 @@ export const kernelParametersHardenedPolicy = defineMachineConfigPolicy({
   statement: "No hardened kernel parameter is set weaker than Talos' default or the security baseline's value",
   severity: "high",
   references: ["Kernel Self-Protection Project: recommended sysctls"],
-  remediation: "Remove the parameter, which leaves Talos' own value, or set a stronger one.",
+  remediation:
+    "First check that no pod needs the value, as those with hostUsers: false need user namespaces. Then remove the parameter, which leaves Talos' own value, or set a stronger one.",
   check: (config) =>
     [config.main("machine", "sysctls"), getNestedField(config.document("SysctlConfig"), "params")].flatMap(
       ({ field, value }) =>
