@@ -72,7 +72,10 @@ const imageSourceSchema = createPatternSchema(
 
 const imageSourcesSchema = withCustomValidation(z.array(imageSourceSchema), (sources) =>
   sources.length > MAX_IMAGE_SOURCES
-    ? { wrong: `must name at most ${MAX_IMAGE_SOURCES} sources`, fix: "name a registry instead of its single paths" }
+    ? {
+        wrong: `must name at most ${MAX_IMAGE_SOURCES} sources`,
+        fix: "name an organization or a private registry instead of its single paths",
+      }
     : validateNoDuplicates(sources),
 );
 

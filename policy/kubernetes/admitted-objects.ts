@@ -14,7 +14,7 @@ import { ADMISSION_POLICY_KIND } from "../admission/validating-policies";
 import { type CheckResult, defineStackPolicy, fail, PASS, type SharedEdit, undecided } from "../definition";
 import { formatDocsPath } from "../spelling";
 import { readSettingsForPolicies } from "../stack/environment";
-import { getImageRepository, getImageSource } from "../stack/image-references";
+import { isFromListedSource, proposeImageSources } from "../stack/image-references";
 import { hasOwnProvider, isResourceAddedByUserCode } from "../stack/origin";
 import { memoizePerStack, type StackView } from "../stack/stack";
 import { getAtPath, isObjectValue, listNestedStrings, toListKeepingUnknownAsElement } from "../stack/value";
@@ -105,8 +105,8 @@ function findEdit(stack: StackView, object: KubernetesObject, { source }: Admiss
   const { imageSources = [] } = readSettingsForPolicies(stack);
   const unlisted = listImageFields(pod)
     .flatMap(({ value }) => listNestedStrings(value))
-    .filter((image) => !imageSources.some((listed) => getImageRepository(image).startsWith(listed)));
-  return { cause: "image-source", values: unlisted.map(getImageSource) };
+    .filter((image) => !isFromListedSource(image, imageSources));
+  return { cause: "image-source", values: proposeImageSources(unlisted) };
 }
 
 /**

@@ -22,9 +22,10 @@ import {
 import { ENVIRONMENT_COMPONENT_TYPE, readSettingsForPolicies } from "../stack/environment";
 import {
   getImageRepository,
-  getImageSource,
   hasImageDigest,
   isFromAllowedImageSource,
+  isFromListedSource,
+  proposeImageSources,
 } from "../stack/image-references";
 import type { StackView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../stack/value";
@@ -47,14 +48,13 @@ export const imagesPinnedAndAllowlistedPolicy = defineStackPolicy({
   severity: "high",
   references: ["CIS Kubernetes: Configure Image Provenance using ImagePolicyWebhook admission controller"],
   remediation:
-    "Use an image from a registry in applications.images of the stack file, or add this image's registry there.",
+    "Use an image from a registry in applications.images of the stack file, or add this image's registry and path there.",
   stackFileKeys: ["applications.images"],
   evaluate: (stack) => {
     const isOutsidePalisade = stack.ofType(ENVIRONMENT_COMPONENT_TYPE).length === 0;
     const { imageSources = [] } = readSettingsForPolicies(stack);
     const isKnown = (image: string) =>
-      isFromAllowedImageSource(image, isOutsidePalisade) ||
-      imageSources.some((source) => getImageRepository(image).startsWith(source));
+      isFromAllowedImageSource(image, isOutsidePalisade) || isFromListedSource(image, imageSources);
     return evaluatePodSpecs(stack, (pod) =>
       listImageFields(pod).flatMap((image) => {
         const names = typeof image.value === "string" ? [image.value] : [];
@@ -68,7 +68,7 @@ export const imagesPinnedAndAllowlistedPolicy = defineStackPolicy({
           ),
           offerObjectChoice(
             pod.object,
-            addEdit(listed, { cause: "image-source", values: names.map(getImageSource) }),
+            addEdit(listed, { cause: "image-source", values: proposeImageSources(names) }),
             image.field,
             getImageRepository(String(image.value)),
           ),

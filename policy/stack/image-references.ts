@@ -42,9 +42,20 @@ export function getImageRepository(image: string): string {
   return rest.length > 0 ? `docker.io/${name}` : `docker.io/library/${name}`;
 }
 
-/** Returns the entry of `applications.images` that admits an image, such as "docker.io/library/" for "nginx:1.27". */
-export function getImageSource(image: string): string {
-  return getImageRepository(image).replace(/[^/]*$/, "");
+/** Returns the narrowest entry of `applications.images` for an image: "docker.io/library/" for "docker.io/nginx". */
+function getImageSource(image: string): string {
+  const source = getImageRepository(image).replace(/[^/]*$/, "");
+  return source === "docker.io/" ? "docker.io/library/" : source;
+}
+
+/** Returns whether an entry of `applications.images` admits an image. */
+export function isFromListedSource(image: string, sources: readonly string[]): boolean {
+  return sources.some((source) => getImageSource(image).startsWith(source));
+}
+
+/** Returns the entries of `applications.images` to propose for images. None is a whole public registry. */
+export function proposeImageSources(images: readonly string[]): readonly string[] {
+  return images.map(getImageSource).filter((source) => !PUBLIC_REGISTRIES.includes(source.slice(0, -1)));
 }
 
 /** The registries in which anybody can publish. */

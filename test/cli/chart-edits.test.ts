@@ -89,6 +89,28 @@ test.each([[[]], [["ghcr.io/other/"]]])(
   },
 );
 
+test.each(["docker.io/traefik", "index.docker.io/traefik"])("%s needs only the official images", (name) => {
+  const chart = createDeployments([`${name}:3${FAKE_DIGEST}`]);
+  const findEdit = (sources: string[]): string | undefined =>
+    listEdits(evaluate(chart, { sources })).find((edit) => edit.includes("applications.images"));
+  expect(findEdit(["ghcr.io/other/"])).toMatch(/: docker.io\/library\/$/);
+  expect(findEdit(["docker.io/library/"])).toBeUndefined();
+});
+
+test.each([
+  ["docker.io/traefik:3", "docker.io/", true],
+  ["docker.io/stranger/traefik:3", "docker.io/library/", false],
+])("for %s and the source %s, admission is %s", (image, source, isAdmitted) => {
+  const { findings } = evaluate(createDeployments([image]), { sources: [source] });
+  expect(findings.some(({ message }) => message.includes("images-need-a-known-source"))).toBe(!isAdmitted);
+});
+
+test("no edit names a whole public registry", () => {
+  expect(listEdits(evaluate(createDeployments(["quay.io/web:1", "registry.example.com/web:1"])))).toContain(
+    "Add the images' sources to applications.images in the stack file: registry.example.com/",
+  );
+});
+
 test("after those edits, the printed suppression makes the chart pass", () => {
   const chart = createDeployments(IMAGES.map((image) => image + FAKE_DIGEST));
   const setup = { sources: SOURCES, namespace: { podSecurity: "baseline" } } as const;
