@@ -43,12 +43,11 @@ function needsOtherDisk(document: object): boolean {
 
 /**
  * Reports patched volumes that need a second disk on instance types that have none. Palisade gives a node one EBS
- * volume, so only an instance store can be a second disk.
+ * volume, so only an instance store can be a second disk. For etcd's volume, it warns whatever the type is.
  */
 export function checkPatchedVolumesHaveDisks(patched: NodeWithPatchedConfig): PatchFindings {
   const { node, steps, documents, instanceTypes } = patched;
   const types = instanceTypes.filter((type) => !mayHaveInstanceStore(type));
-  if (types.length === 0) return { problems: [], warnings: [] };
   const report = (path: string, subject: string, effect: string): Problem => ({
     path,
     message: `${formatRedactedName(subject)} needs a second disk, which ${types.join(", ")} ${types.length === 1 ? "does" : "do"} not have, so ${effect}`,
@@ -57,9 +56,20 @@ export function checkPatchedVolumesHaveDisks(patched: NodeWithPatchedConfig): Pa
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
   const lastSteps = new Map(steps.map((step) => [getDocumentId(step), step]));
+  const hasEtcdVolume = readPatchedField(patched, { kind: "VolumeConfig", name: "ETCD" }, "provisioning") !== undefined;
+  const etcdVolume = hasEtcdVolume ? "ETCD" : "EPHEMERAL";
   for (const document of documents.filter(needsOtherDisk)) {
     const step = lastSteps.get(getDocumentId(document));
     if (step === undefined) continue;
+    if (node.role !== "worker" && step.kind === "VolumeConfig" && step.name === etcdVolume) {
+      warnings.push({
+        path: step.where,
+        message: `${formatTalosFieldPath(step, [])} puts etcd on a second disk: the node does not start without one, and stopping the instance erases an instance store`,
+        fix: "keep the volume on system_disk, unless your program attaches an EBS volume for it",
+      });
+      continue;
+    }
+    if (types.length === 0) continue;
     const isNeeded = step.kind === "VolumeConfig" && step.name === "EPHEMERAL";
     // A missing second disk is an error only if all of these are true, and otherwise a warning:
     //
@@ -82,6 +92,7 @@ export function checkPatchedVolumesHaveDisks(patched: NodeWithPatchedConfig): Pa
   );
   if (
     step !== undefined &&
+    types.length > 0 &&
     [readPatchedField(patched, { kind: V1ALPHA1_DOCUMENT_KIND }, "machine.disks") ?? []].flat().length > 0
   )
     warnings.push(report(step.where, "machine.disks", "the listed partitions are never created"));

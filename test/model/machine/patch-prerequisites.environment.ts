@@ -216,6 +216,16 @@ describe("disks", () => {
     expect(check(forWorkers("machine: {disks: [{device: /dev/nvme1n1}]}"))).toEqual([warning("needs a second disk")]);
   });
 
+  it.each([
+    ["EPHEMERAL", "m6i.large"],
+    ["EPHEMERAL", "m6id.large"],
+    ["ETCD", "m6id.large"],
+  ])("advises the system disk for %s of a control plane node of the type %s", (name, type) => {
+    const patches = [select("!system_disk", "VolumeConfig", name)];
+    const lines = check(["controlPlane.instanceType", type], ["controlPlane.patches", patches]);
+    expect(lines).toEqual([warning("puts etcd on a second disk.*erases.*system_disk")]);
+  });
+
   it("rejects EPHEMERAL on a second disk only if no node of the pool can have one", () => {
     expect(check(forWorkers(EPHEMERAL))).toEqual([error("the node does not start")]);
     expect(check(WITH_STORE, ["workers.0.additionalInstanceTypes", ["m6i.xlarge"]], forWorkers(EPHEMERAL))).toEqual([
