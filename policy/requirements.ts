@@ -333,6 +333,12 @@ export const REQUIREMENTS = {
     enforcedBy: "commands",
     rejects: "violations of the policies also if Pulumi runs in shell without the policy pack",
   },
+  separateWorkers: {
+    since: "0.8.0",
+    guide: "own-stack.md#limits",
+    enforcedBy: "commands",
+    rejects: "rules that open etcd or kubelets to a security group that workers use",
+  },
 } as const satisfies Record<string, Requirement>;
 
 export type RequirementName = keyof typeof REQUIREMENTS;

@@ -14,6 +14,7 @@ import {
   toPolicyResults,
   undecided,
 } from "../definition";
+import { isConfigurationApply } from "../machine-config/talos-provider";
 import {
   AUTO_SCALING_GROUP,
   CLIENT_VPN_ENDPOINT,
@@ -431,6 +432,28 @@ export function isWorkerSecurityGroup(stack: StackView, group: ResourceView): bo
     indexPartsBySecurityGroup(stack).get(group)?.has("workers") === true || readPalisadeRoleTag(group) === "worker"
   );
 }
+
+/**
+ * Maps each security group to the roles of its members. Unlike `inferSecurityGroupRole`, it ignores the group's tag,
+ * and knows the instances whose address is the `node` of one of the Talos provider's resources.
+ */
+export const indexMemberRolesBySecurityGroup = memoizePerStack(
+  (stack): ReadonlyMap<ResourceView, readonly string[]> => {
+    const applies = stack.resources
+      .filter(isConfigurationApply)
+      .filter(({ props }) => typeof props["node"] === "string");
+    const applied = new Map(applies.map(({ urn, props }) => [props["node"], getNodeRolesByUrn(stack).get(urn)]));
+    const roles = new Map<ResourceView, string[]>();
+    for (const interfaces of listNetworkInterfaces(stack)) {
+      const part = findClusterPart(stack, interfaces);
+      const addresses = interfaces.resources.flatMap(({ props }) => [props["privateIp"], props["publicIp"]]);
+      const role = part === undefined ? addresses.flatMap((one) => applied.get(one) ?? [])[0] : ROLE_BY_PART[part];
+      for (const group of interfaces.groups?.resources ?? [])
+        if (role !== undefined && !roles.get(group)?.includes(role)) appendToMapList(roles, group, role);
+    }
+    return roles;
+  },
+);
 
 export const clusterNetworkSeparationPolicy = defineStackPolicy({
   id: "INF-02",

@@ -29,6 +29,7 @@ import {
   portRangeToTraffic,
   type TrafficSet,
 } from "../reachability/traffic";
+import { REQUIREMENTS } from "../requirements";
 import { DEFAULT_SECURITY_GROUP, SECURITY_GROUP, SECURITY_GROUP_TYPES, VPC } from "../stack/aws-types";
 import {
   type AccessAndDeletionSettings,
@@ -39,7 +40,7 @@ import { hasPalisadeCluster } from "../stack/origin";
 import { appendToMapList, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue, toListUnlessUnknownOrSecret } from "../stack/value";
 import { blockContains, type CidrBlock, isPrivateBlock } from "./cidr-block";
-import { inferSecurityGroupRole, isWorkerSecurityGroup } from "./interfaces";
+import { indexMemberRolesBySecurityGroup, inferSecurityGroupRole, isWorkerSecurityGroup } from "./interfaces";
 import { offerRuleChoice } from "./rule-choices";
 import {
   listSecurityGroupRules,
@@ -399,7 +400,30 @@ export function checkRestrictedPortSources(
   if (open === false) return undefined;
   if (open === undefined)
     return [undecided(`protocol or ports are not known, so ${port.title} may be open`, UNKNOWN_PORTS_ADVICE)];
-  return rule.peers.map((peer) => checkPeer(stack, port, rule, peer));
+  return rule.peers.map((peer) => {
+    const check = checkPeer(stack, port, rule, peer);
+    if (peer.kind !== "group" || !admitsWorkers(stack, port, peer.group)) return check;
+    const scraper = port.isScraped
+      ? " If metrics-server on workers needs the port, suppress this finding instead."
+      : "";
+    const advice = `First admit a security group that only control plane nodes use. Then remove this source.${scraper}`;
+    if (check.outcome !== "pass") return { advice, ...check };
+    const message = `opens ${port.title} to a security group that workers use; only ${port.allowed} may reach it`;
+    return { ...fail(message, advice), since: REQUIREMENTS.separateWorkers.since };
+  });
+}
+
+/** Returns whether workers use a source of a port that is only for control plane nodes, whatever the group's tag is. */
+function admitsWorkers(stack: StackView, port: RestrictedPort, source: ResourceView): boolean {
+  if (port.roles.join() !== "control-plane" || (port.isScraped && readSettingsForPolicies(stack).hasScraper))
+    return false;
+  return indexMemberRolesBySecurityGroup(stack).get(source)?.includes("worker") === true;
+}
+
+/** Returns the role of a security group, or else the role that all of its members have. */
+function findGroupRole(stack: StackView, group: ResourceView | undefined): string | undefined {
+  const [only, ...others] = (group && indexMemberRolesBySecurityGroup(stack).get(group)) ?? [];
+  return inferSecurityGroupRole(stack, group) ?? (others.length === 0 ? only : undefined);
 }
 
 function checkPeer(
@@ -418,20 +442,23 @@ function checkPeer(
     case "external-group":
       return reportSource(undecided, "a security group that is not in the stack");
     case "group": {
-      const role = inferSecurityGroupRole(stack, peer.group);
+      const role = findGroupRole(stack, peer.group);
       // A rule may admit its own security group as a source. If that group has no role and workers don't use it, it is
       // assumed to be the group of the control plane nodes. Thus the usual rule that lets control plane nodes reach
       // each other also passes in a stack whose security groups have no `palisade:role` tags.
-      const isOwn = peer.self && role === undefined && !isWorkerSecurityGroup(stack, peer.group);
+      const isOwn =
+        peer.self &&
+        inferSecurityGroupRole(stack, peer.group) === undefined &&
+        !isWorkerSecurityGroup(stack, peer.group);
       if (isOwn && port.roles.includes("control-plane")) return PASS;
       if (role === "worker" && port.isScraped && readSettingsForPolicies(stack).hasScraper === true)
         return exempt("The pods of applications.scraper run on workers");
       if (role === undefined || !port.roles.includes(role)) return reportSource(fail, describeGroupRole(role));
-      if (port.destination === undefined || inferSecurityGroupRole(stack, rule.group) === port.destination) return PASS;
+      if (port.destination === undefined || findGroupRole(stack, rule.group) === port.destination) return PASS;
       return rule.group === undefined
         ? undecided(`opens ${port.title} on a security group that is not in the stack or not known`)
         : fail(
-            `opens ${port.title} on ${describeGroupRole(inferSecurityGroupRole(stack, rule.group))}, although only control plane nodes serve that port`,
+            `opens ${port.title} on ${describeGroupRole(findGroupRole(stack, rule.group))}, although only control plane nodes serve that port`,
             `Remove the rule, or move it to the ${port.destination} security group.`,
           );
     }
