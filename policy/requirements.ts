@@ -339,6 +339,12 @@ export const REQUIREMENTS = {
     enforcedBy: "commands",
     rejects: "rules that open etcd or kubelets to a security group that workers use",
   },
+  acceptedClients: {
+    since: "0.8.0",
+    guide: "load-balancers.md",
+    enforcedBy: "commands",
+    rejects: "a load balancer whose suppression doesn't list its wide public networks",
+  },
 } as const satisfies Record<string, Requirement>;
 
 export type RequirementName = keyof typeof REQUIREMENTS;

@@ -22,11 +22,19 @@ import { listStatementChoices } from "../identity/statement-choices";
 import { collectKubernetesObjects, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { isInternetFacingService, noPublicDatabaseServicesPolicy } from "../kubernetes/kubernetes-traffic";
 import { offerObjectChoice } from "../kubernetes/object-choices";
+import { listNetworkInterfaces } from "../network/interfaces";
+import {
+  findLoadBalancerEntryName,
+  listSecurityGroupRules,
+  readPalisadeRoleTag,
+} from "../network/security-group-rules";
+import { REQUIREMENTS } from "../requirements";
 import { formatDocsPath } from "../spelling";
 import { isS3PublicAccessBlockedInAccount } from "../stack/account-defaults";
 import { isFromStackFile } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
 import { getAtPath, isUnknownOrSecret, type ResourceValue, toListKeepingUnknownAsElement } from "../stack/value";
+import { isWidePublicCidr } from "./public-network";
 import {
   type AwsResourceWithSettings,
   checkSettingIsPresent,
@@ -188,6 +196,7 @@ function checkResource(stack: StackView, awsResource: AwsResourceWithSettings): 
             adviseOnPublicResource(`Set ${name} to ${value}.`),
           ),
         ]),
+    ...(kind === "lb/loadBalancer" ? checkDeclaredClients(stack, resource) : []),
     ...checkGrants(awsResource),
     ...(kind === "s3/bucket" && hasPublicPolicy(stack, resource) ? [exempt(explainPublicBucket(stack, resource))] : []),
     // The check of resource policies is skipped in two cases:
@@ -197,6 +206,29 @@ function checkResource(stack: StackView, awsResource: AwsResourceWithSettings): 
     //   API is reachable only from its VPC, whatever its resource policy allows.
     ...(kind === "s3/bucket" || name !== undefined ? [] : checkResourcePolicies(resource)),
   ];
+}
+
+/**
+ * Reports each wide public network that a load balancer's entry in `network.loadBalancers` admits. The suppression of
+ * `internal` doesn't name the clients, and no other policy reports the entry's rules.
+ */
+function checkDeclaredClients(stack: StackView, balancer: ResourceView): readonly CheckResult[] {
+  const groups = listNetworkInterfaces(stack).find(({ resources }) => resources.includes(balancer))?.groups?.resources;
+  return listSecurityGroupRules(stack).flatMap(({ direction, group, peers }) => {
+    const entry = findLoadBalancerEntryName(readPalisadeRoleTag(group));
+    if (direction !== "ingress" || entry === undefined || !groups?.some((one) => one === group)) return [];
+    return peers.flatMap((peer) => {
+      if (peer.kind !== "block" || !isWidePublicCidr(peer.block)) return [];
+      const check = fail(
+        `admits ${peer.block.text} through the entry ${entry} in network.loadBalancers`,
+        adviseOnPublicResource("Narrow the entry's cidrs to public networks of /24 or smaller."),
+      );
+      return {
+        ...offerChoices(check, { field: "cidrs", grant: peer.block.text }),
+        since: REQUIREMENTS.acceptedClients.since,
+      };
+    });
+  });
 }
 
 /**
