@@ -345,6 +345,12 @@ export const REQUIREMENTS = {
     enforcedBy: "commands",
     rejects: "a load balancer whose suppression doesn't list its wide public networks",
   },
+  workingBalancers: {
+    since: "0.8.0",
+    guide: "load-balancers.md",
+    enforcedBy: "commands",
+    rejects: "a load balancer that can't call its identity provider or, where K8S-25 is mandatory, its pods",
+  },
 } as const satisfies Record<string, Requirement>;
 
 export type RequirementName = keyof typeof REQUIREMENTS;

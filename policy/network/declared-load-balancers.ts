@@ -3,6 +3,7 @@ import { type CheckResult, fail, type PolicyResult, toPolicyResults } from "../d
 import type { EquivalentNetworkInterfaces } from "../reachability/network";
 import type { ReachabilityAnalysis } from "../reachability/port-matrix-comparison";
 import { describeTrafficSet, isTrafficEmpty, portRangeToTraffic, subtractTraffic } from "../reachability/traffic";
+import { REQUIREMENTS } from "../requirements";
 import { LISTENER_RULE } from "../stack/aws-types";
 import type { StackView } from "../stack/stack";
 import { getAtPath, toArrayOrEmpty } from "../stack/value";
@@ -80,10 +81,9 @@ function checkSignIn(
     .flatMap(({ listener }) => [listener, ...stack.referrers(listener, LISTENER_RULE, "listenerArn").resources])
     .flatMap(({ props }) => toArrayOrEmpty(props["defaultActions"] ?? props["actions"]));
   if (!actions.some((action) => /^authenticate-/.test(String(getAtPath(action, "type"))))) return [];
-  return [
-    fail(
-      `signs users in, but its entry ${name} in network.loadBalancers doesn't let it call the identity provider`,
-      "Set signIn: true in the entry, which needs subnets: public. Otherwise, each sign-in fails with the status 500.",
-    ),
-  ];
+  const finding = fail(
+    `signs users in, but its entry ${name} in network.loadBalancers doesn't let it call the identity provider`,
+    "Set signIn: true in the entry, which needs subnets: public. Otherwise, each sign-in fails with the status 500.",
+  );
+  return [{ ...finding, since: REQUIREMENTS.workingBalancers.since }];
 }

@@ -133,7 +133,11 @@ test.each([
   const rule = { ...listener, urn, type: "aws:lb/listenerRule:ListenerRule", inputs, outputs: inputs };
   const dependencies = { propertyDependencies: { listenerArn: [listener?.urn] } };
   const deployment = { ...served.deployment, resources: [...resources, { ...rule, ...dependencies }] };
-  expect(listFindings({ ...served, deployment } as State)).toEqual(expected);
+  const state = { ...served, deployment } as State;
+  expect(listFindings(state)).toEqual(expected);
+  expect(
+    evaluatePoliciesOnState(state, NETWORK_POLICIES).findings.filter(({ deferred }) => deferred !== "0.8.0"),
+  ).toEqual([]);
 });
 
 test("entries pass before the program has their load balancers", async () => {

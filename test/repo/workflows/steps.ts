@@ -39,11 +39,14 @@ export interface WorkflowFile {
   readonly workflow: Workflow;
 }
 
-export function readWorkflows(folder: string): readonly WorkflowFile[] {
-  return readdirSync(folder).map((file) => {
+export function readWorkflows(folder: string, files = readdirSync(folder)): readonly WorkflowFile[] {
+  return files.map((file) => {
     const text = readFileSync(join(folder, file), "utf8");
     return { file, text, workflow: workflow.parse(parse(text)) };
   });
 }
 
-export const WORKFLOWS = FOLDERS.flatMap(readWorkflows);
+/** A team's clone also has its own workflows, which these tests don't judge. */
+export const WORKFLOWS = FOLDERS.flatMap((folder) =>
+  readWorkflows(folder, folder === WORKFLOW_TEMPLATES_FOLDER ? undefined : ["ci.yml", "long.yml", "release.yml"]),
+);
