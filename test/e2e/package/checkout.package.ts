@@ -112,27 +112,19 @@ it("gets the gate's comment on a pull request", () => {
   expect(readFileSync(at("reports", "all.md"), "utf8")).toMatch(/Palisade: prod passed.*retentionDays` 400 → 365/s);
 });
 
-it("stops a bare pulumi up in shell for a raised policy, from the pin 0.8.0 on", async () => {
-  const raised = "volume-keys-must-not-follow-from-the-node";
-  const setPin = (pin: string) =>
-    account.edit("Pulumi.prod.yaml", (text) =>
-      text.replace(/(requirements:\n(?: *#.*\n)* *version: )\S+/, `$1"${pin}"`),
-    );
-  account.edit("policy/config/prod.json", (text) => JSON.stringify({ ...JSON.parse(text), [raised]: "mandatory" }));
-  setPin("0.7.0");
-  expectEnd(await enter(inShell("pulumi preview --policy-pack policy")), 0);
-  setPin("0.8.0");
-  const stopped = await enter(inShell("pulumi up --yes"));
-  expect(stopped.code).not.toBe(0);
-  expect(stopped.text).toContain(`[mandatory] [severity: low] ${raised}`);
-  expect(stopped.text).not.toContain("Updating (");
-  git(account.project, "checkout", "policy");
-});
+describe("in shell, a raised policy", () => {
+  const RAISED = "volume-keys-must-not-follow-from-the-node";
+  beforeAll(() =>
+    account.edit("policy/config/prod.json", (text) => JSON.stringify({ ...JSON.parse(text), [RAISED]: "mandatory" })),
+  );
+  afterAll(() => git(account.project, "checkout", "policy"));
 
-it("runs palisade up inside that shell, with the pack once", async () => {
-  const ended = await enter(inShell("npx palisade up prod --yes --no-wait"));
-  expectEnd(ended, 0, "(local: policy)");
-  git(account.project, "checkout", ".");
+  it.each(["pulumi up --yes", "npx palisade up prod --yes"])("stops %s, and the pack runs once", async (command) => {
+    const ended = await enter(inShell(command));
+    expectEnd(ended, 1, `[mandatory] [severity: low] ${RAISED}`);
+    expect(ended.text).toMatch(/palisade@v\S+ \(local: [^;)]*\)/);
+    expect(ended.text).not.toContain("Updating (");
+  });
 });
 
 it("creates a standby outside the lost region, and another environment", async () => {

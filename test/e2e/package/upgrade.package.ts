@@ -1,21 +1,22 @@
 /**
  * A project of the previous release runs the commands of the changelog: it installs this release, turns on its
  * protections, and raises the pin. Then it takes the patches, which is the first step that replaces nodes. From the
- * tarball it is deployed with the Pulumi CLI, on moto and with mock providers. From a git URL it stays offline. The
- * transcript goes to .palisade/upgrade.txt.
+ * tarball and in a checkout it is deployed with the Pulumi CLI, on moto and with mock providers. From a git URL it stays
+ * offline. The transcripts go to .palisade/upgrade*.txt.
  */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
 import { Cloud, type JournalEntry } from "../../rigs/mock-cloud/cloud";
 import { TALOS_VERSIONS } from "../../rigs/mock-cloud/cluster-model";
-import { Account, type Ended, expectEnd, NEWEST_ARM_BASTION } from "./account";
+import { git } from "../../support/git";
+import { Account, type Ended, expectEnd, ID, NEWEST_ARM_BASTION } from "./account";
 import { answerAsReconcile, prepareDeployment } from "./deployment";
 import { done, INIT, pack, packRelease, run } from "./team";
 
 /** The previous release, and patch releases that a cluster of that time may still run. */
-const PREVIOUS = { version: "0.6.0", commit: "e869deef", talos: "v1.14.1", kubernetes: "1.36.2" };
+const PREVIOUS = { version: "0.7.0", commit: "d19f17f6", talos: "v1.14.1", kubernetes: "1.36.2" };
 const { version: VERSION } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
   readonly version: string;
 };
@@ -24,8 +25,7 @@ const STACK_FILE = "Pulumi.dev.yaml";
 const SAVE_BASELINE = "npx palisade gate dev --format json --out baseline.json";
 const COMMENT = "npx palisade gate dev --baseline baseline.json --format markdown";
 const NO_NODE_REPLACED = /no node is replaced/i;
-const NEW_REQUIREMENT = "listeners that forward plain HTTP";
-const REPOSITORY = "github:example@123456/platform@7890123";
+const NEW_REQUIREMENT = "creations of an interrupted run";
 const KUBERNETES_PATCH = `kubernetes.version: ${PREVIOUS.kubernetes} → ${NEW_CLUSTER_VERSIONS.kubernetes}`;
 
 const account = new Account();
@@ -45,10 +45,13 @@ function readChangelogSteps(): readonly (readonly string[])[] {
 
 const [
   [INSTALL = "", PREVIEW = ""] = [],
+  PULL = [],
   [UP = ""] = [],
-  [BOOTSTRAP = "", UP_WITH_KEY = ""] = [],
-  [DOCTOR = ""] = [],
+  ,
+  // `verify` needs a cluster. The lab's suite `add-ons` runs it.
+  [UP_WITH_KEYS = ""] = [],
   [PREVIEW_WITH_PIN = "", UP_WITH_PIN = ""] = [],
+  [UP_WITH_HANDSHAKES = ""] = [],
 ] = readChangelogSteps();
 
 function writeOlderPatches(stackFile: string): string {
@@ -65,6 +68,17 @@ function expectNodesKeptWithoutBootstrap(comment: Ended): void {
   expect(comment.text).not.toMatch(/needs new IAM permissions|bootstrap first/);
 }
 
+/** Lists the changed instances and launch templates. A new version of a launch template replaces a pool's workers. */
+function listChangedNodes(changes: readonly JournalEntry[]): readonly string[] {
+  const names = changes.flatMap(({ urn }) => /:(?:Instance|LaunchTemplate)::(.*)/.exec(urn)?.[1] ?? []);
+  return [...new Set(names)].sort();
+}
+
+/** Lists the changes of keys and certificates, and of the secrets that store them. */
+function listChangedKeys(changes: readonly JournalEntry[]): readonly JournalEntry[] {
+  return changes.filter(({ urn }) => /:(?:Key|PrivateKey|SelfSignedCert|RandomBytes|SecretVersion)::/.test(urn));
+}
+
 describe("from the tarball", () => {
   const cloudFolder = join(account.folder, "cloud");
   const GATEWAY = "  palisade:applications: { exposure: internet, pool: general, domain: apps.example.com }\n";
@@ -76,10 +90,8 @@ describe("from the tarball", () => {
     return new Cloud(cloudFolder).journal().slice(length);
   }
 
-  /** Lists the changed instances and launch templates. A new version of a launch template replaces a pool's workers. */
-  function listChangedNodes(changes: readonly JournalEntry[]): readonly string[] {
-    const names = changes.flatMap(({ urn }) => /:(?:Instance|LaunchTemplate)::(.*)/.exec(urn)?.[1] ?? []);
-    return [...new Set(names)].sort();
+  function addKey(section: string, key: string): void {
+    account.edit(STACK_FILE, (text) => text.replace(`palisade:${section}:`, `$&\n    ${key}: true`));
   }
 
   /** Runs `upgrade`, while the mock cluster answers for the function `reconcile` and reports this release of Talos. */
@@ -106,7 +118,6 @@ describe("from the tarball", () => {
       (text) => writeOlderPatches(text).replaceAll(" # unverified", "").replace("count: 1", "count: 3") + GATEWAY,
     );
     expectEnd(await enter("npx palisade bootstrap dev --yes"), 0);
-    expectEnd(await enter(`npx palisade bootstrap dev --trust ${REPOSITORY} --yes`), 0);
     // The first up checks the account, which lacks the older AMIs.
     account.variables["PALISADE_SKIP_ACCOUNT_CHECK"] = "true";
     await deploy();
@@ -121,35 +132,24 @@ describe("from the tarball", () => {
     expectNodesKeptWithoutBootstrap(await enter(COMMENT));
   });
 
-  it("up replaces no node, keeps the gateway's load balancer, and updates two add-ons in place", async () => {
+  it("up replaces no node, changes no key, and keeps the gateway's load balancer", async () => {
     const changes = await deploy();
     expect(listChangedNodes(changes)).toEqual([]);
-    expect(changes.filter(({ urn }) => /web-.*load-balancer/.test(urn))).toEqual([]);
-    const releases = changes.flatMap(
-      ({ urn, operation }) => /:Release::(.*)/.exec(urn)?.[1]?.concat(" ", operation) ?? [],
-    );
-    expect(releases.sort()).toEqual(["add-ons-falco update", "add-ons-metrics-server update"]);
-    expect((await enter(DOCTOR)).text).toContain("warn deploy role it lacks optional permissions");
+    expect(listChangedKeys(changes)).toEqual([]);
+    expect(changes.filter(({ urn }) => /web-.*load-balancer|:Release::/.test(urn))).toEqual([]);
+    expect((await enter("npx palisade doctor dev")).text).toContain("warn deploy role it lacks optional permissions");
   });
 
-  it("protection.namedWriters protects the state and adds its alarm, and replaces no node", async () => {
-    account.edit(STACK_FILE, (text) => text.replace("palisade:protection:", "$&\n    namedWriters: true"));
-    expectEnd(await enter(`${BOOTSTRAP} --yes`), 0, "Done.");
-    const written = account.calls.flatMap(({ action, body }) => (action === "s3:PUT" ? String(body) : []));
-    const { Sid } = JSON.parse((await enter(`${BOOTSTRAP} --print`)).stdout).stateWritersStatement;
-    expect(written).toContainEqual(expect.stringContaining(Sid));
-    const changes = await deploy(UP_WITH_KEY);
-    expect(listChangedNodes(changes)).toEqual([]);
-    expect(changes.map(({ urn }) => urn)).toContainEqual(expect.stringMatching(/EventRule::.*trusted-resource-change/));
-  });
-
-  it("doctor prints the command that limits GitHub's trust to the branch", async () => {
-    const command = `npx palisade bootstrap dev --trust ${REPOSITORY}:dev:refs/heads/main`;
-    const before = await enter(DOCTOR);
-    expect(before.output).toMatch(/pass +deploy role +its policies are current/);
-    expect(before.text).toContain(command);
-    expectEnd(await enter(`${command} --yes`), 0, "Done.");
-    expect((await enter(DOCTOR)).output).not.toMatch(/(?:warn|fail) +deploy role/);
+  it("the keys of step 3 need no bootstrap, and replace no node", async () => {
+    expectEnd(await enter(SAVE_BASELINE), 0);
+    addKey("network", "defaultDeny");
+    addKey("protection", "functionBoundRoles");
+    const comment = await enter(COMMENT);
+    expectNodesKeptWithoutBootstrap(comment);
+    expectEnd(comment, 0, "cuts off pods outside kube-system", "outside their own functions");
+    const changes = await deploy(UP_WITH_KEYS);
+    expect([listChangedNodes(changes), listChangedKeys(changes)]).toEqual([[], []]);
+    expect(changes.map(({ urn }) => urn)).toContainEqual(expect.stringContaining("pods-deny-by-default"));
   });
 
   it("the new pin replaces no node, and needs no bootstrap", async () => {
@@ -173,13 +173,53 @@ describe("from the tarball", () => {
     expect(comment.text).not.toMatch(/Cannot be undone|needs new IAM permissions/);
   });
 
-  it("up deploys the patches, and then nothing is newer", async () => {
+  it("up deploys the patches with the key of step 5, and then nothing is newer", async () => {
+    addKey("logs", "talosHandshakes");
     // The trial launch asks moto, which has neither the AMIs nor the instances of the mock provider.
     account.variables["PALISADE_SKIP_LAUNCH_CHECK"] = "true";
-    expect(listChangedNodes(await deploy())).toEqual(
+    expect(listChangedNodes(await deploy(UP_WITH_HANDSHAKES))).toEqual(
       expect.arrayContaining(["bastion", "control-plane-a", "control-plane-b", "control-plane-c"]),
     );
     expectEnd(await upgradeWhileRunning(NEW_CLUSTER_VERSIONS.talos), 0, "Nothing to write");
+  });
+});
+
+describe("from a checkout that has deployed the sample staging", () => {
+  const clone = new Account();
+  const terminal = prepareDeployment(clone, "upgrade-checkout");
+  const readJournal = () => new Cloud(join(clone.folder, "cloud")).journal();
+  const enterStep = async (line: string) => expectEnd(await terminal.enter(line.replace(" dev", " staging")), 0);
+
+  it("the previous release deploys it", async () => {
+    // `git clone` would reject the folder, which already has the mock charts.
+    git(clone.project, "init");
+    git(clone.project, "remote", "add", "origin", PALISADE_ROOT);
+    git(clone.project, "fetch", "origin", "HEAD:refs/remotes/origin/main");
+    git(clone.project, "reset", "--hard", PREVIOUS.commit);
+    const settings = {
+      "branch.main.remote": "origin",
+      "branch.main.merge": "HEAD",
+      "user.name": "Team",
+      "user.email": "team@example.com",
+    };
+    for (const setting of Object.entries(settings)) git(clone.project, "config", ...setting);
+    symlinkSync(join(PALISADE_ROOT, "node_modules"), join(clone.project, "node_modules"));
+    const values = `--account ${ID} --admin arn:aws:iam::${ID}:user/alice --alarm-email ops@example.com`;
+    await enterStep(`npm run bootstrap -- dev ${values} --yes`);
+    await enterStep("npm run up -- dev --yes");
+    git(clone.project, "commit", "--all", "--message", "Deploy staging");
+  });
+
+  it("the pull keeps its stack file, and up replaces no node and changes no key", async () => {
+    const [stackFile, { length }] = [clone.read("Pulumi.staging.yaml"), readJournal()];
+    const [pull = "", ...others] = PULL;
+    expectEnd(await terminal.enter(pull), 1, "CONFLICT");
+    for (const line of [...others, PREVIEW, `${UP} --yes`]) await enterStep(line);
+    expectEnd(await terminal.enter("npx palisade --version"), 0, VERSION);
+    expect(clone.read("Pulumi.staging.yaml")).toBe(stackFile);
+    const changes = readJournal().slice(length);
+    expect(changes).not.toEqual([]);
+    expect([listChangedNodes(changes), listChangedKeys(changes)]).toEqual([[], []]);
   });
 });
 

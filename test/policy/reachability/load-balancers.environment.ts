@@ -135,9 +135,9 @@ test.each([
   const deployment = { ...served.deployment, resources: [...resources, { ...rule, ...dependencies }] };
   const state = { ...served, deployment } as State;
   expect(listFindings(state)).toEqual(expected);
-  expect(
-    evaluatePoliciesOnState(state, NETWORK_POLICIES).findings.filter(({ deferred }) => deferred !== "0.8.0"),
-  ).toEqual([]);
+  const pinned = JSON.parse(JSON.stringify(state).replaceAll('"requirements":"0.8.0"', '"requirements":"0.7.0"'));
+  const { findings } = evaluatePoliciesOnState(pinned, NETWORK_POLICIES);
+  expect(findings.map(({ level }) => level)).toEqual(expected.map(() => "advisory"));
 });
 
 test("entries pass before the program has their load balancers", async () => {
