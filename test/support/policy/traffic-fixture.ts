@@ -3,7 +3,7 @@ import { runInThisContext } from "node:vm";
 import { parse } from "yaml";
 import { getStackViewForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
-import { type Allowed, validateNetworkAllowRules } from "../../../config/schema/allow";
+import { type AllowEntry, validateNetworkAllowRules } from "../../../config/schema/allow";
 import type { LoadBalancerConfig } from "../../../config/schema/load-balancer-schema";
 import { buildNamespaceObjects, type NamespaceOptions } from "../../../model/kubernetes/namespace";
 import { collectKubernetesObjects, type KubernetesObject } from "../../../policy/kubernetes/kubernetes-objects";
@@ -14,7 +14,7 @@ import { toKubernetesResources } from "./admission-fixture";
 import { createState, type FixtureProperties } from "./fixture";
 import { createObjectResource } from "./kubernetes-fixture";
 
-export type AllowByNamespace = Readonly<Record<string, Readonly<Record<string, Allowed>>>>;
+export type AllowByNamespace = Readonly<Record<string, Readonly<Record<string, AllowEntry>>>>;
 
 export interface WorkloadOptions {
   readonly kind?: string;
