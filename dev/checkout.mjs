@@ -113,8 +113,8 @@ export function suite(name, rest) {
   if (rest.includes("--help") || rest.includes("-h")) return undefined;
   const found = SUITES[name] ?? Object.values(SUITES).find(({ alias }) => alias === name);
   if (found === undefined) return undefined;
-  requireGit(name);
   const { programs } = found;
+  if (name === "test") requireGit();
   const config = (rest.length === 0 && found.withoutArguments) || found.config;
   const jest = join(ROOT, "node_modules", "jest", "bin", "jest.js");
   return [
@@ -124,12 +124,12 @@ export function suite(name, rest) {
 }
 
 /** Exits unless Git tracks the checkout. The scan for secrets and other tests get their list of files from Git. */
-function requireGit(name) {
+function requireGit() {
   const { status, error } = spawnSync("git", ["ls-files", "--error-unmatch", "package.json"], { cwd: ROOT });
   if (status === 0) return;
   fail(
     error === undefined
-      ? `${name}: needs a Git repository, but Git doesn't track this folder.\nGet Palisade with git clone, or run: git init && git add --all`
-      : `${name}: needs Git, which is not on PATH; install it`,
+      ? "npm test: needs a Git repository, but Git doesn't track this folder.\nGet Palisade with git clone, or run: git init && git add --all"
+      : "npm test: needs Git, which is not on PATH; install it",
   );
 }

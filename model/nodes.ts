@@ -10,7 +10,7 @@ import type { AmiSelector, NodeVolumeConfig, StackConfig, WorkerPool } from "../
 import { isRequirementEnforced } from "../policy/requirements";
 import { getPoolNodeLabels } from "./applications";
 import { InternalError } from "./internal-error";
-import { buildHandshakeLogDocuments } from "./machine/host";
+import { buildHandshakeLogDocuments } from "./machine/handshake-log";
 import { getPhysicalName } from "./names";
 import { getAddressAtOffset } from "./network/cidr";
 import { getTierPlan, getZoneLetter, type NetworkPlan } from "./network/network";

@@ -7,8 +7,8 @@ import { getTalosVersion } from "../../config/schema/talos-versions";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderYamlDocuments, sortBy } from "../user-data";
 import { createTalosDocument } from "./document";
+import { buildHandshakeLogDocuments } from "./handshake-log";
 import {
-  buildHandshakeLogDocuments,
   buildHostDnsSettings,
   buildHostnameDocument,
   buildKubeSpanDocuments,

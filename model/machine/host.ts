@@ -1,5 +1,5 @@
 /**
- * Builds the machine configuration for the host itself: its name, clock, logs, KubeSpan, DNS, volumes and kernel parameters.
+ * Builds the machine configuration for the host itself: its name, clock, KubeSpan, DNS, volumes and kernel parameters.
  */
 import { getTalosVersion } from "../../config/schema/talos-versions";
 import { createTalosDocument } from "./document";
@@ -21,19 +21,6 @@ export function buildTimeSyncDocument(): object {
 }
 
 /** Returns the document that turns KubeSpan on, or no document if KubeSpan is off. */
-/**
- * Returns the document that makes the Talos API log each failed TLS handshake with the client's address, which gRPC
- * does only at the level `info`. Talos can't limit a variable to one service, so its other services get it too.
- */
-export function buildHandshakeLogDocuments({
-  talosHandshakes,
-}: {
-  readonly talosHandshakes?: boolean | undefined;
-}): readonly object[] {
-  const variables = { GRPC_GO_LOG_SEVERITY_LEVEL: "info" };
-  return talosHandshakes === true ? [createTalosDocument("EnvironmentConfig", { variables })] : [];
-}
-
 export function buildKubeSpanDocuments(cluster: ClusterWideMachineSettings): readonly object[] {
   return cluster.kubeSpan ? [createTalosDocument("KubeSpanConfig", { enabled: true })] : [];
 }

@@ -1542,6 +1542,7 @@ data:
           buffer_max_size: 8M
           skip_long_lines: true
           storage.type: filesystem
+          rotate_wait: 365d
           parser: json
         - name: tail
           tag: node.talos.<service>
@@ -1553,6 +1554,7 @@ data:
           buffer_max_size: 8M
           skip_long_lines: true
           storage.type: filesystem
+          rotate_wait: 365d
           tag_regex: (?<service>[^/]+)\.log
         - name: tail
           tag: node.falco
@@ -1672,7 +1674,7 @@ spec:
       labels:
         app.kubernetes.io/name: log-forwarder
       annotations:
-        palisade/settings: 95b47e191a444ae8
+        palisade/settings: f9a509d4d26a9202
     spec:
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
@@ -1795,6 +1797,7 @@ data:
           buffer_max_size: 8M
           skip_long_lines: true
           storage.type: filesystem
+          rotate_wait: 365d
           tag_regex: (?<service>[^/]+)\.log
         - name: tail
           tag: node.falco
@@ -1929,7 +1932,7 @@ spec:
       labels:
         app.kubernetes.io/name: log-forwarder-worker
       annotations:
-        palisade/settings: 3313b1027feb6718
+        palisade/settings: 4427ebee72a05d46
     spec:
       affinity:
         nodeAffinity:

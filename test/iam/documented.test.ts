@@ -96,6 +96,9 @@ const REQUESTS: readonly (readonly [role: string, service: string, actions: stri
   ["deploy", "s3", "GetObject PutObject", `arn:aws:s3:::${TEST_STATE_BACKEND.bucket}/.pulumi/stacks/platform/prod.json`],
 ];
 
+// Lambda creates a function's network interfaces itself, so those requests have no source function.
+audit.findSourceFunction = () => undefined;
+
 it.each(REQUESTS.map((row) => ({ row, title: row.slice(0, 3).join(" ") })))("allows $title", ({ row }) => {
   const [role, service, actions, resource, context = {}] = row;
   const allowedTo = (caller: string) =>

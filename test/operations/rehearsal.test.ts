@@ -4,6 +4,7 @@ import { destroyRehearsalResources } from "../../cli/commands/failover/rehearsal
 import { rejectDnsRecordInRehearsal } from "../../components/run/standby";
 import type { StandbyStage } from "../../config/schema/standby-schema";
 import { getResourceNameFromUrn, type StateResource } from "../../model/state";
+import type { Plan } from "../../model/plan";
 import { readFailoverObjectsFromBackup } from "../../operations/failover/contents";
 import { planFailover } from "../../operations/failover/failover";
 import { type FailoverPreparationOptions, prepareFailover } from "../../operations/failover/preparation";
@@ -85,7 +86,7 @@ describe("the commands", () => {
     jest.mocked(suspendCronJobs).mockImplementation(async () => void events.push("suspend"));
     jest.mocked(resumeCronJobs).mockImplementation(async () => void events.push("resume"));
     operations = {
-      plan: deployed.plan,
+      plan: { ...deployed.plan, account: { region: "eu-west-1" }, loadBalancers: [] } as unknown as Plan,
       config: atStage("waiting"),
       cluster: new KubernetesObjectClient(deployed),
       report: () => {},

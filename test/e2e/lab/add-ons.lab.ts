@@ -405,7 +405,8 @@ describe("the cluster-wide default deny", () => {
       };
     }[];
     const health = endpoints.find(({ status }) => status.identity.labels.includes("reserved:health"));
-    expect(health?.status.policy.realized).toMatchObject({ "policy-enabled": "none" });
+    // The deny rules of the pods' isolation select every endpoint's egress. The default deny would add its ingress.
+    expect(health?.status.policy.realized).toMatchObject({ "policy-enabled": "egress" });
   });
 
   test("is proved by verify", async () => {
