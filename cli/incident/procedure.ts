@@ -85,7 +85,7 @@ export function createDeduplicatingLog(): OperationLogger {
  * Runs an incident procedure's steps in order, and records each step. Returns the exit code. A step that throws stops
  * the procedure, unless the step has `isIndependent` set.
  */
-async function runSteps({ steps, afterwards }: IncidentProcedure, record: IncidentRecord): Promise<number> {
+async function runSteps({ steps, afterwards, notes = [] }: IncidentProcedure, record: IncidentRecord): Promise<number> {
   let hasNoFailures = true;
   let isStopped = false;
   for (const [index, { text, run, isIndependent, hasOwnOutput }] of steps.entries()) {
@@ -106,7 +106,7 @@ async function runSteps({ steps, afterwards }: IncidentProcedure, record: Incide
   if (isStopped) printNotice("Not finished. When the problem is solved, run the same command again.");
   else {
     printNotice(hasNoFailures ? "Done." : "Done, except for what FAILED above.");
-    for (const line of afterwards) {
+    for (const line of [...notes, ...afterwards]) {
       if (line.startsWith(" ")) process.stderr.write(`${escapeControlCharacters(line)}\n`);
       else printNotice(line);
     }

@@ -313,10 +313,10 @@ function describeReplacement(
   // prediction, only a possible loss of data applies to them.
   const isUpdated = is === "certain" || immutable.length > 0 || /:(?:ConfigMap|Secret)$/.test(type);
   if (isInHelmRelease(urn) && isUpdated) return immutable;
-  const blocker = findReplacementBlocker(comparison, urn);
-  // Nothing is at stake if a replacement is only possible, and would be prevented.
-  if (is === "possible" && blocker !== undefined && !isFromStackFile(urn)) {
-    const text = `may need a replacement, which ${blocker} prevents`;
+  // Nothing is at stake if Pulumi would reject a replacement that is only possible. AWS' deletion protection is not
+  // enough, because Pulumi first creates an empty replacement, and points the dependents to it.
+  if (is === "possible" && findReplacementBlocker(comparison, urn) === "protect" && !isFromStackFile(urn)) {
+    const text = "may need a replacement, which protect prevents";
     return [...immutable, createEffect(urn, toEffectKind(type), text, { inputs: replacement.inputs })];
   }
   const effects = [...immutable, ...describeDisruption(comparison, urn, replacement, hasData)];

@@ -49,6 +49,11 @@ config:
         resources: ["arn:aws:wafv2:eu-central-1:111122223333:regional/webacl/*/*"]
       - actions: ["wafv2:DisassociateWebACL"]
         resources: ["*"]
+      # The alarms on the targets.
+      - actions: ["cloudwatch:*"]
+        resources:
+          - arn:aws:cloudwatch:eu-central-1:111122223333:alarm:palisade-staging-shop-targets
+          - arn:aws:cloudwatch:eu-central-1:111122223333:alarm:palisade-staging-stock-targets
       # The bucket of the access logs.
       - actions: ["s3:*"]
         resources:

@@ -72,8 +72,8 @@ function watchTargets(cluster: Cluster, entry: string, balancer: aws.lb.LoadBala
       threshold: 1,
       period: 60,
       evaluationPeriods: 5,
-      // A group without targets sends no metric.
-      treatMissingData: "breaching",
+      // A group sends no metric until it has a listener and targets, so the first deployment raises no alarm.
+      treatMissingData: "missing",
       alarmActions: [cluster.outputs.alarmTopicArn],
     },
     { provider: cluster.aws },

@@ -100,7 +100,7 @@ export function planFailover(
   const afterwards =
     choices.dns === false
       ? ["No DNS record was changed. To send requests here, run the same command without --no-dns."]
-      : [...(rehearsal?.afterwards ?? describeRemainingTasks(operations))];
+      : (rehearsal?.afterwards ?? describeRemainingTasks(operations));
   if (restoration === undefined) {
     return {
       situation: [`An earlier run has made ${environment} active. NOTHING IS RESTORED AGAIN.`],
@@ -122,6 +122,7 @@ export function planFailover(
     run: () => operations.deploy("waiting"),
     hasOwnOutput: true,
   };
+  const notes: string[] = [];
   return {
     situation: describeRestoration(restoration),
     steps: [
@@ -129,10 +130,11 @@ export function planFailover(
       planRecording(operations.cluster, environment, restoration),
       ...(rehearsal ? [rehearsal.begin] : []),
       ...planVolumes(operations, restoration),
-      ...planWorkloads(operations, restoration, choices, afterwards),
+      ...planWorkloads(operations, restoration, choices, notes),
       ...dnsSteps,
     ],
     afterwards,
+    notes,
   };
 }
 
@@ -286,9 +288,7 @@ function planWorkloads(
       const minutes = ignoreUnready ? 0 : READY_TIMEOUT_MINUTES;
       const unready = await awaitReadiness(operations, { ...contents, mounted }, minutes);
       for (const problem of unready) reportFailure(problem);
-      const { account, loadBalancers } = operations.plan;
-      const [areHealthy, targets] = await checkDeclaredTargetHealth(account.region, loadBalancers);
-      if (!areHealthy) notes.push(`Warning: your load balancers may not serve: ${targets}`);
+      notes.push(...(await warnOfUnhealthyTargets(operations.plan)));
       const claims = contents.claims.map(({ manifest }) => manifest);
       for (const object of [...claims, ...contents.secrets, ...contents.objects]) await cluster.linkOwners(object);
       await requirePromisedPvcs(cluster, config.environment, outcomes).catch((error: unknown) => {
@@ -337,6 +337,16 @@ async function awaitReadiness(
   // `waitFor` rejects here only at its time limit, and `unready` then lists the remaining problems.
   await waitFor("the workloads", minutes, isReady).catch(() => undefined);
   return unready;
+}
+
+/** Returns a warning if a team's load balancers lack healthy targets. New targets get a minute for their first check. */
+async function warnOfUnhealthyTargets({ account, loadBalancers }: Plan): Promise<readonly string[]> {
+  let [isOk, detail] = [true, ""];
+  await waitFor("the targets", 1, async () => {
+    [isOk, detail] = await checkDeclaredTargetHealth(account.region, loadBalancers);
+    return isOk || !/ initial\b/.test(detail);
+  }).catch(() => undefined);
+  return isOk ? [] : [`Warning: your load balancers may not serve: ${detail}`];
 }
 
 /** Plans the step that makes the environment active, which writes its DNS records. */

@@ -14,6 +14,8 @@ export interface IncidentProcedure {
    * command, and is printed without line wrapping.
    */
   readonly afterwards: readonly string[];
+  /** Entries like those of `afterwards`, and shown before them, which the steps add while they run. Never copy it. */
+  readonly notes?: readonly string[];
   /**
    * Whether the procedure must not run while Pulumi has locked the stack. This is set for a procedure that writes to
    * the same resources as `up`. If it is not set, a locked stack only causes a warning.

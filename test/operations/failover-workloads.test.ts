@@ -95,14 +95,14 @@ async function failOver(saved: readonly TestObject[], running: readonly TestObje
     chooseSources: async () => ({ restores: [], situation: [] }),
   };
   const restoration = await prepareFailover(config, await inspectStandby(config, cluster), primary, {});
-  const { situation, steps, afterwards } = planFailover(operations, restoration, { newPvc });
+  const { situation, steps, notes = [] } = planFailover(operations, restoration, { newPvc });
   const failures: string[] = [];
   try {
     for (const { run } of steps) await run((problem) => failures.push(problem));
   } catch (error) {
     expect(String(error)).toContain("are missing or not ready");
   }
-  return { hasWrittenDns, failures, prompt: situation.join("\n"), afterwards: afterwards.join("\n") };
+  return { hasWrittenDns, failures, prompt: situation.join("\n"), afterwards: notes.join("\n") };
 }
 
 function isRejected(namespace: string, name = "new"): boolean {

@@ -219,9 +219,10 @@ describe("the steps", () => {
       {},
     );
     const problems: string[] = [];
-    const { steps, afterwards } = planFailover(effects, restoration, choices);
+    // The command wraps the procedure before its steps run.
+    const { steps, notes = [] } = { ...planFailover(effects, restoration, choices) };
     for (const { run } of steps) await run((one) => problems.push(one));
-    advice = afterwards;
+    advice = notes;
     return problems;
   }
 
@@ -317,10 +318,14 @@ describe("the steps", () => {
 
   test("only warn of a team's unhealthy targets", async () => {
     plan = buildPlan({ ...prodConfig, network: { ...prodConfig.network, loadBalancers: LOAD_BALANCERS } });
-    jest.spyOn(AwsTargetGroups.prototype, "list").mockResolvedValue([{ arn: "", states: { a: "unhealthy" } }]);
+    const list = jest.spyOn(AwsTargetGroups.prototype, "list");
+    list.mockResolvedValueOnce([{ arn: "", states: { a: "initial" } }]);
+    list.mockResolvedValue([{ arn: "", states: { a: "unhealthy" } }]);
     expect(await failOver()).toEqual([]);
     expect(memory.changes).toContain("up active");
-    expect(advice.join()).toContain("Warning: your load balancers may not serve: front:30050: 0 of 1 healthy");
+    expect(advice.join()).toContain(
+      "Warning: your load balancers may not serve: front:30050: 0 of 1 healthy, a unhealthy",
+    );
   });
 
   test("go on after a failed up only with --ignore-unready, and never after an interrupted one", async () => {

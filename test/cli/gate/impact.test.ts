@@ -63,6 +63,13 @@ describe("a replacement that is only possible", () => {
   it.each([
     ["under a fixed name", acl("block"), acl("count"), "Access", ""],
     ["with protected data", guarded({}), guarded({ timezone: "UTC" }), "Other", ""],
+    [
+      "with only AWS' deletion protection",
+      database({ deletionProtection: true }),
+      database({ deletionProtection: true, timezone: "UTC" }),
+      "Data",
+      "up may delete data",
+    ],
     ["with unprotected data", database(), database({ timezone: "UTC" }), "Data", "up may delete data"],
   ])("%s gets a line without advice, and the right headline", (_, before, now, section, headline) => {
     const baseline = parseBaselineReport(JSON.stringify(reportOf([before])), "test");
@@ -86,14 +93,9 @@ it.each([
   [[], ["m6id.large instances"], 563, "the difference is unknown, because m6id.large instances have no price"],
   [["m6id.large instances"], [], 900, "the difference is unknown, because m6id.large instances have no price"],
   [undefined, ["m6id.large instances"], 563, "the difference is unknown, because m6id.large instances have no price"],
-  [
-    ["g5.xlarge instances"],
-    ["g5.xlarge instances"],
-    563,
-    "the difference is unknown, because g5.xlarge instances have no price",
-  ],
+  [["g5.xlarge instances"], ["g5.xlarge instances"], 563, "-265 USD a month (828 → 563)"],
   [["g5.xlarge instances"], ["g5.xlarge instances"], 900, "+72 USD a month (828 → 900)"],
-])("without prices for %j and then for %j, a cost of %d USD is no saving", (old, costs, monthlyCost, expected) => {
+])("without prices for %j and then for %j, a cost of %d USD reads %j", (old, costs, monthlyCost, expected) => {
   const { notEvaluated, ...plain } = reportOf([]);
   const before = { ...plain, monthlyCost: 828, ...(old && { notEvaluated: { ...notEvaluated, costs: old } }) };
   const baseline = parseBaselineReport(JSON.stringify(before), "test");

@@ -37,3 +37,16 @@ it.each([
   );
   expect(shown.includes("until its Service is deleted")).toBe(isWarned);
 });
+
+it("shows no saving if a pool moves to an instance type without a price, which another pool has", async () => {
+  const pools = (instanceType: string) => ({
+    keys: {
+      workers: [
+        { name: "general", instanceType, size: 3, min: 3, max: 9 },
+        { name: "scratch", instanceType: "m6id.large", size: 1, min: 1, max: 1 },
+      ],
+    },
+  });
+  const { section } = await openPullRequest(pools("m6id.large"), pools("m7i.large"));
+  expect(section("Cost")).toMatch(/the difference is unknown, because m6id.large instances have no price$/);
+});
