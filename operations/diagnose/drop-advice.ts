@@ -103,7 +103,7 @@ function allow(
   const others = entries.flatMap(([namespace = ""]) =>
     forms.has(namespace)
       ? []
-      : `The namespace ${namespace} has no allow setting, so its own network policies, if any, must permit this.`,
+      : `The namespace ${namespace} has no allow setting, so a network policy of its own must permit this.`,
   );
   return { next: [hint, ...others, ...(fixes.length > 0 ? [IF_INTENDED] : [])].join(" ").trim(), fixes };
 }
@@ -156,7 +156,10 @@ function adviseOnCaller({ flow, protocol, port = 0 }: DroppedConnection, context
   const { source = {}, destination = {} } = flow;
   const { namespace = "" } = destination;
   if (flow.drop_reason_desc === DENIED) return explain(DENY_RULE);
-  if (hasIdentity(source, "ingress") && context.forms.has(namespace)) return explain(`${explainReachable(namespace)}.`);
+  if (hasIdentity(source, "ingress")) {
+    const own = `The namespace ${namespace} needs a CiliumNetworkPolicy with fromEntities: [ingress] to admit the gateway`;
+    return explain(`${context.forms.has(namespace) ? explainReachable(namespace) : own}.`);
+  }
   if (hasTargets(namespace, context) && hasIdentity(source, "world") && protocol === "TCP") {
     const entry = { from: "load-balancer", to: selectPods(destination), ports: [port] };
     return allow(context, [[namespace, `load-balancer-to-${nameWorkload(destination)}-${port}`, entry]]);

@@ -65,6 +65,7 @@ export async function planTalosCaRevocation(
     situation: [
       `Every talosconfig of ${environment}, both join tokens and the certificates that kubectl got from Palisade will stop working. No node or pod restarts.`,
       "Isolate a compromised node first, or it gets the new trustd token.",
+      "With logs.talosHandshakes, this command raises alert-talos-api, because it tries both CAs on every node.",
       ...(revocation.isBegun ? ["An earlier run was interrupted. This one continues with its CA."] : []),
     ],
     isExclusive: true,

@@ -133,6 +133,12 @@ test("a request from the gateway gets no lines, because the flow doesn't say whi
   expect(advise(flow)).toEqual({ next: expect.stringMatching(/reachable.*routes\.md/), fixes: [] });
 });
 
+test("a request from the gateway to a namespace that was made by hand needs Cilium's entity", () => {
+  const ingress = { source: buildReservedEndpoint("ingress"), traffic_direction: "INGRESS" };
+  const flow = buildDrop(buildPodEndpoint("manual", "web"), POD_IP, 80, ingress);
+  expect(advise(flow).next).toContain("manual needs a CiliumNetworkPolicy with fromEntities: [ingress]");
+});
+
 test("an entry for the internal gateway says that it opens the internet too", () => {
   const flow = buildDrop(WORLD, "10.20.8.5", 443, { destination_names: ["wiki.corp.example.com"] });
   expect(advise(flow).next).toContain("also opens HTTPS to the internet");
