@@ -15,9 +15,9 @@ import { getPhysicalName } from "./names";
 import { getAddressAtOffset } from "./network/cidr";
 import { getTierPlan, getZoneLetter, type NetworkPlan } from "./network/network";
 import type { SubnetPlan } from "./network/subnet-tiers";
-import { encodeUserData, renderCanonicalDocuments } from "./user-data";
 import { type CpuAndMemory, findMaxWorkerAllocatable } from "./node-size";
 import { omitUndefined } from "./optional-properties";
+import { encodeUserData, renderCanonicalDocuments } from "./user-data";
 
 export interface ControlPlaneNodePlan {
   /** The letter that identifies the node ("a", "b", "c" and so on). It never changes. */

@@ -33,7 +33,6 @@ import { toAwsError } from "./aws-error";
 import { formatBackupAge } from "./backup/source";
 import type { Backup, RestoreTestRecord } from "./backup/store";
 import { buildFluxRows } from "./flux-status";
-import { checkDeclaredTargetHealth, checkGatewayTargetHealth } from "./target-health";
 import { abbreviateList, computeBasicHealthMetrics } from "./health-readings";
 import type { HealthCheckResult } from "./reconcile/health";
 import type { WorkerHealingReport } from "./reconcile/worker-healing";
@@ -44,6 +43,7 @@ import {
   type VolumeSnapshotAgeSummary,
 } from "./snapshot-ages";
 import { formatErrorMessage } from "./step-error";
+import { checkDeclaredTargetHealth, checkGatewayTargetHealth } from "./target-health";
 import type { EbsVolumeOrSnapshot } from "./volumes/sources";
 
 /** One row of the `status` command's output. */

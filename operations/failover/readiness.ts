@@ -1,12 +1,12 @@
 /** Finds what keeps a cluster from serving its applications, without changing anything. */
 import { groupByKey } from "../../model/grouping";
 import type { Plan } from "../../model/plan";
-import { checkGatewayTargetHealth } from "../target-health";
 import { findCertificateProblem, type KubernetesWorkload, readDesiredAndReadyPodCounts } from "../kubernetes/add-ons";
 import { hasReadyCondition, type ObjectWithConditions } from "../kubernetes/api";
 import { isFluxSource, readFluxStates } from "../kubernetes/flux";
 import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubernetes/objects";
 import { listUnfinishedPods, type Pod } from "../kubernetes/pods";
+import { checkGatewayTargetHealth } from "../target-health";
 import { nameWorkloadOfPod, type SavedWorkload } from "./workloads";
 
 interface NamespacedObject {

@@ -27,7 +27,6 @@ import { formatCliCommand } from "../../policy/spelling";
 import { callAwsWithErrorContext } from "../aws-call";
 import { createClient, SLOW_CALL_OPTIONS } from "../aws-client";
 import type { ClusterInspectionOptions } from "../certificates/inspect";
-import { checkDeclaredTargetHealth, checkGatewayTargetHealth } from "../target-health";
 import {
   findKubernetesObject,
   type KubernetesApiConnection,
@@ -37,6 +36,7 @@ import {
 import { KUBERNETES_PORT, withTalosClient } from "../reconcile/session";
 import { formatErrorMessage } from "../step-error";
 import { TALOS_PORT, TalosClient } from "../talos/client";
+import { checkDeclaredTargetHealth, checkGatewayTargetHealth } from "../target-health";
 
 /** The cluster that the `verify` checks test, and the settings that they share. */
 export interface VerifyContext {

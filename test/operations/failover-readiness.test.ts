@@ -1,9 +1,9 @@
 import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
 import type { Plan } from "../../model/plan";
 import { describeUnreadyObjects } from "../../operations/failover/readiness";
-import { checkGatewayTargetHealth } from "../../operations/target-health";
 import { findKubernetesObject, listKubernetesObjectPages } from "../../operations/kubernetes/api";
 import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
+import { checkGatewayTargetHealth } from "../../operations/target-health";
 import { buildPvc } from "./memory-cluster";
 
 jest.mock("../../operations/target-health");
