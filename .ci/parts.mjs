@@ -111,7 +111,8 @@ export const PARTS = {
       ],
     },
 
-    // This part needs Pulumi's released CLI and plugins, and fails if a substitute would run in their place.
+    // This part needs Pulumi's released CLI and plugins, and fails if a substitute would run in their place. Only the
+    // Kubernetes provider is a mock, because moto starts no cluster.
     "released-pulumi": {
       needs: "pulumi",
       commands: ["PALISADE_RELEASED_PULUMI=1 npm run test:package --silent -- samples.package"],

@@ -44,8 +44,9 @@ function readChangelogSteps(): readonly (readonly string[])[] {
 }
 
 const [
-  [INSTALL = "", PREVIEW = ""] = [],
+  [INSTALL = ""] = [],
   PULL = [],
+  [PREVIEW = ""] = [],
   [UP = ""] = [],
   ,
   // `verify` needs a cluster. The lab's suite `add-ons` runs it.
