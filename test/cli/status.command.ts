@@ -352,7 +352,10 @@ describe("with a backup region", () => {
     const { stdout } = await runStatus(PROD);
     const rows = stdout.split("\n").filter((line) => /^(?:CHECK|backup|volumes)/.test(line));
     expect(rows).toHaveLength(5);
-    expect(readFileSync(join(PALISADE_ROOT, "docs/guides/backups.md"), "utf8")).toContain(rows.join("\n"));
+    // The guide has the backup region of the sample `prod`, whose longer name widens the column.
+    const guide = readFileSync(join(PALISADE_ROOT, "docs/guides/backups.md"), "utf8");
+    const expected = rows.join("\n").replaceAll(BACKUP_REGION, "eu-central-1");
+    expect(guide.replaceAll(/ {2,}/g, "  ")).toContain(expected.replaceAll(/ {2,}/g, "  "));
   });
 
   const FRESH = "ok: 2 volumes, up to 9 hours old (shop/db)";

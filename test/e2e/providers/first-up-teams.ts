@@ -310,13 +310,17 @@ export function describeTeams(getSite: () => Site): void {
     });
   });
 
-  it("drops connections to the database from a namespace that Palisade didn't create", async () => {
+  it("cuts off a namespace that Palisade didn't create, whose own policy doesn't open the database", async () => {
     await kubectl("default", "create namespace other");
     const pod = { ...buildPod(), metadata: { name: "probe", namespace: "other" } };
     await retry(() => readOutput(getSite().apply(pod)));
     await kubectl("other", "wait pod/probe --for=condition=Ready --timeout=120s");
+    expect(await dial("other", "probe", `${INTERNET}:443`)).toEqual(["dropped"]);
+    const spec = { podSelector: {}, policyTypes: ["Egress"], egress: [{}] };
+    const metadata = { name: "all-egress", namespace: "other" };
+    await readOutput(getSite().apply({ apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata, spec }));
+    await retry(async () => expect(await dial("other", "probe", `${INTERNET}:443`)).toEqual(["open"]), 60);
     expect(await dial("other", "probe", database)).toEqual(["dropped"]);
-    expect(await dial("other", "probe", `${INTERNET}:443`)).toEqual(["open"]);
     await kubectl("other", "label namespace other palisade/destinations=unrestricted");
     await retry(async () => expect(await dial("other", "probe", database)).toEqual(["open"]), 60);
   });
