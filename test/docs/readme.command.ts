@@ -15,5 +15,6 @@ it("shows in the README how the preview of staging begins", () => {
   const { code, stdout } = runCommandInChildProcess(["preview", "staging", "--config", file]);
   rmSync(folder, { recursive: true });
   expect(beginning).toContain("PASSED staging");
-  expect({ code, stdout: stdout.slice(0, beginning.length) }).toEqual({ code: 0, stdout: beginning });
+  const asInCheckout = stdout.replace(/from\s+\S+\/(?=Pulumi\.staging\.yaml)/, "from ");
+  expect({ code, stdout: asInCheckout.slice(0, beginning.length) }).toEqual({ code: 0, stdout: beginning });
 });
