@@ -1,4 +1,4 @@
-/** In an existing VPC and with central egress, the engine with the compiled pack says what the offline gate says. */
+/** In an existing VPC and with central egress, the engine with the pack says what the offline gate says. */
 import {
   CENTRAL_EGRESS_STACK_FILE,
   EXISTING_VPC_STACK_FILE,

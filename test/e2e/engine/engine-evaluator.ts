@@ -1,4 +1,4 @@
-/** Asks the Pulumi engine's own analysis, with the compiled pack in the SDK's runner. Secrets of a state pass through a pipe only. */
+/** Asks the Pulumi engine's own analysis, with the pack in the SDK's runner. Secrets of a state pass through a pipe only. */
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

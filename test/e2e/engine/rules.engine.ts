@@ -1,4 +1,4 @@
-/** The engine with the compiled pack says of every small stack in the tests of the rules what the offline evaluator says of it. */
+/** The engine with the pack says of every small stack in the tests of the rules what the offline evaluator says of it. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
