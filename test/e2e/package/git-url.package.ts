@@ -18,6 +18,7 @@ it("is built when a team installs it from a git URL", () => {
     "LICENSE",
     "README.md",
     "SECURITY.md",
+    "cli",
     "dist",
     "docs",
     "examples",
