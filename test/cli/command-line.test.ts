@@ -2,6 +2,8 @@
 import { execFileSync } from "node:child_process";
 import { createCommandLine } from "../../cli/commands/index";
 import { toEnvironmentSelection } from "../../cli/lib/options";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { listEnvironmentsInFolder } from "../../config/read/stack-file";
 import { COMMANDS_THAT_REQUIRE_ENVIRONMENT, formatCliCommand, setEnvironmentForHints } from "../../policy/spelling";
 import { runCliCommand } from "../support/cli/command";
 
@@ -65,7 +67,10 @@ describe("a missing environment", () => {
     ["isolate b --end", "isolate -- % b --end"],
     ["cluster-access check", "cluster-access -- check %"],
   ])("shows %s for each environment", async (line, completed) => {
-    const commands = ["prod", "staging"].map((name) => `  npm run ${completed.replace("%", name)}\n`).join("");
+    // A team's clone has more environments than the samples.
+    const environments = listEnvironmentsInFolder(PALISADE_ROOT);
+    expect(environments).toEqual(expect.arrayContaining(["prod", "staging"]));
+    const commands = environments.map((name) => `  npm run ${completed.replace("%", name)}\n`).join("");
     expect(await runCliCommand(...line.split(" "))).toEqual({
       code: 2,
       stdout: "",
