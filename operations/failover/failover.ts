@@ -3,6 +3,7 @@
  * repeated.
  */
 import type { StandbyStage } from "../../config/schema/standby-schema";
+import type { Plan } from "../../model/plan";
 import { groupGatewayDnsNamesByRecordOwner } from "../../model/standby";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
