@@ -69,7 +69,7 @@ it("keeps the live VPC if recover runs only after another up", async () => {
   await site.configure({ requirements: { version: "0.8.0" } });
   const stopped = await site.up();
   expect(stopped.log.errors.join()).toMatch(/nothing was changed:.*Vpc::network.*npm run recover -- prod\n/s);
-  await site.configure({});
+  await site.configure({ requirements: { version: "0.7.0" } });
   // This run fails if a pending resource has a fixed name.
   expect((await site.up()).printed).toMatch(/warning: .*Vpc::network.*\n.*npm run recover -- prod\n/);
   const live = listPendingOperations(site.stack.exported()).find(({ urn }) => urn.endsWith(vpc))?.live;
