@@ -257,7 +257,7 @@ async function describeGateways({ account, gateways }: Plan): Promise<StatusRow>
 }
 
 async function describeLoadBalancers({ account, loadBalancers }: Plan): Promise<StatusRow> {
-  const [isOk, detail] = await checkDeclaredTargetHealth(account.region, loadBalancers);
+  const { isOk, detail } = await checkDeclaredTargetHealth(account.region, loadBalancers);
   return { name: "load balancers", state: isOk ? "ok" : "warning", detail };
 }
 

@@ -8,13 +8,20 @@ import { abbreviateList } from "./health-readings";
 import { AwsTargetGroups } from "./reconcile/api-targets";
 import { formatErrorMessage } from "./step-error";
 
-type TargetHealth = readonly [isOk: boolean, detail: string];
+interface TargetHealth {
+  readonly isOk: boolean;
+  readonly detail: string;
+  /** Whether a target still waits for its first health checks. */
+  readonly hasNewTargets: boolean;
+}
 
-export function checkGatewayTargetHealth(region: string, gateways: Plan["gateways"]): Promise<TargetHealth> {
-  return checkTargetGroups(
-    region,
-    gateways.map(({ kind, loadBalancer }) => ({ label: kind, name: loadBalancer.name })),
-  );
+export async function checkGatewayTargetHealth(
+  region: string,
+  gateways: Plan["gateways"],
+): Promise<readonly [isOk: boolean, detail: string]> {
+  const groups = gateways.map(({ kind, loadBalancer }) => ({ label: kind, name: loadBalancer.name }));
+  const { isOk, detail } = await checkTargetGroups(region, groups);
+  return [isOk, detail];
 }
 
 /**
@@ -28,10 +35,11 @@ export async function checkDeclaredTargetHealth(
   const groups = loadBalancers.flatMap((entry) =>
     entry.targetGroups.map(({ name, nodePort }) => ({ label: `${entry.name}:${nodePort}`, name })),
   );
-  const [isOk, detail] = await checkTargetGroups(region, groups).catch(
-    (error: unknown): TargetHealth => [false, formatErrorMessage(error)],
+  const health = await checkTargetGroups(region, groups).catch(
+    (error: unknown): TargetHealth => ({ isOk: false, detail: formatErrorMessage(error), hasNewTargets: false }),
   );
-  return [isOk, isOk ? detail : `${detail}; see ${formatDocsPath("docs/guides/load-balancers.md#unhealthy-targets")}`];
+  const guide = formatDocsPath("docs/guides/load-balancers.md#unhealthy-targets");
+  return health.isOk ? health : { ...health, detail: `${health.detail}; see ${guide}` };
 }
 
 /**
@@ -43,9 +51,10 @@ async function checkTargetGroups(
   groups: readonly { readonly label: string; readonly name: string }[],
 ): Promise<TargetHealth> {
   const results = await Promise.all(
-    groups.map(async ({ label, name }) => {
+    groups.map(async ({ label, name }): Promise<TargetHealth> => {
       const [group] = await new AwsTargetGroups(region, [name]).list();
-      if (group === undefined) return { isOk: false, detail: `${label}: no target group ${name}` };
+      if (group === undefined)
+        return { isOk: false, detail: `${label}: no target group ${name}`, hasNewTargets: false };
       const targets = Object.entries(group.states);
       const notHealthy = targets.filter(([, state]) => state !== "healthy");
       const healthy = targets.length - notHealthy.length;
@@ -55,8 +64,13 @@ async function checkTargetGroups(
           `${label}: ${healthy} of ${targets.length} healthy`,
           ...notHealthy.map((idAndState) => idAndState.join(" ")),
         ]),
+        hasNewTargets: targets.some(([, state]) => state === "initial"),
       };
     }),
   );
-  return [results.every(({ isOk }) => isOk), results.map(({ detail }) => detail).join("; ")];
+  return {
+    isOk: results.every(({ isOk }) => isOk),
+    detail: results.map(({ detail }) => detail).join("; "),
+    hasNewTargets: results.some(({ hasNewTargets }) => hasNewTargets),
+  };
 }

@@ -289,7 +289,7 @@ function planWorkloads(
       const minutes = ignoreUnready ? 0 : READY_TIMEOUT_MINUTES;
       const unready = await awaitReadiness(operations, { ...contents, mounted }, minutes);
       for (const problem of unready) reportFailure(problem);
-      notes.push(...(await warnOfUnhealthyTargets(operations.plan)));
+      notes.push(...(await waitForDeclaredTargets(operations.plan)));
       const claims = contents.claims.map(({ manifest }) => manifest);
       for (const object of [...claims, ...contents.secrets, ...contents.objects]) await cluster.linkOwners(object);
       await requirePromisedPvcs(cluster, config.environment, outcomes).catch((error: unknown) => {
@@ -340,14 +340,15 @@ async function awaitReadiness(
   return unready;
 }
 
-/** Returns a warning if a team's load balancers lack healthy targets. New targets get a minute for their first check. */
-async function warnOfUnhealthyTargets({ account, loadBalancers }: Plan): Promise<readonly string[]> {
-  let [isOk, detail] = [true, ""];
+/** Waits a minute for the first checks of a team's new targets, and returns a warning if targets are unhealthy. */
+async function waitForDeclaredTargets({ account, loadBalancers }: Plan): Promise<readonly string[]> {
+  let warnings: readonly string[] = [];
   await waitFor("the targets", 1, async () => {
-    [isOk, detail] = await checkDeclaredTargetHealth(account.region, loadBalancers);
-    return isOk || !/ initial\b/.test(detail);
+    const { isOk, detail, hasNewTargets } = await checkDeclaredTargetHealth(account.region, loadBalancers);
+    warnings = isOk ? [] : [`Warning: your load balancers may not serve: ${detail}`];
+    return isOk || !hasNewTargets;
   }).catch(() => undefined);
-  return isOk ? [] : [`Warning: your load balancers may not serve: ${detail}`];
+  return warnings;
 }
 
 /** Plans the step that makes the environment active, which writes its DNS records. */

@@ -412,7 +412,7 @@ export async function verifyGatewayHealthAndAccessLogs(context: VerifyContext): 
 
 /** Reports the targets of a team's own load balancers. The check always passes. */
 export async function warnOfUnhealthyTargets({ config }: VerifyContext): Promise<VerifyCheckOutcome> {
-  const [isOk, detail] = await checkDeclaredTargetHealth(config.account.region, planLoadBalancers(config));
+  const { isOk, detail } = await checkDeclaredTargetHealth(config.account.region, planLoadBalancers(config));
   return [true, isOk ? detail : `warning: ${detail}`];
 }
 
