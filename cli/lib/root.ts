@@ -14,6 +14,11 @@ export const PALISADE_ROOT = resolve(__dirname, "../..");
  */
 export const PROJECT_FOLDER = process.cwd();
 
+/** Returns whether a project's folder is a checkout of Palisade, and not a project that has installed the package. */
+export function isCheckout(folder: string): boolean {
+  return folder === PALISADE_ROOT;
+}
+
 /**
  * Resolves a path relative to the folder in which the user typed the command. npm runs scripts in the project's folder,
  * and passes the user's folder as INIT_CWD.

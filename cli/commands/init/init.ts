@@ -22,7 +22,7 @@ import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { countPlannedVcpus } from "../../lib/instances";
 import { locateNpmrc } from "../../lib/npmrc";
-import { PALISADE_ROOT } from "../../lib/root";
+import { isCheckout, PALISADE_ROOT } from "../../lib/root";
 import { getSystemErrorCode, PRIVATE_FILE_MODE } from "../../lib/system";
 import { OUTPUT_COLUMNS, printLines, withProgress, wrapText } from "../../lib/terminal";
 import { AGE_IDENTITIES_FOLDER, describeAgeIdentities } from "../../stack-file/identities";
@@ -92,7 +92,7 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
     ...renderEnvironmentFiles(templateValues),
   };
   // Only the package has the schema.
-  const schemaLine = folder === PALISADE_ROOT ? "" : `# yaml-language-server: $schema=${locateSchema(folder)}\n`;
+  const schemaLine = isCheckout(folder) ? "" : `# yaml-language-server: $schema=${locateSchema(folder)}\n`;
   let text = `${schemaLine}${files[name]}`;
   const project = readProjectFile(folder);
   const check = () => validateAndPlanEnvironment(parseStackFile(name, environment, text, project));

@@ -11,7 +11,7 @@ import { tryOrUndefined } from "../../../pki/attempt";
 import { formatDocsPath } from "../../../policy/spelling";
 import { buildPnpmInstallCommand, findPnpmInstall } from "../../lib/package-manager";
 import { findDefaultBranch, getPathInRepository } from "../../lib/repository";
-import { PALISADE_ROOT } from "../../lib/root";
+import { isCheckout } from "../../lib/root";
 import { GITLAB_JOB_FILE, GITLAB_PIPELINE_FILE, renderGitlabInclude, renderGitlabJob } from "./gitlab";
 import type { FileContentsByPath } from "./template";
 
@@ -59,7 +59,7 @@ export function planMissingWorkflows(folder: string): WorkflowSetup {
   const location = { folder, project, root: posix.relative(`/${project}`, "/") };
   const pnpm = findPnpmInstall(folder);
   // A checkout denies its dependencies' install scripts by name, and its workflows must reject a new one.
-  const npmInstall = folder === PALISADE_ROOT ? "npm ci --strict-allow-scripts" : "npm ci";
+  const npmInstall = isCheckout(folder) ? "npm ci --strict-allow-scripts" : "npm ci";
   const install = pnpm === undefined ? npmInstall : buildPnpmInstallCommand(pnpm.version).join(" ");
   const remote = isIgnored ? "" : (git("ls-remote", "--get-url").stdout ?? "");
   const host = /^(?:[\w+]+:\/\/)?(?:[^@/]*@)?([^:/]*)/.exec(remote)?.[1] ?? "";

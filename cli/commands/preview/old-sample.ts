@@ -6,7 +6,7 @@ import { SAMPLE_ACCOUNTS } from "../../../model/backups/sample-recipients";
 import { listSupportProblems } from "../../../model/monitoring/support";
 import type { Plan } from "../../../model/plan";
 import type { EnvironmentSelection } from "../../lib/environment";
-import { PALISADE_ROOT, PROJECT_FOLDER } from "../../lib/root";
+import { isCheckout, PROJECT_FOLDER } from "../../lib/root";
 import { readSupportDate } from "../../lib/support-date";
 
 /** A day on which no version has lost its support yet. */
@@ -21,7 +21,7 @@ export function chooseSupportDay(
   { account, versions }: Plan,
 ): { readonly day: Date; readonly warnings: readonly string[] } {
   const day = readSupportDate();
-  const isSample = PROJECT_FOLDER === PALISADE_ROOT && file === undefined && SAMPLE_ACCOUNTS.includes(account.id);
+  const isSample = isCheckout(PROJECT_FOLDER) && file === undefined && SAMPLE_ACCOUNTS.includes(account.id);
   const ended = listSupportProblems(versions, day).filter(({ state }) => state !== "ending");
   if (!isSample || ended.length === 0) return { day, warnings: [] };
   return {
