@@ -55,7 +55,7 @@ const SUITES = {
   },
   "test:package": {
     alias: "package-test",
-    programs: ["pulumi"],
+    programs: process.env.PALISADE_RELEASED_PULUMI === "1" ? [] : ["pulumi"],
     config: "test/support/jest/package.config.js",
   },
   "test:lab": {
