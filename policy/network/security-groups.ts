@@ -413,7 +413,7 @@ export function checkRestrictedPortSources(
   });
 }
 
-/** Returns whether workers use a source of a port that is only for control plane nodes, whatever the group's tag is. */
+/** Returns whether a port is only for control plane nodes, but its source group has workers, whatever its tag says. */
 function admitsWorkers(stack: StackView, port: RestrictedPort, source: ResourceView): boolean {
   if (port.roles.join() !== "control-plane" || (port.isScraped && readSettingsForPolicies(stack).hasScraper))
     return false;
