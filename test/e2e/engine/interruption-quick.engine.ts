@@ -63,22 +63,22 @@ it("removes no etcd member with a state from before the nodes were replaced", as
 it("keeps the live VPC if recover runs only after another up", async () => {
   const vpc = "Vpc::network";
   await site.reset("empty");
-  await site.kill("create", vpc, "after");
+  // In a parallel run, a resource with a fixed name can be pending too, and fail the next run before it has a VPC.
+  await site.kill("create", vpc, "after", { parallel: 1 });
   const unused = site.read(vpc).id;
 
   await site.configure({ requirements: { version: "0.8.0" } });
   const stopped = await site.up();
   expect(stopped.log.errors.join()).toMatch(/nothing was changed:.*Vpc::network.*npm run recover -- prod\n/s);
   await site.configure({ requirements: { version: "0.7.0" } });
-  // This run fails if a pending resource has a fixed name.
-  expect((await site.up()).printed).toMatch(/warning: .*Vpc::network.*\n.*npm run recover -- prod\n/);
+  expect(succeeded(await site.up()).printed).toMatch(/warning: .*Vpc::network.*\n.*npm run recover -- prod\n/);
   const live = listPendingOperations(site.stack.exported()).find(({ urn }) => urn.endsWith(vpc))?.live;
   expect(live).toEqual({ id: expect.not.stringContaining(unused), isPredecessor: false });
 
   await repairState(site.stack);
   const before = site.stack.exported().deployment.resources?.filter((resource) => !resource.delete) ?? [];
   await site.followMessages();
-  await site.expectRepaired(/Key::/);
+  await site.expectRepaired();
   expect(site.read(vpc).id).toBe(live?.id);
   for (const { urn, id } of before.filter(({ type }) => type === "aws:kms/key:Key")) expect(site.read(urn).id).toBe(id);
 });

@@ -41,7 +41,7 @@ export interface EngineRun {
 }
 
 export interface RunOptions {
-  readonly flags?: Pick<UpOptions, "refresh" | "replace" | "target">;
+  readonly flags?: Pick<UpOptions, "parallel" | "refresh" | "replace" | "target">;
   readonly interruption?: Interruption;
   /** The URN of a resource whose creation or update fails halfway. */
   readonly failedCall?: string;

@@ -41,8 +41,8 @@ export async function repairState(stack: EngineStack): Promise<Repaired> {
   const unknown = pending.filter(({ meaning }) => meaning === "unknown");
   const found = findCreatedResources(state, unknown, stack.cloud());
   const absent = unknown.map(({ label }) => label).filter((label) => !found.has(label));
-  const deleted = pending.flatMap(({ label, live }) => {
-    const copy = found.get(label);
+  const deleted = pending.flatMap(({ label, meaning, id, live }) => {
+    const copy = meaning === "made" ? id : found.get(label);
     if (live === undefined || copy === undefined) return [];
     return live.isPredecessor ? live.id : copy;
   });
