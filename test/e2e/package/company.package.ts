@@ -263,6 +263,9 @@ describe("references", () => {
       DomainName: "vpn.example.com",
     });
     const edits: ConfigEdit[] = [["access.clientVpn.serverCertificateArn", CertificateArn]];
+    expect(await check(edits)).toMatch(/^pass/);
+    // The rig's moto issues every certificate at once.
+    account.intercept = () => ({ text: JSON.stringify({ Certificate: { Status: "PENDING_VALIDATION" } }) });
     expect(await check(edits)).toMatch(/^fail .* PENDING_VALIDATION/);
     for (const [days, DomainName, expected] of [
       [90, "vpn", /^pass/],
