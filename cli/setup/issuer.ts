@@ -20,7 +20,7 @@ import { getIssuerBucketHost, getTokenIssuerUrl, hasCloudFrontIssuer, toIssuerSe
 import { AwsError, isAwsErrorOfKind } from "../../operations/aws-error";
 import { readAcceptedKeys } from "../../operations/state";
 import { tryOrUndefined } from "../../pki/attempt";
-import { formatDocsPath } from "../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { collectPageItems, createRetryingAwsClient } from "../lib/aws/client";
 import { ExpectedError } from "../lib/exit";
 import { PROJECT_FOLDER } from "../lib/root";
@@ -82,7 +82,7 @@ export class IssuerDistribution {
       // CloudFront's API is in us-east-1, and an outage there must not stop the update of a deploy role.
       return error;
     });
-    if (all instanceof AwsError) return { ...NO_STEPS, warning: `${KEY} is not checked: ${all.message}` };
+    if (all instanceof AwsError) return { ...NO_STEPS, warning: `${KEY} is not checked: ${explainFailedList(all)}` };
     const origin = getIssuerBucketHost(this.#config);
     const found = all
       .filter(({ Enabled, Origins }) => Enabled && Origins?.Items?.every(({ DomainName }) => DomainName === origin))
@@ -189,6 +189,12 @@ function addAlternative(error: unknown): unknown {
   if (isAwsErrorOfKind(error, "denied"))
     error.appendAdvice(`A new account may have to ask AWS Support for CloudFront. To do without it, see ${GUIDE}`);
   return error;
+}
+
+/** Explains why the distributions could not be listed. The usual advice after a denial is to grant the permission. */
+function explainFailedList({ kind, isDeniedByScp, message }: AwsError): string {
+  if (kind !== "denied" || isDeniedByScp) return message;
+  return `AWS denied cloudfront:ListDistributions. Don't grant it to the deploy role, because it returns the origins' secret headers. Run ${formatCliCommand("doctor")} as an administrator`;
 }
 
 /** Builds the distribution's settings. CloudFront accepts an origin bucket that doesn't exist yet. */

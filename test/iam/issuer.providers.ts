@@ -71,7 +71,9 @@ it("lets the first up start only with the distribution's URL in the stack file",
   expect(await check(url)).toEqual([{ status: "pass", message: url }]);
   expect(await check("cloudfront")).toEqual([{ status: "fail", message: expect.stringContaining("bootstrap") }]);
   denied = /./;
-  expect(await check(url)).toMatchObject([{ status: "warn" }]);
+  expect(await check(url)).toEqual([
+    { status: "warn", message: expect.stringMatching(/doctor.* as an administrator$/) },
+  ]);
 });
 
 it.each(["https://oidc.example.com/prod", "https://d111111abcdef8.cloudfront.net"])(

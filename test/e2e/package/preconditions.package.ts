@@ -83,9 +83,10 @@ describe("the first up stops", () => {
       AWS_SECRET_ACCESS_KEY: Credentials?.SecretAccessKey,
       AWS_SESSION_TOKEN: Credentials?.SessionToken,
     });
-    expect(account.listViolations()).toEqual([]);
-    expectStop(ended, "(quotas)", "request-service-quota-increase");
-    expect(ended.text).not.toContain("not checked");
+    // The role may not list distributions, so the issuer is all that it can't check.
+    expect(account.listViolations()).toEqual([expect.stringContaining("cloudfront:ListDistributions")]);
+    expectStop(ended, "(quotas)", "request-service-quota-increase", "Run npx palisade doctor dev as an administrator");
+    expect(ended.text.match(/\S+ is not checked|not checked/g)).toEqual(["access.serviceAccountIssuer is not checked"]);
   });
 
   it("if the region has a GuardDuty detector already", async () => {
