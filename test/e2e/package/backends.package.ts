@@ -13,6 +13,7 @@ import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { readStackFile } from "../../../config/read/stack-file";
 import { ISOLATED_NODE_TAG } from "../../../model/control-plane/cluster-target";
 import type { ExportedState } from "../../../model/state";
+import type { AwsCall, Reply } from "../../rigs/drills/moto";
 import { findCreatedResources } from "../../rigs/lifecycle/recovery";
 import { CLOUD_FOLDER, Cloud } from "../../rigs/mock-cloud/cloud";
 import { INTERRUPTION, type Interruption } from "../../rigs/mock-cloud/interruption";
@@ -54,6 +55,14 @@ async function listKeys(Bucket: string): Promise<readonly string[]> {
   return (await connectToS3().listObjectsV2({ Bucket })).Contents?.map(({ Key = "" }) => Key) ?? [];
 }
 
+/** Answers for a KMS key of the mock providers. moto lacks the key, and so the tags that let the deploy role read it. */
+function describeMockKey(cloudFolder: string, { action, body }: AwsCall): Reply | undefined {
+  if (action !== "kms:DescribeKey") return undefined;
+  const { KeyId } = JSON.parse(String(body)) as { readonly KeyId: string };
+  if (!new Cloud(cloudFolder).resources.some(({ id }) => id === KeyId)) return undefined;
+  return { text: JSON.stringify({ KeyMetadata: { KeyId, KeyState: "Enabled" } }) };
+}
+
 interface Backend {
   /** Returns the URL for `init`. The default backend has none. */
   readonly create?: () => Promise<string>;
@@ -70,7 +79,7 @@ function describeLifecycle(environment: string, { create, whileDeployed }: Backe
 
   beforeAll(() => {
     account.variables[CLOUD_FOLDER] = cloud;
-    account.intercept = answerAsReconcile(cloud);
+    account.intercept = (call) => describeMockKey(cloud, call) ?? answerAsReconcile(cloud)(call);
   });
   // The next `init` would copy this environment's backend.
   afterAll(() => rmSync(join(account.project, stackFile), { force: true }));
