@@ -17,6 +17,7 @@ import type { AwsCall, Reply } from "../../rigs/drills/moto";
 import { findCreatedResources } from "../../rigs/lifecycle/recovery";
 import { CLOUD_FOLDER, Cloud } from "../../rigs/mock-cloud/cloud";
 import { INTERRUPTION, type Interruption } from "../../rigs/mock-cloud/interruption";
+import { describeKey } from "../../rigs/mock-cloud/kms";
 import { Postgres } from "../../rigs/services/postgres";
 import { Account, type Ended, expectEnd, ID, REGION } from "./account";
 import { answerAsReconcile, prepareDeployment } from "./deployment";
@@ -55,12 +56,13 @@ async function listKeys(Bucket: string): Promise<readonly string[]> {
   return (await connectToS3().listObjectsV2({ Bucket })).Contents?.map(({ Key = "" }) => Key) ?? [];
 }
 
-/** Answers for a KMS key of the mock providers. moto lacks the key, and so the tags that let the deploy role read it. */
-function describeMockKey(cloudFolder: string, { action, body }: AwsCall): Reply | undefined {
-  if (action !== "kms:DescribeKey") return undefined;
-  const { KeyId } = JSON.parse(String(body)) as { readonly KeyId: string };
-  if (!new Cloud(cloudFolder).resources.some(({ id }) => id === KeyId)) return undefined;
-  return { text: JSON.stringify({ KeyMetadata: { KeyId, KeyState: "Enabled" } }) };
+/**
+ * Answers for a KMS key of the mock providers, because moto has neither the key nor the tags that let the deploy role
+ * read it.
+ */
+function answerAsKms(cloudFolder: string, { action, body }: AwsCall): Reply | undefined {
+  const key = action === "kms:DescribeKey" ? describeKey(new Cloud(cloudFolder), String(body)) : undefined;
+  return key && { text: JSON.stringify(key) };
 }
 
 interface Backend {
@@ -79,7 +81,7 @@ function describeLifecycle(environment: string, { create, whileDeployed }: Backe
 
   beforeAll(() => {
     account.variables[CLOUD_FOLDER] = cloud;
-    account.intercept = (call) => describeMockKey(cloud, call) ?? answerAsReconcile(cloud)(call);
+    account.intercept = (call) => answerAsKms(cloud, call) ?? answerAsReconcile(cloud)(call);
   });
   // The next `init` would copy this environment's backend.
   afterAll(() => rmSync(join(account.project, stackFile), { force: true }));

@@ -1,9 +1,10 @@
 /**
- * Answers the program's own calls of KMS from the cloud in the folder that the argument names. It is a process of its own, because a test may block while
- * the engine runs.
+ * Answers the program's own calls of KMS from the cloud in the folder that the argument names. It is a process of its
+ * own, because a test may block while the engine runs.
  */
 import { AwsApi, reject } from "../aws-api/aws-api";
 import { Cloud } from "./cloud";
+import { describeKey } from "./kms";
 import { endWithParent } from "./parent-watch";
 
 async function serve(folder: string): Promise<void> {
@@ -13,10 +14,7 @@ async function serve(folder: string): Promise<void> {
       // The program asks for all keys at once.
       if (cached === undefined || Date.now() > cached.until)
         cached = { cloud: new Cloud(folder), until: Date.now() + 500 };
-      const { KeyId } = JSON.parse(String(body)) as { readonly KeyId: string };
-      const key = cached.cloud.resources.find(({ type, id }) => type === "aws:kms/key:Key" && id === KeyId);
-      if (key === undefined) return reject(400, "NotFoundException");
-      return { KeyMetadata: { KeyId, KeyState: key.outputs["keyState"] ?? "Enabled" } };
+      return describeKey(cached.cloud, String(body)) ?? reject(400, "NotFoundException");
     },
   });
   process.stdout.write(api.url);
