@@ -6,6 +6,7 @@ import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { KubernetesObject } from "../../../model/kubernetes/object";
+import { DEFAULT_DENY_POLICY } from "../../../model/kubernetes/pod-isolation";
 import { planEgressDestinations } from "../../../model/network/destinations";
 import { Site } from "../../rigs/drills/site";
 import { addHost } from "../../rigs/lab/host";
@@ -227,6 +228,7 @@ describe("a pod without the allow", () => {
   });
 
   test("is still stopped by the denials and the security groups where no default deny is", async () => {
+    await lab.kubectl(`delete ${DEFAULT_DENY_POLICY.kind} ${DEFAULT_DENY_POLICY.metadata.name}`);
     await expectConnections("open/other", "open", [`${ELSEWHERE}:443`]);
     const nodes = [...listNodePorts(10250), ...listNodePorts(9100), ...listComponents()];
     await expectConnections("open/other", "dropped", [`${database}:5433`, "api.stock:8080", ...nodes]);
