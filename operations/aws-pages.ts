@@ -51,6 +51,7 @@ const PAGE_SIZES: Readonly<Record<string, number>> = {
   "ec2:DescribeVpcEndpoints": 1000,
   "ec2:DescribeVpcPeeringConnections": 1000,
   "ec2:DescribeVpcs": 1000,
+  "ec2:GetManagedPrefixListEntries": 100,
 };
 
 /** The lists in an EC2 request that narrow a search. Any other list names resources, which excludes a page size. */
