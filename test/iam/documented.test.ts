@@ -52,6 +52,7 @@ for (const { region, key } of [
   Object.assign(audit.state.get(arn("kms", `key/${key.purpose}`, region)), { policy: key.policy, tags });
 }
 for (const owned of [SNAPSHOT, COPY, arn("ec2", "volume/vol-1")]) audit.state.get(owned).tags = plan.clusterTags;
+audit.state.get(arn("ec2", "volume/vol-root")).tags = plan.tags;
 
 // biome-ignore format: a table
 const REQUESTS: readonly (readonly [role: string, service: string, actions: string, resource: string, context?: Context])[] = [
@@ -71,6 +72,8 @@ const REQUESTS: readonly (readonly [role: string, service: string, actions: stri
   ["volume-snapshots", "kms", "CreateGrant Encrypt GenerateDataKeyWithoutPlaintext ReEncryptTo", arn("kms", "key/volumes", "eu-west-1"), viaEc2("eu-west-1")],
   ["pod-volumes", "ec2", "CreateVolume", SNAPSHOT],
   ["deploy", "ec2", "DescribeSnapshots DescribeVolumes", "*", { "aws:RequestedRegion": "eu-west-1" }],
+  ["deploy", "ec2", "ModifyVolume", arn("ec2", "volume/vol-root")],
+  ["deploy", "ec2", "DescribeVolumesModifications", "*"],
   ["deploy", "lambda", "GetAccountSettings", "*"],
   ["provisioning", "autoscaling", "DescribeAutoScalingGroups", "*"],
   ["provisioning", "autoscaling", "CancelInstanceRefresh RecordLifecycleActionHeartbeat", arn("autoscaling", "autoScalingGroup:1:autoScalingGroupName/palisade-prod-worker-general-a")],
