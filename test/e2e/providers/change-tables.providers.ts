@@ -231,14 +231,19 @@ test("a smaller root volume is planned as an update", async () => {
   expect(replacing).not.toContain("rootBlockDevice");
 });
 
-// EC2 rejects the termination of a protected instance, and moto doesn't.
-test.each([
-  [false, "ec2:TerminateInstances"],
-  [true, "ec2:ModifyInstanceAttribute"],
-])("with forceDestroy %s, the deletion of a protected instance starts with %s", async (forceDestroy, action) => {
-  const inputs = { ami: "ami-0123456789abcdef0", instanceType: "m6i.large", disableApiTermination: true, forceDestroy };
-  const [first] = await plugin.delete(await plugin.create(INSTANCE, inputs));
-  expect(first).toBe(action);
+describe("the deletion of a protected instance", () => {
+  const inputs = { ami: "ami-0123456789abcdef0", instanceType: "m6i.large", disableApiTermination: true };
+
+  test("fails without forceDestroy", async () => {
+    const instance = await plugin.create(INSTANCE, { ...inputs, forceDestroy: false });
+    await expect(plugin.delete(instance)).rejects.toThrow();
+    expect(plugin.takeActions()).toEqual(["ec2:TerminateInstances"]);
+  });
+
+  test("lifts the protection first with forceDestroy", async () => {
+    const [first] = await plugin.delete(await plugin.create(INSTANCE, { ...inputs, forceDestroy: true }));
+    expect(first).toBe("ec2:ModifyInstanceAttribute");
+  });
 });
 
 /** Applies each change to a new resource, and returns the inputs whose change sends the request. */
