@@ -72,7 +72,8 @@ beforeAll(async () => {
   const settings = { "controlPlane.count": 1, protection: { disposable: true }, applications };
   site = await Site.start("add-ons", settings, { realAddOns: true });
   lab = new CiliumCluster(site.cluster, site.plan);
-  await lab.enforceSecurityGroups();
+  // `verify` calls the Talos API from the bastion's address.
+  await lab.enforceSecurityGroups([], { admin: freeAddress(site.plan, "management", 0) });
   await startAwsMock(site.cluster.lab, site.plan);
   await site.launch(CONTROL_PLANE);
   site.cluster.startAddOns();
