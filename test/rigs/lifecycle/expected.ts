@@ -202,8 +202,6 @@ export function flowAdded(after: Plan): readonly ExpectedChange[] {
     "create SecurityGroupEgressRule security-groups-control-plane-egress-control-plane-to-worker-metrics",
     "create SecurityGroupIngressRule security-groups-worker-ingress-control-plane-to-worker-metrics",
     ...workersRefreshed(after),
-    // The edit is in Palisade's source, and the functions' bundle has that file.
-    ...listFunctionUpdates(after),
   ];
 }
 
