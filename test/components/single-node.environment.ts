@@ -4,6 +4,8 @@ import { computeControlPlaneConfigDigests } from "../../components/nodes/machine
 import { SoleControlPlaneNodeUpdater } from "../../components/run/single-node";
 import type { StackConfig } from "../../config/schema/schema";
 import { TALOS_VERSIONS } from "../../config/schema/talos-versions";
+import { compareConfigurations } from "../../model/change/compare";
+import { buildConfigSnapshot } from "../../model/change/config-snapshot";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import { readImmutableNodeSettings, type SoleControlPlaneNodeStatus } from "../../model/control-plane/single-node";
 import { renderMachineConfig } from "../../model/machine/documents";
@@ -99,6 +101,21 @@ it.each([
   report = { ...report, configuration };
   expect(await deploy(changes)).toBe("done");
   expect([...steps]).toEqual(expected);
+});
+
+it("restarts the node for logs.talosHandshakes, as the change model predicts", async () => {
+  const changes = { logs: { ...config.logs, talosHandshakes: true } };
+  report = { ...report, configuration: "outdated" };
+  expect(await deploy(changes)).toBe("done");
+  expect([...steps]).toEqual(["backup", "apply"]);
+  const takeSnapshot = (one: StackConfig) => buildConfigSnapshot(one, buildPlan(one), { secrets: {}, types: [] });
+  const effects = compareConfigurations(takeSnapshot(config), takeSnapshot({ ...config, ...changes }));
+  expect(effects.filter(({ kind }) => kind === "rejected")).toEqual([]);
+  expect(effects.flatMap(({ steps = [] }) => steps)).toContainEqual({
+    target: "control-plane",
+    name: "control-plane-a",
+    action: "restarted",
+  });
 });
 
 it.each<[string, Partial<StackConfig>]>([

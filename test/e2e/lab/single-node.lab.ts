@@ -1,13 +1,19 @@
 /** The function's steps for a change in place, on a real node and with faults. The drill single-node adds the engine. */
 
+import { readFileSync } from "node:fs";
 import { soleControlPlaneNodeStatusSchema } from "../../../model/control-plane/single-node";
 import { type Backup, type BackupManifest, toBackupObjectKey } from "../../../operations/backup/store";
 import { Site } from "../../rigs/drills/site";
 import { PREVIOUS_KUBERNETES } from "../../rigs/lab/images";
 import { builtProgram, KUBERNETES, TALOS } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
+import { callWithCertificate } from "./talos-strangers";
 
-const CHANGES = { "kubernetes.version": KUBERNETES.slice(1), "controlPlane.etcdQuotaGiB": 3 };
+const CHANGES = {
+  "kubernetes.version": KUBERNETES.slice(1),
+  "controlPlane.etcdQuotaGiB": 3,
+  "logs.talosHandshakes": true,
+};
 const DENIED = {
   status: 403,
   text: "<Response><Errors><Error><Code>UnauthorizedOperation</Code></Error></Errors></Response>",
@@ -42,9 +48,19 @@ async function talosctl(...words: string[]): Promise<string> {
   return stdout + stderr;
 }
 
+function hasLoggedForeignCertificate(): boolean {
+  return readFileSync(site.file("nodes/control-plane-a/disk/var/log/apid.log"), "utf8").includes("unknown authority");
+}
+
 test("a new node runs the stored configuration", async () => {
   const fixed = { "network.podCidr": site.plan.machines.cluster.podCidr };
   expect(await take("inspect")).toMatchObject({ configuration: "current", apiReady: true, fixed });
+});
+
+test("without logs.talosHandshakes, a foreign certificate leaves no line", async () => {
+  await callWithCertificate(site, "control-plane-a", "foreign");
+  await until(hasLoggedForeignCertificate, 5, 1);
+  expect(hasLoggedForeignCertificate()).toBe(false);
 });
 
 test("the backup before an upgrade records the running versions", async () => {
@@ -85,4 +101,10 @@ test("after the reboot the node has its data, the new images and etcd's new quot
   await until(async () => (await readImages()).includes(`kube-apiserver:${KUBERNETES}`), 120, 5);
   expect(await readImages()).toContain(`kube-apiserver:${KUBERNETES}`);
   expect(await talosctl("processes")).toContain(`--quota-backend-bytes=${3 * 2 ** 30}`);
+});
+
+test("after the reboot the node logs a foreign certificate, although it keeps its user data", async () => {
+  await callWithCertificate(site, "control-plane-a", "foreign");
+  await until(hasLoggedForeignCertificate, 30, 1);
+  expect(hasLoggedForeignCertificate()).toBe(true);
 });
