@@ -4,14 +4,14 @@ import { computeControlPlaneConfigDigests } from "../../components/nodes/machine
 import { SoleControlPlaneNodeUpdater } from "../../components/run/single-node";
 import type { StackConfig } from "../../config/schema/schema";
 import { TALOS_VERSIONS } from "../../config/schema/talos-versions";
-import { compareConfigurations } from "../../model/change/compare";
-import { buildConfigSnapshot } from "../../model/change/config-snapshot";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import { readImmutableNodeSettings, type SoleControlPlaneNodeStatus } from "../../model/control-plane/single-node";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { buildPlan } from "../../model/plan";
 import { readReleasedStack } from "../e2e/released/projects";
+import { BASE_STACK_FILES } from "../support/model/change/base-stack-files";
+import { listEffectsOfEdits } from "../support/model/change/edited-configs";
 import { createFullConfig, planMachinesForConfig } from "../support/model/machine/clusters";
 
 const { config, plan } = validateAndPlanEnvironment(readReleasedStack("27369fb-init", "dev"));
@@ -108,8 +108,7 @@ it("restarts the node for logs.talosHandshakes, as the change model predicts", a
   report = { ...report, configuration: "outdated" };
   expect(await deploy(changes)).toBe("done");
   expect([...steps]).toEqual(["backup", "apply"]);
-  const takeSnapshot = (one: StackConfig) => buildConfigSnapshot(one, buildPlan(one), { secrets: {}, types: [] });
-  const effects = compareConfigurations(takeSnapshot(config), takeSnapshot({ ...config, ...changes }));
+  const effects = listEffectsOfEdits({ "logs.talosHandshakes": true }, BASE_STACK_FILES.single);
   expect(effects.filter(({ kind }) => kind === "rejected")).toEqual([]);
   expect(effects.flatMap(({ steps = [] }) => steps)).toContainEqual({
     target: "control-plane",

@@ -1,13 +1,12 @@
 /** The function's steps for a change in place, on a real node and with faults. The drill single-node adds the engine. */
 
-import { readFileSync } from "node:fs";
 import { soleControlPlaneNodeStatusSchema } from "../../../model/control-plane/single-node";
 import { type Backup, type BackupManifest, toBackupObjectKey } from "../../../operations/backup/store";
 import { Site } from "../../rigs/drills/site";
 import { PREVIOUS_KUBERNETES } from "../../rigs/lab/images";
 import { builtProgram, KUBERNETES, TALOS } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
-import { callWithCertificate } from "./talos-strangers";
+import { callWithCertificate, readLogLines } from "./talos-strangers";
 
 const CHANGES = {
   "kubernetes.version": KUBERNETES.slice(1),
@@ -49,7 +48,7 @@ async function talosctl(...words: string[]): Promise<string> {
 }
 
 function hasLoggedForeignCertificate(): boolean {
-  return readFileSync(site.file("nodes/control-plane-a/disk/var/log/apid.log"), "utf8").includes("unknown authority");
+  return readLogLines(site, "control-plane-a", "apid.log*").some((line) => line.includes("unknown authority"));
 }
 
 test("a new node runs the stored configuration", async () => {

@@ -1,11 +1,10 @@
 /** `logs.talosHandshakes` on a control plane node and a worker that have never rebooted. Prints what it adds at rest. */
-import { globSync, readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { getAlarmLinePattern } from "../../../model/monitoring/log-alarms";
 import { Site } from "../../rigs/drills/site";
 import { until } from "../../rigs/lab/until";
 import { loadTestEnvironment } from "../../support/stack/test-environments";
-import { callWithCertificate } from "./talos-strangers";
+import { callWithCertificate, readLogLines } from "./talos-strangers";
 
 const NODES = ["control-plane-a", "worker-general"];
 const MEASURED_SECONDS = 120;
@@ -18,12 +17,6 @@ const ALARM = new RegExp(
 
 let site: Site;
 
-/** Returns the lines of the files that the log forwarder reads. */
-function readLines(node: string, pattern: string): readonly string[] {
-  const files = globSync(site.file(`nodes/${node}/disk/var/log/${pattern}`));
-  return files.flatMap((file) => readFileSync(file, "utf8").split("\n"));
-}
-
 beforeAll(async () => {
   const settings = { "controlPlane.count": 1, protection: { disposable: true }, "logs.talosHandshakes": true };
   site = await Site.start("talos-handshakes", settings);
@@ -35,7 +28,7 @@ test("the key less than doubles the logs of an idle node", async () => {
   // The components' first requests are over by then.
   await setTimeout(45_000);
   const measure = (node: string) => {
-    const lines = readLines(node, "{*.log,*.log.1,audit/kube/*.log}");
+    const lines = readLogLines(site, node, "{*.log,*.log.1,audit/kube/*.log}");
     return { all: lines.join("\n").length, added: lines.filter((line) => GRPC_LINE.test(line)).join("\n").length };
   };
   const before = NODES.map(measure);
@@ -55,7 +48,7 @@ test("the key less than doubles the logs of an idle node", async () => {
 
 test("Palisade's own provisioning and commands raise no alarm", async () => {
   for (const command of [["status"], ["talosconfig", "--exec", "talosctl version"]]) await site.command(command);
-  expect(NODES.flatMap((node) => readLines(node, "apid.log*").filter((line) => ALARM.test(line)))).toEqual([]);
+  expect(NODES.flatMap((node) => readLogLines(site, node, "apid.log*").filter((line) => ALARM.test(line)))).toEqual([]);
 });
 
 describe.each(NODES)("%s", (node) => {
@@ -64,7 +57,7 @@ describe.each(NODES)("%s", (node) => {
     ["other-cluster", "bad certificate", true],
     ["expired", "has expired", false],
   ] as const)("logs the address of a client whose certificate is %s", async (kind, text, raisesAlarm) => {
-    const findLine = () => readLines(node, "apid.log*").find((line) => line.includes(text));
+    const findLine = () => readLogLines(site, node, "apid.log*").find((line) => line.includes(text));
     expect(findLine()).toBeUndefined();
     await callWithCertificate(site, node, kind);
     await until(() => findLine() !== undefined, 30, 1);

@@ -1,5 +1,5 @@
-/** Calls a lab node's Talos API with talosctl, and with a certificate that the node must reject. */
-import { writeFileSync } from "node:fs";
+/** Calls a lab node's Talos API with a certificate that the node must reject, and reads what the node logs. */
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { stringify } from "yaml";
 import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { generateSecretsBundle } from "../../../pki/new-bundle";
@@ -25,4 +25,10 @@ export async function callWithCertificate(site: Site, node: string, kind: Reject
   const address = site.cluster.lab.nodes[node]?.address.split("/")[0] ?? "";
   const args = ["version", "--talosconfig", file, "--endpoints", address, "--nodes", address];
   expect((await site.cluster.lab.run(builtProgram("talosctl"), args)).code).not.toBe(0);
+}
+
+/** Returns the lines of the files that the log forwarder reads. */
+export function readLogLines(site: Site, node: string, pattern: string): readonly string[] {
+  const files = globSync(site.file(`nodes/${node}/disk/var/log/${pattern}`));
+  return files.flatMap((file) => readFileSync(file, "utf8").split("\n"));
 }
