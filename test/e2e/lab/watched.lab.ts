@@ -311,7 +311,9 @@ test("the other checks fail with a weakened API server, a node of another CA and
   await weakenApiServer();
   const { rows } = await verified(1);
   expect(rows.filter(({ result }) => result !== "FAIL")).toEqual([]);
-  expect(rows.find(({ id }) => id === "INF-20")?.seen).toMatch(/^no such policy in default, which /);
+  expect(rows.find(({ id }) => id === "INF-20")?.seen).toMatch(
+    /^no such policy in default, which network\.defaultDeny would cut off; /,
+  );
   expect((await site.call("certificate-monitor")).error?.message).toMatch(
     /has another CA.*10.20.16.99 does not answer/,
   );
