@@ -283,7 +283,7 @@ export const networkSchema = z.strictObject({
   }),
   provisioningCidr: defineStackFileKey(createCidrSchema(PROVISIONING_CIDR_LIMITS).optional(), {
     meaning:
-      "Addresses of the `reconcile` function's subnets, which alone reach a node in maintenance mode. Set it if subnets of your own are in the way.",
+      "Addresses of the `reconcile` function's subnets, which alone reach a node in maintenance mode. Set it if subnets of your own are in the way. Adding the key changes the machine configurations, also for the default.",
     limits: `${describeCidrLimits(PROVISIONING_CIDR_LIMITS)}; in the management block (the VPC's third sixteenth), outside the zones' subnets`,
     absent: "the last quarter of the management block",
     example: "10.20.40.0/24",

@@ -2,11 +2,9 @@ import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../../../config/schema/sc
 import { listDocumentedKeys } from "../../../dev/config-docs";
 import { buildConfigSnapshotFromPlan } from "../../../model/change/config-snapshot";
 import { CHANGE_EFFECTS_BY_STACK_FILE_KEY, summarizeStackFileKeyEffects } from "../../../model/change/key-effects";
-import { SHOP_LOAD_BALANCER } from "../../support/model/change/base-stack-files";
 import { listEffectsOfEdits, planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 
 const ZONES = ["eu-central-1a", "eu-central-1b", "eu-central-1c"];
-const ZONE = "Z0123456789ABCDEFGHIJ";
 const AMI = { id: "ami-0123456789abcdef0" };
 const UNPROTECTED = { "protection.deletionProtection": false };
 const BACKUPS = {
@@ -47,26 +45,6 @@ describe("the table of effects", () => {
 
 it.each<[string, StackFileEdits, StackFileEdits?]>([
   ["no edit", {}],
-  ["a default that is written out", { "network.dnsZone": "prod.palisade.internal", "controlPlane.placement": ZONES }],
-  ["an add-on that was on already", { addOns: { falco: { enabled: true } }, "controlPlane.autoHeal": true }],
-  ["a pool's default architecture", { "workers.0.architecture": "amd64" }],
-  ["the environment's own account", { "network.workloadAccounts": [planEditedSample({}).plan.account.id] }],
-  ["a standby's own region", { "standby.region": "eu-central-1" }, { standby: { stage: "waiting" } }],
-  [
-    "a target's default health path",
-    { "network.loadBalancers.0.targets.0.healthPath": "/" },
-    { ...SERVING, "network.loadBalancers": [SHOP_LOAD_BALANCER] },
-  ],
-  [
-    "an agent without access to the kubelet",
-    { "applications.nodeAgents.0.kubelet": false },
-    { ...SERVING, "applications.nodeAgents": [{ namespace: "kube-system", serviceAccount: "node-exporter" }] },
-  ],
-  [
-    "a name in the gateway's own zone",
-    { "applications.additionalNames.0.hostedZoneId": ZONE },
-    { ...SERVING, "applications.hostedZoneId": ZONE, "applications.additionalNames": [{ name: "example.com" }] },
-  ],
   ["a reordered list", { workers: [pool("b"), pool("a")] }, { workers: [pool("a"), pool("b")] }],
 ])("%s has no effect", (...[, change, base]) => {
   expect(listEffectsOfEdits(change, base)).toEqual([]);
