@@ -7,9 +7,12 @@ import {
   type PulumiStateForPolicies,
 } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalog";
-import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../policy/levels";
+import {
+  DEFAULT_ENFORCEMENT_LEVELS,
+  type EnforcementLevels,
+  isWarnOnlyBecauseNewerThanPin,
+} from "../../../policy/levels";
 import { mergeForPrinting } from "../../../policy/pack";
-import { isEnforcedUnderRequirementsPin } from "../../../policy/requirements";
 import { readRequirementsPin } from "../../../policy/stack/environment";
 import { isOwnStack } from "../../../policy/stack/origin";
 import { findSuppression } from "../../../policy/suppression-matching";
@@ -36,7 +39,7 @@ export async function compare(
   const { stops, violations } = await engine.analyze(state);
   // Policies that are newer than the pin warn on standard error.
   const pin = readRequirementsPin(getStackViewForPolicies(state));
-  const enforced = POLICIES.filter(({ since }) => isEnforcedUnderRequirementsPin(since, pin));
+  const enforced = POLICIES.filter((definition) => !isWarnOnlyBecauseNewerThanPin(definition, pin, levels));
   // The pack reads the same file: what it accepts is no violation.
   const findings = evaluatePoliciesOnState(state, enforced, undefined, levels).findings.filter(
     (finding) => findSuppression(PROJECT_SUPPRESSIONS, finding) === undefined,
