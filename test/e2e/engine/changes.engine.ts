@@ -13,7 +13,7 @@ import { listDisagreements, listRejectedKeys } from "./prediction";
 /** Every so many pairs are updates although a preview would do. */
 const SAMPLE = 25;
 /** Only the function knows the running versions, the Talos CA and the keys' stage, and a preview doesn't call it. */
-const KNOWN_BY_CLUSTER = /\.version$|^talosAuthority$|^keys\.|^account\.(?:stateBucket|backend)$/;
+const KNOWN_BY_CLUSTER = /\.version$|^talosAuthority$|^keys\./;
 
 let stacks: KeptStacks;
 const ran = { preview: 0, up: 0 };
@@ -39,6 +39,8 @@ function predict(
 /** A preview holds no node back, and doesn't change the only node in place. */
 function needsUpdate(effects: readonly ChangeEffect[]): boolean {
   const rejected = listRejectedKeys(effects);
+  // Another backend has no state, so a preview has nothing to compare the other keys with.
+  if (rejected.some((key) => BACKEND_KEYS.includes(key))) return true;
   if (rejected.length > 0) return rejected.every((key) => KNOWN_BY_CLUSTER.test(key));
   return effects.some(
     ({ causes, text }) =>
