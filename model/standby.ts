@@ -33,6 +33,12 @@ export function formatAwaitingFailoverMessage(environment: string): string {
   return `${environment} is a standby: its cluster is deployed, and the program's own resources wait for the failover`;
 }
 
+/** Returns whether a run's error `messages` show that it stopped only because the standby waits for a failover. */
+export function isAwaitingFailover(environment: string, messages: readonly string[]): boolean {
+  const expected = formatAwaitingFailoverMessage(environment);
+  return messages.length > 0 && messages.every((message) => message.includes(expected));
+}
+
 /** Lists a standby's primary, and then the environments that the primary has replaced. */
 export function listPrimaries({ standby }: StackConfig): readonly PrimaryReference[] {
   if (standby === undefined) return [];

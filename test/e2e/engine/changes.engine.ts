@@ -36,11 +36,15 @@ function predict(
   return compareConfigurations(old.configuration, now.configuration);
 }
 
+function changesBackend(rejectedKeys: readonly string[]): boolean {
+  return rejectedKeys.some((key) => BACKEND_KEYS.includes(key));
+}
+
 /** A preview holds no node back, and doesn't change the only node in place. */
 function needsUpdate(effects: readonly ChangeEffect[]): boolean {
   const rejected = listRejectedKeys(effects);
-  // Another backend has no state, so a preview has nothing to compare the other keys with.
-  if (rejected.some((key) => BACKEND_KEYS.includes(key))) return true;
+  // A preview can't reject any key after a backend change, because the new backend has no state to compare with.
+  if (changesBackend(rejected)) return true;
   if (rejected.length > 0) return rejected.every((key) => KNOWN_BY_CLUSTER.test(key));
   return effects.some(
     ({ causes, text }) =>
@@ -59,7 +63,7 @@ async function compare(before: StackFileEdits, after: StackFileEdits, isSample =
   })[];
   await stacks.configure(after);
   // The other backend has no state.
-  if (rejected.some((key) => BACKEND_KEYS.includes(key))) await stacks.restore("empty", ["backend"]);
+  if (changesBackend(rejected)) await stacks.restore("empty", ["backend"]);
   // Only the SDK's own runner ends a failed program before the deletions.
   const mayFail =
     rejected.length > 0 || expected.some(({ steps }) => steps?.some(({ action }) => action === "deferred"));

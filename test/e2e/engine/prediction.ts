@@ -6,7 +6,7 @@ import {
 } from "../../../model/change/config-snapshot";
 import type { DeployedResource } from "../../../model/change/deployed";
 import type { ChangeEffect } from "../../../model/change/effect";
-import { formatAwaitingFailoverMessage } from "../../../model/standby";
+import { isAwaitingFailover } from "../../../model/standby";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { netChanges } from "../../rigs/engine/operations";
 import { isHeldBack } from "./engine-run";
@@ -150,11 +150,6 @@ export function listRejectedKeys(effects: readonly ChangeEffect[]): readonly str
   return effects.flatMap(({ kind, key = "" }) => (kind === "rejected" ? [key] : []));
 }
 
-/** The update of a standby that waits for a failover stops on purpose, after the cluster is deployed. */
-function isAwaitingFailover({ log: { errors } }: EngineRun): boolean {
-  return errors.length > 0 && errors.every((error) => error.includes(formatAwaitingFailoverMessage("prod")));
-}
-
 /** `state`: before the run. */
 export function listDisagreements(
   effects: readonly ChangeEffect[],
@@ -165,7 +160,7 @@ export function listDisagreements(
   const rejected = listRejectedKeys(effects);
   if (rejected.length > 0) return compareRejections(rejected, run, isUpdate);
   const isDeferred = effects.some(({ steps = [] }) => steps.some(({ action }) => action === "deferred"));
-  if (!run.succeeded && !(isDeferred && isHeldBack(run)) && !isAwaitingFailover(run))
+  if (!run.succeeded && !(isDeferred && isHeldBack(run)) && !isAwaitingFailover("prod", run.log.errors))
     return [`not predicted: a failure: ${run.log.errors.join("\n") || run.printed}`];
   return [
     ...(run.printed.includes("is not compared with what is deployed") ? ["the program could not read the state"] : []),
