@@ -30,10 +30,10 @@ export const PARTS = {
     check: { commands: ["npm run check --silent"] },
     samples: {
       commands: [
-        "npm run policy --silent",
+        "npx palisade policy",
         `${FIXED_DAY} npm run preview --silent -- prod`,
-        "npm run images --silent -- staging >/dev/null",
-        "npm run images --silent -- prod >/dev/null",
+        "npx palisade images staging >/dev/null",
+        "npx palisade images prod >/dev/null",
       ],
     },
     environments: { commands: select("environments", "--testPathIgnorePatterns .slow.environment") },

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Starts every command, both in the installed package (`npx palisade preview`) and in a checkout (`npm run preview`).
+ * Starts every command, both in the installed package and in a checkout.
  * This file is plain JavaScript without dependencies, because `node` may be too old for the rest of the code, and
  * because nothing is installed in a fresh clone.
  */
@@ -58,11 +58,6 @@ const needsSourceMaps = (TELLS_LINES.includes(command) && !readsState) || proces
 const checkout = existsSync(CHECKOUT) ? await import(pathToFileURL(CHECKOUT).href) : undefined;
 checkout?.installOnce(command);
 const project = checkout === undefined ? projectFolder(process.cwd()) : CODE;
-// Palisade's first release kept a Node binary in node_modules. If the install has just removed the running binary, the
-// command starts again with the Node on PATH.
-if (!existsSync(process.execPath)) {
-  process.exit(await run("node", [fileURLToPath(import.meta.url), command, ...args]));
-}
 const node = nodeBinary();
 for (const nodeArgs of checkout?.suite(command, args) ?? [main()]) {
   const code = await run(node, nodeArgs);

@@ -35,16 +35,6 @@ export function isAgeFile(bytes: Uint8Array): boolean {
 }
 
 /**
- * Returns the line number, counted from 1, at which an age file begins after other text, such as the output of another
- * program. Returns undefined if the first `HEAD_BYTES` bytes have no age header, or if no text comes before it.
- */
-export function findAgeHeaderLine(bytes: Uint8Array): number | undefined {
-  const head = Buffer.from(bytes.subarray(0, HEAD_BYTES)).toString("latin1");
-  const start = new RegExp(`^(?:${VERSION_PREFIX}v|${ARMOR_HEADER})`, "m").exec(head)?.index ?? 0;
-  return start === 0 ? undefined : head.slice(0, start).split("\n").length;
-}
-
-/**
  * Validates age recipients, and throws an `AgeError` for the first one that can't be used. Call it before generating
  * keys that will be encrypted for these recipients, so that a mistake shows early. The check is quick.
  */

@@ -50,8 +50,8 @@ jobs:
         run: |
           PALISADE_SUPPORT_DATE=$(date --utc --date='+60 days' +%F)
           export PALISADE_SUPPORT_DATE
-          npm run gate --silent -- staging
-          npm run gate --silent -- prod
+          npx palisade gate staging
+          npx palisade gate prod
 
   # This job opens an issue for each newer version of a chart or of Talos. A closed issue isn't opened again.
   pins:

@@ -1,6 +1,6 @@
 /** Reads secrets bundles, plain or encrypted with age, and age identities from the files that the user names. */
 import { formatProblem, type Problem } from "../../config/error";
-import { AgeError, decryptAgeFile, findAgeHeaderLine, isAgeFile } from "../../pki/age";
+import { AgeError, decryptAgeFile, isAgeFile } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { ExpectedError } from "./exit";
@@ -72,26 +72,11 @@ export async function readAgeIdentities(
  */
 const pipedIdentities = new Map<string, SecretInputContent>();
 
-/**
- * Rejects a file that has text before its age-encrypted part. npm adds such lines if its output is redirected to a
- * file.
- */
-function rejectTextBeforeAgeHeader(file: string, { bytes }: SecretInputContent): void {
-  const line = findAgeHeaderLine(bytes);
-  if (line === undefined) return;
-  throw createInputFileError(
-    file,
-    `has extra text, such as npm's own output, before the encrypted part begins in line ${line}`,
-    "delete that text, or write the file again with -o FILE",
-  );
-}
-
 function toPlainBundleText(
   file: string,
   read: SecretInputContent,
   warnings: readonly string[] = [],
 ): SecretsBundleFileText {
-  rejectTextBeforeAgeHeader(file, read);
   return {
     text: decodeUtf8(file, read.bytes),
     encrypted: false,

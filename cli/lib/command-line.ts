@@ -1,12 +1,12 @@
 /**
  * Extends commander so that commands accept a stack as the Pulumi CLI does: after `-s` or `--stack`, and by its fully
- * qualified name. They also accept the former spellings of their options.
+ * qualified name.
  */
-import { Command, type ErrorOptions, Option, type ParseOptionsResult } from "commander";
+import { Command, type ErrorOptions, type ParseOptionsResult } from "commander";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import { formatCliCommand } from "../../policy/spelling";
 import { PROJECT_ENVIRONMENT_NAMES, unqualifyStackName } from "./environment-name";
-import { FORMER_SPELLINGS, parseNonEmptyValue } from "./options";
+import { parseNonEmptyValue } from "./options";
 import { formatShellCommand, MIN_OUTPUT_COLUMNS, wrapText } from "./terminal";
 
 const PULUMI_COMMANDS = ["cancel", "config", "import", "refresh", "stack", "state"];
@@ -21,17 +21,6 @@ export class CliCommandWithStackOption extends Command {
 
   override createCommand(name?: string): Command {
     return new CliCommandWithStackOption(name);
-  }
-
-  override addOption(option: Option): this {
-    for (const former of FORMER_SPELLINGS[option.long ?? ""] ?? []) {
-      const alias = new Option(option.required ? `${former} <value>` : former).hideHelp();
-      // The value goes to the option itself, so that its parser and its conflicts apply.
-      super.addOption(alias).on(`option:${alias.name()}`, (value?: string) => {
-        (this as unknown as NodeJS.EventEmitter).emit(`option:${option.name()}`, value);
-      });
-    }
-    return super.addOption(option);
   }
 
   override action(run: Parameters<Command["action"]>[0]): this {

@@ -7,6 +7,7 @@ import type { EnvironmentSelection } from "./environment";
 import { resolveEnvironment } from "./environment-name";
 import { ExpectedError } from "./exit";
 
+const NPM_VARIABLE_PREFIX = "npm_config_";
 const ENVIRONMENT_HELP = "name of the stack: Pulumi.<environment>.yaml";
 
 /** The parameters for commander's `argument` that declare a required environment. */
@@ -17,14 +18,13 @@ export const OPTIONAL_ENVIRONMENT_ARGUMENT = [
   `${ENVIRONMENT_HELP} (default: $PULUMI_STACK, or the only stack)`,
 ] as const;
 
-/** Every spelling of a dry run, beginning with the one that the help shows. */
-export const DRY_RUN_SPELLINGS = ["--dry-run", "--preview-only", "--look"];
-
-/** The other released spellings of options. Every command with the option accepts them, but no help shows them. */
-export const FORMER_SPELLINGS: Readonly<Record<string, readonly string[]>> = {
-  "--out": ["--output"],
-  "--dry-run": DRY_RUN_SPELLINGS.slice(1),
-};
+/**
+ * Returns whether an option looks like a request to change nothing: `--dry-run`, Pulumi's `--preview-only`, or a guess
+ * at them. Commander rejects unknown options, so this is only for those that it doesn't check.
+ */
+export function asksForDryRun(option: string): boolean {
+  return /^--?(?:dry|preview|look)/i.test(option);
+}
 
 /** Creates the option that names the file or folder that a command writes. */
 export function createOutOption(description: string, kind: "file" | "folder" = "file"): Option {
@@ -37,11 +37,15 @@ export function createDryRunOption(description: string): Option {
 }
 
 /**
- * Throws `ExpectedError` if the user asked for a dry run that didn't reach the command. Without a `--`, `npm run` and
- * `npm exec` turn the option into a variable, and run the command anyway.
+ * Throws `ExpectedError` if the user asked for a dry run that didn't reach the command. Without a `--`, `npm exec` and a
+ * team's own npm script turn the option into a variable, and run the command anyway.
  */
 export function rejectDryRunKeptByNpm(command: Command): void {
-  const kept = DRY_RUN_SPELLINGS.find((option) => !/^(?:|false)$/.test(process.env[toNpmVariable(option)] ?? ""));
+  const kept = Object.entries(process.env)
+    .filter(([name, value]) => name.startsWith(NPM_VARIABLE_PREFIX) && value && value !== "false")
+    .map(([name]) => `--${name.slice(NPM_VARIABLE_PREFIX.length)}`)
+    .find(asksForDryRun)
+    ?.replaceAll("_", "-");
   if (kept === undefined || command.getOptionValue("dryRun") === true) return;
   throw new ExpectedError(`npm kept ${kept} for itself`, {
     next: `put -- before the options, or unset ${toNpmVariable(kept)}`,
@@ -50,7 +54,7 @@ export function rejectDryRunKeptByNpm(command: Command): void {
 
 /** Returns the environment variable into which npm turns an option. */
 export function toNpmVariable(option: string): string {
-  return `npm_config_${option.replace(/^--?/, "").replaceAll("-", "_")}`;
+  return `${NPM_VARIABLE_PREFIX}${option.replace(/^--?/, "").replaceAll("-", "_")}`;
 }
 
 /** The parameters for commander's `option` that declare `--config`. */

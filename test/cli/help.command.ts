@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { createCommandLine } from "../../cli/commands/index";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { runCommandInChildProcess } from "../support/cli/command";
 
@@ -26,19 +27,9 @@ function allHelps(): Readonly<Record<string, string>> {
 }
 
 const helps = allHelps();
-
-/** Released names of the test suites. */
-const ALIASES: Readonly<Record<string, string>> = {
-  environments: "test:environments",
-  commands: "test:commands",
-  judge: "test:talos",
-  engine: "test:engine",
-  providers: "test:providers",
-  review: "test:charts",
-  "package-test": "test:package",
-  "lab-test": "test:lab",
-  rehearse: "test:lifecycle",
-  drill: "test:drill",
+const { version, scripts } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
+  readonly version: string;
+  readonly scripts: Readonly<Record<string, string>>;
 };
 
 it.each(Object.keys(helps))("help of %s fits 80 columns", (name) => {
@@ -55,43 +46,23 @@ it("lists every command under a task", () => {
 });
 
 it("prints the version of the package", () => {
-  const { version } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
-    readonly version: string;
-  };
   expect(runCommandInChildProcess(["--version"])).toEqual({ code: 0, stdout: `${version}\n`, stderr: "" });
 });
 
 it("every npm script has a help", () => {
-  const { scripts } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
-    readonly scripts: Readonly<Record<string, string>>;
-  };
   // npm itself runs `prepare`.
-  const commands = Object.keys(scripts).filter((name) => name !== "prepare" && !(name in ALIASES));
+  const commands = Object.keys(scripts).filter((name) => name !== "prepare");
   expect(Object.keys(helps)).toEqual(expect.arrayContaining(commands.map((name) => `palisade ${name}`)));
 });
 
-it.each(Object.entries(ALIASES))("npm run %s is an alias of %s", (alias, name) => {
-  expect(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")).toContain(
-    `"${alias}": "node cli/start.mjs ${alias}"`,
-  );
-  expect(helps[`palisade ${name}`]).toContain(`Usage: palisade ${name}|${alias} `);
-});
-
-it("starts the same processes for a suite and its alias", () => {
-  const code = `const { suite } = await import("./dev/checkout.mjs");
-    console.log(JSON.stringify(${JSON.stringify(Object.entries(ALIASES))}.map((names) => names.map((name) => suite(name, [])))));`;
-  const { stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", code], {
-    cwd: PALISADE_ROOT,
-    encoding: "utf8",
-  });
-  const pairs = JSON.parse(stdout) as readonly (readonly [unknown, unknown])[];
-  expect(pairs.filter(([, processes]) => processes !== null)).toHaveLength(8);
-  for (const [alias, name] of pairs) expect(alias).toEqual(name);
+it("has no npm script for a user's command, except preview", () => {
+  const forUsers = createCommandLine().commands.map((command) => command.name());
+  expect(Object.keys(scripts).filter((name) => forUsers.includes(name))).toEqual(["preview"]);
 });
 
 it.each([
   ["test:talos", ["--help"], "Talos' own programs"],
-  ["judge", ["guide", "-h"], "npm run test:talos -- guide"],
+  ["test:talos", ["guide", "-h"], "npm run test:talos -- guide"],
   ["test", ["--help"], "npm test -- test/pki"],
 ])("help of %s with %j is ours, not Jest's", async (command, args, part) => {
   const { code, stdout, stderr } = runCommandInChildProcess([command, ...args]);

@@ -1,6 +1,5 @@
 /** The environment that a command selects, and the options that commands share. */
 import { spawnSync } from "node:child_process";
-import type { Command } from "commander";
 import { createCommandLine } from "../../cli/commands/index";
 import { resolveEnvironment } from "../../cli/lib/environment-name";
 
@@ -83,35 +82,29 @@ it.each(["up", "destroy --yes", "rotate"])("%s needs its argument despite PULUMI
 });
 
 it.each(["gate", "talosconfig", "secrets new", "restore prod --identity key", "restore-namespace prod shop"])(
-  "%s takes every spelling of --out",
+  "%s takes -o and --out",
   async (line) => {
-    for (const option of ["-o file", "--out file", "--output file", "--output=file"])
+    for (const option of ["-o file", "--out file"])
       expect(await parse(`${line} ${option}`)).toMatchObject({ out: "file" });
   },
 );
 
-it.each([
-  ["talosconfig --output file --exec true", "conflictingOption"],
-  ["reconcile prod --look --resume", "conflictingOption"],
-  ["gate --output=", "invalidArgument"],
-])("checks the former spelling in %s", async (line, code) => {
-  expect(await parse(line)).toMatchObject({ code: `commander.${code}` });
-});
+describe.each(["destroy", "reconcile", "rotate", "upgrade"])("%s", (command) => {
+  it("takes --dry-run", async () => {
+    expect(await parse(`${command} prod --dry-run`)).toMatchObject({ dryRun: true });
+  });
 
-it("shows one spelling of each in the help", () => {
-  const readHelp = (command: Command): string => command.helpInformation() + command.commands.map(readHelp).join("");
-  expect(readHelp(createCommandLine())).not.toMatch(/--(?:output|look|preview-only)\b|(?<!-o, )--out </);
+  it.each(["--dryrun", "--preview-only", "--look"])("rejects %s", async (option) => {
+    expect(await parse(`${command} prod ${option}`)).toMatchObject({ code: "commander.unknownOption" });
+  });
 });
 
 describe.each([
   ["--dry-run", "npm_config_dry_run"],
+  ["--dryrun", "npm_config_dryrun"],
   ["--preview-only", "npm_config_preview_only"],
   ["--look", "npm_config_look"],
 ])("%s", (option, variable) => {
-  it.each(["destroy", "reconcile", "rotate", "upgrade"])("is a dry run of %s", async (command) => {
-    expect(await parse(`${command} prod ${option}`)).toMatchObject({ dryRun: true });
-  });
-
   it.each(["--yes", "--yes --", "--yes --message"])("stops up after %s", async (before) => {
     await expect(run(`up missing ${before} ${option}`)).rejects.toThrow(`up: has no ${option}`);
   });
@@ -119,7 +112,12 @@ describe.each([
   it("stops a command that could change something, if npm kept it", async () => {
     setVariables({ [variable]: "true" });
     expect(String(await parse("destroy prod --yes"))).toContain(`npm kept ${option}`);
-    expect(await parse(`destroy prod ${option}`)).toMatchObject({ dryRun: true });
+    expect(await parse("destroy prod --dry-run")).toMatchObject({ dryRun: true });
     expect(await parse("preview prod --json")).toEqual({ json: true });
+  });
+
+  it.each(["", "false"])("doesn't count if npm's variable is %j", async (value) => {
+    setVariables({ [variable]: value });
+    expect(await parse("destroy prod --yes")).toMatchObject({ yes: true });
   });
 });

@@ -92,7 +92,7 @@ async function run(...args: readonly string[]) {
 }
 
 test("an environment without instances has no cluster: exit code 1", async () => {
-  const { code, stdout } = await run("staging", "--look");
+  const { code, stdout } = await run("staging", "--dry-run");
   expect(stdout).toContain("etcd: none; Kubernetes API: not ready");
   expect(stdout).toMatch(/^a +10\.20\.16\.10 +- +absent$/m);
   expect(code).toBe(1);
@@ -100,7 +100,7 @@ test("an environment without instances has no cluster: exit code 1", async () =>
 
 test("without a permission it names the missing one: exit code 2", async () => {
   deniedActions.add("ec2:DescribeInstances");
-  const { code, stdout } = await run("staging", "--look", "--json");
+  const { code, stdout } = await run("staging", "--dry-run", "--json");
   expect(JSON.parse(stdout)).toMatchObject({
     cluster: "degraded",
     problem: { step: "find-instances", message: "AWS denied ec2:DescribeInstances (UnauthorizedOperation)" },
@@ -114,7 +114,7 @@ test.each([
 ])("if the function has %s, each problem is printed once", async (_, message) => {
   deniedActions.add("ec2:DescribeInstances");
   result = { controlPlanes: [], problem: { message } };
-  const { stdout, stderr } = await run("staging", "--look");
+  const { stdout, stderr } = await run("staging", "--dry-run");
   const printed = `${stdout}${stderr}`.replaceAll(/\s+/g, " ");
   expect(printed).toContain("Trying from this machine instead");
   expect(printed.split(message)).toHaveLength(2);
@@ -141,7 +141,7 @@ test.each([
   ["--pause 0m", "use --resume"],
   ["--pause 30", "such as 90m"],
   ["--pause 1h30m", "such as 90m"],
-  ["--pause 1h --look", "cannot be used with"],
+  ["--pause 1h --dry-run", "cannot be used with"],
   ["--pause 1h --resume", "cannot be used with"],
 ])("%s is rejected", async (options, message) => {
   const { code, stdout, stderr } = await run("staging", ...options.split(" "));
@@ -154,13 +154,13 @@ test("--pause says if healing is off", async () => {
   expect(await run("staging", "--pause", "24h")).toMatchObject({ code: 0, stdout });
 });
 
-test("--look shows the end of a pause", async () => {
+test("--dry-run shows the end of a pause", async () => {
   const at = new Date();
   variables = { PALISADE_CLUSTER: JSON.stringify(target({ autoHeal: true })) };
   const record = JSON.stringify({ at, do: "pause", minutes: 90, reason: "a test" });
   objects.set(`backups/cluster/healing/${at.toISOString().slice(0, 10)}/1.json`, record);
   const until = new Date(at.getTime() + 90 * 60_000).toISOString();
-  expect((await run("staging", "--look")).stdout).toContain(`healing: paused until ${until} (a test)`);
+  expect((await run("staging", "--dry-run")).stdout).toContain(`healing: paused until ${until} (a test)`);
 });
 
 test("an invalid time is rejected", async () => {

@@ -150,11 +150,6 @@ describe("secrets check", () => {
       "locked: is encrypted with a passphrase; decrypt it first (age -d), into a file that only you can read",
     ],
     [
-      "an encrypted file with npm's lines before it",
-      () => ["redirected", at("key.txt")],
-      "redirected: has extra text, such as npm's own output, before the encrypted part begins in line 5; delete that text, or write the file again with -o FILE",
-    ],
-    [
       "bundle and identity that are both standard input",
       () => ["-", "-"],
       "--identity: the identity and the secrets bundle cannot both be read from standard input (-); name a file for one of them",
@@ -170,8 +165,6 @@ describe("secrets check", () => {
     writeFileSync(join(files().folder, "large"), Buffer.alloc(2 * 1024 * 1024 + 1));
     spawnSync("mkfifo", [join(files().folder, "pipe")]);
     writeFileSync(join(files().folder, "locked"), await locked(readFileSync(at("key.txt"))));
-    const npm = "\n> palisade@0.1.0 secrets\n> node cli/start.mjs secrets new\n\n";
-    writeFileSync(join(files().folder, "redirected"), npm + readFileSync(at("good.age"), "utf8"));
     const [file = "", identity] = args();
     const told = await getRejectionMessage(runSecretsCheckCommand(file, { identity }));
     expect(told.replace(`${files().shared}/`, "")).toBe(message);

@@ -8,7 +8,7 @@ import { at, copy, decrypted, files, inFolder, START, textOf, useFiles } from ".
 
 useFiles();
 
-/** `command` is a Bash command, in which `palisade` runs the entry of every npm script. */
+/** `command` is a Bash command, in which `palisade` runs the CLI's entry point. */
 function shell(command: string): CommandOutput {
   const script = `palisade() { "${process.execPath}" "${START}" "$@"; }; ${command}`;
   const { status, stdout, stderr } = spawnSync("bash", ["-c", script], {

@@ -25,7 +25,7 @@ const PRINT_OPTIONS = `
     const name = [...above, below.name()];
     const spell = (is) => below.options.filter(is).flatMap(({ short, long }) => [short, long]);
     const syntax = { options: spell((one) => !one.hidden), withValue: spell((one) => one.required), usage: below.usage() };
-    return [...[name.join(" "), ...below.aliases()].map((one) => [one, syntax]), ...list(below, name)];
+    return [[name.join(" "), syntax], ...list(below, name)];
   });
   const programs = [require("./cli/commands").createCommandLine(), require("./dev/commands").createCheckoutCommandLine()];
   console.log(JSON.stringify(programs.map((program) => Object.fromEntries(list(program)))));`;

@@ -1,11 +1,4 @@
-import {
-  AgeError,
-  decryptAgeFile,
-  encryptTextWithAge,
-  findAgeHeaderLine,
-  isAgeFile,
-  validateAgeRecipients,
-} from "../../pki/age";
+import { AgeError, decryptAgeFile, encryptTextWithAge, isAgeFile, validateAgeRecipients } from "../../pki/age";
 
 const age = () => require("age-encryption") as typeof import("age-encryption");
 
@@ -218,15 +211,4 @@ it.each([
   ["\n\n-----BEGIN AGE ENCRYPTED FILE-----\n", true],
 ])("knows whether %j is an age file", (text, expected) => {
   expect(isAgeFile(bytes(text))).toBe(expected);
-});
-
-it.each([
-  ["> palisade@0.1.0 secrets\n> node\n\n-----BEGIN AGE ENCRYPTED FILE-----\n", 4],
-  ["\r\nage-encryption.org/v1\r\n", 2],
-  ["-----BEGIN AGE ENCRYPTED FILE-----\n", undefined],
-  ["age-encryption.org/v1\n", undefined],
-  ["cluster: # -----BEGIN AGE ENCRYPTED FILE-----\n", undefined],
-  ["", undefined],
-])("finds the line in %j where age begins after other text", (text, line) => {
-  expect(findAgeHeaderLine(bytes(text))).toBe(line);
 });

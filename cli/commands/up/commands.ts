@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
-import { DRY_RUN_SPELLINGS, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
+import { asksForDryRun, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import { MFA_CODE_OPTION, MFA_DEVICE_OPTION } from "../../session/role-options";
 import type { MfaOptions } from "../../session/role-session";
 import type { UpOptions } from "./up";
@@ -36,7 +36,7 @@ Pulumi could not be started, or the workers could not be checked`,
     )
     .action(async (environment: string, args: readonly string[], options: UpOptions) => {
       // Pulumi has no such option either, but `up` may change things before it starts Pulumi.
-      const dryRun = DRY_RUN_SPELLINGS.find((option) => args.some((arg) => arg.split("=")[0] === option));
+      const dryRun = args.find(asksForDryRun)?.split("=")[0];
       if (dryRun !== undefined) {
         throw new ExpectedError(`up: has no ${dryRun} option, so nothing was changed`, {
           next: `to preview the changes, run ${formatCliCommand("shell", environment, "-- pulumi preview")}`,

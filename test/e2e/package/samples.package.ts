@@ -1,29 +1,26 @@
 /**
- * The commands of the README of 0.7.0 still deploy `staging` from a fresh clone, with the Pulumi CLI and without an edit.
- * fresh-checkout.package.ts follows today's README. AWS is a hardened account on moto. Only the Kubernetes provider is a
- * mock. The clone has the checkout's last commit, so commit first. It links the checkout's node_modules instead of
- * installing them. The transcript goes to .palisade/samples-staging.txt.
+ * The Pulumi CLI deploys `staging` from a fresh clone without an edit. fresh-checkout.package.ts does that with
+ * `palisade up`. AWS is a hardened account on moto. Only the Kubernetes provider is a mock. The clone has the checkout's
+ * last commit, so commit first. It links the checkout's node_modules instead of installing them. The transcript goes to
+ * .palisade/samples-staging.txt.
  */
 import { statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { identityToRecipient } from "age-encryption";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { chooseBackupRegion } from "../../../cli/stack-file/defaults";
+import { findReadmeStep } from "../../docs/pages";
 import { Account, expectEnd, REGION } from "./account";
 import { prepareDeployment } from "./deployment";
 import { done, run } from "./team";
-
-const README = done(run(PALISADE_ROOT, ["git", "show", "d19f17f6:README.md"]));
-const BLOCK = /^npm run bootstrap[^`]*/m.exec(README)?.[0] ?? "";
 
 describe("the sample staging", () => {
   const environment = "staging";
   const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION)] });
   const { enter } = prepareDeployment(account, `samples-${environment}`, ["aws", "tls", "random"]);
-  const commands = BLOCK.replaceAll(/\\\n */g, "")
-    .trim()
-    .split("\n");
-  const [bootstrap, doctor = "", policy = "", shell, preview, up] = commands;
+  const bootstrap = findReadmeStep("palisade bootstrap");
+  const shell = `npx palisade shell ${environment}`;
+  const [preview, up] = ["preview", "up"].map((name) => `pulumi ${name} --stack ${environment} --policy-pack policy`);
   const stackFile = `Pulumi.${environment}.yaml`;
   const git = (...args: readonly string[]): string => done(run(account.project, ["git", ...args]));
 
@@ -35,7 +32,6 @@ describe("the sample staging", () => {
   }
 
   it("is cloned", () => {
-    expect(commands).toHaveLength(6);
     // .ci/long records the result for the files on disk.
     expect(done(run(PALISADE_ROOT, ["git", "status", "--porcelain"]))).toBe("");
     // `git clone` would reject the folder, which already has the mock charts.
@@ -46,7 +42,7 @@ describe("the sample staging", () => {
   });
 
   it("names the three values before anything calls AWS", async () => {
-    expectEnd(await enter(`npm run bootstrap -- ${environment} --yes`), 2, "--account", "--admin", "--alarm-email");
+    expectEnd(await enter(`npx palisade bootstrap ${environment} --yes`), 2, "--account", "--admin", "--alarm-email");
     expect(account.calls).toEqual([]);
   });
 
@@ -63,9 +59,9 @@ describe("the sample staging", () => {
     expect(git("status", "--porcelain", "--", ".", ":!node_modules")).toBe(` M ${stackFile}\n`);
   });
 
-  it("doctor passes", () => succeed(doctor));
+  it("doctor passes", () => succeed(findReadmeStep("palisade doctor")));
 
-  it("checks the policy pack", () => succeed(policy));
+  it("checks the policy pack", () => succeed("npx palisade policy"));
 
   // A test has no terminal for an interactive shell, so it passes each of Pulumi's commands to `shell`.
   it("pulumi preview passes the policy pack", async () => {
@@ -103,7 +99,7 @@ describe("the sample staging", () => {
     expect(ended.code).not.toBe(0);
     git("checkout", stackFile);
     run(account.project, ["rm", "-r", "identities"]);
-    for (const command of [`${bootstrap} --yes`, `${shell} -- ${up} --yes`, `npm run up -- ${environment} --yes`]) {
+    for (const command of [`${bootstrap} --yes`, `${shell} -- ${up} --yes`, `npx palisade up ${environment} --yes`]) {
       expectEnd(await enter(command), 2, "keep your own stack file");
       expect(account.listWrites()).toEqual([]);
     }

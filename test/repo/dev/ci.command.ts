@@ -20,8 +20,8 @@ const folder = mkdtempSync(join(tmpdir(), "palisade-ci-"));
 const [bin, repository] = [join(folder, "bin"), join(folder, "repository")];
 const PATH = `${bin}:/usr/bin:/bin`;
 
-/** The mock of npm fails for the script `FAILING`, and runs `DURING` first. */
-const NPM = '#!/bin/sh\necho "seed $PALISADE_SEED: npm $*"\neval "$DURING"\n[ "$2" != "$FAILING" ]\n';
+/** The mock of npm and npx fails for the script `FAILING`, and runs `DURING` first. */
+const NPM = '#!/bin/sh\necho "seed $PALISADE_SEED: $(basename "$0") $*"\neval "$DURING"\n[ "$2" != "$FAILING" ]\n';
 
 function git(...args: string[]) {
   const identity = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
@@ -35,7 +35,7 @@ function write(path: string, text: string) {
 
 beforeAll(() => {
   mkdirSync(bin);
-  writeFileSync(join(bin, "npm"), NPM, { mode: 0o755 });
+  for (const name of ["npm", "npx"]) writeFileSync(join(bin, name), NPM, { mode: 0o755 });
   writeFileSync(join(bin, "apt-get"), "#!/bin/sh\n", { mode: 0o755 });
   symlinkSync(process.execPath, join(bin, "node"));
 });
@@ -55,7 +55,7 @@ function run(line: string, variables = {}, root = repository) {
   const [script = "", ...args] = line.split(" ");
   const env = { PATH, ...variables };
   const { status, stdout, stderr } = spawnSync(join(root, ".ci", script), args, { env, encoding: "utf8" });
-  const calls = [...stdout.matchAll(/^seed (.*): (npm .*)$/gm)];
+  const calls = [...stdout.matchAll(/^seed (.*): (np[mx] .*)$/gm)];
   const seeds = [...new Set(calls.map(([, seed]) => seed))];
   return { status, stdout, stderr, seeds, commands: calls.map(([, , command]) => command) };
 }
