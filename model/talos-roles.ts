@@ -19,8 +19,8 @@ export const TALOS_ROLE_NAMES = Object.keys(TALOS_ROLES) as readonly TalosRole[]
  * because STS reports none for a session.
  */
 export interface TalosRoleHolders extends Readonly<Record<TalosRole | "deploy", readonly string[]>> {
-  /** Whether other names are rejected. If not, they cause a warning in the Lambda function's log. */
-  readonly isEnforced: boolean;
+  /** The Lambda function of an earlier release, which may still be deployed, rejects other names only if this is set. */
+  readonly isEnforced: true;
 }
 
 /**

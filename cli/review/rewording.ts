@@ -23,7 +23,7 @@ interface ComparedReport {
  * about: its resource, and the team's resources that its message names, such as the binding of a role.
  *
  * A release also changes Palisade's own resources. Those count as changed only if the stack file has changed too, apart
- * from its pin.
+ * from the version of its format.
  *
  * @param now The current report, with the objects of its changed Helm charts as resources.
  */

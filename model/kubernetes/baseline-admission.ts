@@ -20,9 +20,6 @@ const BASELINE_NAMESPACE_LABELS = { ...MANAGED_BY_PALISADE_LABEL, "pod-security.
  * Plans the admission policy that limits a baseline namespace to the volume types of a restricted one. Pod Security's
  * "baseline" forbids only `hostPath`. With `awsElasticBlockStore`, a pod could mount another team's EBS volume by its
  * ID. With `nfs` or `iscsi`, the node would connect to a server for it, and no network policy would apply.
- *
- * The policy denies under every `requirements.version`, because it applies only to namespaces that Palisade creates
- * with `podSecurity: baseline`, and that setting has never existed without it.
  */
 export function planBaselineAdmissionPolicy(): readonly KubernetesObject[] {
   // A volume that has only a name is an emptyDir. The API server fills that in, but an offline evaluation doesn't.

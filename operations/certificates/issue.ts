@@ -120,15 +120,11 @@ export async function issueClientCertificate(
     if (!session.startsWith(`${rolePrefix}${role}/`))
       throw createRejection(`${session} does not grant os:${role}`, `ask to be listed in access.talos.${role}`);
     // The two proofs may come from unrelated credentials, so the name must be one that could have assumed the role.
-    if (holders !== undefined && !matchesAnyPrincipal(userArn, [...holders.deploy, ...holders[role]])) {
-      const problem = `${userArn} is not in access.talos.${role}`;
-      if (holders.isEnforced)
-        throw createRejection(
-          problem,
-          `use your own credentials, or list it by name and run ${formatCliCommand("up")}`,
-        );
-      record["warning"] = `${problem}, so requirements.version 0.5.0 will reject it`;
-    }
+    if (holders !== undefined && !matchesAnyPrincipal(userArn, [...holders.deploy, ...holders[role]]))
+      throw createRejection(
+        `${userArn} is not in access.talos.${role}`,
+        `use your own credentials, or list it by name and run ${formatCliCommand("up")}`,
+      );
     const maxHours = api === "talos" ? TALOS_ROLES[role].mostHours : KUBECTL_CERTIFICATE_HOURS;
     if (hours > maxHours)
       throw createRejection(`os:${role} lasts ${maxHours} hours at most, got ${hours}`, "request fewer hours");

@@ -48,7 +48,7 @@ export async function diagnoseEnvironment(
       "API access": async () => (await tunnel.open()).findings,
       nodes: () => withApi(tunnel, (api) => diagnoseNodes(context, api)),
       "add-ons": () => withApi(tunnel, (api) => diagnoseAddOns(context, api)),
-      Flux: async () => (options.plan.gitOps ? withApi(tunnel, (api) => diagnoseFlux(context, api)) : []),
+      Flux: async () => (options.plan.hasRepositories ? withApi(tunnel, (api) => diagnoseFlux(context, api)) : []),
       "last up": async () => downgradeIfPreview(symptoms),
       CloudTrail: () => diagnoseCloudTrailErrors(context),
       "OIDC issuer": () => diagnoseOidcIssuer(context),

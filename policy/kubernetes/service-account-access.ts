@@ -9,7 +9,7 @@ const WRITE_VERBS = ["create", "update", "patch"];
 
 /**
  * The permissions that lead to a service account's token. A workload may name any account of its namespace. Writing
- * Secrets is not among them, because the pin that enforces this also rejects the Secrets that would get a token.
+ * Secrets is not among them, because an admission policy rejects the Secrets that would get a token.
  */
 const PERMISSIONS: readonly (readonly [group: string, resources: readonly string[], verbs: readonly string[]])[] = [
   ["", ["pods", "pods/ephemeralcontainers", "replicationcontrollers"], WRITE_VERBS],

@@ -8,7 +8,7 @@ import { getAtPath } from "../stack/value";
  * Developer Guide, "Lambda runtimes", and LmbdRuntimeLifecycle.json of cfn-lint 1.64.0). A runtime that has no date yet
  * follows its predecessor, which it outlasts.
  *
- * Keep a runtime after its date: one that is missing here stops `up`, under every pin.
+ * Keep a runtime after its date: one that is missing here stops `up`.
  */
 const DEPRECATION_DATES: ReadonlyMap<string, string | undefined> = new Map([
   ["dotnet10", "2028-11-14"],

@@ -1,7 +1,7 @@
 /**
  * The AWS types on which checklist item CMP-03 requires tags, as "<module>/<type>": those that Palisade creates, and
- * those that teams usually add to a cluster. Don't add to this list: a new entry would fail teams' existing resources,
- * whatever `requirements.version` they have set. A further type needs a policy of its own, with a newer `since`.
+ * those that teams usually add to a cluster. A new entry can fail teams' existing resources, so it needs a line in the
+ * changelog.
  */
 export const TAGGABLE_TYPES: ReadonlySet<string> = new Set([
   "acm/certificate",

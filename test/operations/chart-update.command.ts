@@ -21,7 +21,6 @@ it("leaves the bundle's bytes unchanged", () => {
       "operations",
       "pki",
       "policy/admission/quantity.ts",
-      "policy/requirements.ts",
       "policy/spelling.ts",
       "package.json",
       "tsconfig.json",

@@ -1,4 +1,4 @@
-/** Adds the results of the listed packs to an evaluation. Suppressions, levels and the pin don't apply, as in `up`. */
+/** Adds the results of the listed packs to an evaluation. Suppressions and levels don't apply, as in `up`. */
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { redactSecrets } from "../../lib/redact";
 import {

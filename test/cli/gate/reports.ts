@@ -13,7 +13,6 @@ import { createResource, createState, type FixtureProperties } from "../../suppo
 export const TYPE = "test:a/b:C";
 
 const POLICY_METADATA = {
-  since: "0.2.0",
   statement: "A holds",
   level: "mandatory",
   severity: "high",

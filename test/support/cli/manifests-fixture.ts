@@ -30,7 +30,7 @@ export function createRules(settings: object = {}, namespace = "shop"): Namespac
   };
   const values = toFlatConfigMap(createEditedSample([["gitOps", gitOps]]));
   const { config } = checkConfig({ environment: "staging", values, isSecret: () => false }, planProblems);
-  const planned = planRepositoryNamespaces(config, { requirements: "0.9.0" }).flatMap(({ objects }) => objects);
+  const planned = planRepositoryNamespaces(config, {}).flatMap(({ objects }) => objects);
   const declared = [
     createObjectResource("v1", "Secret", "password", { stringData: { password: "hunter2" } }, { namespace: "shop" }),
     createObjectResource("v1", "ConfigMap", "platform", { data: { size: "1Gi" } }, { namespace: "shop" }),

@@ -5,7 +5,6 @@ import { planAdmissionPolicies } from "../../../model/kubernetes/admission";
 import { buildNamespaceObjects, type NamespaceOptions } from "../../../model/kubernetes/namespace";
 import type { KubernetesObject } from "../../../model/kubernetes/object";
 import { planTeamIsolation } from "../../../model/kubernetes/team-isolation";
-import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
 import { createStackConfig } from "../model/stack-config";
 import { createResource } from "./fixture";
 import { toPulumiType } from "./kubernetes-fixture";
@@ -32,5 +31,5 @@ export function createAdmissionResources(
 }
 
 export function createNamespaceResources(options: NamespaceOptions): readonly UntypedStateResource[] {
-  return toKubernetesResources(buildNamespaceObjects(options, { requirements: NEWEST_REQUIREMENTS_PIN }));
+  return toKubernetesResources(buildNamespaceObjects(options, {}));
 }

@@ -4,7 +4,6 @@ import type { PolicySummary } from "../../../cli/evaluate/evaluation";
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import type { PolicyDefinition } from "../../../policy/definition";
-import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
 
 /** The engine's mark for a string that is not known before the resource exists. */
 export const UNKNOWN_STRING = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
@@ -90,7 +89,6 @@ export function createEnvironmentResource(facts: FixtureProperties = {}): Untype
         adminCidrs: ["10.200.0.0/16"],
         apiAllowListCidrs: ["198.51.100.0/24"],
         disposable: false,
-        requirements: NEWEST_REQUIREMENTS_PIN,
         ...facts,
       },
     },

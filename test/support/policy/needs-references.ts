@@ -60,7 +60,7 @@ export function createResolver(
   const workers = (setup.sections?.workers ?? [GENERAL_POOL]).map((pool) => workerPoolSchema.parse(pool));
   const config = { ...parseTestConfig("test", setup.sections), workers };
   const { loadBalancers } = config.network;
-  const inputs = { requirements: "0.9.0", gateways: listGateways(config.applications), loadBalancers } as const;
+  const inputs = { gateways: listGateways(config.applications), loadBalancers } as const;
   const planned = [
     ...planVolumeClasses(config).objects,
     ...planGatewayObjects(config).flatMap(({ objects }) => objects),
