@@ -13,7 +13,7 @@ import type { WebLoadBalancer } from "../network/web-load-balancer";
 import { buildMissingDataAlarmArgs } from "./missing-data-alarm";
 
 export interface HealthAlarmsArgs {
-  readonly plan: Pick<Plan, "access" | "environment" | "gitOps" | "prefix" | "tags">;
+  readonly plan: Pick<Plan, "access" | "environment" | "hasRepositories" | "prefix" | "tags">;
   readonly web?: readonly WebLoadBalancer[];
   readonly topicArn: pulumi.Input<string>;
   /**

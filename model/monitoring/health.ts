@@ -200,8 +200,8 @@ export const FLUX_ALARM: HealthAlarm = {
 };
 
 /** Returns an environment's alarms on the health metrics. */
-export function listHealthAlarms({ gitOps }: { readonly gitOps?: object }): readonly HealthAlarm[] {
-  return gitOps === undefined ? HEALTH_ALARMS : [...HEALTH_ALARMS, FLUX_ALARM];
+export function listHealthAlarms({ hasRepositories }: { readonly hasRepositories: boolean }): readonly HealthAlarm[] {
+  return hasRepositories ? [...HEALTH_ALARMS, FLUX_ALARM] : HEALTH_ALARMS;
 }
 
 /** An alarm on the number of days until a certificate in AWS Certificate Manager (ACM) expires. */
