@@ -55,7 +55,7 @@ function evaluate(
   { namespace, sources = [], suppressions = "" }: Setup = {},
 ): StackEvaluation {
   const state = createState(
-    createEnvironmentResource({ requirements: "0.6.0", imageSources: sources }),
+    createEnvironmentResource({ imageSources: sources }),
     ...createAdmissionResources({ images: sources }),
     ...createNamespaceResources({ name: "shop", ...namespace }),
     createHelmResource({ name: "shop", values: { objects } }),

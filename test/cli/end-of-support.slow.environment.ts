@@ -46,10 +46,8 @@ afterEach(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-async function preview(pin: string): Promise<{ code: number | null; text: string }> {
-  const file = stackFile((config) => {
-    config["palisade:requirements"] = { version: pin };
-  }, "test/support/stack/files/Pulumi.prod.yaml");
+async function preview(): Promise<{ code: number | null; text: string }> {
+  const file = stackFile(() => {}, "test/support/stack/files/Pulumi.prod.yaml");
   const { code, stdout } = await runCliCommand("preview", "test-later", "--config", file);
   return { code, text: stdout.replaceAll(/\s+/g, " ") };
 }
@@ -58,7 +56,7 @@ describe.each(LATER_DAYS)("on %s", (day) => {
   beforeEach(() => setClock(day));
 
   it("the preview fails, and names what has ended", async () => {
-    const { code, text } = await preview("0.5.0");
+    const { code, text } = await preview();
     expect([code, text.slice(0, 6)]).toEqual([1, "FAILED"]);
     const ended = day === IN_60_MONTHS ? "nodejs24.x ended 2028-04-30" : "Kubernetes 1.36 ended 2027-06-28";
     expect(text).toContain(ended);
@@ -100,43 +98,13 @@ it("passes the README's preview of the sample with a warning, and fails the samp
 
 it("warns 90 days before the end, and names the known patches", async () => {
   setClock("2026-10-02");
-  const { code, text } = await preview("0.5.0");
+  const { code, text } = await preview();
   expect(code).toBe(0);
   expect(text).toContain("Warnings support of Talos 1.13 ends with Talos 1.15, due 2026-12");
   const patch = findNewerPatchRelease("kubernetes", "1.36.2");
   expect(/ Patches (.*?) Account /.exec(text)?.[1]).toContain(
     `Kubernetes ${patch}: run npx palisade upgrade test-later`,
   );
-});
-
-describe("below the pin 0.5.0", () => {
-  beforeEach(() => setClock(IN_60_MONTHS));
-
-  it("the preview says what has ended, and keeps its exit code", async () => {
-    const { code, text } = await preview("0.4.0");
-    expect(code).toBe(0);
-    expect(text).toContain("support of Kubernetes 1.36 ended 2027-06-28; a version with longer support needs a newer");
-  });
-
-  it("the gate passes the upgrade of Palisade, and the report attests nothing", async () => {
-    const asEarlierRelease = (json: string): string => {
-      const { rules, findings, ...rest } = JSON.parse(json) as GateReport;
-      const passed = { level: "mandatory", outcome: "pass" };
-      return JSON.stringify({
-        ...rest,
-        rules: rules.map((rule) => ([NODES, FUNCTIONS].includes(rule.policy) ? { ...rule, ...passed } : rule)),
-        findings: findings.filter(({ endOfSupport }) => !endOfSupport),
-      });
-    };
-    const base = { keys: { "requirements.version": "0.4.0" }, program: addFunction("nodejs22.x") };
-    const { judged } = await openPullRequest({}, base, asEarlierRelease);
-    expect([judged.difference?.fresh.filter(({ endOfSupport }) => endOfSupport), judged.passed]).toEqual([[], true]);
-    expect(judged.difference?.lowered).toEqual([]);
-    expect(judged.report.rules.find(({ policy }) => policy === NODES)).toMatchObject({
-      outcome: "fail",
-      deferred: "0.5.0",
-    });
-  });
 });
 
 function addFunction(runtime: string): NonNullable<Commit["program"]> {
@@ -166,10 +134,10 @@ describe("a pull request", () => {
 });
 
 describe("a function", () => {
-  function evaluate(day: string, requirements: string, ...runtimes: readonly string[]) {
+  function evaluate(day: string, ...runtimes: readonly string[]) {
     setClock(day);
     const functions = runtimes.map((runtime) => createResource("aws:lambda/function:Function", runtime, { runtime }));
-    const state = createState(createEnvironmentResource({ requirements }), ...functions);
+    const state = createState(createEnvironmentResource(), ...functions);
     return evaluatePoliciesOnState(state, [lambdaRuntimeSupportedAndNotPublicPolicy]);
   }
 
@@ -181,13 +149,8 @@ describe("a function", () => {
     ["python3.15", "2027-05-01", "pass", 0],
     ["python3.15", "2040-01-01", expect.stringMatching(/^(?:inconclusive|fail)$/), 0],
   ])("with %s on %s", (runtime, day, outcome, warningCount) => {
-    const { rules, warnings } = evaluate(day, "0.5.0", runtime);
+    const { rules, warnings } = evaluate(day, runtime);
     expect([rules[0]?.outcome, warnings.length]).toEqual([outcome, warningCount]);
-  });
-
-  it("with a runtime that 0.4.0 rejected still fails below the pin 0.5.0", () => {
-    const { passed, findings } = evaluate(IN_6_MONTHS, "0.4.0", "nodejs18.x", "nodejs22.x");
-    expect([passed, findings.map(({ level }) => level)]).toEqual([false, ["mandatory", "advisory"]]);
   });
 });
 

@@ -58,8 +58,8 @@ it("exits with 1, names the rule, the resource and what to do, and shows no valu
 
   expect(code).toBe(1);
   const blocks = printed.join("").split("\n\n");
-  // What is public comes first, after the heading and the sample's older pin.
-  const findings = blocks[blocks.findIndex((block) => block.startsWith("Policies\nPin: 0.6.0.")) + 1] ?? "";
+  // What is public comes first, after the heading.
+  const findings = blocks.find((block) => block.startsWith("Policies\n"))?.replace("Policies\n", "") ?? "";
   expect(findings.replaceAll(/\s+/g, " ")).toBe(
     [
       "Public",
@@ -93,8 +93,7 @@ it("folds findings that say the same into one, with a count and the first names"
       notEvaluated: { types: [], generalChecksOnly: [], costs: [] },
       assumptions: [],
       warnings: [],
-      counts: { ...counts, assumed: 0, "not-applicable": 0, disabled: 0, lowered: 0, deferred: 0 },
-      requirements: "0.4.0",
+      counts: { ...counts, assumed: 0, "not-applicable": 0, disabled: 0, lowered: 0 },
       rules: [],
       findings: Array.from({ length: 161 }, (_, index) => finding(index)),
     },
@@ -142,10 +141,8 @@ it("prints advice once for all its resources, within 80 columns, and doesn't cou
     "not-applicable": 0,
     disabled: 0,
     lowered: 0,
-    deferred: 0,
   };
   const verdict: StackEvaluation = {
-    requirements: "0.4.0",
     passed: true,
     notEvaluated: { types: [], generalChecksOnly: [], costs: [] },
     assumptions: [],

@@ -46,8 +46,7 @@ function rendered(
   const notEvaluated = { types: [], generalChecksOnly: types, costs: [] };
   const evaluation: StackEvaluation = {
     passed,
-    counts: { ...none, advice: 0, lowered: 0, deferred: 0, rules: 30 },
-    requirements: "0.4.0",
+    counts: { ...none, advice: 0, lowered: 0, rules: 30 },
     rules,
     findings,
     notEvaluated,

@@ -15,7 +15,6 @@ import { readStackFile } from "../../config/read/stack-file";
 import { NEW_CLUSTER_VERSIONS } from "../../config/schema/releases";
 import { decryptAgeFile, encryptTextWithAge } from "../../pki/age";
 import { POLICIES } from "../../policy/catalog";
-import { NEWEST_REQUIREMENTS_PIN } from "../../policy/requirements";
 import { formatUtcDay, parseSuppressions } from "../../policy/suppressions";
 
 let folder: string;
@@ -308,10 +307,10 @@ it("writes the newest known patch releases", async () => {
   expect(talos.image).toMatchObject({ name: `talos-${NEW_CLUSTER_VERSIONS.talos}-eu-west-1-amd64` });
 });
 
-it("pins the newest requirements, and makes two findings advice", async () => {
+it("writes the version of the file's format, and makes two findings advice", async () => {
   await runInitCommand(DEV, folder);
   expect(parse(readFileSync(join(folder, "Pulumi.dev.yaml"), "utf8")).config["palisade:requirements"]).toEqual({
-    version: NEWEST_REQUIREMENTS_PIN,
+    version: "0.10.0",
     advice: ["secret-variables", "short-log-retention"],
   });
 });

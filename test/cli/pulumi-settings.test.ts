@@ -15,14 +15,13 @@ describe("another backend", () => {
   const { rejectConflictingBackend } =
     require("../../cli/backend/backend-settings") as typeof import("../../cli/backend/backend-settings");
 
-  function check(url: string, variable = "", version = "0.4.0", more: object = {}): string {
+  function check(url: string, variable = "", more: object = {}): string {
     tell.mockClear();
     writeFileSync(join(folder, "Pulumi.yaml"), `name: shop\nbackend: { url: "${url}" }\n`);
     jest.replaceProperty(process, "env", { PULUMI_BACKEND_URL: variable });
     rejectConflictingBackend({
       environment: "dev",
       account: { stateBucket: "ours" },
-      requirements: { version },
       ...more,
     } as StackConfig);
     return tell.mock.calls.join();
@@ -55,14 +54,10 @@ describe("another backend", () => {
     const backend = '$&    backend: { url: "s3://team/state?region=eu-central-1" }\n';
     writeFileSync(join(folder, "Pulumi.prod.yaml"), primary.replace(/ {2}palisade:account:\n/, backend));
     const standby = { standby: { of: "prod" } };
-    expect(check("s3://team/state", "", "0.4.0", standby)).toMatch(/^Warning: .*backend of prod.*shell.* dev/);
-    expect(() => check("s3://team/other", "", "0.4.0", standby)).toThrow("selects another backend");
-    expect(() => check("s3://team/state", "file://~", "0.4.0", standby)).toThrow("selects another backend");
+    expect(check("s3://team/state", "", standby)).toMatch(/^Warning: .*backend of prod.*shell.* dev/);
+    expect(() => check("s3://team/other", "", standby)).toThrow("selects another backend");
+    expect(() => check("s3://team/state", "file://~", standby)).toThrow("selects another backend");
     expect(() => check("s3://team/state")).toThrow("selects another backend");
-  });
-
-  it("only warns a released project", () => {
-    expect(check("file://~", "", "0.3.0")).toMatch(/^Warning: backend\.url .* use only s3:\/\/ours/);
   });
 });
 

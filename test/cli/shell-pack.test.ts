@@ -9,8 +9,8 @@ const UP = ["pulumi", "up"];
 let project: string;
 let warnings: jest.SpyInstance;
 
-const select = (version: string, command: readonly string[]) =>
-  selectPackForShell({ environment: "prod", requirements: { version } } as StackConfig, command, project);
+const select = (command: readonly string[]) =>
+  selectPackForShell({ environment: "prod" } as StackConfig, command, project);
 const readWarnings = () => warnings.mock.calls.join().replaceAll(/\s+/g, " ");
 
 beforeEach(() => {
@@ -24,9 +24,8 @@ afterEach(() => {
   rmSync(project, { recursive: true });
 });
 
-it.each([[[]], [UP]])("selects the pack and the levels for %j from the pin 0.8.0 on", (command) => {
-  expect(select("0.7.0", command)).toEqual({});
-  expect(select("0.8.0", command)).toEqual({
+it.each([[[]], [UP]])("selects the pack and the levels for %j", (command) => {
+  expect(select(command)).toEqual({
     PULUMI_OPTION_POLICY_PACK: join(project, "policy"),
     PALISADE_SHELL_ENVIRONMENT: "prod",
   });
@@ -34,23 +33,23 @@ it.each([[[]], [UP]])("selects the pack and the levels for %j from the pin 0.8.0
 });
 
 it("selects only the levels for a command that names a pack", () => {
-  expect(select("0.8.0", [...UP, "--policy-pack=policy"])).toEqual({ PALISADE_SHELL_ENVIRONMENT: "prod" });
+  expect(select([...UP, "--policy-pack=policy"])).toEqual({ PALISADE_SHELL_ENVIRONMENT: "prod" });
 });
 
 it("only warns of a missing pack, and only if the command may deploy", () => {
   rmSync(join(project, "policy"), { recursive: true });
-  expect([select("0.8.0", ["kubectl", "get", "pods"]), readWarnings()]).toEqual([{}, ""]);
-  expect([select("0.8.0", UP), readWarnings()]).toEqual([{}, expect.stringContaining("it is missing")]);
+  expect([select(["kubectl", "get", "pods"]), readWarnings()]).toEqual([{}, ""]);
+  expect([select(UP), readWarnings()]).toEqual([{}, expect.stringContaining("it is missing")]);
 });
 
 it.each(["packs: [{ path: ../company }]", "packs: {"])("only warns of the list %j", (text) => {
   writeFileSync(join(project, "policy", "packs.yaml"), text);
-  expect(select("0.8.0", UP)).toHaveProperty("PULUMI_OPTION_POLICY_PACK");
+  expect(select(UP)).toHaveProperty("PULUMI_OPTION_POLICY_PACK");
   expect(readWarnings()).toContain("doesn't run the packs of policy/packs.yaml");
 });
 
 it("removes what shell has set for Palisade's commands, but not the user's own variable", () => {
-  const [ofShell, own] = [select("0.8.0", []), { PULUMI_OPTION_POLICY_PACK: "company" }];
+  const [ofShell, own] = [select([]), { PULUMI_OPTION_POLICY_PACK: "company" }];
   for (const variables of [ofShell, own]) removeShellPackVariables(variables);
   expect([ofShell, own]).toEqual([{}, { PULUMI_OPTION_POLICY_PACK: "company" }]);
 });

@@ -18,8 +18,9 @@ jest.mock("../../operations/aws-identity", () => ({
 const { isTTY } = process.stdin;
 
 beforeEach(() => {
-  const config = { ...prodConfig, requirements: { version: "0.8.0" } };
-  jest.mocked(loadEnvironmentLeniently).mockReturnValue({ config } as ReturnType<typeof loadEnvironmentLeniently>);
+  jest
+    .mocked(loadEnvironmentLeniently)
+    .mockReturnValue({ config: prodConfig } as ReturnType<typeof loadEnvironmentLeniently>);
   jest.spyOn(process.stderr, "write").mockReturnValue(true);
   process.stdin.isTTY = true;
 });

@@ -245,14 +245,13 @@ describe("with a repository", () => {
     message: `unable to clone 'https://bot:${password}@git.example.com/blog':\u001b[2J\n authentication required`,
   } as const;
 
-  function runWithPin(
-    pin: string,
+  function runWithRepository(
     change: Partial<typeof HEALTHY>,
     edit = (text: string) => text,
   ): ReturnType<typeof runCliCommand> {
     const gitOps = "  palisade:gitOps: { repositories: [{ namespace: blog, url: https://git.example.com/blog }] }";
     const file = join(folder, "stack.yaml");
-    writeFileSync(file, `${edit(readFileSync(config, "utf8")).replace(/"0\.\d\.0"/, `"${pin}"`)}\n${gitOps}\n`);
+    writeFileSync(file, `${edit(readFileSync(config, "utf8"))}\n${gitOps}\n`);
     aws = { ...HEALTHY, ...change };
     return runCliCommand("status", "staging", "--config", file);
   }
@@ -260,36 +259,24 @@ describe("with a repository", () => {
   const BROKEN = { ...changeHealth({ flux: summarizeFluxStates([stuck, suspended]) }), fluxAlarm: "ALARM" };
 
   test("shows a stuck source although another key is invalid", async () => {
-    const { stdout, stderr } = await runWithPin("0.5.0", BROKEN, (text) =>
+    const { stdout, stderr } = await runWithRepository(BROKEN, (text) =>
       text.replace(/cost-center: [^,}\n]+/, "cost-center: 4711"),
     );
     expect(stderr).toContain("palisade:tags.cost-center");
     expect(stdout).toContain("GitRepository blog/applications");
   });
 
-  test("a stuck source only warns below the pin 0.6.0", async () => {
-    const { code, stdout } = await runWithPin("0.5.0", BROKEN);
-    expect(code).toBe(0);
-    expect(stdout.match(/^(?:flux|alarms) .*(?:\n .*)*/gm)?.join("\n")).toMatchInlineSnapshot(`
-"flux           warning  0 ready, 1 stuck, 1 suspended (Kustomization
-                        wiki/applications); this fails from
-                        requirements.version 0.6.0; see
-                        docs/guides/gitops.md#a-stuck-repository
-flux           warning  GitRepository blog/applications is stuck since
-                        2027-01-04T09:30:00Z (GitOperationFailed): unable to
-                        clone 'https://git.example.com/blog': authentication
-                        required; check its URL, its revision and the Secret
-                        that it signs in with
-alarms         warning  alert-flux is firing"
-`);
+  test("a stuck source fails", async () => {
+    const { code, stdout } = await runWithRepository(BROKEN);
+    expect(code).toBe(1);
+    expect(stdout.match(/^(?:flux|alarms) .*(?:\n .*)*/gm)?.join("\n")).toMatchInlineSnapshot();
   });
 
-  test.each<[string, string, number, RegExp, Partial<typeof HEALTHY>]>([
-    ["a stuck source", "0.6.0", 1, /^flux +failed .*^alarms +failed/ms, BROKEN],
-    ["a suspension", "0.6.0", 0, /^flux +ok .*wiki/ms, changeHealth({ flux: summarizeFluxStates([suspended]) })],
-    ["an earlier function", "0.5.0", 0, /^flux +warning +run /m, { fluxAlarm: "INSUFFICIENT_DATA" }],
-  ])("%s with the pin %s exits with %i", async (_, pin, expected, rows, change) => {
-    const { code, stdout } = await runWithPin(pin, change);
+  test.each<[string, number, RegExp, Partial<typeof HEALTHY>]>([
+    ["a suspension", 0, /^flux +ok .*wiki/ms, changeHealth({ flux: summarizeFluxStates([suspended]) })],
+    ["an earlier function", 2, /^flux +unknown +run /m, { fluxAlarm: "INSUFFICIENT_DATA" }],
+  ])("%s exits with %i", async (_, expected, rows, change) => {
+    const { code, stdout } = await runWithRepository(change);
     expect([code, stdout]).toEqual([expected, expect.stringMatching(rows)]);
   });
 });

@@ -12,7 +12,6 @@ import type { EnforcementLevels } from "../../policy/levels";
 import { objectsHaveWhatTheyNeedPolicy } from "../../policy/needs/needs-policy";
 import { outlineNeighbors } from "../../policy/needs/neighbors";
 import { toCrossGuardPolicies } from "../../policy/pack";
-import { REQUIREMENTS_VERSIONS } from "../../policy/requirements";
 import { createNamespaceResources } from "../support/policy/admission-fixture";
 import { createEnvironmentResource, createResource, createState } from "../support/policy/fixture";
 import { createObjectResource, placeInComponent, toPulumiType } from "../support/policy/kubernetes-fixture";
@@ -42,8 +41,8 @@ const LINES = [
   "},",
 ];
 
-function evaluate(resources: readonly UntypedStateResource[], requirements = "0.5.0", levels?: EnforcementLevels) {
-  const state = createState(STACK, createEnvironmentResource({ requirements }), ...NAMESPACE, ...resources);
+function evaluate(resources: readonly UntypedStateResource[], levels?: EnforcementLevels) {
+  const state = createState(STACK, createEnvironmentResource(), ...NAMESPACE, ...resources);
   const evaluation = evaluatePoliciesOnState(state, [objectsHaveWhatTheyNeedPolicy], undefined, levels);
   const data = collectResourceDataForBaselineDiff(state, "kept");
   return { evaluation, report: buildGateReport("test", "Pulumi.test.yaml", state, evaluation, data) };
@@ -54,24 +53,24 @@ function expectEntry(output: string): void {
   expect(output.split(LINES.map((line) => `\n    ${line}`).join(""))).toHaveLength(2);
 }
 
-test.each(REQUIREMENTS_VERSIONS)("a need is advice under the pin %s", (pin) => {
-  const { evaluation } = evaluate(OPERATOR, pin);
+test("a need is advice", () => {
+  const { evaluation } = evaluate(OPERATOR);
   expect(evaluation).toMatchObject({
     passed: true,
-    counts: { advice: 1, deferred: 0 },
+    counts: { advice: 1 },
     findings: [{ level: "advisory" }],
   });
 });
 
-test("a released project that makes all policies mandatory gets only a warning", () => {
-  const { evaluation } = evaluate(OPERATOR, "0.5.0", { all: "mandatory", policies: new Map() });
-  expect(evaluation.findings).toMatchObject([{ level: "advisory", deferred: "0.6.0" }]);
+test("a need fails a project that makes all policies mandatory", () => {
+  const { evaluation } = evaluate(OPERATOR, { all: "mandatory", policies: new Map() });
+  expect(evaluation.findings).toMatchObject([{ level: "mandatory" }]);
 });
 
 test.each(["advisory", "mandatory"] as const)(
   "the terminal shows the lines once and in 80 columns at the level %s",
   (all) => {
-    const { evaluation, report } = evaluate(OPERATOR, "0.6.0", { all, policies: new Map() });
+    const { evaluation, report } = evaluate(OPERATOR, { all, policies: new Map() });
     for (const output of [
       renderPolicyEvaluation(evaluation, "with-findings"),
       renderChangeSummary(report, undefined, true, "main"),

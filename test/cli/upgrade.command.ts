@@ -16,7 +16,6 @@ const ACCOUNT = "111122223333";
 const folder = mkdtempSync(join(tmpdir(), "palisade-upgrade-"));
 const file = join(folder, "Pulumi.staging.yaml");
 const OLD_BASTION = "al2023-ami-2023.12.20260831.0-kernel-6.18-x86_64";
-const [PIN, OLD_PIN] = [/"0\.\d\.0"/, '"0.4.0"'];
 const NEW_BASTION = "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64";
 const NEW = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8")
   .replaceAll(/v1\.14\.\d+/g, "v1.14.1")
@@ -202,19 +201,6 @@ test("a missing AMI delays only the patch of Talos", async () => {
 // With one of these variables, a download would not use the `fetch` that the tests below replace.
 beforeAll(() => void Object.assign(process.env, { AWS_CA_BUNDLE: "", HTTPS_PROXY: "", https_proxy: "" }));
 
-test("below the pin 0.5.0, a missing AMI alone fails only with --check-upstream", async () => {
-  const text = patchBastion(patchKubernetes(addPools(NEW, { gpu: byId(6) }))).replace(PIN, OLD_PIN);
-  const deployed = { ...WITH_PATCHES, ...runs("v1.14.1", `v${KUBERNETES_PATCH}`) };
-  const said = expect.stringMatching(/Nothing to write.* Warnings .*create it with npx palisade ami/);
-  expect(await upgrade(text, deployed)).toMatchObject({ code: 0, text, said });
-  const fetch = jest.spyOn(globalThis, "fetch").mockResolvedValue(new Response(`v${KUBERNETES_PATCH}`));
-  try {
-    expect(await upgrade(text, deployed, "--check-upstream")).toMatchObject({ code: 1, text });
-  } finally {
-    fetch.mockRestore();
-  }
-});
-
 test("--skip-cluster only looks up AMIs", async () => {
   expect((await upgrade(NEW, WITH_PATCHES, "--skip-cluster")).text).toBe(PATCHED);
   expect([...calls]).toEqual(["GetCallerIdentity", "DescribeImages"]);
@@ -305,13 +291,12 @@ describe("before a minor version of Kubernetes", () => {
     expectShown("docs/guides/upgrades.md", ended.stdout, "Written to");
   });
 
-  test("a removed API in use stops it from the pin 0.5.0, unless that is ignored", async () => {
+  test("a removed API in use stops it, unless that is ignored", async () => {
     const stopped = await toMinor(PATCHED, inUse);
     expect(stopped).toMatchObject({ code: 1, text: PATCHED });
     expectShown("docs/guides/upgrades.md", stopped.stderr, "Nothing was written");
     const said = expect.stringContaining("sso:alice has requested servicecidrs of networking.k8s.io/v1beta1");
     expect(await toMinor(PATCHED, inUse, "--ignore-removed-apis")).toMatchObject({ ...written, said });
-    expect(await toMinor(PATCHED.replace(PIN, OLD_PIN), inUse)).toMatchObject({ ...written, said });
     expect((await toMinor(PATCHED, { audit: [...DEFAULTS.audit, [150, request("ci")]] })).code).toBe(1);
   });
 

@@ -288,7 +288,7 @@ describe("a PodRole for a bucket of the program", () => {
   interface Case {
     readonly account?: object;
     readonly network?: object;
-    readonly requirements?: "0.3.0";
+    readonly hasExistingVpc?: true;
     readonly bucket?: s3.BucketArgs;
     readonly lacksProvider?: true;
   }
@@ -305,7 +305,7 @@ describe("a PodRole for a bucket of the program", () => {
         endpoints: planVpcEndpoints(changed),
         buckets: trackBucketsCreatedByProgram(base.aws, account.region),
         deployPermissions: account.deployPermissions,
-        requirements: given.requirements ?? ("0.4.0" as const),
+        hasExistingVpc: given.hasExistingVpc ?? false,
       };
       const args = { cluster: { ...base, applications }, namespace: "shop", serviceAccount: "web" };
       new s3.Bucket("shop", { bucket: "shop", ...given.bucket }, given.lacksProvider ? {} : { provider: base.aws });
@@ -330,10 +330,10 @@ describe("a PodRole for a bucket of the program", () => {
     expect(await create({ account, network })).toBeUndefined();
   });
 
-  it("fails for the endpoint only in the home region, and from the pin 0.4.0", async () => {
+  it("fails for the endpoint only in the home region, and not in an existing VPC", async () => {
     const account = { deployPermissions, podPermissions };
     expect(await readError({ account })).toContain("workloadBuckets:");
-    expect(await create({ account, requirements: "0.3.0" })).toHaveLength(1);
+    expect(await create({ account, hasExistingVpc: true })).toHaveLength(1);
     expect(await create({ account, bucket: { region: "us-east-1" } })).toHaveLength(1);
   });
 

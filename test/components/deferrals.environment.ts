@@ -21,16 +21,25 @@ let before: readonly DeployedResource[];
 let after: readonly DeployedResource[];
 let withSecrets: PulumiStateForPolicies;
 
+/** Returns what a resource is in an environment that was deployed without Envoy's drain. */
+function removeDrain(resource: DeployedResource): readonly DeployedResource[] {
+  const { urn, inputs } = resource;
+  if (/Service::.*-gateway-health$/.test(urn)) return [];
+  if (urn.includes("Workers::")) return [{ ...resource, outputs: {} }];
+  if (urn.includes("Gateway::")) return [{ ...resource, inputs: { spec: { listeners: [{ name: "https" }] } } }];
+  if (!urn.endsWith("TargetGroup::web-load-balancer")) return [resource];
+  return [{ ...resource, inputs: { ...(inputs as object), healthCheck: { port: "8443" } } }];
+}
+
 beforeAll(async () => {
-  const older = changeStackFileSection(stackFile, "requirements", { version: "0.4.0" });
-  before = (await recordStackFile(older)).deployment.deployment.resources;
   const recorded = await recordStackFile(stackFile);
   after = recorded.deployment.deployment.resources;
+  before = after.flatMap(removeDrain);
   withSecrets = recorded.withSecrets;
 });
 
 test.each([
-  ["the pin is being raised", true, /./, 0],
+  ["the drain is being added", true, /./, 0],
   ["an earlier worker is left", true, /TargetGroup::/, 1],
   ["the workers' update was held back or has failed", true, /TargetGroup::|Workers::/, 0],
   ["the Service is missing", true, /TargetGroup::|Service::/, 0],

@@ -7,7 +7,6 @@ function build(exposure: "networks" | "internet", hostedZoneId?: string) {
   const config = createStackConfig({ applications: { exposure, cidrs: [] } });
   const [applications] = planGateways({
     ...config,
-    requirements: { version: "0.5.0" },
     applications: { ...config.applications, ...(hostedZoneId === undefined ? {} : { hostedZoneId }) },
   });
   if (applications === undefined) throw new Error("nobody reaches applications");

@@ -304,20 +304,6 @@ describe("Workers", () => {
     }
   });
 
-  it("keeps the autoscaler from a pool's unready workers while it removes those of another pool", async () => {
-    const workers = [
-      { ...pool, name: "general", autoHeal: true },
-      { ...pool, name: "ingress" },
-    ];
-    const recording = await build({ ...config, workers, requirements: { version: "0.4.0" } });
-    expect(recording.inputs(GROUP, "workers-general-a")["tags"]).toContainEqual({
-      key: "k8s.io/cluster-autoscaler/node-template/autoscaling-options/scaledownunreadytime",
-      value: "87600h",
-      propagateAtLaunch: false,
-    });
-    expect(JSON.stringify(recording.inputs(GROUP, "workers-ingress-a"))).not.toContain("autoscaling-options");
-  });
-
   it.each([2, 3])("stays within the 50 tags of a group, with 40 custom tags and %i labels", async (count) => {
     const createMap = (length: number) => Object.fromEntries(Array.from({ length }, (_, index) => [`k${index}`, "v"]));
     const workers = [{ ...pool, name: "general", labels: createMap(count) }];

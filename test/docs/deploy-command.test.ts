@@ -1,4 +1,4 @@
-/** Below the pin 0.8.0, plain `pulumi up` runs no policy in `palisade shell`. So nothing may send users to it. */
+/** Outside `palisade shell`, plain `pulumi up` runs no policy. So nothing may send users to it. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";

@@ -240,8 +240,6 @@ describe("event rules", () => {
     expect(read("deploy")).toEqual(["bundle-read"]);
     expect([read("deploy", oidc), read("talosconfig"), read("etcd-backup")]).toEqual([[], [], []]);
     expect([read("talos-admin"), read("pod-logs", oidc)]).toEqual([["secret-read"], ["secret-read"]]);
-    const { rules } = planAudit({ ...prodConfig, requirements: { version: "0.3.0" } });
-    expect(rules.map(({ key }) => key)).not.toContain("bundle-read");
   });
 
   it("report threats with a GuardDuty severity of medium or higher", () => {

@@ -34,7 +34,6 @@ const mirrorAt = (host: string) => ({
 
 function load(keys: object): StackConfig {
   const isolated = {
-    "requirements.version": "0.5.0",
     "network.mode": "isolated",
     "access.transitGatewayId": "tgw-0a1b2c3d4e5f60718",
     ...mirrorAt("mirror.example.com"),

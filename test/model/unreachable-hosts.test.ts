@@ -4,11 +4,11 @@ import { buildPlan, planProblems } from "../../model/plan";
 import { toFlatConfigMap } from "../support/config/arbitrary";
 import { createEditedSample } from "../support/config/sample";
 
-function evaluate(keys: object, pin = "0.4.0"): string {
-  const values = toFlatConfigMap(createEditedSample(Object.entries({ "requirements.version": pin, ...keys })));
+function evaluate(keys: object): string {
+  const values = toFlatConfigMap(createEditedSample(Object.entries(keys)));
   try {
     const { config } = checkConfig({ environment: "staging", values, isSecret: () => false }, planProblems);
-    const warnings = buildPlan(config).warnings.filter((one) => /hides|be reached|port 53/.test(one));
+    const warnings = buildPlan(config).warnings.filter((one) => /hides|be reached/.test(one));
     return warnings.map((one) => `warning ${one}`).join("\n");
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
@@ -41,14 +41,13 @@ it.each<[object, string]>([
   [{ ...open(443), ...signOnAt("10.50.0.5") }, "control plane nodes: port 443 is closed at their route table"],
   [cloneFrom("oci://10.50.0.5"), "control plane nodes: port 443 is closed at their route table"],
   [pullFrom("images.example.com:5000"), "port 5000 is closed at their security group"],
-])("rejects %j, and warns under an older pin", (keys, reason) => {
+])("rejects %j", (keys, reason) => {
   expect(evaluate(keys)).toMatch(new RegExp(`^error .*${reason}.*$`));
-  expect(evaluate(keys, "0.3.0")).toMatch(new RegExp(`^warning .*${reason}.*$`));
 });
 
 it.each([{ additionalNames: [{ name: "example.com" }] }, { secondGateway: { domain: "in.example.com" } }])(
   "rejects a zone that hides %j",
-  (more) => expect(evaluate({ ...ZONE, ...serve(more) }, "0.2.0")).toMatch(/^error .*hides names of/m),
+  (more) => expect(evaluate({ ...ZONE, ...serve(more) })).toMatch(/^error .*hides names of/m),
 );
 
 it.each<[object, string]>([
@@ -67,12 +66,7 @@ it.each<object>([
   open(53),
 ])("accepts %j", (keys) => expect(evaluate(keys)).toBe(""));
 
-it("rejects a repository that only workers reach from the pin 0.5.0 on", () => {
+it("rejects a repository that only workers reach", () => {
   const keys = { ...open(443), ...cloneFrom("https://10.50.0.5") };
-  expect(evaluate(keys, "0.5.0")).toMatch(/^error .*Flux runs on control plane nodes/);
-  expect(evaluate(keys, "0.4.0")).toMatch(/^warning .*Flux runs on control plane nodes/);
-});
-
-it("warns of DNS servers that an older pin closes to the control plane", () => {
-  expect(evaluate(open(53), "0.3.0")).toMatch(/^warning .*port 53 only to workers/);
+  expect(evaluate(keys)).toMatch(/^error .*Flux runs on control plane nodes/);
 });

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { buildLambdaBundle } from "../../operations/bundle";
 import { getLambdaBundlePath } from "../../operations/bundle-file";
-import { REQUIREMENTS } from "../../policy/requirements";
 
 it("contains the bundle, is built again if it's missing, and has the same name for the same code", () => {
   const first = getLambdaBundlePath();
@@ -11,9 +10,4 @@ it("contains the bundle, is built again if it's missing, and has the same name f
   rmSync(join(PALISADE_ROOT, first));
   expect(getLambdaBundlePath()).toBe(first);
   expect(readFileSync(join(PALISADE_ROOT, first), "utf8") === buildLambdaBundle()).toBe(true);
-});
-
-it("lacks the table of requirements, so that a new or reworded row updates no function", () => {
-  const code = readFileSync(join(PALISADE_ROOT, getLambdaBundlePath()), "utf8");
-  expect(code.includes(REQUIREMENTS.removedApis.rejects)).toBe(false);
 });

@@ -81,9 +81,7 @@ describe("status", () => {
     kubernetes: "v1.34.3",
   };
   const findRow = (name: string, health: Partial<HealthCheckResult>): StatusRow | undefined =>
-    buildHealthRows({ status, errors: [], ...health }, { now: NOW, isEnforced: false }).find(
-      (row) => row.name === name,
-    );
+    buildHealthRows({ status, errors: [], ...health }, NOW).find((row) => row.name === name);
 
   test.each(HEALTH_ALARMS.filter(({ row }) => row))("$row fails at the threshold of $key", (alarm) => {
     const read = (value: number) =>
@@ -127,9 +125,9 @@ describe("status", () => {
       "Talos support ends with Talos 1.16, due 2027-04",
       "Kubernetes support ended 2026-10-27",
       expect.stringContaining(`Kubernetes ${findNewerPatchRelease("kubernetes", "1.34.3")}`),
-      "this fails from requirements.version 0.5.0",
+      expect.stringContaining("upgrades.md#end-of-support"),
     ]);
-    expect(findRow("versions", {})?.state).toBe("ok");
+    expect(findRow("versions", {})?.state).toBe("failed");
   });
 
   test("versions says that a newer version needs a newer Palisade", () => {

@@ -7,7 +7,7 @@ import { findIamProblems } from "../../model/iam/iam-problems";
 import { buildArn } from "../../model/names";
 import { buildPlan } from "../../model/plan";
 import { SECRETS_BUNDLE_NAME_PREFIX } from "../../model/secrets";
-import { planTalosAccess, warnOfWildcardsAcrossRolePaths } from "../../model/talos-access";
+import { planTalosAccess } from "../../model/talos-access";
 import type { TalosRoleHolders } from "../../model/talos-roles";
 import { buildIdentityProofTextToSign, issueClientCertificate } from "../../operations/certificates/issue";
 import type { LogEntry } from "../../operations/log";
@@ -133,15 +133,15 @@ describe("a certificate's name", () => {
     "role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_SRE_*",
   ];
 
-  function configure(version: "0.4.0" | "0.5.0", readers = READERS): StackConfig {
+  function configure(readers = READERS): StackConfig {
     const lists = { admin: [`${IAM}user/alice`], reader: readers.map((name) => IAM + name) };
     const access = { ...prodConfig.access, talos: { ...prodConfig.access.talos, ...lists } };
-    return { ...prodConfig, access, requirements: { version } };
+    return { ...prodConfig, access };
   }
 
-  async function askAs(arn: string, version: "0.4.0" | "0.5.0") {
+  async function askAs(arn: string) {
     CALLERS["named"] = arn;
-    const holders = JSON.parse(planTalosAccess(configure(version)).variables["ROLE_HOLDERS"] ?? "") as TalosRoleHolders;
+    const holders = JSON.parse(planTalosAccess(configure()).variables["ROLE_HOLDERS"] ?? "") as TalosRoleHolders;
     return (await asked({ person: proof("named") }, holders)).records;
   }
 
@@ -151,9 +151,8 @@ describe("a certificate's name", () => {
     `${STS}assumed-role/AWSReservedSSO_SRE_0123456789abcdef/sam@example.com`,
     `${STS}assumed-role/palisade-prod-deploy/pipeline`,
   ])("may be %s", async (arn) => {
-    const [record] = await askAs(arn, "0.5.0");
+    const [record] = await askAs(arn);
     expect(record).toMatchObject({ what: "issued", person: arn });
-    expect(record).not.toHaveProperty("warning");
   });
 
   it.each([
@@ -165,37 +164,24 @@ describe("a certificate's name", () => {
     `${STS}federated-user/staff/a.b`,
     `${STS}assumed-role/developers-old/bob`,
     `${STS}assumed-role/palisade-prod-bastion/AWSReservedSSO_SRE_0`,
-  ])("is not %s, which only causes a warning below the pin 0.5.0", async (arn) => {
+  ])("is not %s", async (arn) => {
     const problem = expect.stringContaining(`${arn} is not in access.talos.reader`);
-    expect(await askAs(arn, "0.5.0")).toMatchObject([{ what: "refused", reason: problem }]);
-    expect(await askAs(arn, "0.4.0")).toMatchObject([{ what: "issued", warning: problem }]);
+    expect(await askAs(arn)).toMatchObject([{ what: "refused", reason: problem }]);
   });
 
-  it.each(["0.4.0", "0.5.0"] as const)("from a list that is too long for Lambda is a warning at %s", (version) => {
-    const config = configure(
-      version,
-      [..."abcdef"].map((letter) => `user/${letter.repeat(120)}`),
-    );
+  it("from a list that is too long for Lambda is a warning", () => {
+    const config = configure([..."abcdef"].map((letter) => `user/${letter.repeat(120)}`));
     const { talosAccess, warnings } = buildPlan(config);
     expect(findIamProblems(config)).toEqual([]);
     expect(warnings).toContainEqual(expect.stringContaining("palisade:access.talos: exceeds 700 characters"));
     expect(talosAccess.variables).not.toHaveProperty("ROLE_HOLDERS");
   });
 
-  it("that a wildcard may match only by its path is a warning below the pin 0.5.0", () => {
-    expect(buildPlan(configure("0.4.0", ["role/ops*"])).warnings).toContainEqual(
-      expect.stringMatching(/^palisade:access.talos.reader: .* not across its path, got ".*role\/ops\*"/),
-    );
-    for (const readers of [READERS, ["role/ops*", "role/ops/*"], ["user/ops*", "role/ops*/admin", "role/*-ops"]])
-      expect(warnOfWildcardsAcrossRolePaths(configure("0.4.0", readers))).toEqual([]);
-    expect(warnOfWildcardsAcrossRolePaths(configure("0.5.0", ["role/ops*"]))).toEqual([]);
-  });
-
   it.each([1, 30])("from the longest list of %i fits into Lambda's 4 KB during a rotation", async (count) => {
     const account = { ...prodConfig.account, region: "us-gov-west-1" };
     const configureLongest = (length: number): StackConfig => {
       const readers = [`user/${"a".repeat(length)}`, ...Array<string>(count - 1).fill("user/b")];
-      return { ...configure("0.4.0", readers), account, environment: "e".repeat(30) };
+      return { ...configure(readers), account, environment: "e".repeat(30) };
     };
     let length = 700;
     while (length > 0 && !("ROLE_HOLDERS" in planTalosAccess(configureLongest(length)).variables)) length -= 1;

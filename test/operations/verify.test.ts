@@ -12,7 +12,6 @@ import {
   verifyDefaultDenyPolicy,
   verifyGatewayHealthAndAccessLogs,
 } from "../../operations/verify/checks";
-import type { RequirementsVersion } from "../../policy/requirements";
 import { readTestStackFile } from "../support/stack/test-environments";
 
 interface StoredObject {
@@ -72,7 +71,6 @@ jest.mock("node:timers/promises", () => ({
 }));
 
 const ACCEPTED = { "palisade/verify": "accepted" };
-const WARNING = "warning (fails from the pin 0.5.0): ";
 const stackFile = readTestStackFile("prod");
 const { config: prod, plan } = validateAndPlanEnvironment({
   ...stackFile,
@@ -86,7 +84,6 @@ const { config: prod, plan } = validateAndPlanEnvironment({
     }),
   },
 });
-const pinTo = (version: RequirementsVersion): StackConfig => ({ ...prod, requirements: { version } });
 
 function buildContext(config: StackConfig, seconds = 1): VerifyContext {
   const controlPlanes: VerifyContext["controlPlanes"] = [{ address: "192.0.2.1" }];
@@ -129,30 +126,24 @@ describe("the comparison of admission with the plan", () => {
 
   const verify = (config: StackConfig) => verifyAdmissionMatchesPlan(buildContext(config));
 
-  /** Expects that a change to the cluster causes a problem that warns below the pin 0.5.0 and fails from it. */
+  /** Expects that a change to the cluster causes a problem that fails the check. */
   async function expectProblem(cause: () => void, problem: string): Promise<void> {
-    for (const pin of ["0.4.0", "0.5.0"] as const) {
-      deploy(pinTo(pin));
-      cause();
-      const [hasPassed, seen] = await verify(pinTo(pin));
-      const start = pin === "0.5.0" ? problem : `${WARNING}${problem}`;
-      expect([hasPassed, seen.slice(0, start.length)]).toEqual([pin !== "0.5.0", start]);
-      expect(seen).toMatch(new RegExp(`run .*--refresh;.* pin ${pin}`));
-    }
+    deploy(prod);
+    cause();
+    const [hasPassed, seen] = await verify(prod);
+    expect([hasPassed, seen.slice(0, problem.length)]).toEqual([false, problem]);
+    expect(seen).toMatch(/run .*--refresh/);
   }
 
-  test.each(["0.2.0", "0.4.0", "0.5.0", "0.6.0"] as const)(
-    "passes for the plan of the pin %s, and names it",
-    async (pin) => {
-      const config: StackConfig = { ...pinTo(pin), kubernetes: { ...prod.kubernetes, version: "1.36.2" } };
-      deploy(config);
-      expect(mockStored.map(({ kind }) => kind)).toContain("MutatingAdmissionPolicy");
-      expect(await verify(config)).toEqual([
-        true,
-        expect.stringMatching(new RegExp(`^${mockStored.length} policies and bindings; pin ${pin}`)),
-      ]);
-    },
-  );
+  test("passes for the plan", async () => {
+    const config: StackConfig = { ...prod, kubernetes: { ...prod.kubernetes, version: "1.36.2" } };
+    deploy(config);
+    expect(mockStored.map(({ kind }) => kind)).toContain("MutatingAdmissionPolicy");
+    expect(await verify(config)).toEqual([
+      true,
+      expect.stringMatching(new RegExp(`^${mockStored.length} policies and bindings`)),
+    ]);
+  });
 
   const outsideSystem = { key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kube-system"] };
   const selectObjects = (matchLabels: object): object => ({
@@ -185,25 +176,12 @@ describe("the comparison of admission with the plan", () => {
     }, `missing: ${subjects}; run `);
   });
 
-  test.each([
-    ["0.5.0", true, "not deployed"],
-    ["0.6.0", false, "missing"],
-  ] as const)("requires a policy of 0.6.0 only from that pin: %s", async (pin, hasPassed, title) => {
-    const name = "service-account-tokens-expire";
-    deploy(pinTo(pin));
-    mockStored = mockStored.filter(({ metadata }) => metadata.name !== name);
-    expect(await verify(pinTo(pin))).toEqual([
-      hasPassed,
-      expect.stringContaining(`${title}: policy ${name}, binding ${name};`),
-    ]);
-  });
-
   test("finds that the API server has no admission policies", async () => {
     await expectProblem(() => mockStored.splice(0), "missing: policy ");
   });
 
   test("says how to accept a program's change, and then still names it, and accepts no other", async () => {
-    const config = pinTo("0.5.0");
+    const config = prod;
     deploy(config);
     edit(BINDING, { matchResources: { namespaceSelector: exemptShop } });
     expect(await verify(config)).toEqual([
@@ -211,28 +189,25 @@ describe("the comparison of admission with the plan", () => {
       expect.stringContaining("if your program changes one, label it palisade/verify=accepted"),
     ]);
     find(BINDING).metadata.labels = ACCEPTED;
-    const accepted = `accepted: binding ${NAME} (matchResources.namespaceSelector); pin 0.5.0`;
+    const accepted = `accepted: binding ${NAME} (matchResources.namespaceSelector)`;
     expect(await verify(config)).toEqual([true, expect.stringContaining(`policies and bindings; ${accepted}`)]);
     edit(POLICY, { failurePolicy: "Ignore" });
     expect(await verify(config)).toEqual([false, expect.stringContaining(`changed: policy ${NAME} (failurePolicy);`)]);
   });
 
-  test("names what only warns, is absent or is weaker under the pin", () => {
-    const destinations = [{ name: "db", cidrs: ["10.99.0.0/24"], ports: [5432], protocol: "tcp" }];
-    const config = { ...pinTo("0.3.0"), network: { ...prod.network, destinations } } as unknown as StackConfig;
-    expect(describeEnforcement(config)).toEqual([
-      "pin 0.3.0",
-      expect.stringMatching(/^only warn: .*pods-stay-off-control-plane-nodes/),
-      expect.stringMatching(/^absent under this pin: .*other-namespaces-reach-no-destination/),
-      expect.stringMatching(/^changed by a higher pin: .*ResourceQuota quota/),
-    ]);
-    expect(describeEnforcement(prod).join()).not.toMatch(/pods-stay-off-control-plane-nodes|absent|changed/);
+  test("names what only warns", () => {
+    const withSources = (images: readonly string[]) => ({
+      ...prod,
+      applications: { ...prod.applications, images: [...images] },
+    });
+    expect(describeEnforcement(withSources([]))).toEqual(["only warn: images-need-a-known-source"]);
+    expect(describeEnforcement(withSources(["ghcr.io/example/"]))).toEqual([]);
   });
 });
 
 describe("the check of default deny", () => {
   const metadata = { name: "all", namespace: "shop" };
-  const verify = (pin: RequirementsVersion) => verifyDefaultDenyPolicy(buildContext(pinTo(pin)));
+  const verify = () => verifyDefaultDenyPolicy(buildContext(prod));
   const PROBED = "default deny works in a test namespace";
   const ADVICE =
     "limit such rules to peers or ports, or accept them by labeling the Namespace (or cluster-wide policy) with palisade/verify=accepted";
@@ -264,22 +239,21 @@ describe("the check of default deny", () => {
         spec: { ingress: [{ fromEndpoints: [{}] }] },
       },
     ],
-  ])("finds %s, only warns until the pin 0.5.0, and still runs the probe", async (found, policy) => {
+  ])("finds %s, and still runs the probe", async (found, policy) => {
     mockStored = [policy];
     const seen = `everything is allowed by ${found}; ${ADVICE}; ${PROBED}`;
-    expect(await verify("0.5.0")).toEqual([false, seen]);
-    expect(await verify("0.4.0")).toEqual([true, `${WARNING}${seen}`]);
+    expect(await verify()).toEqual([false, seen]);
   });
 
-  test.each(["0.4.0", "0.5.0"] as const)("names what a Namespace's label accepts under the pin %s", async (pin) => {
+  test("names what a Namespace's label accepts", async () => {
     mockStored = [allowAll, buildNamespace("shop", ACCEPTED)];
-    expect(await verify(pin)).toEqual([true, `accepted: ${FOUND}; ${PROBED}`]);
+    expect(await verify()).toEqual([true, `accepted: ${FOUND}; ${PROBED}`]);
   });
 
   test("accepts a cluster-wide policy by its own label", async () => {
     const spec = { egress: [{ toEntities: ["all"] }] };
     mockStored = [{ kind: "CiliumClusterwideNetworkPolicy", metadata: { name: "all", labels: ACCEPTED }, spec }];
-    expect(await verify("0.5.0")).toEqual([
+    expect(await verify()).toEqual([
       true,
       `accepted: everything is allowed by CiliumClusterwideNetworkPolicy all (egress); ${PROBED}`,
     ]);
@@ -291,7 +265,7 @@ describe("the check of default deny", () => {
       buildNamespace("blog", ACCEPTED),
       buildNamespace("shop", { "palisade/verify": "no" }),
     ];
-    expect(await verify("0.5.0")).toEqual([false, `${FOUND}; ${ADVICE}; ${PROBED}`]);
+    expect(await verify()).toEqual([false, `${FOUND}; ${ADVICE}; ${PROBED}`]);
   });
 
   test("keeps its findings if the probe can't run, and is undecided only if none of them fails", async () => {
@@ -299,12 +273,13 @@ describe("the check of default deny", () => {
     mockDelay = 60_000;
     jest.spyOn(Date, "now").mockImplementation(() => mockNow);
     const seen = `${FOUND}; ${ADVICE}; the test pod did not finish within 1 s`;
-    expect(await verify("0.5.0")).toEqual([false, expect.stringContaining(seen)]);
-    expect(await verify("0.4.0")).toEqual(["unknown", expect.stringContaining(`${WARNING}${seen}`)]);
+    expect(await verify()).toEqual([false, expect.stringContaining(seen)]);
+    mockStored = [];
+    expect(await verify()).toEqual(["unknown", expect.stringContaining("the test pod did not finish within 1 s")]);
   });
 
   describe("with network.defaultDeny", () => {
-    const config = { ...pinTo("0.7.0"), network: { ...prod.network, defaultDeny: true } };
+    const config = { ...prod, network: { ...prod.network, defaultDeny: true } };
     const manual = [buildNamespace("manual", {}), { kind: "Pod", metadata: { name: "a", namespace: "manual" } }];
 
     test("lists the namespaces that it would cut off until it is deployed", async () => {
@@ -338,7 +313,7 @@ describe("the check of default deny", () => {
       { kind: "CiliumNetworkPolicy", metadata, spec: { ingress: [{}, { fromEndpoints: [{}] }] } },
       { kind: "NetworkPolicy", metadata: { ...metadata, namespace: "kube-system" }, spec: { egress: [{}] } },
     ];
-    expect(await verify("0.5.0")).toEqual([true, "default deny works in a test namespace"]);
+    expect(await verify()).toEqual([true, "default deny works in a test namespace"]);
   });
 });
 

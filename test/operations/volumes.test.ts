@@ -3,7 +3,6 @@ import { getClusterTags } from "../../model/names";
 import { buildPlan } from "../../model/plan";
 import { chooseVolumeOrSnapshotForPvc } from "../../operations/volumes/choice";
 import type { EbsVolumeOrSnapshot } from "../../operations/volumes/sources";
-import { REQUIREMENTS_VERSIONS, type RequirementsVersion } from "../../policy/requirements";
 import { prodConfig } from "../support/model/environments";
 import { buildSource as build } from "./memory-cluster";
 
@@ -40,26 +39,22 @@ test.each([
 });
 
 describe("the StorageClass scratch", () => {
-  const findClass = (name: string, version: RequirementsVersion) =>
-    planVolumeClasses({ ...prodConfig, requirements: { version } }).objects.find(
+  const findClass = (name: string) =>
+    planVolumeClasses(prodConfig).objects.find(
       ({ kind, metadata }) => kind === "StorageClass" && metadata.name === name,
     );
 
-  test.each(["0.2.0", "0.3.0", "0.4.0"] as const)("leaves its name to users under the pin %s", (version) => {
-    expect(findClass("scratch", version)).toBeUndefined();
-  });
-
   test("adds only the tag that lets the driver delete a volume", () => {
-    const parameters = findClass("encrypted", "0.5.0")?.["parameters"] as object;
+    const parameters = findClass("encrypted")?.["parameters"] as object;
     expect(parameters).not.toHaveProperty("tagSpecification_1");
-    expect(findClass("scratch", "0.5.0")?.["parameters"]).toEqual({
+    expect(findClass("scratch")?.["parameters"]).toEqual({
       ...parameters,
       tagSpecification_1: "palisade:disposable=true",
     });
   });
 
-  test.each(REQUIREMENTS_VERSIONS)("doesn't change which volumes get snapshots under the pin %s", (version) => {
-    const { backups } = buildPlan({ ...prodConfig, requirements: { version } });
+  test("doesn't change which volumes get snapshots", () => {
+    const { backups } = buildPlan(prodConfig);
     expect(backups?.volumes.targetTags).toEqual(getClusterTags(prodConfig));
   });
 });

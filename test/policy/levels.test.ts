@@ -19,7 +19,6 @@ import { createResource, createState } from "../support/policy/fixture";
 const createTestPolicy = (name: string, facts: Partial<ResourceScopedPolicy> = {}): ResourceScopedPolicy => ({
   id: "CMP-09",
   name,
-  since: "0.2.0",
   statement: "Holds",
   severity: "high",
   level: "mandatory",
@@ -107,7 +106,6 @@ describe("the verdict", () => {
     assumed: 0,
     "not-applicable": 0,
     disabled: 0,
-    deferred: 0,
   };
 
   it("passes with policies lowered to advice, and doesn't count them as passed", () => {

@@ -3,7 +3,6 @@
 import type { PolicySummary } from "../../cli/evaluate/evaluation";
 import type { PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalog";
-import type { PolicyDefinition } from "../../policy/definition";
 import { readBehavior, replayBehavior } from "../e2e/providers/provider-behavior";
 import { EditableState, getNonPassingOutcomes, getRecordedState } from "../support/policy/recorded-states";
 import { evaluateWithSuppressions } from "../support/policy/suppressed-evaluation";
@@ -12,18 +11,7 @@ import { ADMISSION_WARNING_MUTATION } from "./mutations/kubernetes";
 import { UNMET_NEED_MUTATION } from "./mutations/needs";
 import { OPTIONAL_PART_MUTATION } from "./mutations/various";
 
-/** Makes a resource policy throw if it returns `since`, which only the gate would respect, and not the pack. */
-function forbidSince(policy: PolicyDefinition): PolicyDefinition {
-  if (policy.scope === "stack") return policy;
-  const evaluate: typeof policy.evaluate = (resource) => {
-    const results = policy.evaluate(resource);
-    expect(results.filter(({ since }) => since !== undefined)).toEqual([]);
-    return results;
-  };
-  return { ...policy, evaluate };
-}
-
-const MANDATORY = POLICIES.filter(({ level }) => level === "mandatory").map(forbidSince);
+const MANDATORY = POLICIES.filter(({ level }) => level === "mandatory");
 
 /** What is not judged or only assumed passes no less: its own tests say where it is looked at. */
 function failed(results: readonly PolicySummary[]): readonly string[] {

@@ -34,6 +34,7 @@ import { SECRET } from "./machine-config-cases";
 
 const ANONYMOUS = "anonymous-requests-must-be-refused";
 const AUTHORIZATION = "authorization-must-be-by-node-and-role";
+const LISTENERS = "listeners-must-use-current-tls";
 const READABLE = "resources-must-be-in-a-form-that-rules-read";
 const TALOS_API = "talos-api-must-admit-administrators-only";
 const JOBS = ["etcd-must-be-saved-on-a-schedule", "restores-must-be-tested-on-a-schedule"];
@@ -58,6 +59,23 @@ function evaluate(changes: Partial<OwnStackArgs> = {}, ...more: readonly Untyped
     ofNode: evaluation.findings.filter(({ urn, level }) => urn.endsWith("::apply-2") && level === "mandatory"),
   };
 }
+
+it("fails the stack for a listener that forwards plain HTTP, as it does one with Environment", () => {
+  const arn = "arn:aws:elasticloadbalancing:eu-central-1:111122223333:loadbalancer/app/web/1";
+  const balancer = createResource("aws:lb/loadBalancer:LoadBalancer", "web", { arn, internal: false });
+  const listener = createResource("aws:lb/listener:Listener", "http", {
+    loadBalancerArn: arn,
+    protocol: "HTTP",
+    port: 80,
+    defaultActions: [{ type: "forward" }],
+  });
+  const policies = POLICIES.filter(({ name }) => name === LISTENERS);
+  const evaluation = evaluatePoliciesOnState(createState(...createOwnStack(DEPLOYED), balancer, listener), policies);
+  expect(evaluation).toMatchObject({
+    passed: false,
+    findings: [{ urn: listener.urn, level: "mandatory", outcome: "fail" }],
+  });
+});
 
 describe("the configuration that a node gets", () => {
   it("is the merged one, and neither a patch nor the input", () => {
@@ -212,7 +230,7 @@ describe("every policy as advisory", () => {
     callSdkHandler(policySdkServer.makeAnalyzeStackRpcFun(...args), toAnalyzeStackRequest(createState(...all)));
 
   it("passes a team's own stack, and shows its findings", () => {
-    const levels = parseEnforcementLevels(ADVISORY, POLICIES, undefined, isOwnStack({ resources }));
+    const levels = parseEnforcementLevels(ADVISORY, POLICIES, isOwnStack({ resources }));
     if ("problems" in levels) throw new Error(levels.problems.join("\n"));
     const { passed, findings } = evaluatePoliciesOnState(createState(...resources), POLICIES, undefined, levels);
     expect(passed).toBe(true);
@@ -220,7 +238,7 @@ describe("every policy as advisory", () => {
   });
 
   it.each(['{"all": "disabled"}', `{"${ANONYMOUS}": "disabled"}`])("doesn't extend to %s", (text) => {
-    expect(parseEnforcementLevels(text, POLICIES, undefined, true)).toHaveProperty("problems");
+    expect(parseEnforcementLevels(text, POLICIES, true)).toHaveProperty("problems");
   });
 
   it("lets the pack run on a team's own stack, where it reports one cause once", async () => {

@@ -10,7 +10,6 @@ import { POLICIES } from "../../policy/catalog";
 import type { PolicyDefinition, ResourceScopedPolicy, StackScopedPolicy } from "../../policy/definition";
 import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../policy/levels";
 import { mergeForPrinting, toCrossGuardPolicies } from "../../policy/pack";
-import { isEnforcedUnderRequirementsPin, NEWEST_REQUIREMENTS_PIN } from "../../policy/requirements";
 import {
   createResource,
   createState,
@@ -122,9 +121,7 @@ describe("staging", () => {
 
   it.each(["mandatory", "remediate"] as const)("gets each finding of a policy that is raised to %s", async (all) => {
     const { findings } = await analyzed(state, of("advisory"), [], { all, policies: new Map() });
-    // `all` doesn't raise a policy that is newer than the pin.
-    const pinned = of("advisory").filter(({ since }) => isEnforcedUnderRequirementsPin(since, NEWEST_REQUIREMENTS_PIN));
-    expect(findings).toEqual(listOfflineMessages(state, pinned));
+    expect(findings).toEqual(listOfflineMessages(state, of("advisory")));
   });
 
   describe("without the rules of a former administrators' network", () => {
@@ -269,7 +266,6 @@ describe("a file that becomes an object", () => {
 describe("an error inside a rule", () => {
   const facts = {
     id: "CMP-09",
-    since: "0.2.0",
     statement: "Breaks",
     severity: "low",
     level: "mandatory",

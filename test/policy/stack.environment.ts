@@ -37,9 +37,7 @@ describe.each(
     expect(verdict.findings.filter(({ level }) => level === "mandatory")).toEqual([]);
     expect(verdict.passed).toBe(true);
     const absent = listInapplicablePolicies(environment);
-    // A policy of the next release is advisory under the samples' pin.
-    const enforced = absent.filter((name) => verdict.rules.some((one) => one.policy === name && !one.deferred));
-    expect(Object.keys(getNonPassingOutcomes(verdict.rules)).sort()).toEqual(enforced.sort());
+    expect(Object.keys(getNonPassingOutcomes(verdict.rules)).sort()).toEqual(absent.toSorted());
     for (const { policy, level, checked, passed, outcome } of verdict.rules) {
       if (absent.includes(policy) || outcome === "suppressed") continue;
       // The samples have no GPU pool, and no objects of their own.
@@ -66,10 +64,6 @@ test("the accepted findings are valid", () => {
 test("a stack without anything to evaluate doesn't pass", () => {
   const verdict = evaluatePoliciesOnState({ deployment: { resources: [] } });
   expect(verdict).toMatchObject({ passed: false, findings: [] });
-  // Without a pin, the stack has the oldest. It concerns an advisory policy only up to 0.5.0.
-  const deferred = POLICIES.filter(
-    ({ since, level }) => since !== "0.2.0" && (level === "mandatory" || since <= "0.5.0"),
-  );
   expect(verdict.counts).toEqual({
     rules: POLICIES.length,
     pass: 0,
@@ -78,10 +72,9 @@ test("a stack without anything to evaluate doesn't pass", () => {
     advice: 0,
     assumed: 0,
     suppressed: 0,
-    "not-applicable": POLICIES.length - deferred.length,
+    "not-applicable": POLICIES.length,
     disabled: 0,
     lowered: 0,
-    deferred: deferred.length,
   });
 });
 

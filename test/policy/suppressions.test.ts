@@ -16,7 +16,6 @@ const createTestPolicy = (
   ...POLICY_METADATA,
   id,
   name,
-  since: "0.2.0",
   severity,
   scope: "resource",
   types: ["test:a/b:C"],
@@ -247,7 +246,7 @@ describe("a verdict", () => {
   });
 
   it("says why an entry doesn't apply to the critical policy of an item that has others too", () => {
-    const critical = { ...createTestPolicy("copies-must-exist", "critical"), since: "0.4.0" as const };
+    const critical = createTestPolicy("copies-must-exist", "critical");
     const suppressions = parseSuppressions(file({}), [...TEST_POLICIES, critical], TODAY);
     const { passed, warnings } = evaluatePoliciesOnState(createState(FIRST_RESOURCE), [critical], suppressions);
     expect(passed).toBe(false);

@@ -15,6 +15,7 @@ import {
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { parseDocument } from "yaml";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { linkCheckoutAsPackage, PALISADE_NODE_ARGS } from "../../../dev/example-project";
 import { commitAll, git } from "../../support/git";
@@ -74,10 +75,10 @@ it("reports a deleted, an invalid and a changed environment together", async () 
   expect(readdirSync(at("tmp"))).toEqual([]);
 });
 
-it("fails for a base that isn't YAML although the change lowers the pin, but not for an unsupported installer", async () => {
+it("fails for a base that isn't YAML, but not for an unsupported installer", async () => {
   const file = at("Pulumi.staging.yaml");
   const repaired = readFileSync(file, "utf8");
-  writeFileSync(file, "config:\n  palisade:requirements:\n    version: 0.7.0\n  palisade:network: [\n");
+  writeFileSync(file, "config:\n  palisade:network: [\n");
   writeFileSync(at("yarn.lock"), "");
   commitAll(root);
   writeFileSync(file, repaired);
@@ -88,12 +89,15 @@ it("fails for a base that isn't YAML although the change lowers the pin, but not
   expect([code, JSON.parse(stdout)]).toMatchObject([0, { environments: [{ status: "passed", base: "error" }] }]);
 });
 
-it("passes the repair of a base that throws under an older pin, and keeps the program's error out of the comment", async () => {
+it("passes the accepted repair of a base that throws, and keeps the program's error out of the comment", async () => {
   appendFileSync(at("index.ts"), 'throw new Error("hunter2");\n');
   commitAll(root);
   const broken = await start("gate --all --format markdown").ended;
   expect(broken).toMatchObject({ code: 2, stderr: expect.stringContaining("hunter2") });
   writeFileSync(at("index.ts"), PROGRAM);
+  const stackFile = parseDocument(readFileSync(at("Pulumi.staging.yaml"), "utf8"));
+  stackFile.setIn(["config", "palisade:protection", "acceptedChanges", "base"], "repairs the program");
+  writeFileSync(at("Pulumi.staging.yaml"), stackFile.toString());
   const repaired = await start("gate staging --against main --format markdown").ended;
   expect(repaired).toMatchObject({ code: 0, stderr: expect.stringContaining("hunter2") });
   expect(repaired.stdout).toContain("The base cannot be evaluated, so all findings count.");

@@ -34,16 +34,13 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(project, { recursive: true }));
 
-test.each([
-  ["0.2.0", "registerStackTransformation"],
-  ["0.9.0", "registerResourceTransform"],
-])("the preview warns and passes under the pin %s, with %s", (pin, register) => {
-  const file = join(project, "Pulumi.dev.yaml");
-  writeFileSync(file, readFileSync(file, "utf8").replace(/(palisade:requirements:.*?version: )[^\s}]+/s, `$1${pin}`));
-  expect(readFileSync(file, "utf8")).toContain(`version: ${pin}`);
-  writeProgram(`${register}(${REPLACING})`);
-  expect(run("preview", "dev")).toEqual({ code: 0, text: expect.stringMatching(WARNING) });
-});
+test.each(["registerStackTransformation", "registerResourceTransform"])(
+  "the preview warns and passes with %s",
+  (register) => {
+    writeProgram(`${register}(${REPLACING})`);
+    expect(run("preview", "dev")).toEqual({ code: 0, text: expect.stringMatching(WARNING) });
+  },
+);
 
 test("the comment warns of a transform that doesn't merge, and no level makes that a finding", () => {
   const baseline = join(project, "base.json");

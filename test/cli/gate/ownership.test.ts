@@ -141,11 +141,10 @@ it("releases of one name only warn if their namespaces aren't known", () => {
   expect(compare([release("a")], [release("a"), release("b")])).toMatchObject(warns(/may own too/));
 });
 
-it("without a baseline, two owners warn, and fail from the pin 0.6.0", () => {
+it("without a baseline, two owners fail", () => {
   const state = createState(CLUSTER_PROVIDER, deployment("a"), deployment("b"));
-  const evaluate = (pin: "0.5.0" | "0.6.0") => addOwnershipProblems(report([createScriptedResource("a")]), state, pin);
-  expect(evaluate("0.5.0")).toMatchObject({ passed: true, warnings: [expect.stringMatching(/^two owners: Dep/)] });
-  expect(evaluate("0.6.0")).toMatchObject({ passed: false, findings: [{ policy: "objects-must-have-one-owner" }] });
+  const evaluation = addOwnershipProblems(report([createScriptedResource("a")]), state);
+  expect(evaluation).toMatchObject({ passed: false, findings: [{ policy: "objects-must-have-one-owner" }] });
 });
 
 describe("a PodRole", () => {
@@ -179,7 +178,7 @@ describe("a PodRole", () => {
   it("must come before the workloads whose account it doesn't create", () => {
     const inputs = { ...inShop("web"), spec: { template: { spec: { serviceAccountName: "web" } } } };
     const warn = (...resources: Resources) =>
-      addOwnershipProblems(report([]), createState(CLUSTER_PROVIDER, ...role, ...resources), "0.5.0").warnings;
+      addOwnershipProblems(report([]), createState(CLUSTER_PROVIDER, ...role, ...resources)).warnings;
     expect(warn(deployment("web", {}, inputs))).toEqual([expect.stringMatching(/^Deployment web .* PodRole uploads/)]);
     expect(warn(deployment("web", { dependencies: [settings.urn] }, inputs))).toEqual([]);
     expect(warn(own(), deployment("web", {}, inputs))).toEqual([]);

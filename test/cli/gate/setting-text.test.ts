@@ -7,7 +7,6 @@ import { compareConfigurations } from "../../../model/change/compare";
 const OTHERS: SettingsByKeyPath = {
   "account.zones": ["eu-central-1a", "eu-central-1b"],
   "account.unavailableZone": "eu-central-1a",
-  "requirements.version": "0.5.0",
   alarmWebhook: null,
 };
 
@@ -73,14 +72,9 @@ it("warns that up may fail only for the direction that can fail", () => {
   expect([warns(["a", "b", "c"], ["a", "b"]), warns(["a", "b"], ["a", "b", "c"])]).toEqual([true, false]);
 });
 
-it("says that a redirect restarts the listener only under a pin without Envoy's drain", () => {
-  const restarts = (pin: string): boolean => {
-    const create = (value: boolean) => ({
-      settings: { "requirements.version": pin, "applications.redirectHttp": value },
-    });
-    return compareConfigurations(create(false), create(true)).some(({ kind }) => kind === "capacity");
-  };
-  expect([restarts("0.2.0"), restarts("0.5.0")]).toEqual([true, false]);
+it("doesn't say that a redirect restarts the listener", () => {
+  const create = (value: boolean) => ({ settings: { "applications.redirectHttp": value } });
+  expect(compareConfigurations(create(false), create(true)).map(({ kind }) => kind)).toEqual(["access"]);
 });
 
 it("says who loses the host names of a removed repository", () => {

@@ -1,6 +1,5 @@
 /** What the comment says about access, permissions, restarts and replacements. */
-import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
-import { type Commit, openPullRequest, type Program, writeBaseline } from "./pull-request";
+import { type Commit, openPullRequest, type Program } from "./pull-request";
 
 const GATEWAY = {
   exposure: "internet",
@@ -83,6 +82,20 @@ it("a team's change shows who gets what, what is deleted first, and what the dep
   expect(section("Warnings")).toContain("no IAM permissions for your aws:sqs/queue:Queue");
 });
 
+it("a pod role that can read the CA keys through a function fails, if no boundary limits it", async () => {
+  const keys = { "account.permissionsBoundaryArn": "none", "account.podBoundaryArn": "none" };
+  const program = ({ cluster, palisade }: Program): void => {
+    const namespace = new palisade.ApplicationNamespace("ci", { cluster });
+    const Statement = [
+      { Effect: "Allow", Action: "lambda:UpdateFunctionCode", Resource: "arn:aws:lambda:*:*:function:*" },
+    ];
+    const args = { cluster, namespace: "ci", serviceAccount: "ci", policy: { Version: "2012-10-17", Statement } };
+    new palisade.PodRole("ci", args, { dependsOn: [namespace] });
+  };
+  const { passed, section } = await openPullRequest({ keys, program }, { keys });
+  expect([passed, section("Findings")]).toEqual([false, expect.stringContaining("read the cluster's CA keys")]);
+});
+
 describe("a repository", () => {
   const shop = { namespace: "shop", url: "https://github.com/example/shop" };
   const wiki = { namespace: "wiki", url: "https://github.com/example/wiki", groups: { edit: ["all-staff"] } };
@@ -98,19 +111,11 @@ describe("a repository", () => {
     ]);
   });
 
-  it("beside a node agent fails from the pin 0.6.0, which replaces no node", async () => {
+  it("beside a node agent fails", async () => {
     const nodeAgents = [{ namespace: "shop", serviceAccount: "agent" }];
-    const withAgent: Commit = {
-      keys: { ...BASE.keys, "applications.nodeAgents": nodeAgents, "requirements.version": "0.5.0" },
-    };
+    const { passed, section } = await openPullRequest({ keys: { "applications.nodeAgents": nodeAgents } }, BASE);
     const finding = /flux-edit.*applications.nodeAgents.*namespace-access-must-not-lead-to-more-rights/;
-    expect(JSON.parse(await writeBaseline(withAgent))).toMatchObject({
-      passed: true,
-      findings: expect.arrayContaining([expect.objectContaining({ id: "ACC-08", deferred: "0.6.0" })]),
-    });
-    const raised = await openPullRequest({ keys: { "requirements.version": "0.6.0" } }, withAgent);
-    expect([raised.passed, raised.section("Findings")]).toEqual([false, expect.stringMatching(finding)]);
-    expect(raised.shown).toMatch(/rejects new service account tokens without an expiry.*No node is replaced/s);
+    expect([passed, section("Findings")]).toEqual([false, expect.stringMatching(finding)]);
   });
 });
 
@@ -119,21 +124,4 @@ it("a pinned image restarts its add-on", async () => {
     keys: { pins: { images: [`quay.io/cilium/cilium:v1.20.6@sha256:${"7".repeat(64)}`] } },
   });
   expect(shown).toContain("restart the pods of cilium (on each node)");
-});
-
-it("raising the pin to 0.4.0 names the evictions, and a missing pin gets the line to add", async () => {
-  const raised = await openPullRequest(
-    { keys: { "requirements.version": "0.4.0" } },
-    { keys: { "requirements.version": "0.3.0" } },
-  );
-  expect(raised.shown).toContain("evicts a new pod that writes more than 1Gi");
-  const { shown } = await openPullRequest({ keys: { requirements: undefined } });
-  expect(shown).toContain(`write \`palisade:requirements: { version: "${NEWEST_REQUIREMENTS_PIN}" }\``);
-});
-
-it("lowering the pin from 0.5.0 says that a gateway's requests can fail, and that a class is deleted", async () => {
-  const withPin = (pin: string): Commit => ({ keys: { ...PUBLIC.keys, "requirements.version": pin } });
-  const { shown } = await openPullRequest(withPin("0.4.0"), withPin("0.5.0"));
-  expect(shown).toContain("restarts Envoy without a drain");
-  expect(shown).toContain("deletes the StorageClass scratch");
 });

@@ -125,8 +125,6 @@ it("passes with a detector of the stack, assumes an existing trail, and gives ne
     buildChecklistResults(from)
       .flatMap(({ items }) => items)
       .find((item) => item.id === id)?.result;
-  // With an older pin, INF-23 is deferred.
-  stack.changeOutputs(stack.first("palisade:index:Environment"), { requirements: "0.7.0" });
   stack.add("aws:guardduty/detector:Detector", "threats", { enable: true }, {});
   const own = toReport(stack);
   expect([own.passed, getResult(own, "MON-07"), getResult(own, "INF-23")]).toEqual([true, "passed", "excepted"]);

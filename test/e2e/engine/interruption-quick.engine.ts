@@ -2,6 +2,7 @@
 import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { listPendingOperations } from "../../../cli/commands/recovery/pending";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/state";
 import { repairState } from "../../rigs/lifecycle/recovery";
 import { AccidentSite } from "./accident-site";
 import { removeStacks, succeeded } from "./engine-run";
@@ -67,11 +68,10 @@ it("keeps the live VPC if recover runs only after another up", async () => {
   await site.kill("create", vpc, "after", { parallel: 1 });
   const unused = site.read(vpc).id;
 
-  await site.configure({ requirements: { version: "0.8.0" } });
   const stopped = await site.up();
   expect(stopped.log.errors.join()).toMatch(/nothing was changed:.*Vpc::network.*npx palisade recover prod\n/s);
-  await site.configure({ requirements: { version: "0.7.0" } });
-  expect(succeeded(await site.up()).printed).toMatch(/warning: .*Vpc::network.*\n.*npx palisade recover prod\n/);
+  const accepted = await site.up({ variables: { [FORCE_ACCEPT_CHANGES_ENV_VAR]: "pending-creations" } });
+  expect(succeeded(accepted).printed).toMatch(/warning: .*Vpc::network.*\n.*npx palisade recover prod\n/);
   const live = listPendingOperations(site.stack.exported()).find(({ urn }) => urn.endsWith(vpc))?.live;
   expect(live).toEqual({ id: expect.not.stringContaining(unused), isPredecessor: false });
 

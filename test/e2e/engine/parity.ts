@@ -1,19 +1,10 @@
 /** What the engine says of a state, beside what the offline evaluator says of it, in the words of the engine. */
 
 import type { EvaluationFinding } from "../../../cli/evaluate/evaluation";
-import {
-  evaluatePoliciesOnState,
-  getStackViewForPolicies,
-  type PulumiStateForPolicies,
-} from "../../../cli/evaluate/evaluator";
+import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../../cli/evaluate/evaluator";
 import { POLICIES } from "../../../policy/catalog";
-import {
-  DEFAULT_ENFORCEMENT_LEVELS,
-  type EnforcementLevels,
-  isWarnOnlyBecauseNewerThanPin,
-} from "../../../policy/levels";
+import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../policy/levels";
 import { mergeForPrinting } from "../../../policy/pack";
-import { readRequirementsPin } from "../../../policy/stack/environment";
 import { isOwnStack } from "../../../policy/stack/origin";
 import { findSuppression } from "../../../policy/suppression-matching";
 import { PROJECT_SUPPRESSIONS } from "../../support/policy/suppressed-evaluation";
@@ -37,11 +28,8 @@ export async function compare(
   levels: EnforcementLevels = DEFAULT_ENFORCEMENT_LEVELS,
 ): Promise<Compared> {
   const { stops, violations } = await engine.analyze(state);
-  // Policies that are newer than the pin warn on standard error.
-  const pin = readRequirementsPin(getStackViewForPolicies(state));
-  const enforced = POLICIES.filter((definition) => !isWarnOnlyBecauseNewerThanPin(definition, pin, levels));
   // The pack reads the same file: what it accepts is no violation.
-  const findings = evaluatePoliciesOnState(state, enforced, undefined, levels).findings.filter(
+  const findings = evaluatePoliciesOnState(state, POLICIES, undefined, levels).findings.filter(
     (finding) => findSuppression(PROJECT_SUPPRESSIONS, finding) === undefined,
   );
   return {

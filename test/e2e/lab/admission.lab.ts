@@ -15,7 +15,6 @@ import { evaluateAdmission } from "../../../policy/admission/admission";
 import { type AdmissionUser, toServiceAccountUser } from "../../../policy/admission/objection";
 import { toPluralResourceName } from "../../../policy/admission/requests";
 import { collectKubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
-import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
 import { BareApiServer, installApiServer, NEWEST_API_SERVER, OLDEST_API_SERVER } from "../../rigs/lab/bare-api-server";
 import { builtProgram, moduleSources } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
@@ -28,7 +27,6 @@ import { stagingPlan } from "./staging";
 
 const OBJECTS = 600;
 const CONTROLLER = toServiceAccountUser("kube-system", "replicaset-controller");
-const NAMESPACE_CONTEXT = { requirements: NEWEST_REQUIREMENTS_PIN };
 
 const PREVIEWS = "*.preview.apps.example.com";
 const ABOVE_DOMAIN = "*.example.com";
@@ -129,8 +127,8 @@ const WITH_REPLICAS = [
 const CLUSTER = [
   ...plan.addOns.parts.flatMap((part) => (isHelmRelease(part) ? [] : part.objects)),
   ...planHelmAdmissionPolicies(stagingConfig),
-  ...buildNamespaceObjects({ name: "agents", podSecurity: "privileged", nodePorts: 2 }, NAMESPACE_CONTEXT),
-  ...WITH_REPLICAS.flatMap((_, index) => buildNamespaceObjects({ name: `replicas-${index}` }, NAMESPACE_CONTEXT)),
+  ...buildNamespaceObjects({ name: "agents", podSecurity: "privileged", nodePorts: 2 }, {}),
+  ...WITH_REPLICAS.flatMap((_, index) => buildNamespaceObjects({ name: `replicas-${index}` }, {})),
   ...["default", "kube-system"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
   ...BOUNDED,
   ...TEAM_POLICY,

@@ -62,7 +62,7 @@ test.each([
 ])(
   "a reported policy for %s cuts off kube-system, and neither printed form does",
   async (_, spec, finding, dropped) => {
-    const { code, text } = runGateWithPolicy(spec, "0.9.0");
+    const { code, text } = runGateWithPolicy(spec);
     expect([code, text]).toEqual([1, expect.stringContaining(finding)]);
     for (const safe of Object.values(applyAdvice(spec, text))) {
       await lab.apply(buildClusterWidePolicy(spec));

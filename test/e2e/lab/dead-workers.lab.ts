@@ -108,7 +108,7 @@ async function runUntil(isDone: () => boolean | Promise<boolean>, reconciles = t
 
 /** Returns "deployed" or Helm's error. This is the version of Helm that the lab's Kubernetes provider embeds. */
 async function upgrade(release: string, reconciles = true): Promise<string> {
-  const config = { ...enableAllAddOns(createStackConfig()), requirements: { version: "0.5.0" as const } };
+  const config = enableAllAddOns(createStackConfig());
   const args = [
     ...[
       "upgrade",

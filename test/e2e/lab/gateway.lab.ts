@@ -301,7 +301,7 @@ describe("below a reserved wildcard", () => {
     await expectStatus("public", "https://pr-2.preview.example.org", 200);
   });
 
-  test("another team can't take a name, even under a pin below 0.4.0", async () => {
+  test("another team can't take a name, even if one of the two admission policies is missing", async () => {
     const claims = [["pr-1.preview.example.org"], ["pr-3.preview.example.org"], [PREVIEWS], ["*.example.org"], []];
     const take = (namespace: string, hostnames: readonly string[]): Promise<string> =>
       lab.apply(buildRoute(`${namespace}/taken`, hostnames));
@@ -392,7 +392,7 @@ describe("another team's routes", () => {
     1_200_000,
   );
 
-  test("can't take the health check, even without host names, which a pin below 0.4.0 allows", async () => {
+  test("can't take the health check, even with a route without host names that admission has missed", async () => {
     await lab.kubectl("delete validatingadmissionpolicybinding routes-use-reserved-hostnames");
     const rules = [{ matches: [{ path: { type: "Exact", value: GATEWAY_HEALTH_CHECK_PATH }, method: "GET" }] }];
     // Admission also rejects such a route if any namespace has reserved a wildcard.

@@ -45,15 +45,25 @@ const SETTINGS = {
     ],
   },
 };
-const planPinned = (version: string) => stagingPlan(1, { ...SETTINGS, requirements: { version } });
 /** The definitions of Flux' kinds are only in its chart. */
 const listObjects = ({ addOns }: Plan) =>
   addOns.parts
     .flatMap((part) => (isHelmRelease(part) ? [] : part.objects))
     .filter(({ apiVersion }) => !apiVersion.includes(".fluxcd.io"));
-/** One test raises the pin. */
-const plan = planPinned("0.3.0");
-const objects = listObjects(plan);
+const plan = stagingPlan(1, SETTINGS);
+/** These only audit until a test enforces them, so that earlier objects can exist, and other policies answer alone. */
+const ISOLATION_POLICIES = [
+  "pods-stay-off-control-plane-nodes",
+  "anti-affinity-stays-in-its-namespace",
+  "routes-use-reserved-hostnames",
+  "routes-are-valid-for-envoy",
+  "network-policies-open-no-named-host",
+];
+const objects = listObjects(plan).map((object) =>
+  object.kind === "ValidatingAdmissionPolicyBinding" && ISOLATION_POLICIES.includes(object.metadata.name)
+    ? { ...object, spec: { ...(object["spec"] as object), validationActions: ["Audit"] } }
+    : object,
+);
 
 function buildRoute(namespace: string, hosts: readonly string[], kind = "HTTPRoute", name = "one"): object {
   const hostnames = hosts.length === 0 ? undefined : hosts.map((host) => `${host}.apps.example.com`);
@@ -199,6 +209,8 @@ describe("admission", () => {
       (await kubectl("get", "serviceaccount", "default", "--namespace=shop")).code === 0 &&
       (await kubectl("get", "clusterrole", "edit", "--output=jsonpath={.rules}")).stdout.length > 2;
     expect(await until(controlled, 120, 1)).toBe(true);
+    // A route is rejected until the quota's controller has counted routes.
+    expect(await until(async () => (await answer(buildRoute("shop", ["shop"]))) === "taken", 120, 1)).toBe(true);
     // The API server needs a moment to use new policies.
     expect(await until(async () => (await answer(deployment("ghcr.io/example/shop:latest"))) !== "taken", 60)).toBe(
       true,
@@ -438,7 +450,7 @@ describe("admission", () => {
     expect(account.stdout).toBe("false");
   });
 
-  describe("the requirements of 0.4.0", () => {
+  describe("the policies that isolate teams", () => {
     const asTeam = (namespace: string) => `--as=system:serviceaccount:${namespace}:flux`;
     const buildPolicy = (rule: object) => ({
       apiVersion: "networking.k8s.io/v1",
@@ -488,17 +500,10 @@ describe("admission", () => {
       [buildPolicy({ ports: [{ port: 1, endPort: 1024 }] }), "opens the destination mail"],
     ] as const;
 
-    test("only warn under an older pin", async () => {
-      for (const [object, message] of VIOLATIONS) {
-        const { code, stderr } = await withInput([object], "create", "--dry-run=server", asTeam("shop"));
-        expect([code, stderr]).toEqual([0, expect.stringMatching(`Warning: .*${message}`)]);
-      }
-    });
-
-    test("are enforced once the pin is raised, and earlier pods can still be changed", async () => {
+    test("reject violations, and earlier pods can still be changed", async () => {
       const earlier = { ...pod("shop", { nodeName: "a" }), metadata: { name: "earlier", namespace: "shop" } };
       expect(await apply([earlier])).toMatchObject({ code: 0 });
-      expect(await apply(listObjects(planPinned("0.4.0")))).toMatchObject({ code: 0, stderr: "" });
+      expect(await apply(listObjects(plan))).toMatchObject({ code: 0, stderr: "" });
       expect(await until(async () => (await answer(buildPolicy({}), asTeam("shop"))) !== "taken", 60, 1)).toBe(true);
       for (const [object, message] of VIOLATIONS) expect(await answer(object, asTeam("shop"))).toContain(message);
       const image = ["set", "image", "pod/earlier", `main=${IMAGE}4`, "--namespace=shop"];

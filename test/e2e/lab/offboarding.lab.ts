@@ -13,7 +13,6 @@ import { buildAuditPolicy } from "../../../model/machine/audit-policy";
 import { warnOfTokensWithoutExpiry } from "../../../operations/verify/admission";
 import { type AdmissionUser, toServiceAccountUser } from "../../../policy/admission/objection";
 import { toPluralResourceName } from "../../../policy/admission/requests";
-import type { RequirementsVersion } from "../../../policy/requirements";
 import { type ApiAnswer, BareApiServer } from "../../rigs/lab/bare-api-server";
 import { builtProgram } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
@@ -50,8 +49,8 @@ function buildObject(apiVersion: string, kind: string, name: string, fields: obj
 const sendAsMember = (method: string, path: string, body?: object): Promise<ApiAnswer> =>
   server.sendWithToken(TOKENS.member, method, path, body);
 
-function planTokenPolicy(version: RequirementsVersion): readonly KubernetesObject[] {
-  const { objects } = planAdmissionPolicies({ ...createStackConfig(), requirements: { version } });
+function planTokenPolicy(): readonly KubernetesObject[] {
+  const { objects } = planAdmissionPolicies(createStackConfig());
   return objects.filter(({ metadata }) => metadata.name === POLICY);
 }
 
@@ -82,7 +81,6 @@ beforeAll(async () => {
     bind("edit", { name: "flux-edit", namespace: "shop" }, "shop", "flux"),
     bind("cluster-admin", { name: "flux" }, "flux-system", "kustomize-controller"),
     bind("cluster-admin", { name: "controller" }, "kube-system", "deployment-controller"),
-    ...planTokenPolicy("0.5.0"),
   ];
   for (const object of objects) await create(object);
   // The role `edit` has no rules until a controller aggregates them.
@@ -108,17 +106,11 @@ describe("a token without an expiry", () => {
     return read();
   }
 
-  test("gets a warning below the pin 0.6.0", async () => {
-    await until(async () => (await tryToCreate()).warnings.length > 0, 30, 1);
-    for (const name of ["ci", "other"]) {
-      const answer = await sendAsMember("POST", SECRETS, buildSecret(name));
-      expect(answer).toMatchObject({ status: 201, warnings: [expect.stringContaining("never expires")] });
-    }
-  });
-
-  test("is rejected from that pin, also for an administrator in kube-system", async () => {
-    const [, binding] = planTokenPolicy("0.6.0") as [KubernetesObject, KubernetesObject];
-    await server.send("PATCH", `${locate(binding)}/${POLICY}`, binding);
+  test("is rejected, also for an administrator in kube-system", async () => {
+    // The next tests need Secrets that are older than the policy.
+    for (const name of ["ci", "other"])
+      expect((await sendAsMember("POST", SECRETS, buildSecret(name))).status).toBe(201);
+    for (const object of planTokenPolicy()) await create(object);
     await until(async () => (await tryToCreate()).status !== 201, 30, 1);
     expect((await tryToCreate()).message).toContain("use a projected token in a pod, or kubectl create token");
     const system = await server.send("POST", "/api/v1/namespaces/kube-system/secrets", buildSecret("new", "default"));

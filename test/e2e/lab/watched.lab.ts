@@ -227,15 +227,8 @@ describe("verify", () => {
     return (await verified(1)).rows.find((row) => row.check === check);
   }
 
-  async function reinstallAdmission(pin: string): Promise<void> {
-    await sendPlannedAdmission(site, "delete");
-    await site.configure({ "requirements.version": pin });
-    await sendPlannedAdmission(site, "apply");
-  }
-
   afterAll(async () => {
     await sendPlannedAdmission(site, "delete");
-    await site.configure({});
     // The next test needs a pod in the default namespace.
     await until(async () => (await kubectl("run", "try", `--image=${BUSYBOX}`, "--dry-run=server")) !== "", 30, 1);
   });
@@ -252,34 +245,15 @@ describe("verify", () => {
     });
   });
 
-  test("names an old pin and what only warns, and accepts the API server's defaults", async () => {
-    await reinstallAdmission("0.3.0");
+  test("accepts the API server's defaults", async () => {
+    await sendPlannedAdmission(site, "apply");
     expect(await findRow(ADMISSION)).toMatchObject({
       result: "pass",
-      seen: expect.stringMatching(
-        /^\d+ policies and bindings; pin 0.3.0; only warn: .*pods-stay-off-control-plane-nodes/,
-      ),
-    });
-  });
-
-  test("names a missing policy that is newer than that pin as not deployed", async () => {
-    await change("delete", `${POLICY},${BINDING}`, "pods-stay-off-control-plane-nodes");
-    expect(await findRow(ADMISSION)).toMatchObject({
-      result: "pass",
-      seen: expect.stringMatching(/; not deployed: policy (pods-stay-off-control-plane-nodes), binding \1;/),
-    });
-  });
-
-  test("only warns under that pin if a binding was weakened by hand", async () => {
-    await patch(BINDING, "images-need-a-version", { validationActions: ["Warn"] });
-    expect(await findRow(ADMISSION)).toMatchObject({
-      result: "pass",
-      seen: expect.stringMatching(/^warning .*changed: binding images-need-a-version \(validationActions\);/),
+      seen: expect.stringMatching(/^\d+ policies and bindings/),
     });
   });
 
   test("finds a missing binding, a narrower selector and a changed policy, and names an accepted change", async () => {
-    await reinstallAdmission("0.5.0");
     const services = "services-have-no-external-ips";
     await change("delete", BINDING, "pods-stay-off-control-plane-nodes");
     await patch(BINDING, "images-need-a-version", { matchResources: { objectSelector: { matchLabels: { a: "" } } } });

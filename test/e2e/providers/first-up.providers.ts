@@ -299,10 +299,9 @@ it("has the admission policies that verify expects, and fails verify for Falco",
     result: "FAIL",
     seen: expect.stringContaining("kube-system/falco has 0 of"),
   });
-  const pin = site.loaded.config.requirements.version.replaceAll(".", "\\.");
   expect(rows.find(({ check }) => check === "admission as planned")).toMatchObject({
     result: "pass",
-    seen: expect.stringMatching(`^[1-9]\\d* policies and bindings; pin ${pin}`),
+    seen: expect.stringMatching(/^[1-9]\d* policies and bindings/),
   });
 });
 

@@ -313,7 +313,7 @@ test.each<readonly [string, object, Flow]>([
   ["from the gateway to its backends", DNS_FOR_ALL, ["gateway", "web", 8080]],
   ["from clients to the gateway", BLOCK_CLIENTS, ["internet", "gateway", 8443]],
 ])("a policy that the gate reports drops traffic %s, and neither printed form does", (finding, spec, flow) => {
-  const { text } = runGateWithPolicy(spec, "0.9.0");
+  const { text } = runGateWithPolicy(spec);
   expect(text).toContain(finding);
   expectAll([flow], false, [buildClusterWidePolicy(spec)]);
   for (const safe of Object.values(applyAdvice(spec, text))) expectAll([flow], true, [buildClusterWidePolicy(safe)]);

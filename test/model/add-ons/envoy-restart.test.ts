@@ -15,7 +15,7 @@ import { planNetworkAcls } from "../../../model/network/network-acl";
 import { findNodePortTarget, planNetworkFlows } from "../../../model/network/ports";
 import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
 
-const config: StackConfig = { ...enableAllAddOns(createStackConfig()), requirements: { version: "0.5.0" } };
+const config: StackConfig = enableAllAddOns(createStackConfig());
 
 function resizePools(min = 2, max = 4, otherWorkers = 0): StackConfig {
   const [pool] = config.workers;
@@ -101,13 +101,6 @@ test("the health check's node port leads to another port than requests, which th
     listeners: [{ port: 8443 }, { port: 8443 }, { port: 8480 }],
   });
   expect(listFirewallPorts(config)).toEqual(expect.arrayContaining([8443, 8480]));
-});
-
-test("below the pin 0.5.0, the health check, the host firewall and Envoy's pods have no part of the drain", () => {
-  const older: StackConfig = { ...config, requirements: { version: "0.4.0" } };
-  expect(planGateways(older)).toMatchObject([{ healthCheckPort: 8443 }]);
-  expect(listFirewallPorts(older)).toEqual(listFirewallPorts(config).filter((port) => port !== 8480));
-  expect(planEnvoyRestart(older, "envoy")?.values).toEqual({ minReadySeconds: 30 });
 });
 
 describe("the sidecar, with a drain of one second", () => {

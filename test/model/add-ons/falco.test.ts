@@ -93,15 +93,6 @@ it.each<[string, Changes, string]>([
   expect(report(changes)).toBe(expected);
 });
 
-it("only logs programs from volumes and memory under an older pin", () => {
-  const pinned: StackConfig = { ...createStackConfig(), requirements: { version: "0.3.0" } };
-  expect([VOLUME, MEMORY, WRITABLE_ROOT].map((changes) => report(changes, pinned))).toEqual([
-    "log: Pod runs a program from a volume",
-    "log: Pod runs a program from memory",
-    "alarm: Pod runs a program that is not from its image",
-  ]);
-});
-
 it("loads the maintained rules only on request, before the other files, and then reports every matching rule", () => {
   const readSettings = (maintainedRules?: boolean) =>
     planFalco({ ...createStackConfig(), addOns: { falco: omitUndefined({ maintainedRules }) } }).values["falco"];

@@ -9,7 +9,7 @@ import { toFlatConfigMap } from "../../support/config/arbitrary";
 import { createEditedSample } from "../../support/config/sample";
 
 function load(keys: object) {
-  const values = toFlatConfigMap(createEditedSample(Object.entries({ "requirements.version": "0.4.0", ...keys })));
+  const values = toFlatConfigMap(createEditedSample(Object.entries(keys)));
   return checkConfig({ environment: "staging", values, isSecret: () => false }).config;
 }
 const listPatches = (keys: object) => planCoreDnsSizePatches(load(keys)).map(({ objects }) => objects[0]?.["spec"]);
@@ -27,8 +27,7 @@ it.each<[object, readonly number[]]>([
   [{ "workers.0.max": 200 }, [5]],
   [{ "workers.1": TAINTED }, [5]],
   [{ "workers.1": { ...TAINTED, taints: [] } }, [14]],
-  [{ "workers.0.max": 200, "requirements.version": "0.3.0" }, []],
-  [{ "kubernetes.dnsReplicas": 2, "requirements.version": "0.3.0" }, [2]],
+  [{ "kubernetes.dnsReplicas": 2 }, [2]],
 ])("%j sets CoreDNS' replicas to %j", (keys, expected) => {
   expect(listPatches(keys)).toEqual(expected.map((replicas) => ({ replicas })));
 });
@@ -60,18 +59,10 @@ describe("the autoscaler", () => {
 
   it("keeps running for another size", () => expect(plan({ size: 51 })).toEqual(plan({})));
 
-  it.each<[string, object, boolean]>([
-    ["0.5.0", {}, false],
-    ["0.5.0", { "workers.0.autoHeal": false }, false],
-    ["0.4.0", {}, true],
-    ["0.4.0", { "workers.0.autoHeal": true }, false],
-    ["0.4.0", { "workers.0.autoHeal": false }, false],
-    ["0.4.0", { "workers.0.autoHeal": true, "workers.1": TAINTED }, true],
-    ["0.4.0", { "workers.0.autoHeal": true, "workers.1": { ...TAINTED, max: 50 } }, false],
-  ])("with the pin %s and %j, removes unready workers: %s", (pin, keys, expected) => {
-    const config = load({ "requirements.version": pin, ...keys });
+  it.each([{}, { "workers.0.autoHeal": false }])("with %j, removes no unready workers", (keys) => {
+    const config = load(keys);
     const { values } = planAutoscaler(config, planNetwork(config));
-    expect(getNestedValue(values, ["extraArgs", "scale-down-unready-enabled"]) ?? true).toBe(expected);
+    expect(getNestedValue(values, ["extraArgs", "scale-down-unready-enabled"])).toBe(false);
   });
 
   it.each<[object, object | undefined]>([

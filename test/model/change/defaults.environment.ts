@@ -43,7 +43,6 @@ const BASE: StackFileEdits = {
   },
   pins: { charts: [{ name: CHART?.name, digest: "a".repeat(64) }] },
   standby: { stage: "waiting" },
-  "requirements.version": "0.9.0",
 };
 
 /** The other edits that some keys need. */

@@ -17,7 +17,7 @@ const ENDPOINTS = "10.20.2.0/24";
 function listDenied(destinations: readonly EgressDestinationPlan[], ...allow: readonly Allowed[]): readonly string[] {
   type Rule = { toCIDRSet: { cidr: string; except?: string[] }[]; toPorts: { ports: { port: string }[] }[] };
   const options = { name: "team", allow: Object.fromEntries(allow.entries()) };
-  return buildNamespaceObjects(options, { destinations, awsEndpoints: ENDPOINTS, requirements: "0.4.0" })
+  return buildNamespaceObjects(options, { destinations, awsEndpoints: ENDPOINTS })
     .flatMap(({ spec }) => (spec as { egressDeny?: Rule[] } | undefined)?.egressDeny ?? [])
     .flatMap(({ toCIDRSet, toPorts }) =>
       toCIDRSet.map(({ cidr, except = [] }) => `${[cidr, ...except].join("-")}:${toPorts[0]?.ports[0]?.port}`),
@@ -56,7 +56,7 @@ describe("a namespace's denial of destinations", () => {
   });
 });
 
-test("a quota for ephemeral storage brings its default limit, also under an older pin", () => {
+test("a quota for ephemeral storage brings its default limit", () => {
   const objects = buildNamespaceObjects({ name: "team", quota: { ephemeralStorage: "5Gi" } }, {});
   expect(objects.slice(1, 3)).toMatchObject([
     { spec: { hard: { "limits.ephemeral-storage": "5Gi" } } },
@@ -64,9 +64,9 @@ test("a quota for ephemeral storage brings its default limit, also under an olde
   ]);
 });
 
-describe("the limits of the pin 0.5.0", () => {
-  const build = (requirements: "0.4.0" | "0.5.0", quota: NamespaceOptions["quota"] = {}) =>
-    buildNamespaceObjects({ name: "team", quota }, { requirements }).slice(1, 3);
+describe("the default limits", () => {
+  const build = (quota: NamespaceOptions["quota"] = {}) =>
+    buildNamespaceObjects({ name: "team", quota }, {}).slice(1, 3);
 
   test("count what teams share, and reject a memory limit of 0", () => {
     const hard = {
@@ -76,21 +76,17 @@ describe("the limits of the pin 0.5.0", () => {
       "count/grpcroutes.gateway.networking.k8s.io": "100",
       "count/networkpolicies.networking.k8s.io": "300",
     };
-    expect(build("0.5.0")).toMatchObject([{ spec: { hard } }, { spec: { limits: [{ min: { memory: "1Mi" } }] } }]);
+    expect(build()).toMatchObject([{ spec: { hard } }, { spec: { limits: [{ min: { memory: "1Mi" } }] } }]);
   });
 
-  test("are absent under an older pin", () => {
-    expect(JSON.stringify(build("0.4.0"))).not.toMatch(/count\/(?:services|persistent|\w+routes|network)|"min"/);
-  });
-
-  test.each(["0.4.0", "0.5.0"] as const)("can be set under the pin %s", (pin) => {
-    expect(build(pin, { services: "400" })[0]).toMatchObject({ spec: { hard: { "count/services": "400" } } });
+  test("can be set", () => {
+    expect(build({ services: "400" })[0]).toMatchObject({ spec: { hard: { "count/services": "400" } } });
   });
 });
 
 test("a baseline namespace differs from a restricted one only in the enforced level", () => {
   const build = (podSecurity: "baseline" | "restricted"): string =>
-    JSON.stringify(buildNamespaceObjects({ name: "team", podSecurity }, { requirements: "0.5.0" }));
+    JSON.stringify(buildNamespaceObjects({ name: "team", podSecurity }, {}));
   expect(build("baseline")).toBe(build("restricted").replace('enforce":"restricted', 'enforce":"baseline'));
   expect(describeNamespaceAccess({ name: "team", podSecurity: "baseline" }, {})).toEqual(["may run pods as root"]);
 });

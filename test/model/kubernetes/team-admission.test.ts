@@ -109,12 +109,12 @@ describe("host names", () => {
     ["*.example.com", "", "free.apps.example.com", false],
     ["", "*.example.com", "shop.apps.example.com", true],
     ["*.example.org", "a.b.example.org", "*.example.org", false],
-    // A wildcard route must not cover the domain. Without `hostnames`, a pin below 0.4.0 still allows that.
+    // A wildcard route must not cover the domain. Without `hostnames`, another policy rejects that.
     ["*.example.com", "", "*.example.com", false],
     ["*.example.com,*.pr.example.com", "*.pr.example.com", "*.example.com", false],
     ["*.example.com", "", "*.www.example.com", true],
     ["", "", "*.example.com", true],
-    // Under a pin below 0.4.0, no other policy rejects these.
+    // Reserved names are also kept from a namespace without `hostnames`.
     ["", "*.pr.example.com", "1.pr.example.com", false],
     ["", "*.pr.example.com", "*.1.pr.example.com", false],
     ["", "*.pr.example.com", "*.pr.example.com", false],

@@ -240,7 +240,6 @@ describe("a policy of the test's own", () => {
     defineStackPolicy({
       id: "INF-24",
       name: "disks-must-be-small",
-      since: "0.2.0",
       statement: "",
       remediation: "",
       severity: "high",

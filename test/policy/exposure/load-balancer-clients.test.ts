@@ -9,9 +9,9 @@ import { createEnvironmentResource, createResource, createState, toResourceId } 
 const POLICIES = [noPublicResourcesPolicy];
 const [OFFICE, INTERNET] = ["203.0.113.7/32", "0.0.0.0/0"];
 
-function evaluate(cidr: string, requirements: string, entry = "  []"): StackEvaluation {
+function evaluate(cidr: string, entry = "  []"): StackEvaluation {
   const state = createState(
-    createEnvironmentResource({ requirements }),
+    createEnvironmentResource(),
     createResource("aws:ec2/securityGroup:SecurityGroup", "entry", {
       tags: { "palisade:role": "load-balancer:shop" },
       ingress: [{ protocol: "tcp", fromPort: 443, toPort: 443, cidrBlocks: [cidr] }],
@@ -25,7 +25,7 @@ function evaluate(cidr: string, requirements: string, entry = "  []"): StackEval
 }
 
 function accept(cidr: string): string {
-  const [, entry = ""] = renderProposedSuppressions(evaluate(cidr, "0.8.0")).join().split("\n\n");
+  const [, entry = ""] = renderProposedSuppressions(evaluate(cidr)).join().split("\n\n");
   return entry
     .replace('reason: ""', "reason: serves the shop to its customers")
     .replace('owner: ""', "owner: platform");
@@ -33,20 +33,13 @@ function accept(cidr: string): string {
 
 test("the entry for one address keeps its released ID, and accepts another address", () => {
   expect(accept(OFFICE)).toContain("230d7608846e1f4e");
-  expect(evaluate("198.51.100.0/24", "0.8.0", accept(OFFICE)).passed).toBe(true);
+  expect(evaluate("198.51.100.0/24", accept(OFFICE)).passed).toBe(true);
 });
 
 test.each([OFFICE, "198.51.0.0/16"])("the entry for %s doesn't cover the internet", (cidr) => {
-  expect(evaluate(INTERNET, "0.8.0", accept(cidr)).passed).toBe(false);
-});
-
-test("below the pin 0.8.0, that only warns", () => {
-  expect(evaluate(INTERNET, "0.7.0", accept(OFFICE))).toMatchObject({
-    passed: true,
-    findings: [{ suppression: {} }, { deferred: "0.8.0", message: expect.stringContaining(INTERNET) }],
-  });
+  expect(evaluate(INTERNET, accept(cidr)).passed).toBe(false);
 });
 
 test("the entry for the internet covers it", () => {
-  expect(evaluate(INTERNET, "0.8.0", accept(INTERNET)).passed).toBe(true);
+  expect(evaluate(INTERNET, accept(INTERNET)).passed).toBe(true);
 });

@@ -15,12 +15,12 @@ import { DEPLOY_BOUNDARY_MUTATION } from "../mutations/deploy-role";
 const IAM = "arn:aws:iam::111122223333";
 const BOUNDARY = `${IAM}:policy/boundary`;
 
-function createEnvironment(stack: string, account: Partial<StackConfig["account"]>, requirements = "0.4.0") {
+function createEnvironment(stack: string, account: Partial<StackConfig["account"]>) {
   const deployRole = describeDeployRoleForPolicyPack({
     ...prodConfig,
     account: { ...prodConfig.account, permissionsBoundaryArn: undefined, ...account },
   });
-  const resource = createEnvironmentResource({ deployRole, requirements });
+  const resource = createEnvironmentResource({ deployRole });
   return { ...resource, urn: resource.urn.replace(":test:", `:${stack}:`) };
 }
 
@@ -33,15 +33,12 @@ it.each([
   expect(getPolicyReport(deployRoleHasBoundaryPolicy, createEnvironment(stack, account)).outcome).toBe(outcome);
 });
 
-it.each([
-  ["0.3.0", "advisory"],
-  ["0.4.0", "mandatory"],
-])("under the pin %s, a removed boundary is %s", (pin, level) => {
-  const draft = new EditableState(createState(createEnvironment("prod", { permissionsBoundaryArn: BOUNDARY }, pin)));
+it("a removed boundary fails", () => {
+  const draft = new EditableState(createState(createEnvironment("prod", { permissionsBoundaryArn: BOUNDARY })));
   const expected = DEPLOY_BOUNDARY_MUTATION.apply(draft);
   const { findings } = evaluatePoliciesOnState(draft.state, [deployRoleHasBoundaryPolicy]);
   expect(findings.map(({ policy, message }) => `${policy} environment: ${message}`)).toEqual(expected);
-  expect(findings[0]?.level).toBe(level);
+  expect(findings[0]?.level).toBe("mandatory");
 });
 
 it("says nothing about the state of an earlier release", () => {

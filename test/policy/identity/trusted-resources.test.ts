@@ -39,13 +39,12 @@ const ATTACHMENT = "aws:iam/rolePolicyAttachment:RolePolicyAttachment";
 const TAGS = { "palisade:environment": "prod", owner: "platform" };
 
 /** Creates the environment dev, in the account of prod. */
-function createDev(account: Partial<StackConfig["account"]> = {}, requirements = "0.7.0"): UntypedStateResource {
+function createDev(account: Partial<StackConfig["account"]> = {}): UntypedStateResource {
   const config = { ...prodConfig, environment: "dev", account: { ...prodConfig.account, ...account } };
   const trustedResources = describeTrustedResourcesForPolicyPack(config);
   return createEnvironmentResource({
     trustedResources,
     deployRole: describeDeployRoleForPolicyPack(config),
-    requirements,
   });
 }
 
@@ -281,16 +280,13 @@ test.each([
   expect(getPolicyReport(policy, dev, ...role).outcome).toBe(outcome);
 });
 
-test.each([
-  ["0.6.0", "advisory"],
-  ["0.7.0", "mandatory"],
-])("under the pin %s, dev's deployPermissions for prod's functions are %s", (pin, level) => {
+test("dev's deployPermissions for prod's functions fail", () => {
   const deployPermissions = [
     { actions: ["s3:*"], resources: [`${S3}example-shop-uploads-*`] },
     { actions: [UPDATE.Action], resources: ["*"] },
   ];
-  const { findings } = evaluatePoliciesOnState(createState(createDev({ deployPermissions }, pin)), [policy]);
-  expect(findings).toMatchObject([{ level, message: `account.deployPermissions[1] ${UPDATES}` }]);
+  const { findings } = evaluatePoliciesOnState(createState(createDev({ deployPermissions })), [policy]);
+  expect(findings).toMatchObject([{ level: "mandatory", message: `account.deployPermissions[1] ${UPDATES}` }]);
 });
 
 describe("the gate and the engine's policy SDK", () => {
@@ -310,11 +306,8 @@ describe("the gate and the engine's policy SDK", () => {
     return violations.length;
   }
 
-  test.each([
-    ["0.6.0", 0],
-    ["0.7.0", 2],
-  ])("reject a role and deployPermissions under the pin %s %d times", async (pin, count) => {
-    expect(await countViolations([createDev({ deployPermissions }, pin), ...createRole([UPDATE])])).toBe(count);
+  test("reject a role and deployPermissions", async () => {
+    expect(await countViolations([createDev({ deployPermissions }), ...createRole([UPDATE])])).toBe(2);
   });
 
   test("accept deployPermissions with a dated suppression", async () => {

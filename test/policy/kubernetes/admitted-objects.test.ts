@@ -254,7 +254,7 @@ describe("a team's own policy", () => {
   });
 });
 
-describe("the pin", () => {
+describe("a denial", () => {
   const denied = withResources({ requests: { memory: "1Gi" } });
   const entry = {
     id: "K8S-25",
@@ -266,14 +266,11 @@ describe("the pin", () => {
   };
   const suppressions = parseSuppressions(JSON.stringify({ suppressions: [entry] }), POLICIES, entry.created);
 
-  test.each([
-    ["0.5.0", "mandatory"],
-    ["0.4.0", "advisory"],
-  ])("%s gives a denial the level %s, which no suppression accepts", (requirements, level) => {
-    const state = createState(createEnvironmentResource({ requirements }), ...CLUSTER, denied);
+  test("fails, and no suppression accepts it", () => {
+    const state = createState(createEnvironmentResource(), ...CLUSTER, denied);
     const { findings } = evaluatePoliciesOnState(state, [objectsPassAdmissionPolicy], suppressions);
     expect(findings.filter(({ id }) => id === "K8S-25").map((one) => [one.level, one.suppression])).toEqual([
-      [level, undefined],
+      ["mandatory", undefined],
     ]);
   });
 });

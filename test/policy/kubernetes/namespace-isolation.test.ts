@@ -136,27 +136,27 @@ describe("namespace-isolation", () => {
         cilium({}, "CiliumNetworkPolicy", { specs: [{ ...switchedOn, ...both }, { endpointSelector: {} }] }),
         ["ingress", "egress"],
       ],
-    ])("rejects a default deny with %s, from the pin 0.9.0", (_, given, directions) => {
-      const evaluate = (requirements: string, ...more: readonly (typeof given)[]) =>
-        evaluatePoliciesOnState(createState(createEnvironmentResource({ requirements }), apps, given, ...more), [
+    ])("rejects a default deny with %s", (_, given, directions) => {
+      const evaluate = (...more: readonly (typeof given)[]) =>
+        evaluatePoliciesOnState(createState(createEnvironmentResource(), apps, given, ...more), [
           namespacesDenyByDefaultPolicy,
         ]).findings;
-      expect(evaluate("0.9.0")).toMatchObject(
+      expect(evaluate()).toMatchObject(
         directions.map((direction) => ({
           level: "mandatory",
           message: expect.stringContaining(`CiliumNetworkPolicy policy doesn't deny ${direction} by default`),
           remediation: expect.stringContaining(`Set ${direction} to [{}]`),
         })),
       );
-      const deferred = directions.map(() => ({ level: "advisory", deferred: "0.9.0" }));
-      expect(evaluate("0.8.0")).toMatchObject(deferred);
       const unknown = createObjectResource("cilium.io/v2", "CiliumNetworkPolicy", "other", { spec: UNKNOWN_STRING });
-      expect(evaluate("0.8.0", unknown).filter(({ urn }) => urn === apps.urn)).toMatchObject(deferred);
-      expect(evaluate("0.9.0", createDenyAllResource("apps"))).toEqual([]);
+      expect(evaluate(unknown).filter(({ urn }) => urn === apps.urn)).toMatchObject(
+        directions.map(() => ({ level: "mandatory", outcome: "inconclusive" })),
+      );
+      expect(evaluate(createDenyAllResource("apps"))).toEqual([]);
     });
 
-    test("still fails a namespace without any default deny below that pin", () => {
-      const state = createState(createEnvironmentResource({ requirements: "0.8.0" }), apps);
+    test("fails a namespace without any default deny", () => {
+      const state = createState(createEnvironmentResource(), apps);
       expect(evaluatePoliciesOnState(state, [namespacesDenyByDefaultPolicy]).passed).toBe(false);
     });
 

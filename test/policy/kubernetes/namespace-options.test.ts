@@ -214,7 +214,7 @@ describe("a namespace's groups", () => {
         expect(findBesideAgent(...added)).toEqual([]);
       });
 
-      test("are followed through an account of another namespace, but not under a released pin's policy", () => {
+      test("are followed through an account of another namespace, but not by the policy for administrators", () => {
         const added = [grant("edit", account("ci")), ...createNamespaceResources({ name: "ci", groups })];
         expect(findBesideAgent(...added)).toEqual([
           expect.stringContaining(AGENT),

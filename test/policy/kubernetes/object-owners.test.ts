@@ -25,13 +25,12 @@ it("a stack owns what it creates in the namespace, and not what it patches", () 
   ]);
 });
 
-it("a manifest of an owned object is denied, or gets a warning below the pin", () => {
+it("a manifest of an owned object is denied", () => {
   const manifests = read(
     create("ServiceAccount", "web"),
     create("Service", "web"),
     create("ServiceAccount", "default"),
   );
   const message = expect.stringMatching(/PodRole uploads.*createServiceAccount: false/);
-  expect([...findSecondOwners(owned, manifests, true)]).toMatchObject([[manifests[0], { action: "deny", message }]]);
-  expect([...findSecondOwners(owned, manifests, false).values()]).toMatchObject([{ action: "warn" }]);
+  expect([...findSecondOwners(owned, manifests)]).toMatchObject([[manifests[0], { action: "deny", message }]]);
 });

@@ -105,21 +105,15 @@ describe("service-account-tokens", () => {
   });
 });
 
-test.each([
-  ["0.5.0", noAdmissionWarningsPolicy, objectsPassAdmissionPolicy],
-  ["0.6.0", objectsPassAdmissionPolicy, noAdmissionWarningsPolicy],
-] as const)(
-  "predicts admission's answer to a token without an expiry under the pin %s",
-  (version, reporting, silent) => {
-    const { objects } = planAdmissionPolicies({ ...createStackConfig(), requirements: { version } });
-    const resources = [
-      ...toKubernetesResources(objects),
-      createObjectResource("v1", "Secret", "token", { type: "kubernetes.io/service-account-token" }),
-      createObjectResource("v1", "Secret", "password", { data: UNKNOWN_STRING }),
-    ];
-    expect(getPolicyReport(reporting, ...resources).findings).toEqual([
-      expect.stringMatching(/^fail token: service-account-tokens-expire: .*kubectl create token/),
-    ]);
-    expect(getPolicyReport(silent, ...resources).findings).toEqual([]);
-  },
-);
+test("predicts admission's answer to a token without an expiry", () => {
+  const { objects } = planAdmissionPolicies(createStackConfig());
+  const resources = [
+    ...toKubernetesResources(objects),
+    createObjectResource("v1", "Secret", "token", { type: "kubernetes.io/service-account-token" }),
+    createObjectResource("v1", "Secret", "password", { data: UNKNOWN_STRING }),
+  ];
+  expect(getPolicyReport(objectsPassAdmissionPolicy, ...resources).findings).toEqual([
+    expect.stringMatching(/^fail token: service-account-tokens-expire: .*kubectl create token/),
+  ]);
+  expect(getPolicyReport(noAdmissionWarningsPolicy, ...resources).findings).toEqual([]);
+});

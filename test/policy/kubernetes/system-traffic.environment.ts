@@ -202,12 +202,10 @@ test.each<readonly [string, Resources]>([
   expect(evaluate(added)).toEqual([]);
 });
 
-test.each([DNS_FOR_ALL, BLOCK_CLIENTS])("only warns of %j below the pin 0.9.0, and accepts both safe forms", (spec) => {
-  const pinned = JSON.parse(JSON.stringify(prod).replaceAll('"requirements":"0.9.0"', '"requirements":"0.8.0"'));
-  const [finding] = evaluate([clusterWide(spec)], pinned);
-  expect(evaluate([clusterWide(spec)])).toMatchObject([{ level: "mandatory" }]);
-  expect(finding).toMatchObject({ level: "advisory", deferred: "0.9.0" });
-  for (const safe of Object.values(applyAdvice(spec, finding?.remediation ?? "")))
+test.each([DNS_FOR_ALL, BLOCK_CLIENTS])("rejects %j, and accepts both safe forms", (spec) => {
+  const findings = evaluate([clusterWide(spec)]);
+  expect(findings).toMatchObject([{ level: "mandatory" }]);
+  for (const safe of Object.values(applyAdvice(spec, findings[0]?.remediation ?? "")))
     expect(evaluate([clusterWide(safe)])).toEqual([]);
 });
 

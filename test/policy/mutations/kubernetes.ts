@@ -366,9 +366,8 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
   ...ADDED.map(mutation),
   {
     rule: "network-policies-must-not-cut-off-the-cluster",
-    change: "a policy that leaves CoreDNS only the Kubernetes API, under the pin 0.9.0",
+    change: "a policy that leaves CoreDNS only the Kubernetes API",
     apply: (draft) => {
-      draft.changeOutputs(draft.first("palisade:index:Environment"), { requirements: "0.9.0" });
       const spec = {
         endpointSelector: { matchLabels: { "k8s-app": "kube-dns" } },
         egress: [{ toEntities: ["kube-apiserver"] }],
@@ -428,10 +427,7 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     change: "edit for a group in a node agent's namespace",
     apply: (draft) => {
       const nodeAgents = [{ namespace: "apps", serviceAccount: "agent" }];
-      draft.changeOutputs(draft.first("palisade:index:Environment"), { nodeAgents, requirements: "0.6.0" });
-      // That pin also requires this binding to deny.
-      const tokens = draft.named("ValidatingAdmissionPolicyBinding", "add-ons-admission-service-account-tokens-expire");
-      draft.change(tokens, { spec: { ...(tokens.inputs["spec"] as FixtureProperties), validationActions: ["Deny"] } });
+      draft.changeOutputs(draft.first("palisade:index:Environment"), { nodeAgents });
       const added = [...apps, binding("edit", { kind: "Group", name: "sso:shop" }, "RoleBinding")];
       const finding =
         "binding: subjects.0 must not be bound to the role edit, which lets it act as a service account with access to nodes (applications.nodeAgents)";

@@ -200,7 +200,7 @@ describe("a route", () => {
 });
 
 describe("a node port outside the namespaces with a quota", () => {
-  const resolveWithHealthCheck = createResolver({ sections: { ...sections, requirements: { version: "0.6.0" } } });
+  const resolveWithHealthCheck = createResolver({ sections });
   const ask = (nodePort: number): Manifest =>
     createManifest(
       "v1 Service",

@@ -286,7 +286,6 @@ describe("quotas", () => {
     const needs = resolve(workload);
     expect(formatNeeds(needs)).toContain("needs 18Gi of limits.memory, but its quota is 16Gi");
     expect(parseFix(needs)).toEqual({ quota: { memory: "18Gi" } });
-    expect(needs).toMatchObject([{ since: "0.7.0" }]);
     expect(createResolver({ namespace: parseFix(needs) })(workload)).toEqual([]);
   });
 

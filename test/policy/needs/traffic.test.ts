@@ -62,10 +62,6 @@ describe("a Service on a declared node port", () => {
     expect(advise(serve(30050), { loadBalancers, allow: { shop } })).toEqual({ "load-balancer-to-web": entry(8080) });
   });
 
-  test("is enforced only from the pin 0.8.0", () => {
-    expect(findTraffic(serve(30050), { loadBalancers })).toMatchObject([{ since: "0.8.0" }]);
-  });
-
   test("needs nothing with the entry, or on a port that isn't declared", () => {
     expect(listMessages(serve(30050), { loadBalancers, allow: { shop: { web: entry(8080) } } })).toEqual([]);
     expect(listMessages(serve(30051), { loadBalancers })).toEqual([]);
@@ -340,7 +336,6 @@ describe("the pods of one namespace", () => {
   test("get it if a chart's own policy opens only their ingress", () => {
     const policy = createPolicy({ podSelector: {}, ingress: [{}] });
     expect(advise([server, client, createService("web", ports), policy])).toEqual(inside);
-    expect(findTraffic([server, client, createService("web", ports), policy])).toMatchObject([{ since: "0.7.0" }]);
   });
 
   test("don't get it if the team has chosen narrower entries", () => {

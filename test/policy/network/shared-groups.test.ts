@@ -55,7 +55,7 @@ test.each<[string, string?, string?]>([
   expect(evaluate([createGroup("main", OWN_RULES, groupTag)], "main", workerTag)).toMatchObject(
     [ETCD, KUBELET].map((policy) => ({
       policy,
-      deferred: "0.8.0",
+      level: "mandatory",
       message: expect.stringContaining("a security group that workers use"),
     })),
   );
@@ -72,7 +72,7 @@ test("separate groups with the hardening guide's rules pass without tags", () =>
   expect(evaluate([main, createGroup("workers", [allow(10250, "main")])], "workers")).toEqual([]);
 });
 
-test("a rule for etcd that names the workers' group fails under every pin", () => {
+test("a rule for etcd that names the workers' group fails", () => {
   const groups = [createGroup("main", [allow(2379, "workers")]), createGroup("workers", [])];
   expect(evaluate(groups, "workers")).toMatchObject([{ policy: ETCD, level: "mandatory" }]);
 });

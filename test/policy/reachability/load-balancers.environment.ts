@@ -135,9 +135,6 @@ test.each([
   const deployment = { ...served.deployment, resources: [...resources, { ...rule, ...dependencies }] };
   const state = { ...served, deployment } as State;
   expect(listFindings(state)).toEqual(expected);
-  const pinned = JSON.parse(JSON.stringify(state).replaceAll('"requirements":"0.9.0"', '"requirements":"0.7.0"'));
-  const { findings } = evaluatePoliciesOnState(pinned, NETWORK_POLICIES);
-  expect(findings.map(({ level }) => level)).toEqual(expected.map(() => "advisory"));
 });
 
 test("entries pass before the program has their load balancers", async () => {

@@ -19,7 +19,7 @@ test("have tags by the provider's type definitions", () => {
   expect([...TAGGABLE_TYPES].filter((path) => !hasTags(path))).toEqual([]);
 });
 
-test("are those of 0.4.0, because one more would tighten a released policy", () => {
+test("don't grow unnoticed, because one more can fail teams' existing resources", () => {
   expect(TAGGABLE_TYPES.size).toBe(80);
 });
 

@@ -1,4 +1,4 @@
-/** Gives a drill's cluster a token without an expiry, as one can have from before the pin 0.6.0, or from an attacker. */
+/** Gives a drill's cluster a token without an expiry, as an older cluster or an attacker can have. */
 import assert from "node:assert/strict";
 import { TOKEN_SECRET_TYPE } from "../../../model/kubernetes/admission";
 import { until } from "../lab/until";

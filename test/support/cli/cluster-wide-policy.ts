@@ -1,6 +1,6 @@
 /** Runs the gate on a project with a team's cluster-wide Cilium policy, and reads the safe forms that it prints. */
 import { spawnSync } from "node:child_process";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
@@ -23,14 +23,9 @@ export function buildClusterWidePolicy(spec: object): object {
 }
 
 /** Returns the gate's exit code and its text on one line, for the shop's stack file, which has a gateway. */
-export function runGateWithPolicy(spec: object, pin: string): { readonly code: number | null; readonly text: string } {
+export function runGateWithPolicy(spec: object): { readonly code: number | null; readonly text: string } {
   const project = copyExampleProject("shop");
   try {
-    const stackFile = join(project, "Pulumi.staging.yaml");
-    writeFileSync(
-      stackFile,
-      readFileSync(stackFile, "utf8").replace(/(palisade:requirements:.*?version: )\S+/s, `$1${pin}`),
-    );
     rmSync(join(project, "policy", "suppressions.yaml"), { force: true });
     writeFileSync(
       join(project, "index.ts"),
