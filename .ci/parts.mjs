@@ -12,7 +12,7 @@ const PACKAGE_LISTS = "apt-get download --print-uris runc >/dev/null 2>&1 || apt
 const FIXED_DAY = `PALISADE_SUPPORT_DATE=$(sed -n 's/.*PALISADE_SUPPORT_DATE: "\\(.*\\)".*/\\1/p' test/support/setup/support-date.ts)`;
 
 /** The lifecycle test edits an admin network, which needs the transit gateway of this stack file. */
-const RELEASED_STAGING = "staging --config test/e2e/released/e869deef/Pulumi.staging.yaml";
+const RELEASED_STAGING = "staging --config test/support/stack/released-samples/Pulumi.staging.yaml";
 
 function build(programs) {
   return `node dev/tools/build.mjs ${programs}`;

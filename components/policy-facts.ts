@@ -1,6 +1,6 @@
+import { getShortName } from "../config/short-name";
 import { groupByKey } from "../model/grouping";
 import { listAllMachinePlans } from "../model/machine/plan";
-import { getShortName } from "../model/names";
 import { hasCentralEgress } from "../model/network/central-egress";
 import { toPortMatrixPeer } from "../model/network/destinations";
 import type { Plan } from "../model/plan";

@@ -17,6 +17,8 @@ export interface Problem {
   readonly got?: string;
   /** The advice that tells the user how to fix the problem. */
   readonly fix: string;
+  /** Lines that follow the problem in the error's message, such as YAML to copy. */
+  readonly details?: readonly string[];
 }
 
 /** Formats a problem as one line: "PATH: MESSAGE, got VALUE; FIX". */
@@ -47,7 +49,9 @@ export class ConfigError extends Error {
 
   constructor(subject: string, problems: readonly Problem[]) {
     const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-    const lines = problems.slice(0, MAX_PROBLEMS_SHOWN).map((problem) => `  ${formatProblem(problem)}`);
+    const lines = problems
+      .slice(0, MAX_PROBLEMS_SHOWN)
+      .flatMap((problem) => [`  ${formatProblem(problem)}`, ...(problem.details ?? []).map(escapeControlCharacters)]);
     const more = problems.length > MAX_PROBLEMS_SHOWN ? [`  and ${problems.length - MAX_PROBLEMS_SHOWN} more`] : [];
     super([`${escapeControlCharacters(subject)} has ${count}:`, ...lines, ...more].join("\n"));
     this.subject = subject;

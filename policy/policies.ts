@@ -63,3 +63,4 @@ export * from "./stack/instances";
 export * from "./stack/node-images";
 export * from "./stack/optional-parts";
 export * from "./stack/own-environment";
+export * from "./stack/protections";

@@ -64,7 +64,7 @@ const PATCHABLE_POLICIES = [
 export const STACK_FILE_ADVICE: Readonly<Record<string, StackFileAdvice>> = {
   ...Object.fromEntries(PATCHABLE_POLICIES.map((name) => [name, PATCH_ADVICE])),
   "admin-kubeconfigs-must-be-short-lived": {
-    text: "Set kubernetes.adminKubeconfigHours to 1, which replaces the control plane nodes.",
+    text: "Set kubernetes.adminKubeconfigHours to 168 or less, and remove any patch of certLifetime. That replaces the control plane nodes.",
     keys: ["kubernetes.adminKubeconfigHours"],
   },
   "authority-must-have-an-end": NEW_CA_ADVICE,

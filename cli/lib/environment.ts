@@ -84,7 +84,10 @@ export function validateAndPlanEnvironment(
   const { environment, values, secretKeys, inherited = [] } = stackFile;
   try {
     const isSecret = (key: string): boolean => secretKeys.includes(key);
-    const { config } = checkConfig({ environment, values, isSecret, formatKey }, planProblems);
+    const { config } = checkConfig(
+      { environment, values, isSecret, formatKey, listInheritedPaths: () => inherited },
+      planProblems,
+    );
     return { stackFile, config, plan: buildPlan(config) };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

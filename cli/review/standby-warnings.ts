@@ -19,8 +19,8 @@ import {
   HELM_RELEASE_TYPE,
   type KubernetesObject,
 } from "../../policy/kubernetes/kubernetes-objects";
-import { isInProductionStack } from "../../policy/stack/environment";
 import { isFromStackFile } from "../../policy/stack/origin";
+import { isInProductionStack } from "../../policy/stack/production";
 import type { ResourceView } from "../../policy/stack/stack";
 import { getAtPath, isNonEmptyValue } from "../../policy/stack/value";
 import type { StackEvaluation } from "../evaluate/evaluation";

@@ -4,7 +4,8 @@
  */
 import { z } from "zod";
 import { ConfigError } from "../error";
-import { type StackConfig, stackConfigSchema } from "../schema/schema";
+import { BOUNDARY_KEYS, resolveBoundaryArn } from "../schema/boundaries";
+import { type ConfigSections, type StackConfig, stackConfigSchema } from "../schema/schema";
 import { type RawStackConfigValues, readUnvalidatedSections, validateEnvironmentName } from "./check";
 import { formatConfigPath } from "./redacted-text";
 import { getChildSchema, getOwnProperty, listChildSchemas, unwrapSchema } from "./schema-walk";
@@ -60,9 +61,24 @@ export function readPartiallyValidConfig(source: RawStackConfigValues, error: Co
   // deploying it. Reading either property throws the validation error.
   const unread = { get: () => reject([]) };
   const environment = { value: source.environment, enumerable: true };
-  return Object.defineProperties(read(stackConfigSchema, input, []) as StackConfig, {
+  const sections = read(stackConfigSchema, input, []) as ConfigSections;
+  return Object.defineProperties({} as StackConfig, {
+    ...Object.getOwnPropertyDescriptors(sections),
+    account: { get: () => resolveBoundariesOnRead(sections.account, source.environment), enumerable: true },
     environment,
     patches: unread,
     aws: unread,
+  });
+}
+
+/** Returns the section `account` with the ARNs of its boundaries, without reading a key that may be invalid. */
+function resolveBoundariesOnRead(account: ConfigSections["account"], environment: string): StackConfig["account"] {
+  const boundaries = BOUNDARY_KEYS.map((key) => [
+    key,
+    { get: () => resolveBoundaryArn(key, account, environment), enumerable: true },
+  ]);
+  return Object.defineProperties({} as StackConfig["account"], {
+    ...Object.getOwnPropertyDescriptors(account),
+    ...Object.fromEntries(boundaries),
   });
 }

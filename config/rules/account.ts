@@ -1,5 +1,7 @@
 /** Validates that the zones, backup regions and ARNs in a stack file match its account and region. */
+
 import { isPulumiCloudUrl, parseBucketUrl } from "../schema/backend-schema";
+import { BOUNDARY_KEYS, NO_BOUNDARY } from "../schema/boundaries";
 import { getArnPartition, isKnownRegion, listRegionZones, suggestRegion } from "../schema/regions";
 import { type RuleViolation, type ValidationRule, type ValidConfigSections, violationIf } from "./validation-rule";
 
@@ -126,9 +128,10 @@ const checkArns: ValidationRule = ({ access, account, logs }) => {
     ...(account?.deployRoleArns ?? []).flatMap((role, index) =>
       checkArnInOwnAccount(["account", "deployRoleArns", index], role, account),
     ),
-    ...checkArnInOwnAccount(["account", "permissionsBoundaryArn"], account?.permissionsBoundaryArn, account),
+    ...BOUNDARY_KEYS.filter((key) => account?.[key] !== NO_BOUNDARY).flatMap((key) =>
+      checkArnInOwnAccount(["account", key], account?.[key], account),
+    ),
     ...checkArnInOwnAccount(["account", "deployBoundaryArn"], account?.deployBoundaryArn, account),
-    ...checkArnInOwnAccount(["account", "podBoundaryArn"], account?.podBoundaryArn, account),
     ...checkArnInOwnAccount(["access", "clientVpn", "serverCertificateArn"], vpn?.serverCertificateArn, account),
     ...checkArnInOwnAccount(["access", "clientVpn", "clientCaCertificateArn"], vpn?.clientCaCertificateArn, account),
     ...checkArnInOwnAccount(["access", "clientVpn", "samlProviderArn"], vpn?.samlProviderArn, account),

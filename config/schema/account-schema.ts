@@ -5,7 +5,15 @@
 
 import { z } from "zod";
 import { backendSchema, MOVES_NO_STATE } from "./backend-schema";
-import { IF_LIST_ELEMENT_REMOVED, IF_REMOVED, IF_SET_AFTER_CHANGE, IF_SET_BEFORE_CHANGE } from "./change-conditions";
+import { boundaryArnSchema, boundaryOrNoneSchema, NO_BOUNDARY } from "./boundaries";
+import {
+  type ChangeCondition,
+  IF_LIST_ELEMENT_REMOVED,
+  IF_REMOVED,
+  IF_SET_AFTER_CHANGE,
+  IF_SET_BEFORE_CHANGE,
+  ifChangedTo,
+} from "./change-conditions";
 import {
   defineAccessChangeEffect,
   defineCapacityLossEffect,
@@ -14,7 +22,6 @@ import {
   defineProtectionLossEffect,
   defineStackFileKeyChangeEffect,
   describeListChange,
-  describeSetOrRemoved,
   MAY_DELETE_LOAD_BALANCER,
   MAY_DELETE_PROTECTED_DATA,
   MAY_NEED_BOOTSTRAP_COMMAND,
@@ -35,11 +42,7 @@ const zoneSchema = createPatternSchema(
   'write the region and a letter from a to h, for example "eu-central-1a"',
 );
 
-const boundaryArnSchema = createArnSchema(
-  "iam:",
-  "\\d{12}:policy/[\\w+=,.@/-]{1,128}",
-  "a managed IAM policy of the account",
-);
+const IF_BOUNDED: ChangeCondition = { label: "unless `none`", isMet: ({ after }) => after !== NO_BOUNDARY };
 
 /** Creates the schema of a list that has at least one entry and no duplicates. */
 function createNonEmptyListSchema(entry: z.ZodString): z.ZodArray<z.ZodString> {
@@ -219,30 +222,31 @@ export const accountSchema = z.strictObject({
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  permissionsBoundaryArn: defineStackFileKey(boundaryArnSchema.optional(), {
+  permissionsBoundaryArn: defineStackFileKey(boundaryOrNoneSchema.optional(), {
     meaning:
-      "Permissions boundary for every role that Palisade creates. The deploy role may then only create and change roles with this boundary. `palisade deploy-role` prints its document. Set it before the first run, or in a separate change.",
-    limits: "an existing policy of `account.id`, with at most 128 characters after `policy/`",
-    absent: "none: anyone who can use the deploy role can give the environment's roles any permission in the account",
-    example: "arn:aws:iam::111122223333:policy/palisade-staging-boundary",
+      "Permissions boundary for every role that Palisade creates. The deploy role may then only create and change roles with this boundary. `palisade deploy-role` prints its document. Change it in a change of its own.",
+    limits:
+      "an existing policy of `account.id`, with at most 128 characters after `policy/`, or `none`, with which anyone who can use the deploy role can give the environment's roles any permission in the account",
+    absent: "the policy `palisade-<environment>-boundary`, which `bootstrap` creates",
+    example: "arn:aws:iam::111122223333:policy/org/RoleBoundary",
     onChange: [
-      defineAccessChangeEffect("limits the environment's roles to what this boundary allows", IF_SET_AFTER_CHANGE),
-      defineProtectionLossEffect("lets the deploy role give its roles any permission", IF_REMOVED),
+      defineAccessChangeEffect("limits the environment's roles to what this boundary allows", IF_BOUNDED),
+      defineProtectionLossEffect("lets the deploy role give its roles any permission", ifChangedTo(NO_BOUNDARY)),
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
-  podBoundaryArn: defineStackFileKey(boundaryArnSchema.optional(), {
+  podBoundaryArn: defineStackFileKey(boundaryOrNoneSchema.optional(), {
     meaning:
       "Permissions boundary for the roles of applications (`PodRole`). Its document allows `account.podPermissions`.",
-    limits: "like `account.permissionsBoundaryArn`, which must be set to another policy",
-    absent: "they get `account.permissionsBoundaryArn`, which allows only what Palisade's own roles need",
-    example: "arn:aws:iam::111122223333:policy/palisade-staging-pod-boundary",
+    limits:
+      "another policy than `account.permissionsBoundaryArn`, which must not be `none` then; or `none`, with which these roles get `account.permissionsBoundaryArn`",
+    absent: "the policy `palisade-<environment>-pod-boundary`, which `bootstrap` creates",
+    example: "arn:aws:iam::111122223333:policy/org/PodBoundary",
     onChange: [
-      defineAccessChangeEffect(
-        describeSetOrRemoved(
-          "limits the roles of pods to what this boundary allows",
-          "gives the roles of pods account.permissionsBoundaryArn instead, if that is set",
-        ),
+      defineAccessChangeEffect("limits the roles of pods to what this boundary allows", IF_BOUNDED),
+      defineProtectionLossEffect(
+        "gives the roles of pods account.permissionsBoundaryArn instead, unless that is none too",
+        ifChangedTo(NO_BOUNDARY),
       ),
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
@@ -250,7 +254,7 @@ export const accountSchema = z.strictObject({
   podPermissions: defineStackFileKey(z.array(iamPermissionSchema).optional(), {
     meaning:
       "The most that a `PodRole` can be allowed. It grants nothing. After a change, an administrator runs `bootstrap`.",
-    limits: "needs `account.podBoundaryArn`; at most 6,144 characters as an IAM policy",
+    limits: "not with `podBoundaryArn: none`; at most 6,144 characters as an IAM policy",
     absent: "the pod boundary allows nothing",
     example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],
     onChange: [

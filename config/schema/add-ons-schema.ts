@@ -115,8 +115,8 @@ export type AddOnName = keyof AddOnSettings;
 
 /** The sections of the stack file that can turn off add-ons and optional parts. */
 interface PartSwitches {
-  readonly addOns?: AddOnSettings | undefined;
-  readonly disabledParts?: readonly string[] | undefined;
+  readonly addOns?: object | undefined;
+  readonly disabledParts?: readonly (string | undefined)[] | undefined;
 }
 
 /**

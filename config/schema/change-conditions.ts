@@ -87,6 +87,7 @@ export function ifChangedTo(value: SettingValue): ChangeCondition {
   return { label: `if \`${String(value)}\``, isMet: ({ after }) => after === value };
 }
 
+export const IF_TURNED_ON = ifChangedTo(true);
 export const IF_TURNED_OFF = ifChangedTo(false);
 
 /** Returns a narrower condition, which matches only if the new configuration's settings also pass `applies`. */

@@ -9,8 +9,8 @@ import {
   IF_LIST_ELEMENT_ADDED,
   IF_LIST_ELEMENT_REMOVED,
   IF_NEWLY_SET,
-  IF_REMOVED,
-  IF_SET_AFTER_CHANGE,
+  IF_TURNED_OFF,
+  IF_TURNED_ON,
   ifChangedTo,
   narrowChangeCondition,
   ON_ANY_CHANGE,
@@ -42,6 +42,7 @@ import {
   createCidrSchema,
   createPatternSchema,
   DNS_NAME_PATTERN,
+  defineBooleanStackFileKey,
   describeCidrLimits,
   hostedZoneIdSchema,
 } from "./value-schema";
@@ -230,18 +231,16 @@ export const networkSchema = z.strictObject({
       ),
     ],
   }),
-  defaultDeny: defineStackFileKey(z.boolean().optional(), {
+  defaultDeny: defineBooleanStackFileKey(true, {
     meaning:
-      "Whether [every namespace but `kube-system`](../guides/network-policies.md#other-namespaces) denies all traffic that no network policy allows, also one that was created by hand. `init` turns it on.",
-    limits: "`true`, `false`",
-    absent: "a namespace without network policies allows all traffic",
-    example: true,
+      "Whether [every namespace but `kube-system`](../guides/network-policies.md#other-namespaces) denies all traffic that no network policy allows, also one that was created by hand. With `false`, a namespace without network policies allows all traffic.",
+    example: false,
     onChange: [
       defineAccessChangeEffect(
         "cuts off pods outside kube-system, except for what a network policy allows; first run verify, which lists the namespaces, because an unreachable webhook can block API writes",
-        IF_SET_AFTER_CHANGE,
+        IF_TURNED_ON,
       ),
-      defineProtectionLossEffect("lets pods without a network policy send and receive all traffic", IF_REMOVED),
+      defineProtectionLossEffect("lets pods without a network policy send and receive all traffic", IF_TURNED_OFF),
     ],
   }),
   workloadEndpoints: defineStackFileKey(z.array(z.enum(WORKLOAD_ENDPOINT_SERVICES)).optional(), {

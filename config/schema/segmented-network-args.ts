@@ -8,6 +8,7 @@ import { ZodIssueConverter } from "../read/zod-issues";
 import { ACCOUNT_VALIDATION_RULES } from "../rules/account";
 import { MAX_OWN_VPC_PREFIX } from "../rules/vpc";
 import { accountSchema } from "./account-schema";
+import { boundaryArnSchema } from "./boundaries";
 import { defineStackFileKey, validateNoDuplicates, withCustomValidation } from "./key-declaration";
 import { retentionDaysSchema } from "./logs-schema";
 import { networkSchema } from "./network-schema";
@@ -86,7 +87,7 @@ const argsSchema = z.strictObject({
   endpoints: networkSchema.shape.endpoints,
   workloadBuckets: networkSchema.shape.workloadBuckets,
   flowLogRetentionDays: defineStackFileKey(retentionDaysSchema.default(365), { meaning: "Retention.", example: 365 }),
-  permissionsBoundaryArn: accountSchema.shape.permissionsBoundaryArn,
+  permissionsBoundaryArn: boundaryArnSchema.optional(),
   protect: z.boolean().default(true),
   tags: tagsSchema.default({}),
 });

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { formatDocsPath } from "../../policy/spelling";
 import { getMinorVersion } from "../minor-version";
 import { createPatchListSchema } from "../talos/patch-schema";
-import { IF_RAISED, IF_REMOVED, IF_SET_AFTER_CHANGE } from "./change-conditions";
+import { IF_LOWERED, IF_RAISED, IF_REMOVED, IF_SET_AFTER_CHANGE } from "./change-conditions";
 import { OFFICIAL_TALOS_SCHEMATIC_ID } from "./contracts";
 import {
   defineAccessChangeEffect,
@@ -31,8 +31,8 @@ import {
   SCHEMATIC_ID_PATTERN,
 } from "./value-schema";
 
-/** Talos' lifetime for the certificate from `talosctl kubeconfig`. Written out, it counts as not set. */
-export const DEFAULT_ADMIN_KUBECONFIG_HOURS = 8760;
+/** Talos' own lifetime for the certificate from `talosctl kubeconfig`, which a machine configuration leaves out. */
+export const TALOS_KUBECONFIG_HOURS = 8760;
 
 const supportedTalosVersions = TALOS_VERSIONS.map(({ contract }) => `${contract}.x`)
   .toReversed()
@@ -164,25 +164,17 @@ export const kubernetesSchema = z.strictObject({
       onChange: [...REPLACES_ALL_NODES, REJECTS_MINOR_VERSION_JUMP],
     },
   ),
-  adminKubeconfigHours: defineStackFileKey(
-    createIntegerRangeSchema(1, DEFAULT_ADMIN_KUBECONFIG_HOURS, "hours").optional(),
-    {
-      meaning:
-        "Lifetime of the certificate from `talosctl kubeconfig`, which [cannot be revoked](../runbooks/leaked-talosconfig.md#a-certificate-for-systemmasters). Those already issued keep theirs. `init` writes 1.",
-      limits: "1 to 8760; above 168, the policy for K8S-17 fails, except for the default, which only gets advice",
-      absent: `\`${DEFAULT_ADMIN_KUBECONFIG_HOURS}\`, a year`,
-      example: 1,
-      onChange: [
-        REPLACES_CONTROL_PLANE,
-        defineProtectionLossEffect("lets talosctl kubeconfig issue irrevocable certificates for a year", IF_REMOVED),
-        defineProtectionLossEffect("lets talosctl kubeconfig issue irrevocable certificates for longer", {
-          ...IF_RAISED,
-          isMet: ({ before, after }) => before !== null && Number(after) > Number(before),
-        }),
-        defineInPlaceEffect("sets the lifetime of new certificates from talosctl kubeconfig", IF_SET_AFTER_CHANGE),
-      ],
-    },
-  ),
+  adminKubeconfigHours: defineStackFileKey(createIntegerRangeSchema(1, TALOS_KUBECONFIG_HOURS, "hours").default(1), {
+    meaning:
+      "Lifetime of the certificate from `talosctl kubeconfig`, which [cannot be revoked](../runbooks/leaked-talosconfig.md#a-certificate-for-systemmasters). Those already issued keep theirs.",
+    limits: `1 to ${TALOS_KUBECONFIG_HOURS}; above 168, a policy (CRT-06) fails`,
+    example: 8,
+    onChange: [
+      REPLACES_CONTROL_PLANE,
+      defineProtectionLossEffect("lets talosctl kubeconfig issue irrevocable certificates for longer", IF_RAISED),
+      defineInPlaceEffect("shortens the lifetime of new certificates from talosctl kubeconfig", IF_LOWERED),
+    ],
+  }),
   dnsReplicas: defineStackFileKey(createIntegerRangeSchema(2, 500, "").optional(), {
     meaning: "Number of [CoreDNS](../guides/add-ons.md#coredns) pods.",
     limits: "2 to 500",

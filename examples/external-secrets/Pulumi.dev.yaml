@@ -4,20 +4,16 @@ config:
     id: "111122223333"
     region: eu-central-1
     zones: [eu-central-1a]
-    permissionsBoundaryArn: arn:aws:iam::111122223333:policy/palisade-dev-boundary
-    podBoundaryArn: arn:aws:iam::111122223333:policy/palisade-dev-pod-boundary
     podPermissions:
       - actions: ["secretsmanager:GetSecretValue"]
         resources: ["arn:aws:secretsmanager:eu-central-1:111122223333:secret:shop/*"]
   palisade:requirements:
-    version: "0.9.0"
+    version: "0.10.0"
     advice: [secret-variables, short-log-retention]
   palisade:network:
     vpcCidr: 10.20.0.0/16
     podCidr: 100.96.0.0/16
     serviceCidr: 100.97.0.0/20
-    # Every namespace but kube-system denies the traffic that no network policy allows.
-    defaultDeny: true
     workloadEndpoints: []
     loadBalancers: []
     nat: single
@@ -46,7 +42,6 @@ config:
       - { image: "*", verify: skip }
   palisade:kubernetes:
     version: "1.36.8"
-    adminKubeconfigHours: 1
   palisade:controlPlane:
     count: 1
     instanceType: t3.medium
@@ -61,17 +56,7 @@ config:
   palisade:logs:
     retentionDays: 30
     alarmEmails: [platform-alarms@example.com]
-    auditWrites: true
-    admissionAlarm: true
-    privilegeAlarms: true
-    # Failed handshakes with the Talos API are logged, and a foreign certificate raises an alarm.
-    talosHandshakes: true
-    trail: { mode: own, signInAlarms: true }
   palisade:protection:
-    # Only the deploy role writes the state. Others' changes of the functions or the issuer raise an alarm.
-    namedWriters: true
-    # The roles that read the CA keys work only in their own Lambda functions.
-    functionBoundRoles: true
     # Allows a single control plane node and zone. Nothing is protected from deletion.
     disposable: true
     deletionProtection: false

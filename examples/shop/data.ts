@@ -10,7 +10,6 @@ interface Account {
   readonly id: string;
   readonly region: string;
   readonly backupRegions?: readonly string[];
-  readonly podBoundaryArn: string;
 }
 
 interface Protection {
@@ -113,7 +112,7 @@ function replicateUploads(cluster: Cluster, account: Account, region: string, up
   const trust = { Effect: "Allow", Principal: { Service: "s3.amazonaws.com" }, Action: "sts:AssumeRole" };
   const identity = {
     name: `${cluster.applications.rolePrefix}s3-replication`,
-    permissionsBoundary: account.podBoundaryArn,
+    permissionsBoundary: cluster.applications.permissionsBoundary,
     assumeRolePolicy: toPolicy(trust),
   };
   const role = new aws.iam.Role("uploads-replication", identity, opts);

@@ -85,8 +85,8 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
   if (podBoundaryArn === undefined && podPermissions.length > 0) {
     problems.push({
       path: "palisade:account.podPermissions",
-      message: "has no effect without account.podBoundaryArn",
-      fix: `set that key too (${formatDocsPath("docs/guides/iam.md")}), or remove this one`,
+      message: "has no effect, because account.podBoundaryArn is none",
+      fix: `turn that boundary on (${formatDocsPath("docs/guides/iam.md")}), or remove this key`,
     });
   }
   const hasSeparateBoundary = permissionsBoundaryArn !== undefined && permissionsBoundaryArn !== podBoundaryArn;
@@ -94,7 +94,7 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
     problems.push({
       path: "palisade:account.podBoundaryArn",
       message: "needs a different policy in account.permissionsBoundaryArn",
-      fix: `set both keys (${formatDocsPath("docs/guides/iam.md")}), or remove this one`,
+      fix: `set this key to none, or give each key its own policy (${formatDocsPath("docs/guides/iam.md")})`,
     });
   }
   const roleBoundaryNames = [getPhysicalName(config, "boundary"), getPhysicalName(config, "pod-boundary")];

@@ -114,5 +114,5 @@ export const TRUSTED_RESOURCES = {
 
 /** Returns whether the state's writers are limited, and whether changes of the other resources raise an alarm. */
 export function protectsTrustedResources(config: StackConfig): boolean {
-  return config.protection.namedWriters === true;
+  return config.protection.namedWriters;
 }

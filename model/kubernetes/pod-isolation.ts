@@ -96,7 +96,7 @@ export function planPodIsolation(config: StackConfig): KubernetesObjectGroup {
       buildDenyPolicy("system-pods-reach-no-kubelet", systemPods, ...denyKubelets(true)),
       ...(scraper === undefined ? [] : planScraperAccess(scraper, scraped)),
       ...buildNodeAgentAccessObjects(kubeletReaders),
-      ...(config.network.defaultDeny === true ? [DEFAULT_DENY_POLICY] : []),
+      ...(config.network.defaultDeny ? [DEFAULT_DENY_POLICY] : []),
     ],
   };
 }

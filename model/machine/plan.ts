@@ -7,7 +7,7 @@ import type { MetricsScrapeTarget } from "../../config/schema/applications-schem
 import type { KeyRotationSettings } from "../../config/schema/keys-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { getTalosVersion, type TalosVersionContract } from "../../config/schema/talos-versions";
-import { DEFAULT_ADMIN_KUBECONFIG_HOURS } from "../../config/schema/version-schema";
+import { TALOS_KUBECONFIG_HOURS } from "../../config/schema/version-schema";
 import type { TalosPatchOperation } from "../../config/talos/patch-reader";
 import { getPoolNodeLabels } from "../applications";
 import { getPhysicalName } from "../names";
@@ -175,7 +175,7 @@ function planCluster(config: StackConfig): Omit<ClusterWideMachineSettings, "con
     ...omitUndefined({
       keys: Object.keys(config.keys ?? {}).length === 0 ? undefined : config.keys,
       singleSignOn: config.access.singleSignOn,
-      adminKubeconfigHours: hours === DEFAULT_ADMIN_KUBECONFIG_HOURS ? undefined : hours,
+      adminKubeconfigHours: hours === TALOS_KUBECONFIG_HOURS ? undefined : hours,
       auditWrites: config.logs.auditWrites || undefined,
       talosHandshakes: config.logs.talosHandshakes || undefined,
       scrapedComponents: config.applications.scraper?.components,

@@ -4,7 +4,7 @@
  * sign-in URL and the browser's cookies (CloudTrail User Guide, "AWS Management Console sign-in events"). An
  * EventBridge rule sees one region, whereas the trail records all of them.
  */
-import { isAddOnOrOptionalPartEnabled } from "../../config/schema/add-ons-schema";
+import { canHaveSignInAlarms } from "../../config/schema/protections";
 import type { StackConfig } from "../../config/schema/schema";
 import { getLogGroupName, getRoleName } from "../arns";
 import { getPhysicalName } from "../names";
@@ -58,14 +58,14 @@ function describeScheduleRoleAlarm(config: StackConfig): (typeof ALARMS)[number]
   };
 }
 
-/** Returns whether the stack file asks for these alarms, which replace the forwarding rule in us-east-1. */
-export function readsSignInsFromTrail({ logs: { trail } }: StackConfig): boolean {
-  return trail.mode === "own" && trail.signInAlarms === true;
+/** Returns whether these alarms replace the forwarding rule in us-east-1. By default they do wherever they can exist. */
+export function readsSignInsFromTrail(config: StackConfig): boolean {
+  const { trail } = config.logs;
+  return trail.mode === "own" && (trail.signInAlarms ?? canHaveSignInAlarms(config));
 }
 
 export function planSignInAlarms(config: StackConfig): readonly SignInAlarmPlan[] {
-  const hasParts = ["trail", "metric-alarms"].every((part) => isAddOnOrOptionalPartEnabled(config, part));
-  if (!readsSignInsFromTrail(config) || !hasParts) return [];
+  if (!readsSignInsFromTrail(config) || !canHaveSignInAlarms(config)) return [];
   const alarms = config.backups === undefined ? ALARMS : [...ALARMS, describeScheduleRoleAlarm(config)];
   const ofDistribution = listGlobalWatchedResources(config).map((resource) => ({
     key: "alert-issuer-distribution",

@@ -88,7 +88,7 @@ export function explainDeniedFunction(config: StackConfig, message: string): Dia
     status: "fail",
     summary: `AWS denied the cluster's keys to ${principal ? `the role ${principal}` : "the reconcile function"}`,
     evidence: [{ title: "Error", lines: [message] }],
-    next: `If Palisade's own function keeps failing, remove protection.functionBoundRoles from Pulumi.${config.environment}.yaml, and run ${formatCliCommand("up", config.environment)}, which works while the functions are denied. If the function works, somebody may have used its role elsewhere: find the caller in CloudTrail.`,
+    next: `If Palisade's own function keeps failing, set protection.functionBoundRoles to false in Pulumi.${config.environment}.yaml, and run ${formatCliCommand("up", config.environment)}, which works while the functions are denied. If the function works, somebody may have used its role elsewhere: find the caller in CloudTrail.`,
   };
 }
 

@@ -2,7 +2,8 @@ import fc from "fast-check";
 import { validateEnvironmentName } from "../../config/read/check";
 import { looksLikeSecret } from "../../config/read/secret-detection";
 import { ENVIRONMENT_NAME_PATTERN } from "../../config/schema/standby-schema";
-import { buildRoleArn, getBucketName, getPhysicalName, getShortName, getStateBucketName } from "../../model/names";
+import { getShortName } from "../../config/short-name";
+import { buildRoleArn, getBucketName, getPhysicalName, getStateBucketName } from "../../model/names";
 import { prodConfig } from "../support/model/environments";
 
 const names = fc.stringMatching(ENVIRONMENT_NAME_PATTERN, { size: "max" });

@@ -9,7 +9,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { planProblems } from "../../model/plan";
 import { POLICIES } from "../../policy/catalog";
-import { isInProductionStack } from "../../policy/stack/environment";
+import { isInProductionStack } from "../../policy/stack/production";
 import { environmentNameArbitrary, toFlatConfigMap, validConfigArbitrary } from "../support/config/arbitrary";
 import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
 import { listRequestsForResource } from "../support/model/deploy-role/requests";

@@ -142,7 +142,7 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   ];
   if (config.account.permissionsBoundaryArn === undefined) {
     printNotice(
-      `account.permissionsBoundaryArn is not set, so the deploy role can become an administrator (${formatDocsPath("docs/guides/iam.md")}).`,
+      `account.permissionsBoundaryArn is none, so the deploy role can become an administrator (${formatDocsPath("docs/guides/iam.md")}).`,
     );
   }
   if (steps.length > 0) {

@@ -108,7 +108,7 @@ export async function completeSample(
     steps.push(planIdentitiesStep(project, config.environment, files));
     notes.push(describeAgeIdentities(config.environment));
   }
-  // The account's ID is also in the ARNs of the boundaries.
+  // The account's ID may also be in ARNs, such as those of boundaries.
   return { text: replaceUnverifiedValues(file.text.replaceAll(id, account), values), values, steps, notes };
 }
 

@@ -141,10 +141,10 @@ function renderSummary(
     ...(inlinePolicy ? [formatHeading("Inline policy"), renderSizeTable([inlinePolicy], IAM_LIMITS.inline)] : []),
     formatHeading("Permissions boundary of the environment's roles"),
     renderSizeTable([boundary]),
-    arn ?? "Not used, because account.permissionsBoundaryArn is not set.",
+    arn ?? "Not used, because account.permissionsBoundaryArn is none.",
     formatHeading("Permissions boundary of applications' roles"),
     renderSizeTable([podBoundary]),
-    config.account.podBoundaryArn ?? "Not used, because account.podBoundaryArn is not set.",
+    config.account.podBoundaryArn ?? "Not used, because account.podBoundaryArn is none.",
     "",
     out === undefined
       ? "To get the documents, use --out <folder> or --json."

@@ -2,7 +2,9 @@
  * Implements the `doctor` check that a permissions boundary limits the roles that the deploy role creates, and that
  * boundaries which are managed outside Palisade allow what their IAM roles need.
  */
+
 import { IAM } from "@aws-sdk/client-iam";
+import { getDefaultBoundaryArn } from "../../../config/schema/boundaries";
 import { getArnPartition } from "../../../config/schema/regions";
 import type { StackConfig } from "../../../config/schema/schema";
 import { planSecondAccount } from "../../../model/backups/second-account";
@@ -16,7 +18,6 @@ import {
   type IamRequestContext,
 } from "../../../model/iam/policy-coverage";
 import { parseIdentityPolicy } from "../../../model/iam/policy-statements";
-import { buildArn, getPhysicalName } from "../../../model/names";
 import { ignoreMissingResource } from "../../../operations/aws-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { createRetryingAwsClient } from "../../lib/aws/client";
@@ -81,10 +82,10 @@ export function checkPermissionsBoundaries(
 
 function warnOfMissingBoundary(config: StackConfig): DoctorResults {
   if (config.account.permissionsBoundaryArn !== undefined) return [];
-  const arn = buildArn(config, "iam", `policy/${getPhysicalName(config, "boundary")}`, "");
+  const arn = getDefaultBoundaryArn("permissionsBoundaryArn", config.account, config.environment);
   return toDoctorResults(
     "warn",
-    `account.permissionsBoundaryArn: is not set, so the deploy role can become an administrator of the account; set it to ${arn} in a change of its own, and run ${formatCliCommand("bootstrap", config.environment)} before up (${formatDocsPath("docs/guides/iam.md#permissions-boundaries")})`,
+    `account.permissionsBoundaryArn: is none, so the deploy role can become an administrator of the account; set it to ${arn} in a change of its own, and run ${formatCliCommand("bootstrap", config.environment)} before up (${formatDocsPath("docs/guides/iam.md#permissions-boundaries")})`,
   );
 }
 

@@ -2,7 +2,8 @@
 import { ConfigError } from "../../../config/error";
 import { validateEnvironmentName } from "../../../config/read/check";
 import { listEnvironmentsInFolder } from "../../../config/read/stack-file";
-import { getPhysicalName, getShortName } from "../../../model/names";
+import { getShortName } from "../../../config/short-name";
+import { getPhysicalName } from "../../../model/names";
 import { ExpectedError } from "../../lib/exit";
 import type { InitOptions } from "./options";
 

@@ -16,7 +16,7 @@ import type { Plan } from "../../../model/plan";
 import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
 import { generateAgeIdentity } from "../../../pki/age";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
-import { isInProductionStack } from "../../../policy/stack/environment";
+import { isInProductionStack } from "../../../policy/stack/production";
 import { findNearestPackageJson } from "../../evaluate/program-mode";
 import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";

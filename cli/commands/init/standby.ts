@@ -17,7 +17,7 @@ import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
 import { generateAgeIdentity } from "../../../pki/age";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
-import { isInProductionStack } from "../../../policy/stack/environment";
+import { isInProductionStack } from "../../../policy/stack/production";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { countPlannedVcpus } from "../../lib/instances";
 import { OUTPUT_COLUMNS, printLines, withProgress, wrapText } from "../../lib/terminal";

@@ -11,7 +11,7 @@ import { getPhysicalName } from "../../../model/names";
 import { listPrimaries } from "../../../model/standby";
 import { hasCloudFrontIssuer } from "../../../model/token-issuer";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
-import { isInProductionStack } from "../../../policy/stack/environment";
+import { isInProductionStack } from "../../../policy/stack/production";
 import { describeMissingBackupReplication } from "../../lib/standby-copies";
 import { chooseBackupRegion } from "../defaults";
 import { replaceWholeWord, type StandbySettingsDraft } from "./draft";

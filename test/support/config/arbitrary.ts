@@ -223,6 +223,7 @@ function generateConfig(choices: BaseChoices): fc.Arbitrary<ConfigInput> {
           ? { permissionsBoundaryArn: `arn:${getArnPartition(choices.region)}:iam::${choices.id}:policy/ci/boundary` }
           : {}),
       },
+      requirements: { version: "0.10.0" },
       network: {
         // The associations of a Client VPN need larger subnets than a /20 VPC has.
         vpcCidr: `10.${choices.vpcSecond}.0.0/${part.access.clientVpn === undefined ? choices.vpcPrefix : Math.min(19, choices.vpcPrefix)}`,

@@ -7,6 +7,7 @@ import { type ConfigInput, toFlatConfigMap } from "./arbitrary";
 export function createSampleConfig(): ConfigInput {
   return {
     account: { id: "111122223333", region: "eu-central-1", zones: ["eu-central-1a", "eu-central-1b", "eu-central-1c"] },
+    requirements: { version: "0.10.0" },
     network: { vpcCidr: "10.20.0.0/16" },
     access: { bastion: { image: { id: "ami-0f1e2d3c4b5a69788" } } },
     talos: { version: "v1.14.1", image: { id: "ami-0f1e2d3c4b5a69788" }, schematic: "0123456789abcdef".repeat(4) },

@@ -1,5 +1,5 @@
 /**
- * Locates the samples `staging` and `prod` of release 0.6.0, which never change. Tests, rigs and benchmarks use them for
+ * Locates the samples `staging` and `prod` of release 0.6.0, in today's format. Tests, rigs and benchmarks use them for
  * the settings that today's samples leave out, such as a transit gateway, Client VPN, a SIEM and an ingress pool.
  */
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import type { EnvironmentSelection } from "../../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";
 
-const FOLDER = join(PALISADE_ROOT, "test", "e2e", "released", "e869deef");
+const FOLDER = join(PALISADE_ROOT, "test", "support", "stack", "released-samples");
 
 export const RELEASED_SAMPLE_VERSIONS = { talos: "v1.14.8", kubernetes: "1.36.8" } as const;
 

@@ -44,7 +44,7 @@ export function createMinimalConfig(contract: TalosMinorVersion): StackConfig {
     ...config,
     talos: { ...config.talos, version: images[0].read },
     // The golden files of Talos 1.13 have this patch release.
-    kubernetes: { version: contract === "1.13" ? "1.36.2" : `1.${kubernetes.highest}.0` },
+    kubernetes: { ...config.kubernetes, version: contract === "1.13" ? "1.36.2" : `1.${kubernetes.highest}.0` },
     workers: [pool],
   };
 }

@@ -6,7 +6,7 @@ config:
     # Two zones: enough to see what crossing a zone does. Production has three, so that etcd survives the loss of one.
     zones: [eu-central-1a, eu-central-1b]
   palisade:requirements:
-    version: "0.9.0"
+    version: "0.10.0"
   palisade:network:
     vpcCidr: 10.20.0.0/16
     # One NAT gateway: staging may lose its way out together with a zone.

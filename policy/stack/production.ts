@@ -1,0 +1,11 @@
+/** Decides which stacks are production. Code in any folder may import this file. */
+
+const PRODUCTION_STACK_NAME = /(?:^|[-_.])(?:prod|prd|production|live)(?:$|[-_.\d])/i;
+
+/**
+ * Returns whether a resource belongs to a production stack. The stack's name decides, because nothing else is known
+ * before resources are created.
+ */
+export function isInProductionStack(urn: string): boolean {
+  return PRODUCTION_STACK_NAME.test(urn.split(":")[2] ?? "");
+}

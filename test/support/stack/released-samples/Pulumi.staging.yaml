@@ -1,0 +1,62 @@
+# Staging: where a change is seen first. Smaller and cheaper than production, and the first to take a new release.
+config:
+  palisade:account:
+    id: "111122223333"
+    region: eu-central-1
+    # Two zones: enough to see what crossing a zone does. Production has three, so that etcd survives the loss of one.
+    zones: [eu-central-1a, eu-central-1b]
+  palisade:requirements:
+    version: "0.10.0"
+  palisade:network:
+    vpcCidr: 10.20.0.0/16
+    # One NAT gateway: staging may lose its egress together with a zone.
+    nat: single
+    dnsZone: staging.palisade.internal
+  palisade:access:
+    # No VPN of its own: users connect over the company network or through Session Manager.
+    bastion:
+      image:
+        owner: "137112412989"
+        name: al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64
+    adminCidrs: [10.200.10.0/24]
+    transitGatewayId: tgw-0a1b2c3d4e5f60718
+  palisade:talos:
+    # A new release is tried here before production takes it.
+    version: v1.14.8
+    image:
+      owner: "540036508848"
+      name: talos-v1.14.8-eu-central-1-amd64
+    # Nodes check that Sidero Labs signed the kubelet's image. Add rules for your own images before "*".
+    imageVerification:
+      - image: ghcr.io/siderolabs/*
+        verify: keyless
+        issuer: https://accounts.google.com
+        subjectRegex: '^(.+@siderolabs\.com|releasemgr-svc@talos-production\.iam\.gserviceaccount\.com)$'
+      - { image: "*", verify: skip }
+  palisade:kubernetes:
+    version: "1.36.8"
+  palisade:controlPlane:
+    count: 3
+    instanceType: m7i.large
+    # The baseline of gp3. This instance type cannot use a faster volume.
+    volume: { sizeGiB: 100, iops: 3000, throughputMiBps: 125 }
+  palisade:workers:
+    - name: general
+      instanceType: m7i.large
+      size: 2
+      min: 2
+      max: 4
+  palisade:backups:
+    # Nobody has the identities of these two. Create your own with age-keygen: docs/guides/backups.md.
+    recipients: [age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9]
+    secretsRecipients: [age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf]
+  palisade:logs:
+    retentionDays: 90
+    alarmEmails: [platform-staging@example.com]
+  palisade:protection:
+    # Rebuilt often, by drills too: nothing stands against a destroy but Pulumi's own protection of keys, buckets and log groups.
+    deletionProtection: false
+  palisade:tags:
+    owner: platform
+    cost-center: "4711"
+    data-class: internal
