@@ -3,15 +3,16 @@
  * upgrade that relaxes a policy must not fail the gate.
  */
 import type { PolicyMetadata } from "./definition";
-import { type FindingIdentity, findEquivalentFindingOfOldRelease } from "./kubernetes/earlier-chart-findings";
-import { formatDocsPath } from "./spelling";
 import { noRulesAddedOutsidePulumiPolicy } from "./stack/additions";
 import type { StackView } from "./stack/stack";
 import { matchesStarPattern } from "./stack/wildcard";
 import { SUPPRESSIONS_FILE, type Suppression, type Suppressions } from "./suppressions";
 
 /** The fields of a finding that are compared with suppressions. */
-interface SuppressibleFinding extends FindingIdentity {
+interface SuppressibleFinding {
+  readonly id: PolicyMetadata["id"];
+  readonly policy: string;
+  readonly urn: string;
   readonly digest?: string | undefined;
   readonly severity?: PolicyMetadata["severity"];
   /**
@@ -24,21 +25,11 @@ interface SuppressibleFinding extends FindingIdentity {
 
 /**
  * Returns the suppression that applies to a finding, if any. A critical finding is never suppressed. A suppression of a
- * Helm chart's finding normally has to name the chart's digest. If `stack` is given, a suppression without a digest
- * matches too, because it was written before such findings had digests.
+ * Helm chart's finding has to name the chart's digest.
  */
-export function findSuppression(
-  suppressions: Suppressions,
-  finding: SuppressibleFinding,
-  stack?: StackView,
-): Suppression | undefined {
+export function findSuppression(suppressions: Suppressions, finding: SuppressibleFinding): Suppression | undefined {
   if (finding.severity === "critical") return undefined;
-  const entry = listMatchingEntries(suppressions, finding).find((candidate) => isInForce(candidate, finding));
-  if (entry !== undefined || stack === undefined) return entry;
-  const earlier = findEquivalentFindingOfOldRelease(stack, finding);
-  return earlier === undefined
-    ? undefined
-    : listMatchingEntries(suppressions, earlier).find((candidate) => isInForce(candidate, finding));
+  return listMatchingEntries(suppressions, finding).find((candidate) => isInForce(candidate, finding));
 }
 
 /**
@@ -93,9 +84,7 @@ export function isWrittenForStack(entry: Pick<Suppression, "urn" | "inherited">,
 }
 
 /**
- * Returns warnings about suppressions that:
- * - match no finding, or only critical ones
- * - accept a Helm chart without naming its digest
+ * Returns warnings about suppressions that match no finding, or only critical ones.
  *
  * `findings` must have the findings of all policies. The offline preview and commands such as `gate` give these
  * warnings. The policy pack doesn't, because the Pulumi engine evaluates each policy separately.
@@ -106,18 +95,8 @@ export function listSuppressionWarnings(
   findings: readonly SuppressibleFinding[],
 ): readonly string[] {
   const urns = stack.resources.map(({ urn }) => urn);
-  const chartEntriesWithoutDigest = new Set(
-    findings
-      .filter((finding) => listMatchingEntries(suppressions, finding).length === 0)
-      .map((finding) => findSuppression(suppressions, finding, stack)),
-  );
-  const stale = listUnusedSuppressions(suppressions, urns, findings);
-  return suppressions.entries.flatMap((entry) => {
+  return listUnusedSuppressions(suppressions, urns, findings).map((entry) => {
     const location = `${SUPPRESSIONS_FILE}:${entry.line}`;
-    if (chartEntriesWithoutDigest.has(entry)) {
-      return `${location}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (${formatDocsPath("docs/guides/add-ons.md#accept-by-digest")})`;
-    }
-    if (!stale.includes(entry)) return [];
     const critical = findings.find(
       (finding) => finding.severity === "critical" && listMatchingEntries(suppressions, finding).includes(entry),
     );

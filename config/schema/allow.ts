@@ -27,7 +27,7 @@ export function parsePodSelector(pods: Pods): { readonly namespace: string | und
  * Returns whether a pod selector has the form with a nested `podLabels` map. A plain map of labels never has this form,
  * because a label's value is a string.
  */
-export function hasPodLabels(side: unknown): side is { readonly podLabels: Entry } {
+function hasPodLabels(side: unknown): side is { readonly podLabels: Entry } {
   return isObject(side) && isObject(side["podLabels"]);
 }
 
@@ -94,6 +94,8 @@ const FIXED_PORTS: ReadonlyMap<string, readonly number[]> = new Map([
 const NAMED_PEERS = { from: ["kubernetes-api", "load-balancer"], to: [...FIXED_PORTS.keys()] };
 const EXAMPLE = '{ from: { app: "web" }, to: { app: "api" }, ports: [8080] }';
 const DECLARE_DESTINATION_FIX = 'declare it in palisade:network.destinations, and write to: { destination: "NAME" }';
+/** Ends the advice for a key that has its own meaning in `from` and `to`, but may also be a pod label. */
+const POD_LABEL_FIX = "for a pod label with this key, write { podLabels: { KEY: VALUE } }";
 const BLOCKED_BY_SECURITY_GROUP = "is blocked by the egress rules of the workers' security group";
 
 /**
@@ -164,10 +166,7 @@ function isInOtherNamespace(side: unknown, namespace: string | undefined): boole
 }
 
 /** Validates one entry of `allow`, and returns its faults with paths relative to the entry. */
-export function validateNetworkAllowRule(
-  entry: unknown,
-  context: AllowRuleValidationContext,
-): readonly ValidationFault[] {
+function validateNetworkAllowRule(entry: unknown, context: AllowRuleValidationContext): readonly ValidationFault[] {
   if (!isObject(entry)) return [{ wrong: "must be a map", fix: `write for example ${EXAMPLE}` }];
   const unknownKeys = Object.keys(entry).filter((name) => !ENTRY_KEYS.includes(name));
   return [
@@ -206,10 +205,10 @@ function checkSide(
     return [{ wrong: `must be a map of pod labels, or ${names}`, fix: suggestSide(side, value) }];
   }
   if (!("destination" in value)) return checkPods(value);
-  if (side === "from")
-    return [
-      { wrong: "cannot be a destination", fix: 'put the destination under "to": only pods open connections to it' },
-    ];
+  if (side === "from") {
+    const fix = `put the destination under "to": only pods open connections to it; ${POD_LABEL_FIX}`;
+    return [{ wrong: "cannot be a destination", fix }];
+  }
   return checkDestination(value, destinations);
 }
 
@@ -221,7 +220,8 @@ function checkDestination(
   const names = destinations?.map(({ name }) => name);
   const { destination, ...labels } = value;
   const near = findClosestName(String(destination), names ?? []);
-  const fix = near === undefined ? "add it to palisade:network.destinations" : `did you mean "${near}"?`;
+  const fix =
+    near === undefined ? `add it to palisade:network.destinations; ${POD_LABEL_FIX}` : `did you mean "${near}"?`;
   return [
     ...Object.keys(labels).map((key) => ({ at: [key], wrong: "has no effect on a destination", fix: "remove it" })),
     ...(names === undefined || names.includes(destination as string)
@@ -242,7 +242,9 @@ function checkPods(pods: Entry): readonly ValidationFault[] {
   return Object.entries(pods).flatMap(([key, value]): readonly ValidationFault[] => {
     const report = (wrong: string, fix: string): readonly ValidationFault[] => [{ at: [key], wrong, fix }];
     if (key === "namespace" && typeof value === "string") {
-      return DNS_LABEL_PATTERN.test(value) ? [] : report("must be a DNS label", "use the name of one namespace");
+      return DNS_LABEL_PATTERN.test(value)
+        ? []
+        : report("must be a DNS label", `use the name of one namespace; ${POD_LABEL_FIX}`);
     }
     if (key === "podLabels" && isObject(value)) {
       const faults = Object.entries(value).flatMap(([name, text]) => checkLabel(name, text));
@@ -251,7 +253,9 @@ function checkPods(pods: Entry): readonly ValidationFault[] {
     if (key !== "namespace" && hasPodLabels(pods))
       return report("is a pod label outside podLabels", "move this key and its value under podLabels");
     const isAddress = ADDRESS_KEY.test(key) && (typeof value !== "string" || value.includes("."));
-    return isAddress ? report("is an address, not a pod label", DECLARE_DESTINATION_FIX) : checkLabel(key, value);
+    return isAddress
+      ? report("is an address, not a pod label", `${DECLARE_DESTINATION_FIX}; ${POD_LABEL_FIX}`)
+      : checkLabel(key, value);
   });
 }
 

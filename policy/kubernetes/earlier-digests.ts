@@ -1,50 +1,40 @@
 /**
- * Keeps suppressions working whose digest an earlier release computed:
- *
- * - The digest that release 0.2.0 (commit 7b8e0db) gave a Helm chart left out the strings in the chart's values.
- * - The digest of an add-on's override includes the version of the chart that the release pinned.
+ * Keeps the suppression of an add-on's override working after an upgrade. Its digest includes the version of the chart
+ * that the release pinned.
  */
 import { memoizePerStack, type StackView } from "../stack/stack";
 import { matchesStarPattern } from "../stack/wildcard";
 import { SUPPRESSIONS_FILE, type Suppression, type Suppressions } from "../suppressions";
 import { checkAddOnOverrides } from "./add-on-values";
 import { HELM_RELEASE_TYPE } from "./helm-render";
-import { collectKubernetesObjects } from "./kubernetes-objects";
 
 interface DigestChange {
   readonly urn: string;
   /** A finding's digest as the current release computes it. */
   readonly digest: string;
-  readonly earlierDigests: readonly (string | undefined)[];
-  /** What the warning says before it gives the current digest. */
-  readonly warning: string;
+  readonly earlierDigests: readonly string[];
+  /** The stack file key of the override. */
+  readonly key: string;
 }
 
-const listDigestChanges = memoizePerStack((stack): readonly DigestChange[] => [
-  ...collectKubernetesObjects(stack).sources.flatMap(({ resource: { name, urn }, unseen }) =>
-    unseen.map(({ digest = "", earlierDigest }) => ({
-      urn,
-      digest,
-      earlierDigests: [earlierDigest],
-      warning: `this digest accepts the chart ${name} with any image or other string in its values; review them`,
-    })),
-  ),
-  ...stack.ofType(HELM_RELEASE_TYPE).flatMap((release) =>
-    (checkAddOnOverrides(release) ?? []).map(({ key, digest = "", earlierDigests = [] }) => ({
+const listDigestChanges = memoizePerStack((stack): readonly DigestChange[] =>
+  stack.ofType(HELM_RELEASE_TYPE).flatMap((release) =>
+    (checkAddOnOverrides(release) ?? []).map(({ key = "", digest = "", earlierDigests = [] }) => ({
       urn: release.urn,
       digest,
       earlierDigests,
-      warning: `${key} was accepted before Palisade updated the add-on's chart; review it again`,
+      key,
     })),
   ),
-]);
+);
 
 /** Returns the findings that a suppression accepts by an earlier digest. */
 function findDigestChanges(stack: StackView, entry: Suppression): readonly DigestChange[] {
-  if (entry.digest === undefined) return [];
+  const accepted = entry.digest;
+  if (accepted === undefined) return [];
   return listDigestChanges(stack).filter(
     ({ urn, digest, earlierDigests }) =>
-      digest !== entry.digest && earlierDigests.includes(entry.digest) && matchesStarPattern(entry.urn, urn),
+      digest !== accepted && earlierDigests.includes(accepted) && matchesStarPattern(entry.urn, urn),
   );
 }
 
@@ -62,7 +52,8 @@ export function upgradeChartDigestsInSuppressions(suppressions: Suppressions, st
 export function listLegacyDigestWarnings({ entries }: Suppressions, stack: StackView): readonly string[] {
   return entries.flatMap((entry) =>
     findDigestChanges(stack, entry).map(
-      ({ warning, digest }) => `${SUPPRESSIONS_FILE}:${entry.line}: ${warning}, and write digest: ${digest}`,
+      ({ key, digest }) =>
+        `${SUPPRESSIONS_FILE}:${entry.line}: ${key} was accepted before Palisade updated the add-on's chart; review it again, and write digest: ${digest}`,
     ),
   );
 }

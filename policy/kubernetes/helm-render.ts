@@ -26,14 +26,6 @@ import { blankOutStringsInHelmValues, computeDigest, hashChartFiles, listBlanked
 export const HELM_RELEASE_TYPE = "kubernetes:helm.sh/v3:Release";
 export const HELM_CHART_TYPE = "kubernetes:helm.sh/v4:Chart";
 
-/** The digests with which a suppression can accept a Helm chart that was not rendered. */
-export interface ChartDigests {
-  /** The digest of the chart, its namespace and its values. It is undefined if nothing pins the chart's contents. */
-  readonly digest?: string | undefined;
-  /** The digest in the format of release 0.2.0, which leaves out the strings in the chart's values. */
-  readonly earlierDigest?: string | undefined;
-}
-
 /** The output of `helm template`. */
 export interface RenderedManifest {
   /** All documents but the CRDs. */
@@ -45,7 +37,14 @@ export interface RenderedManifest {
 /** The documents that a Helm chart renders, or the reason why it was not rendered. */
 export type ChartRenderResult =
   | (RenderedManifest & { readonly namespace: string })
-  | ({ readonly problem: string } & ChartDigests);
+  | {
+      readonly problem: string;
+      /**
+       * The digest of the chart, its namespace and its values, with which a suppression can accept it. It is missing if
+       * nothing pins the chart's contents.
+       */
+      readonly digest?: string;
+    };
 
 const TIMEOUT_SECONDS = 60;
 const MAX_OUTPUT_MIB = 64;
@@ -70,7 +69,7 @@ const PROBED_APIS = [
 
 /**
  * Renders the local chart of a Helm Release or Chart resource. If that isn't possible, it returns the reason, with
- * digests for a suppression if the chart's contents are pinned.
+ * a digest for a suppression if the chart's contents are pinned.
  */
 export function renderLocalChart(resource: ResourceView, stack: StackView): ChartRenderResult {
   const { kubernetesVersion } = readSettingsForPolicies(stack);
@@ -83,18 +82,18 @@ export function renderLocalChart(resource: ResourceView, stack: StackView): Char
   if (typeof values === "string") return { problem: values };
   const repository = getAtPath(resource.props, "repositoryOpts", "repo") || null;
   const path = resolve(findProjectFolder(), chart);
-  const computeChartDigests = (source: ResourceValue): ChartDigests => {
+  const computeChartDigest = (source: ResourceValue): string => {
     const parts: readonly ResourceValue[] = [source, namespace, blankOutStringsInHelmValues(values)];
     const outputs = findOutputPaths(stack, resource);
     const strings = outputs === undefined ? [] : listBlankedHelmValueStrings(values, outputs);
-    return { digest: computeDigest([...parts, ...strings]), earlierDigest: computeDigest(parts) };
+    return computeDigest([...parts, ...strings]);
   };
   if (repository === null && existsSync(path)) {
     const rendered =
       findUnsupportedInput(resource) ??
       renderChart({ path, namespace, values, kubernetesVersion, ...readInstallSettings(resource) });
     if (typeof rendered !== "string") return { ...rendered, namespace };
-    return { problem: rendered, ...computeChartDigests(hashChartFiles(path)) };
+    return { problem: rendered, digest: computeChartDigest(hashChartFiles(path)) };
   }
   if (repository === null && LOCAL_PATH.test(chart)) {
     return { problem: "its path does not exist; give the path from the folder of Pulumi.yaml" };
@@ -103,9 +102,9 @@ export function renderLocalChart(resource: ResourceView, stack: StackView): Char
   // If the chart's reference already contains a version or a digest, the `version` property is left out of the digest
   // for suppressions. The Kubernetes provider fills in that property once it has read the chart, which would change the
   // digest.
-  if (PINNED_REFERENCE.test(chart)) return { problem, ...computeChartDigests(chart) };
+  if (PINNED_REFERENCE.test(chart)) return { problem, digest: computeChartDigest(chart) };
   if (typeof version !== "string" || !EXACT_VERSION.test(version)) return { problem };
-  return { problem, ...computeChartDigests([repository, chart, version.replace(/^v/, "")]) };
+  return { problem, digest: computeChartDigest([repository, chart, version.replace(/^v/, "")]) };
 }
 
 /**

@@ -20,7 +20,7 @@ import {
   UNKNOWN,
 } from "../stack/value";
 import { parseYamlDocuments } from "../stack/yaml-documents";
-import { type ChartDigests, HELM_CHART_TYPE, HELM_RELEASE_TYPE, renderLocalChart } from "./helm-render";
+import { HELM_CHART_TYPE, HELM_RELEASE_TYPE, renderLocalChart } from "./helm-render";
 import { findReviewedChart } from "./reviewed-charts";
 
 export { HELM_RELEASE_TYPE };
@@ -265,7 +265,7 @@ export interface CollectedKubernetesObjects {
    */
   readonly sources: readonly {
     readonly resource: ResourceView;
-    readonly unseen: readonly (CheckResult & ChartDigests)[];
+    readonly unseen: readonly CheckResult[];
     /** The kinds that the CRDs of a rendered chart define, as "group/Kind". Those CRDs are not among `objects`. */
     readonly definedKinds: readonly string[];
   }[];
@@ -296,7 +296,7 @@ export const collectKubernetesObjects = memoizePerStack((stack): CollectedKubern
 });
 
 /** A Kubernetes object, or the undecided result for one that could not be read. */
-type ObjectOrUndecided = KubernetesObject | (CheckResult & ChartDigests);
+type ObjectOrUndecided = KubernetesObject | CheckResult;
 type ResourceContent = ObjectOrUndecided | { readonly definedKinds: readonly string[] };
 
 function readResource(stack: StackView, resource: ResourceView, hasChildren: boolean): readonly ResourceContent[] {
@@ -316,15 +316,13 @@ const NO_DIGEST = "none";
 function readChart(stack: StackView, resource: ResourceView): readonly ResourceContent[] {
   const rendered = renderLocalChart(resource, stack);
   if ("problem" in rendered) {
-    const { problem, digest = NO_DIGEST, earlierDigest } = rendered;
+    const { problem, digest = NO_DIGEST } = rendered;
     const suppression =
       digest === NO_DIGEST
         ? "A suppression needs a digest, which requires known inputs and, for a remote chart, an exact version"
         : "Or review the chart yourself, and suppress the finding with this digest";
     const advice = `Fix that cause, so that the preview can render the chart. ${suppression} (${formatDocsPath("docs/guides/add-ons.md#your-own-charts")}).`;
-    return [
-      { ...undecided(`the chart was not checked: ${problem} (digest: ${digest})`, advice), digest, earlierDigest },
-    ];
+    return [{ ...undecided(`the chart was not checked: ${problem} (digest: ${digest})`, advice), digest }];
   }
   const { documents, definedKinds = [], namespace } = rendered;
   // With `createNamespace`, Helm creates a missing namespace without labels, a quota or a network policy. That

@@ -31,6 +31,9 @@ test.each([
 
 test.each<readonly [unknown, string]>([
   [{ to: { "kubernetes.io/metadata.name": "stock" }, ports }, 'is not a pod label, got "stock"; write { namespace:'],
+  [{ to: { destination: "warehouse" }, ports }, "write { podLabels: { KEY: VALUE } }"],
+  [{ from: { destination: "warehouse" }, ports }, "write { podLabels: { KEY: VALUE } }"],
+  [{ to: { namespace: "Orders" }, ports }, "write { podLabels: { KEY: VALUE } }"],
   [{ to: { cidr: "10.50.0.0/24" }, ports }, "to.cidr: is an address, not a pod label"],
   [{ to: { host: "api.example.com" }, ports }, "to.host: is an address, not a pod label"],
   [{ to: "internet", ports: [587] }, 'ports[0]: has no effect: "internet" opens only port 443, got 587; for a host'],

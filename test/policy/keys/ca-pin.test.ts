@@ -35,7 +35,7 @@ describe("the CA pin", () => {
 
   test("fails without either; another rule reports a missing monitor", () => {
     expect(monitor({ CA_FINGERPRINTS: FINGERPRINT }, stack({ vpcId: "vpc-1" }))).toEqual(
-      toFailedReport("environment: the stack has no output with the fingerprints of the cluster's CAs"),
+      toFailedReport("nightly: the stack has no output with the fingerprints of the cluster's CAs"),
     );
     expect(monitor({}, stack())).toEqual(
       toFailedReport("nightly: the job that monitors the CA certificates has no environment variable CA_FINGERPRINTS"),

@@ -33,8 +33,7 @@ describe.each([HELM_RELEASE_TYPE, HELM_CHART_TYPE])("a remote %s", (type) => {
   it("is accepted only with its digest, and until it changes", () => {
     const entry = { urn: release.urn, digest: finding?.digest };
     expect(listUnsuppressedFindings([release], entry)).toEqual([]);
-    // See earlier-chart-findings.test.ts for a Chart.
-    expect(listUnsuppressedFindings([release], { urn: release.urn })).toHaveLength(type === HELM_RELEASE_TYPE ? 1 : 0);
+    expect(listUnsuppressedFindings([release], { urn: release.urn })).toHaveLength(1);
     for (const change of [{ version: "1.2.4" }, { values: { privileged: true } }, { namespace: "kube-system" }]) {
       expect(listUnsuppressedFindings([createHelmResource({ ...REMOTE, ...change }, type)], entry)).toHaveLength(1);
     }
