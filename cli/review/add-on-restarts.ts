@@ -16,8 +16,6 @@ interface PodDigests extends ResourceInputDigests {
 }
 
 const WORKLOAD_TYPE = /:(?:Release|DaemonSet|Deployment(?:Patch)?)$/;
-/** The inputs of a Helm release or a workload that can reach a pod. Others, such as `timeout`, only concern Pulumi. */
-const POD_INPUTS = ["chart", "version", "repositoryOpts", "values", "spec"];
 /**
  * Matches the Helm values that are no part of a pod: those that set how many pods run and how they are replaced, and
  * Palisade's digest of all values.
@@ -111,10 +109,7 @@ export function findAddOnRestarts({
 }): readonly ChangeEffect[] {
   const differs = (urn: string, pods: "all" | "onNodes"): boolean => {
     const [old, current] = [before, now].map((side) => side.lifecycles?.[urn]?.pods?.[pods]);
-    if (old !== undefined && current !== undefined) return old !== current;
-    // A baseline from before Palisade 0.6.0 has only digests of whole inputs, or of all inputs together.
-    const inputs = resources.properties[urn] ?? [];
-    return inputs.length === 0 || inputs.some((input) => POD_INPUTS.includes(input));
+    return old !== current;
   };
   const addOns = resources.changed
     .filter((urn) => isAddOnWorkload(urn) && differs(urn, "all"))

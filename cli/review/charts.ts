@@ -185,7 +185,7 @@ export function markSkippedChartEdits(
   return Object.entries(now.charts ?? {}).reduce((effects, [urn, { version }]) => {
     if (getResourceTypeFromUrn(urn) !== HELM_RELEASE_TYPE || !(urn in before.resources)) return effects;
     const old = before.charts?.[urn]?.version;
-    // The version is unknown in a baseline of Palisade 0.6.0 or older, and without Helm.
+    // The version is unknown without Helm, and in an outdated baseline.
     const mayBeNewVersion = old === undefined || old !== version;
     const inputs = listChangedInputs(comparison, urn).filter((input) => input !== "version");
     if (mayBeNewVersion || inputs.join() !== LOCAL_FILES) return effects;

@@ -150,9 +150,7 @@ function describeParts(effect: ChangeEffectOnResource, style: MarkupEscaper): Ef
     const items = [value].flat();
     const isHidden = items.length > 0 && items.every((item) => item === HIDDEN_VALUE_PLACEHOLDER);
     if (isWhole) return `${name} ${isHidden ? HIDDEN_VALUE_PLACEHOLDER : formatValue(value, style)}`;
-    // Beside a baseline of an earlier release, an input is listed after those of its fields that can be compared.
-    const isRest = cause.before === cause.after && causes.some(({ key }) => key.startsWith(`${cause.key}.`));
-    return isRest ? `possibly more of ${name}` : `${name} ${describeValueChange(cause, style)}`;
+    return `${name} ${describeValueChange(cause, style)}`;
   };
   const limit = isWhole ? (grants.length > 0 ? MAX_FIELDS_AFTER_GRANTS : MAX_WHOLE_FIELDS) : MAX_CHANGED_FIELDS;
   // Only the details name the fields of a removed resource, unless they say what access ends.

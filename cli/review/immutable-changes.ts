@@ -16,7 +16,7 @@ import { digestEachInput } from "./resource-changes";
 import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
 
 const PVC_TEMPLATES = "spec.volumeClaimTemplates";
-const { unset: UNSET, on: ON, headless: HEADLESS } = digestEachInput({ unset: null, on: true, headless: "None" });
+const { unset: UNSET, headless: HEADLESS } = digestEachInput({ unset: null, headless: "None" });
 
 /** Matches the URN of a release's Job whose name may have the release's revision, which is always 1 offline. */
 const JOB_OF_REVISION = /Release\$.*:Job::.*[^\d/]1(?:-[^/]*)?$/;
@@ -38,30 +38,22 @@ function findChangedFields(comparison: BaselineResourceComparison, urn: string):
   const { before, now } = comparison;
   const old = before.lifecycles?.[urn]?.immutable;
   const current = now.lifecycles?.[urn]?.immutable;
-  const isSealed = old === undefined ? before.properties?.[urn]?.["immutable"] === ON : "immutable" in old;
-  return listImmutableFields(getResourceTypeFromUrn(urn)).flatMap(({ path, defaultValue, isAssigned }) => {
-    const result = compareResourceInputWithBaseline(comparison, urn, path);
-    if (result === "same" || (SEALED_FIELDS.test(path) && !isSealed)) return [];
-    // A report from before Palisade 0.6.0 has only digests of the values as they were written, for most of the fields.
-    const hasDigests = old !== undefined && current !== undefined;
-    const [from, to] = hasDigests
-      ? [old[path], current[path]]
-      : [before, now].map(
-          ({ lifecycles, properties }) => lifecycles?.[urn]?.nested?.[path] ?? properties?.[urn]?.[path],
-        );
-    if (hasDigests ? from === to : result !== "differs") return [];
-    const isSetOrUnset = [from, to].some((digest = UNSET) => digest === UNSET) && to !== HEADLESS;
-    const mayBeDefault = isSetOrUnset && (isAssigned || (!hasDigests && defaultValue !== undefined));
+  if (old === undefined || current === undefined) return [];
+  return listImmutableFields(getResourceTypeFromUrn(urn)).flatMap(({ path, isAssigned }) => {
+    const [from, to] = [old[path], current[path]];
+    if (from === to || compareResourceInputWithBaseline(comparison, urn, path) === "same") return [];
+    if (SEALED_FIELDS.test(path) && !("immutable" in old)) return [];
+    const mayBeDefault = isAssigned && [from, to].some((digest = UNSET) => digest === UNSET) && to !== HEADLESS;
     const isGenerated = path !== "immutable" && SEALED_FIELDS.test(path) && /Release\$.*:Secret::/.test(urn);
     const isOnlyChecksum =
-      hasDigests && path === "spec.template" && old[TEMPLATE_WITHOUT_CHECKSUMS] === current[TEMPLATE_WITHOUT_CHECKSUMS];
+      path === "spec.template" && old[TEMPLATE_WITHOUT_CHECKSUMS] === current[TEMPLATE_WITHOUT_CHECKSUMS];
     const [doubt] = [
       ...(from?.split("?")[1] === to?.split("?")[1] ? [] : ["a value is not known before the deployment"]),
       ...(mayBeDefault ? ["the cluster may have set the same value"] : []),
       ...(isGenerated ? ["the chart may keep the deployed value"] : []),
       ...(isOnlyChecksum ? ["only a checksum differs, which may be that of a generated value"] : []),
       ...(JOB_OF_REVISION.test(urn) ? ["its name may change with the release's revision"] : []),
-      old?.["doubt"],
+      old["doubt"],
     ];
     return { path, doubt };
   });

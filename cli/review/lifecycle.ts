@@ -33,7 +33,7 @@ export const resourceDataForChangeImpactSchema = z.object({
   nested: z.record(z.string(), z.string()).optional(),
   /** The digests of a Kubernetes object's immutable fields, as `digestImmutableFields` returns them. */
   immutable: z.record(z.string(), z.string()).optional(),
-  /** The inputs as `redactInputs` returns them. Reports from before Palisade 0.6.0 have only `guards`. */
+  /** The inputs as `redactInputs` returns them. */
   fields: z.record(z.string(), z.custom<SettingValue>()).optional(),
   /** The input values that are safe to show, by path. */
   guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
@@ -89,7 +89,7 @@ const renderedObjectSchema = z.object({
 /**
  * The schema of a chart's entry in a gate report. `files` is a digest of the chart's local files. If the chart was
  * rendered for the policy evaluation, `objects` has its Kubernetes objects by "TYPE::NAMESPACE/NAME". `version` is that
- * of a Release's local chart. Reports from before Palisade 0.7.0 lack it.
+ * of a Release's local chart.
  */
 export const chartDigestsSchema = z.object({
   files: z.string(),

@@ -21,7 +21,7 @@ import {
   type ResourceDifference,
   type ResourceInputDigests,
 } from "./resource-changes";
-import { findInputsThatForceReplacement, NAMESPACE_TYPE } from "./resource-types";
+import { findInputsThatForceReplacement } from "./resource-types";
 import { doesInputChangeForceReplacement } from "./value-changes";
 import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow, isRedacted, UNKNOWN_VALUE_PLACEHOLDER } from "./values";
 
@@ -115,38 +115,14 @@ export function listChangedFields(comparison: BaselineResourceComparison, urn: s
   if (!(urn in before.resources && urn in now.resources)) return compareInputs(old ?? {}, current ?? {});
   const inputs = listChangedInputs(comparison, urn);
   if (inputs.length === 0) return [];
-  const hasFields = old !== undefined && current !== undefined;
-  const changes = hasFields ? compareInputs(old, current) : compareSafeValues(comparison, urn);
-  const isExplained = (input: string): boolean =>
-    changes.some(({ key }) => (hasFields ? isInputPathAtOrBelow(key, input) : key === input));
-  const unexplained = inputs.filter((input) => !isExplained(input));
+  const changes = old === undefined || current === undefined ? [] : compareInputs(old, current);
+  const unexplained = inputs.filter((input) => !changes.some(({ key }) => isInputPathAtOrBelow(key, input)));
   return [
     ...changes.filter(
       ({ key }) => inputs.some((input) => isInputPathAtOrBelow(key, input)) && !isIgnored(now, urn, key),
     ),
     ...unexplained.map((key) => ({ key, before: HIDDEN_VALUE_PLACEHOLDER, after: HIDDEN_VALUE_PLACEHOLDER })),
   ];
-}
-
-/**
- * Compares the values that both reports store, if one of them has no `fields`, as before Palisade 0.6.0. Releases store
- * different values, so a missing one counts as unset only if its report lacks the whole input. Items of lists are left
- * out, because they are stored by position.
- */
-function compareSafeValues({ before, now }: BaselineResourceComparison, urn: string): readonly SettingChange[] {
-  const read = ({ lifecycles, properties }: GateReportResourceData, path: string) => {
-    const isUnset = properties?.[urn] !== undefined && !(path.replace(/\..*/s, "") in properties[urn]);
-    return lifecycles?.[urn]?.guards?.[path] ?? (isUnset ? null : undefined);
-  };
-  const [old = {}, current = {}] = [before, now].map(({ lifecycles }) => lifecycles?.[urn]?.guards);
-  return listKeysWithDifferentValues(current, old).flatMap((key) => {
-    const [from, to] = [read(before, key), read(now, key)];
-    // Earlier releases stored an IAM policy as lines of text.
-    const isPolicy = String(from).endsWith("\n");
-    return from === undefined || to === undefined || isPolicy || /\.\d+(?:\.|$)/.test(key)
-      ? []
-      : { key, before: from, after: to };
-  });
 }
 
 /**
@@ -169,11 +145,8 @@ export function compareResourceInputWithBaseline(
   const [old, current] = digests.includes(undefined)
     ? sides.map((side) => serializeField(side?.fields, path))
     : digests;
-  if (old !== undefined && current !== undefined) return old === current ? "same" : "differs";
-  if (sides.every((side) => side?.fields !== undefined)) return "unknown";
-  // A report from before Palisade 0.6.0 has no fields, but the URN of one of Palisade's Namespaces contains its name.
-  const isNamedByUrn = isFromStackFile(urn) && getResourceTypeFromUrn(urn) === NAMESPACE_TYPE;
-  return isNamedByUrn && path.startsWith("metadata.name") ? "same" : "unknown";
+  if (old === undefined || current === undefined) return "unknown";
+  return old === current ? "same" : "differs";
 }
 
 /**

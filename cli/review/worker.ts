@@ -50,7 +50,7 @@ async function evaluate(source: Source): Promise<EnvironmentOutcome> {
     printNotice(`The report of the base ${baseline.wrong}.`);
     return { ...alone, base: "error" };
   }
-  return { ...alone, result: compareResultWithBaseline(result, target, suppressions, baseline) };
+  return { ...alone, result: compareResultWithBaseline(result, target, baseline) };
 }
 
 async function request<Name extends keyof WorkerInputs>(needs: Name): Promise<WorkerInputs[Name]> {

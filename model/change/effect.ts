@@ -32,11 +32,6 @@ export interface ChangeEffect extends EffectDescription {
    * gains and loses permissions. The JSON report leaves this field out.
    */
   readonly timing?: "before-up" | "after-up";
-  /**
-   * True if the effect is the rejection of a change that would replace, move or restart the only control plane node.
-   * The JSON report leaves this field out.
-   */
-  readonly isSingleNodeRejection?: true;
 }
 
 /** Joins words as an English list, such as "a, b and c". */

@@ -162,7 +162,6 @@ function rejectNewDisk(comparison: ConfigComparison, pair: InstancePair, fix: st
       causes: [cause],
       text: "needs a new disk, and the only control plane node has the only copy of etcd",
       fix: `${fix} (${SINGLE_NODE_DOCS})`,
-      isSingleNodeRejection: true,
     }),
   );
   const movesWithinVpc = differs(pair, "place") && comparison.findChange("network.vpcCidr").length === 0;
@@ -173,7 +172,6 @@ function rejectNewDisk(comparison: ConfigComparison, pair: InstancePair, fix: st
       causes: comparison.findChange("controlPlane.placement"),
       text: `moves the only control plane node from ${pair.old.place} to ${pair.now.place}`,
       fix: "restore account.zones and controlPlane.placement, or create a new environment",
-      isSingleNodeRejection: true,
     });
   }
   return [...rejections, ...rejectSmallerVolume(comparison, [pair], "or create a new environment")];
@@ -196,5 +194,5 @@ function compareSingleNode(comparison: ConfigComparison, pair: InstancePair): re
   if (comparison.after.settings["backups"] !== null) return [restart];
   const text = "restarts the only control plane node, which needs a backup";
   const fix = `first add backups, and deploy that, or set ${SKIP_BACKUP_ENV_VAR}=true`;
-  return [{ kind: "rejected", key: "backups", causes, text, fix, isSingleNodeRejection: true }, restart];
+  return [{ kind: "rejected", key: "backups", causes, text, fix }, restart];
 }

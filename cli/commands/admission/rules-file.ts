@@ -58,7 +58,7 @@ const admissionRulesSchema = z.object({
   facts: clusterFactsSchema.optional(),
   /** The outlines of the stack's objects that can meet a need. They take no part in admission. */
   neighbors: objectsSchema.optional(),
-  /** The objects that the stack owns in the namespace, and whether the pin rejects a second owner. */
+  /** The objects that the stack owns in the namespace. Only a team's older CLI reads `isEnforced`, and requires it. */
   owned: z.object({ isEnforced: z.boolean(), objects: z.array(ownedObjectSchema).readonly() }).optional(),
   /** The environment's settings that the policies for workloads read, and the policies that the project disables. */
   policies: z.object({ settings: z.record(z.string(), z.unknown()), disabled: namesSchema }).optional(),

@@ -222,21 +222,17 @@ it.each([
   expect(parseBaselineReport(text, "test")).toEqual({ wrong: expect.stringContaining(wrong) as unknown });
 });
 
-it("fails a chart whose strings change under the digest of a released version", () => {
-  const withDigest = (digest: string): GateReport => {
-    const report = reportOf(
-      [createScriptedResource("a", { fail: "x" })],
-      [createScriptedPolicy()],
-      createSuppressionFor("a"),
-    );
-    return { ...report, findings: report.findings.map((finding) => ({ ...finding, digest })) };
-  };
-  const before = {
-    ...baseline(withDigest("old")),
-    configuration: planEditedSample({}).configuration,
-  } as BaselineReport;
-  const count = (digest: string, reviewed: string, earlier = before) =>
-    compareWithBaseline(withDigest(digest), earlier, { reviewed: [reviewed] }).worsened.length;
-  expect([count("new", "released"), count("old", "released"), count("new", "new")]).toEqual([1, 0, 0]);
-  expect(count("new", "released", baseline(withDigest("released")))).toBe(0);
+it.each([
+  [undefined, false],
+  ["0.8.0", false],
+  ["0.9.0", true],
+  ["0.10.0", true],
+])("opens a report of release %s, and compares it completely: %s", (release, isComplete) => {
+  const known = reportOf([createScriptedResource("a", { fail: "x" })]);
+  const { configuration } = planEditedSample({});
+  const report = { ...known, configuration, flows: ["a flow"], lifecycles: { urn: {} } };
+  const parsed = parseBaselineReport(JSON.stringify({ ...report, release }), "test") as BaselineReport;
+  const difference = compareWithBaseline(report, parsed);
+  expect(difference).toMatchObject({ fresh: [], known: known.findings, impact: { isComplete } });
+  expect(difference.warnings).toEqual(isComplete ? [] : [expect.stringMatching(/only in part; write it again/)]);
 });

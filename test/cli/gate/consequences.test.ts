@@ -6,7 +6,7 @@ import type { GateReport } from "../../../cli/review/report";
 import { type GateSummary, summarizeGateReport } from "../../../cli/review/summary";
 import type { SettingsByKeyPath, SettingValue } from "../../../config/schema/change-conditions";
 import { createResource, type FixtureProperties } from "../../support/policy/fixture";
-import { createClusterResource, reportOf, toReportOfRelease5 } from "./reports";
+import { createClusterResource, reportOf } from "./reports";
 
 const PLANNED = "palisade:index:Environment$palisade:kubernetes:AddOns$";
 const NAMESPACE = "kubernetes:core/v1:Namespace";
@@ -27,9 +27,9 @@ describe.each([PLANNED, ""])("a Namespace below %j", (parents) => {
     reportOf([createClusterResource(parents + NAMESPACE, "blog", { metadata })]);
   const old = build({ name: "blog", annotations: { hosts: "a" } });
 
-  it("is not replaced for another annotation, also beside a baseline of release 0.5.0", () => {
+  it("is not replaced for another annotation", () => {
     const now = build({ name: "blog", annotations: { hosts: "b" } });
-    expect([...summarize(old, now), ...summarize(toReportOfRelease5(old), now)].join()).not.toContain("replaced");
+    expect(summarize(old, now).join()).not.toContain("replaced");
   });
 
   it("is replaced for another name", () => {

@@ -76,11 +76,11 @@ describe("a workload", () => {
     );
   });
 
-  it("invents nothing beside a baseline of release 0.5.0, and says that it may miss fields", () => {
+  it("invents nothing beside a baseline of release 0.5.0, which has no fields", () => {
     const [old, now] = [web(3, variable("A")), web(4, variable("A", "b"))];
     expect(describeChange(DEPLOYMENT, old, old, toReportOfRelease5)).toEqual([]);
     expect(describeChange(DEPLOYMENT, old, now, toReportOfRelease5)).toEqual([
-      "in-place Deployment a: spec.replicas 3 → 4, possibly more of spec; its pods may restart",
+      "in-place Deployment a: spec changed; its pods may restart",
     ]);
   });
 });

@@ -41,39 +41,42 @@ const deployment = (name: string, options: object = {}, inputs = inShop("web")) 
 const account = (name: string, type = "kubernetes:core/v1:ServiceAccount") =>
   createClusterResource(type, name, inShop(name));
 
-describe.each([
-  ["this release", undefined],
-  ["release 0.5.0", toReportOfRelease5],
-])("with a baseline of %s", (_, convert) => {
+describe("with a baseline", () => {
   it("a rename needs an alias", () => {
     const old = deployment("web");
-    expect(compare([old], [deployment("shop-web")], convert)).toMatchObject(
+    expect(compare([old], [deployment("shop-web")])).toMatchObject(
       rejects(/^Deployment shop-web: renamed from web without an alias.*aliases: \[\{ name: "web" \}\]/),
     );
-    expect(compare([old], [deployment("shop-web", { aliases: [old.urn] })], convert)).toMatchObject(NONE);
+    expect(compare([old], [deployment("shop-web", { aliases: [old.urn] })])).toMatchObject(NONE);
   });
 
   it("a second owner is rejected, unless it is deployed", () => {
     const both = [deployment("a"), deployment("b")];
-    expect(compare([deployment("b")], both, convert)).toMatchObject(
+    expect(compare([deployment("b")], both)).toMatchObject(
       rejects(
         /^Deployment a: creates Deployment shop\/web, which Deployment b also owns, so up fails.*DeploymentPatch/,
       ),
     );
-    expect(compare(both, [...both, account("other")], convert)).toMatchObject(NONE);
-    expect(compare([account("default")], [account("default")], convert)).toMatchObject(NONE);
+    expect(compare(both, [...both, account("other")])).toMatchObject(NONE);
+    expect(compare([account("default")], [account("default")])).toMatchObject(NONE);
   });
 
   it("the same name in another namespace is another object", () => {
     const elsewhere = deployment("b", {}, { metadata: { name: "web", namespace: "blog" } });
-    expect(compare([deployment("a")], [elsewhere], convert)).toMatchObject(NONE);
+    expect(compare([deployment("a")], [elsewhere])).toMatchObject(NONE);
   });
 
   it("a retained object needs an alias too", () => {
-    expect(compare([deployment("a", { retainOnDelete: true })], [deployment("b")], convert)).toMatchObject(
+    expect(compare([deployment("a", { retainOnDelete: true })], [deployment("b")])).toMatchObject(
       rejects(/renamed from a without an alias/),
     );
   });
+});
+
+it("a baseline of release 0.5.0, which lists no owners, is assumed to have today's", () => {
+  const both = [deployment("a"), deployment("b")];
+  expect(compare(both, [...both, account("other")], toReportOfRelease5)).toMatchObject(NONE);
+  expect(compare([deployment("b")], both, toReportOfRelease5)).toMatchObject(rejects(/Deployment b also owns/));
 });
 
 it("objects are compared by group and kind, and not by API version", () => {

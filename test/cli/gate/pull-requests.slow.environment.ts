@@ -315,7 +315,7 @@ describe("an upgrade of Palisade", () => {
   /** The earlier release had another value for one input of a resource. */
   const upgradeFrom = (release: string | undefined, urnEnd: string, input: string, head: Commit = {}) =>
     openPullRequest(head, head, (json) => {
-      const report = { ...JSON.parse(json), release, ...(release === undefined && { configuration: undefined }) };
+      const report = { ...JSON.parse(json), release };
       const urn = Object.keys(report.resources).find((one) => one.endsWith(urnEnd)) ?? "";
       report.resources[urn] = "0";
       report.properties[urn][input] = "0";
@@ -323,12 +323,15 @@ describe("an upgrade of Palisade", () => {
       return JSON.stringify(report);
     });
 
-  it.each([undefined, "0.3.0"])("from %s names the add-ons that restart, and keeps the nodes", async (release) => {
-    const { shown } = await upgradeFrom(release, "Release::add-ons-cilium", "values");
-    expect(shown).toContain("ay restart the pods of cilium (on each node)");
-    expect(shown).toContain("No node is replaced.");
-    expect(shown.split("\n")[0]).not.toContain("nodes");
-  });
+  it.each([undefined, "0.3.0", "0.9.1"])(
+    "from %s names the add-ons that restart, and keeps the nodes",
+    async (release) => {
+      const { shown } = await upgradeFrom(release, "Release::add-ons-cilium", "values");
+      expect(shown).toContain("ay restart the pods of cilium (on each node)");
+      expect(shown).toContain("No node is replaced.");
+      expect(shown.split("\n")[0]).not.toContain("nodes");
+    },
+  );
 
   it.each([
     ["Instance::control-plane-a", "ami"],
@@ -350,22 +353,15 @@ describe("an upgrade of Palisade", () => {
 });
 
 it("gives no all-clear beside the baseline of an earlier release", async () => {
-  const strip = (json: string) =>
-    JSON.stringify({ ...JSON.parse(json), release: undefined, configuration: undefined, secrets: undefined });
+  const strip = (json: string) => JSON.stringify({ ...JSON.parse(json), release: "0.8.0" });
   const { shown, judged } = await openPullRequest({ keys: { "kubernetes.version": "1.36.3" } }, undefined, strip);
   expect(shown.split("\n")[0]).toMatch(/earlier release.* unknown/);
+  expect(shown).toMatch(/before Palisade 0.9.0.*write it again/);
   expect(shown).toMatch(/may replace .*control-plane-a/);
   expect(shown).toMatch(/moves Palisade from .*bootstrap [\w-]+ first/);
   expect(shown).not.toMatch(/no (?:data|node|port) is/i);
   expect(JSON.parse(renderGateReport("json", judged)).difference.impact).toMatchObject({
-    nodes: [
-      {
-        action: "replaced",
-        names: expect.arrayContaining(["control-plane-a"]),
-        fields: expect.arrayContaining([expect.stringMatching(/image/)]),
-      },
-    ],
-    data: [],
+    isComplete: false,
     opened: [],
   });
 });

@@ -115,7 +115,6 @@ describe("a StatefulSet's volumes", () => {
   it("grow only by the steps that the gate names", () => {
     const steps = /Cannot be deployed[\s\S]*patch each PVC[\s\S]*"shop:default\/db": REASON/;
     expect(comment(sized("5Gi"), sized("20Gi"))).toMatch(steps);
-    expect(comment(toReportOfRelease5(sized("5Gi")), sized("20Gi"))).toMatch(steps);
     expect(comment(sized("5Gi", SECRET_VALUES), sized("20Gi", SECRET_VALUES))).toMatch(steps);
   });
 

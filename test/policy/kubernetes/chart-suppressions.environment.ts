@@ -359,13 +359,6 @@ describe("the gate", () => {
     expect(JSON.stringify(run?.invocations)).toContain(`Suppressed ${decision}. (ACC-09 ${ROLES})`);
   });
 
-  it("finds nothing new in comparison with a report of 0.5.0, which has only chartDigest", () => {
-    const report = buildReport(createChart(), ENTRY);
-    const released = JSON.stringify(report).replaceAll(/"digest":"[^"]+",(?="chartDigest")/g, "");
-    expect(released).not.toBe(JSON.stringify(report));
-    expect(compareWithBaseline(report, JSON.parse(released))).toMatchObject({ fresh: [], accepted: [] });
-  });
-
   it("tells a reviewer of a replaced entry, but not of reordered rules", () => {
     expect(compare(buildReport(wider, ENTRY)).fresh).toHaveLength(1);
     expect(compare(buildReport(wider, accept(wider))).accepted).not.toEqual([]);

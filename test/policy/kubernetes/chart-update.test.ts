@@ -116,7 +116,7 @@ describe("a Helm value that was accepted for the earlier chart", () => {
       return buildGateReport("test", "Pulumi.test.yaml", state, evaluate(release, accepted), data);
     };
     const baseline = JSON.parse(JSON.stringify({ ...report(EARLIER), configuration: { settings: {} } }));
-    expect(compareWithBaseline(report(NEWER), baseline, { reviewed: [accepted] })).toMatchObject({
+    expect(compareWithBaseline(report(NEWER), baseline)).toMatchObject({
       fresh: [],
       worsened: [],
     });
