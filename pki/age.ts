@@ -3,6 +3,7 @@
  * error message contains an identity or plain text.
  */
 import { bech32 } from "@scure/base";
+import { decodeText, NOT_UTF_8 } from "../policy/text";
 import { tryOrUndefined } from "./attempt";
 import type { BundleIssueWithoutFieldPath } from "./bundle-problem";
 
@@ -78,8 +79,9 @@ export function createAgeDecrypter(identities: string): AgeDecrypter {
 export async function decryptAgeFile(file: Uint8Array, identities: string): Promise<string> {
   const decrypter = createAgeDecrypter(identities);
   const bytes = removeArmor(file);
+  let plain: Uint8Array;
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(await decrypter.decrypt(bytes));
+    plain = await decrypter.decrypt(bytes);
   } catch (error) {
     const mismatch = toWrongAgeIdentityError(error);
     if (mismatch === undefined) throw DAMAGED_AGE_FILE_ERROR;
@@ -92,6 +94,9 @@ export async function decryptAgeFile(file: Uint8Array, identities: string): Prom
     }
     throw mismatch;
   }
+  const text = decodeText(plain, { keepsMark: true });
+  if (text !== undefined) return text;
+  throw new AgeError("file", `${NOT_UTF_8.wrong} once decrypted`, `decrypt it, ${NOT_UTF_8.fix}, and encrypt it again`);
 }
 
 /**

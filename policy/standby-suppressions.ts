@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { getAtPath, toResourceProperties } from "./stack/value";
 import { matchesStarPattern } from "./stack/wildcard";
+import { decodeText } from "./text";
 import { readYamlValue } from "./yaml-reader";
 
 /**
@@ -46,8 +47,8 @@ function readPrimaries(project: string): ReadonlyMap<string, string> {
     const environment = /^Pulumi\.([a-z0-9-]+)\.yaml$/.exec(name)?.[1];
     if (environment === undefined) continue;
     try {
-      const text = readFileSync(join(project, name), "utf8");
-      if (!text.includes("palisade:standby")) continue;
+      const text = decodeText(readFileSync(join(project, name)));
+      if (!text?.includes("palisade:standby")) continue;
       const primary = getAtPath(toResourceProperties(readYamlValue(text).value), "config", "palisade:standby", "of");
       if (typeof primary === "string") primaries.set(environment, primary);
     } catch {

@@ -5,6 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { readProjectFile } from "../../config/read/project-file";
 import { getAtDottedPath } from "../../config/read/schema-walk";
 import { tryOrUndefined } from "../../pki/attempt";
+import { decodeText } from "../../policy/text";
 import { ExpectedError } from "../lib/exit";
 import { listFolderAndAncestors } from "../lib/package-manager";
 
@@ -43,7 +44,7 @@ export function findNearestPackageJson(
 }
 
 function readJson(file: string): unknown {
-  return tryOrUndefined(() => JSON.parse(readFileSync(file, "utf8").replace(/^\ufeff/, "")));
+  return tryOrUndefined(() => JSON.parse(decodeText(readFileSync(file)) ?? ""));
 }
 
 /**

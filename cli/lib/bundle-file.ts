@@ -4,7 +4,7 @@ import { AgeError, decryptAgeFile, isAgeFile } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { ExpectedError } from "./exit";
-import { formatFileNameOrStdin, STANDARD_INPUT_ARGUMENT } from "./input-text";
+import { decodeInput, formatFileNameOrStdin, STANDARD_INPUT_ARGUMENT } from "./input-text";
 import {
   createInputFileError,
   listFilePermissionWarnings,
@@ -62,7 +62,7 @@ export async function readAgeIdentities(
   if (file === STANDARD_INPUT_ARGUMENT || /^\/(?:dev|proc)\//.test(file)) pipedIdentities.set(file, read);
   // An encrypted identity file may not be valid UTF-8. It is decoded as Latin-1, which can't fail, so that the later
   // error can say that the file is encrypted.
-  const identities = isAgeFile(read.bytes) ? read.bytes.toString("latin1") : decodeUtf8(file, read.bytes);
+  const identities = isAgeFile(read.bytes) ? read.bytes.toString("latin1") : decodeInput(file, read.bytes);
   return { identities, warnings: listFilePermissionWarnings(file, read) };
 }
 
@@ -78,7 +78,7 @@ function toPlainBundleText(
   warnings: readonly string[] = [],
 ): SecretsBundleFileText {
   return {
-    text: decodeUtf8(file, read.bytes),
+    text: decodeInput(file, read.bytes),
     encrypted: false,
     warnings: [...listFilePermissionWarnings(file, read), ...warnings],
   };
@@ -106,12 +106,4 @@ export function formatBundleProblems(file: string, problems: readonly Problem[])
     `${formatFileNameOrStdin(file)} has ${count}:`,
     ...problems.map((problem) => `  ${formatProblem(problem)}`),
   ].join("\n");
-}
-
-function decodeUtf8(file: string, bytes: Buffer): string {
-  try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  } catch {
-    throw createInputFileError(file, "is not UTF-8 text", "name a secrets bundle or an identity file");
-  }
 }

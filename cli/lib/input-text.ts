@@ -2,6 +2,7 @@
 import { readFileSync, readSync, statSync } from "node:fs";
 import { isatty } from "node:tty";
 import { escapeControlCharacters } from "../../config/read/visible-text";
+import { decodeText, NOT_UTF_8 } from "../../policy/text";
 import { ExpectedError } from "./exit";
 import { toAbsolutePathFromUserCwd } from "./root";
 import { getSystemErrorCode } from "./system";
@@ -18,12 +19,16 @@ export function formatFileNameOrStdin(file: string): string {
   return file === STANDARD_INPUT_ARGUMENT ? "standard input" : escapeControlCharacters(file);
 }
 
-/**
- * Decodes UTF-8, or little-endian UTF-16 with a byte order mark, and drops the mark. UTF-16 is supported because
- * Windows PowerShell writes it when it redirects output to a file.
- */
-function decodeText(bytes: Buffer): string {
-  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
+/** Returns the text of an input's bytes. Throws `ExpectedError` if they aren't UTF-8. */
+export function decodeInput(file: string, bytes: Buffer, options?: { readonly keepsMark: boolean }): string {
+  const text = decodeText(bytes, options);
+  if (text !== undefined) return text;
+  throw new ExpectedError(`${formatFileNameOrStdin(file)}: ${NOT_UTF_8.wrong}`, { next: NOT_UTF_8.fix });
+}
+
+/** Returns the whole text of a project's file, with any byte order mark, so that an edit changes nothing else. */
+export function readTextFile(path: string): string {
+  return decodeInput(path, readFileSync(path), { keepsMark: true });
 }
 
 /**
@@ -38,10 +43,10 @@ export function readFileOrStandardInput(file: string, fix: string): string {
     });
   }
   try {
-    if (file === STANDARD_INPUT_ARGUMENT) return decodeText(readStandardInput());
+    if (file === STANDARD_INPUT_ARGUMENT) return decodeInput(file, readStandardInput());
     const path = toAbsolutePathFromUserCwd(file);
     if (!statSync(path).isFile()) throw new ExpectedError(`${name}: is not a regular file`, { next: fix });
-    return decodeText(readFileSync(path));
+    return decodeInput(file, readFileSync(path));
   } catch (error) {
     const code = getSystemErrorCode(error);
     if (code === undefined) throw error;

@@ -1,5 +1,5 @@
 /** Builds what lets a CI pipeline assume the deploy role with OpenID Connect: a trust statement, and IAM's provider. */
-import { readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
 import type { IAM } from "@aws-sdk/client-iam";
 import { parse } from "yaml";
@@ -8,6 +8,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { buildArn } from "../../model/names";
 import { ignoreMissingResource } from "../../operations/aws-error";
 import { tryOrUndefined } from "../../pki/attempt";
+import { readTextFile } from "../lib/input-text";
 import { findDefaultBranch, getPathInRepository } from "../lib/repository";
 import { type IamStatementJson, isEquivalentIamJson } from "./iam-documents";
 import { type BootstrapStep, planBootstrapStepIfNeeded } from "./step";
@@ -97,7 +98,9 @@ function parseGitHubPipeline(config: StackConfig, value: string, folder?: string
  */
 function findJobRefs(folder: string, environment: string): readonly string[] {
   const root = join(folder, posix.relative(`/${getPathInRepository(folder)}`, "/"));
-  const workflow: unknown = tryOrUndefined(() => parse(readFileSync(join(root, DEPLOY_WORKFLOW), "utf8")));
+  const file = join(root, DEPLOY_WORKFLOW);
+  const text = existsSync(file) ? readTextFile(file) : "";
+  const workflow: unknown = tryOrUndefined(() => parse(text));
   const listRefs = (key: string, prefix: string): readonly string[] =>
     [getAtDottedPath(workflow, `on.push.${key}`) ?? []].flat().map((name) => `${prefix}${String(name)}`);
   const refs = [...listRefs("branches", "refs/heads/"), ...listRefs("tags", "refs/tags/")];

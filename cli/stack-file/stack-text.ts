@@ -2,13 +2,13 @@
  * Reads and edits a stack file as text, for what the parsed configuration lacks: Pulumi's own keys such as
  * `secretsprovider`, and the `# unverified` comments on values that `bootstrap` still has to look up in AWS.
  */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StackConfig } from "../../config/schema/schema";
 import { locateBackend } from "../../model/backend";
 import { readYamlValue } from "../../policy/yaml-reader";
 import { createUnfinishedBootstrapError } from "../backend/backend";
 import { ExpectedError } from "../lib/exit";
+import { readTextFile } from "../lib/input-text";
 import { writeOutputFile } from "../lib/output-files";
 import { PROJECT_FOLDER } from "../lib/root";
 import { findUnverifiedValues } from "./unverified-values";
@@ -40,7 +40,7 @@ export class StackFileText {
     this.#environment = environment;
     this.name = `Pulumi.${environment}.yaml`;
     this.#path = path ?? join(PROJECT_FOLDER, this.name);
-    this.text = readFileSync(this.#path, "utf8");
+    this.text = readTextFile(this.#path);
     this.secrets = readYamlValue(this.text).value as StackFileText["secrets"];
   }
 
@@ -82,7 +82,7 @@ export class StackFileText {
    * has changed since it was read.
    */
   save(text: string, provider?: string): void {
-    if (readFileSync(this.#path, "utf8") !== this.text) {
+    if (readTextFile(this.#path) !== this.text) {
       throw new ExpectedError(
         `${this.name}: was edited while this command ran, so the command did not write its changes to the file`,
         { next: "finish your edits first" },

@@ -3,7 +3,6 @@
  * and `up` do.
  */
 
-import { readFileSync } from "node:fs";
 import { ConfigError, formatProblem } from "../../config/error";
 import { readProjectFile } from "../../config/read/project-file";
 import { formatNestedConfigKeyPath } from "../../config/read/redacted-text";
@@ -17,6 +16,7 @@ import { listSettingChanges } from "../../model/change/settings";
 import type { TalosAndKubernetesVersions } from "../../model/change/upgrade-step";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../lib/environment";
 import { ExitCode, ExpectedError } from "../lib/exit";
+import { readTextFile } from "../lib/input-text";
 import { writeOutputFile } from "../lib/output-files";
 import { PROJECT_FOLDER } from "../lib/root";
 import { handlePendingSignals } from "../lib/run-command";
@@ -118,7 +118,7 @@ export async function saveStackFile(
   text: string,
 ): Promise<void> {
   await handlePendingSignals();
-  if (readFileSync(file, "utf8") !== original) {
+  if (readTextFile(file) !== original) {
     throw new ExpectedError(`${name}: was edited while this command ran, so nothing was written`, {
       next: "run the command again",
     });

@@ -4,6 +4,7 @@
  */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
+import { decodeText, NOT_UTF_8 } from "../../policy/text";
 import type { ValidationFault } from "../schema/key-declaration";
 
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -45,9 +46,6 @@ export function readFileText(
   } catch (error) {
     return describeReadError(error, noun);
   }
-  try {
-    return { text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };
-  } catch {
-    return { fault: { wrong: "is not UTF-8 text", fix: "save it as UTF-8" } };
-  }
+  const text = decodeText(bytes);
+  return text === undefined ? { fault: NOT_UTF_8 } : { text };
 }

@@ -20,6 +20,7 @@ import {
   toResourceProperties,
 } from "../stack/value";
 import { parseYamlDocuments } from "../stack/yaml-documents";
+import { decodeText, NOT_UTF_8 } from "../text";
 import { formatYamlProblem, readYamlValue } from "../yaml-reader";
 import { blankOutStringsInHelmValues, computeDigest, hashChartFiles, listBlankedHelmValueStrings } from "./helm-digest";
 
@@ -158,7 +159,8 @@ function readAsset(asset: ResourceValue): ResourceProperties | string {
   const file = typeof path === "string" ? resolve(findProjectFolder(), path) : undefined;
   const unreadable = "one of valueYamlFiles is not a readable YAML map; use a FileAsset or values";
   try {
-    const text = file === undefined ? getAtPath(asset, "text") : readFileSync(file, "utf8");
+    const text = file === undefined ? getAtPath(asset, "text") : decodeText(readFileSync(file));
+    if (file !== undefined && text === undefined) return `${basename(file)} ${NOT_UTF_8.wrong}; ${NOT_UTF_8.fix}`;
     if (typeof text !== "string") return unreadable;
     // The file is parsed as YAML 1.1, because the Kubernetes provider reads "yes" and "on" as booleans.
     const { value, problems } = readYamlValue(text, { scalars: "yaml-1.1" });

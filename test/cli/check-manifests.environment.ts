@@ -78,15 +78,18 @@ describe("a file", () => {
     ]);
   });
 
-  it.each<[string, (text: string) => Buffer]>([
-    ["a BOM and CRLF", (text) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`)],
-    ["UTF-16", (text) => Buffer.from(`\ufeff${text}`, "utf16le")],
-  ])("with %s is read", (_, save) => {
-    expect(check(RULES, { "web.yml": save(requesting("1Gi")) })).toEqual(["web.yml:1 deny LimitRange"]);
+  it("with a BOM and CRLF is read", () => {
+    const text = `\ufeff${requesting("1Gi").replaceAll("\n", "\r\n")}`;
+    expect(check(RULES, { "web.yml": text })).toEqual(["web.yml:1 deny LimitRange"]);
   });
 
-  it("in UTF-16 gets a warning for the documents that kustomize drops", () => {
-    const text = Buffer.from(`\ufeff${configMap("a")}---\n${configMap("b")}`, "utf16le");
+  it("in UTF-16 is rejected", () => {
+    const text = Buffer.from(`\ufeff${configMap("a")}`, "utf16le");
+    expect(() => check(RULES, { "a.yaml": text })).toThrow("a.yaml: is not UTF-8 text; save it as UTF-8");
+  });
+
+  it("with CR line ends gets a warning for the documents that kustomize drops", () => {
+    const text = `${configMap("a")}---\n${configMap("b")}`.replaceAll("\n", "\r");
     expect(check(RULES, { "a.yaml": text })).toEqual(["a.yaml:6 warn Flux"]);
   });
 

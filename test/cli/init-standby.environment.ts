@@ -323,17 +323,14 @@ it("asks for the subnets of an existing VPC", async () => {
   await expectRejection({}, /^init: [^\n]*\n {2}network.vpcId: [^\n]*add --vpc and --subnets[^\n]*$/);
 });
 
-it.each([
-  ["a BOM and CRLF", (text: string) => Buffer.from(`\uFEFF${text.replaceAll("\n", "\r\n")}`), "\r\n"],
-  ["UTF-16", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le"), "\n"],
-])("reads a primary with %s", async (_, encode, newline) => {
+it("reads a primary with a BOM and CRLF", async () => {
   writePrimary(PRODUCTION);
   await derive();
   const plain = read();
   rmSync(join(folder, "Pulumi.prod2.yaml"));
-  put("Pulumi.prod.yaml", encode(read("Pulumi.prod.yaml")));
+  put("Pulumi.prod.yaml", `\uFEFF${read("Pulumi.prod.yaml").replaceAll("\n", "\r\n")}`);
   await derive();
-  expect(read()).toBe(plain.replaceAll("\n", newline));
+  expect(read()).toBe(plain.replaceAll("\n", "\r\n"));
 });
 
 it("doesn't change a value through its anchor", async () => {

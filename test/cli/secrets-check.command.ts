@@ -131,7 +131,7 @@ describe("secrets check", () => {
       () => ["damaged.age", at("key.txt")],
       "damaged.age: is damaged: part of it has changed since age wrote it; use another copy",
     ],
-    ["bytes that are no text", () => ["bytes"], "bytes: is not UTF-8 text; name a secrets bundle or an identity file"],
+    ["bytes that are no text", () => ["bytes"], "bytes: is not UTF-8 text; save it as UTF-8"],
     ["a large file", () => ["large"], "large: is larger than 2 MiB; name a secrets bundle or an identity file"],
     [
       "a pipe without a writer, for which it does not wait",

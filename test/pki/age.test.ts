@@ -188,7 +188,7 @@ describe("decryption", () => {
     const encrypter = new (age().Encrypter)();
     encrypter.addRecipient(own.recipient);
     const file = await encrypter.encrypt(new Uint8Array([0xff, 0xfe]));
-    expect(await fault(() => decryptAgeFile(file, own.identity))).toBe(DAMAGED);
+    expect(await fault(() => decryptAgeFile(file, own.identity))).toMatch(/not UTF-8 text.*save it as UTF-8/);
   });
 
   it("says that a file is encrypted with a passphrase", async () => {

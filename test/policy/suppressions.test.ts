@@ -136,7 +136,7 @@ it.each([
   ["other:\n", ['must be a list under the one key "suppressions"']],
   ["suppressions: []\n  - id: CMP-06\n", ["has entries below an empty list: remove the [] after suppressions:"]],
   ["suppressions: []\n- id: CMP-06\n", ["has entries below an empty list: remove the [] after suppressions:"]],
-  [Buffer.from("\ufeffsuppressions: []", "utf16le").toString(), ["is not UTF-8 text: save it as UTF-8"]],
+  [Buffer.from("suppressions: []", "utf16le").toString(), ['must be a list under the one key "suppressions"']],
   ["suppressions: [\n", [expect.stringMatching(/^is not valid YAML /)]],
   ["- a\n", ['must be a list under the one key "suppressions"']],
   ["suppressions: {}\n", ['must be a list under the one key "suppressions"']],

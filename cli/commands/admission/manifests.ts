@@ -1,5 +1,5 @@
 /** Reads a team's manifests as Flux does: it selects a folder's files, builds them, and then substitutes variables. */
-import { closeSync, openSync, readSync, realpathSync, statSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import type { AdmissionObjection } from "../../../policy/admission/objection";
@@ -272,8 +272,8 @@ class ManifestReader {
         { scalars: "yaml-1.2" },
         `list the file in ${IGNORE_FILE}`,
       );
-      if (documents.length < 2 || !(/\r---/.test(text) || isUtf16(path))) return { documents, problems };
-      const message = "Flux reads only the first document of this file; save it as UTF-8, with LF or CRLF line ends";
+      if (documents.length < 2 || !/\r---/.test(text)) return { documents, problems };
+      const message = "Flux reads only the first document of this file; save it with LF or CRLF line ends";
       return {
         problems,
         documents: documents.map((one, index) =>
@@ -314,14 +314,6 @@ class ManifestReader {
       return this.#report({ documents: [], problems: error.message.split("\n") });
     }
   }
-}
-
-function isUtf16(path: string): boolean {
-  const start = Buffer.alloc(2);
-  const file = openSync(toAbsolutePathFromUserCwd(path), "r");
-  readSync(file, start);
-  closeSync(file);
-  return start.readUInt16LE() === 0xfeff;
 }
 
 /** Finds what fails kustomize in plain files that all go into one namespace: a missing name, and an object given twice. */

@@ -1,5 +1,4 @@
 /** Loads the stack file for the `ami` command, and writes a new AMI into its text. */
-import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { ConfigError } from "../../../config/error";
 import { readFileText } from "../../../config/read/file-text";
@@ -17,6 +16,7 @@ import { customAmiContentsSchema } from "../../../config/schema/value-schema";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
+import { readTextFile } from "../../lib/input-text";
 import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../../lib/root";
 import {
   applyStackFileEdits,
@@ -95,7 +95,7 @@ export function loadStackIgnoringAmis(environment: string, config: string | unde
     stackFile,
     file,
     name,
-    text: readFileSync(file, "utf8"),
+    text: readTextFile(file),
   };
 }
 

@@ -3,7 +3,6 @@
  * two AWS identities: the administrator creates volumes and reads the primary's backups (unless `--profile` does), and
  * the standby's deploy role deploys the standby and restores the objects in its cluster.
  */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StackConfig } from "../../../config/schema/schema";
 import type { StandbyStage } from "../../../config/schema/standby-schema";
@@ -28,6 +27,7 @@ import { requirePulumiCli } from "../../backend/pulumi";
 import { confirmAndRunProcedure, createDeduplicatingLog, type IncidentOptions } from "../../incident/procedure";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
+import { readTextFile } from "../../lib/input-text";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
 import { printNotice, withProgress } from "../../lib/terminal";
@@ -221,7 +221,7 @@ async function writeStage(environment: string, stage: StandbyStage): Promise<voi
   if (loaded.config.standby?.stage === stage) return;
   const name = `Pulumi.${environment}.yaml`;
   const file = join(PROJECT_FOLDER, name);
-  const source = { ...loaded, name, text: readFileSync(file, "utf8") };
+  const source = { ...loaded, name, text: readTextFile(file) };
   const step = prepareStackEdit(source, [{ path: ["standby", "stage"], value: stage }]);
   if ("problems" in step) throw new ExpectedError(`${name}: ${step.problems.join("; ")}`);
   await saveStackFile(file, source, step.text);

@@ -1,5 +1,5 @@
 /** Runs the project's listed policy packs before a failover, so that none of them stops it between two steps. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StackFile } from "../../../config/read/stack-file";
@@ -10,6 +10,7 @@ import { DOES_NOT_START } from "../../evaluate/packs/analyze";
 import { PACKS_RUN_POLICY_NAME } from "../../evaluate/packs/findings";
 import { type MissingPackOptions, PACK_LIST_FILE, requireInstalledPacks } from "../../evaluate/packs/list";
 import { ExpectedError } from "../../lib/exit";
+import { readTextFile } from "../../lib/input-text";
 import { readProjectName } from "../../lib/project";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { printNotice } from "../../lib/terminal";
@@ -49,7 +50,7 @@ export async function requirePacksToPass(
 async function evaluateAtStage(stackFile: StackFile, stage: StandbyStage): Promise<EnvironmentOutcome | undefined> {
   const { environment } = stackFile;
   const name = `Pulumi.${environment}.yaml`;
-  const text = readFileSync(join(PROJECT_FOLDER, name), "utf8");
+  const text = readTextFile(join(PROJECT_FOLDER, name));
   const edits = [{ path: ["standby", "stage"], value: stage }] as const;
   const folder = mkdtempSync(join(tmpdir(), "palisade-failover-"));
   process.once("exit", () => rmSync(folder, { recursive: true, force: true }));

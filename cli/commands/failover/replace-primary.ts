@@ -1,5 +1,4 @@
 /** Records in the primary's stack file that a failover has replaced it. That needs no call to the primary's region. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readProjectFile } from "../../../config/read/project-file";
 import { listEnvironmentsInFolder, parseStackFile, readStackFile } from "../../../config/read/stack-file";
@@ -8,6 +7,7 @@ import { REPLACED_PRIMARY_RUNBOOK } from "../../../model/replaced-primary";
 import type { IncidentProcedure } from "../../../operations/incidents/procedure";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
+import { readTextFile } from "../../lib/input-text";
 import { writeOutputFile } from "../../lib/output-files";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { applyStackFileEdits, readStackFileValue } from "../../stack-file/stack-edits";
@@ -69,7 +69,7 @@ function renderReplacedStackFile(folder: string, primary: string, standby: strin
   const name = `Pulumi.${primary}.yaml`;
   const project = readProjectFile(folder);
   const parse = (text: string) => parseStackFile(name, primary, text, project);
-  const original = readFileSync(join(folder, name), "utf8");
+  const original = readTextFile(join(folder, name));
   const { text } = applyStackFileEdits(original, [{ path: KEY_PATH, value: standby }], parse(original), project.name);
   if (readStackFileValue(parse(text), KEY_PATH) === standby) return text;
   throw new ExpectedError(`${name}: palisade:protection is in a form that cannot be edited, such as JSON in a string`, {

@@ -2,7 +2,6 @@
  * Runs `init --vpc` for an environment that already has a stack file. For example, the user may have created the file
  * earlier in order to request a VPC with the `vpc-request` command.
  */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readProjectFile } from "../../../config/read/project-file";
 import { formatRedactedValue } from "../../../config/read/redacted-text";
@@ -11,6 +10,7 @@ import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { formatCliCommand } from "../../../policy/spelling";
 import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
+import { readTextFile } from "../../lib/input-text";
 import { writeOutputFile } from "../../lib/output-files";
 import { readRawStackFileSection } from "../../lib/stack-sections";
 import { OUTPUT_COLUMNS, withProgress, wrapText } from "../../lib/terminal";
@@ -49,12 +49,12 @@ export async function addVpcToStackFile(options: InitOptions, folder: string): P
   }
   await withProgress(requireCallerInAccount(account));
   const file = join(folder, name);
-  const before = readFileSync(file, "utf8");
+  const before = readTextFile(file);
   const project = readProjectFile(folder);
   const draft = { environment, text: before, project, account, mayAsk: canPromptUser(options) };
   const { text, notes } = await addExistingVpcSettings(draft, options);
   const { config } = validateAndPlanEnvironment(parseStackFile(name, environment, text, project));
-  if (readFileSync(file, "utf8") !== before) {
+  if (readTextFile(file) !== before) {
     throw new ExpectedError(`${name}: was edited while this command looked up the VPC, so nothing was written`, {
       next: "run the command again",
     });

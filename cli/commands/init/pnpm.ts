@@ -1,8 +1,9 @@
 /** Prepares a project that pnpm has installed, so that Pulumi finds the SDKs that come with Palisade. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { tryOrUndefined } from "../../../pki/attempt";
+import { readTextFile } from "../../lib/input-text";
 import {
   describePnpmHoistSetting,
   findPnpmInstallWithoutPulumiSdk,
@@ -29,7 +30,7 @@ export function configurePnpmHoisting(folder: string): string | undefined {
   const pnpm = findPnpmInstallWithoutPulumiSdk(folder);
   if (pnpm === undefined) return undefined;
   const file = join(pnpm.root, PNPM_SETTINGS_FILE);
-  const document = parseDocument(existsSync(file) ? readFileSync(file, "utf8") : "");
+  const document = parseDocument(existsSync(file) ? readTextFile(file) : "");
   const existingPatterns: readonly unknown[] = [tryOrUndefined(() => document.toJS()[HOIST_SETTING]) ?? []].flat();
   const missing = PNPM_HOISTED_PACKAGES.filter((pattern) => !existingPatterns.includes(pattern));
   const write = (): true => {

@@ -9,6 +9,7 @@ import { parse } from "yaml";
 import { getAtDottedPath } from "../../../config/read/schema-walk";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { formatDocsPath } from "../../../policy/spelling";
+import { readTextFile } from "../../lib/input-text";
 import { buildPnpmInstallCommand, findPnpmInstall } from "../../lib/package-manager";
 import { findDefaultBranch, getPathInRepository } from "../../lib/repository";
 import { isCheckout } from "../../lib/root";
@@ -85,7 +86,8 @@ function planGitlab({ project, root }: ProjectLocation, install: string, hasPipe
 
 function planGithub({ folder, project, root }: ProjectLocation, install: string, branch: string): WorkflowSetup {
   const locate = (name: string): string => posix.join(root, WORKFLOWS_FOLDER, name);
-  const read = (path: string): string | undefined => tryOrUndefined(() => readFileSync(join(folder, path), "utf8"));
+  const read = (path: string): string | undefined =>
+    existsSync(join(folder, path)) ? readTextFile(join(folder, path)) : undefined;
   const render = (name: string): string =>
     readFileSync(join(WORKFLOW_TEMPLATES_FOLDER, name), "utf8")
       .replaceAll(/node_modules\/palisade\/(\S+)/g, (_, page: string) => formatDocsPath(page))

@@ -2,7 +2,6 @@
  * The `rotate` command checks the cluster, and writes the next stage of a key rotation to the stack file, completely or
  * not at all.
  */
-import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import {
   findSettingToRevertKeyRotation,
@@ -23,6 +22,7 @@ import { findServedIssuerProblem, ISSUER_REPAIR_ADVICE } from "../../../operatio
 import { formatCliCommand } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
+import { readTextFile } from "../../lib/input-text";
 import { toEnvironmentSelection } from "../../lib/options";
 import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../../lib/root";
 import { formatHeading, printNotice, withProgress } from "../../lib/terminal";
@@ -65,7 +65,7 @@ export async function runRotateCommand(environment: string, options: RotateOptio
   const file = options.config
     ? toAbsolutePathFromUserCwd(options.config)
     : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
-  const source: StackFileWithText = { ...loaded, name: basename(file), text: readFileSync(file, "utf8") };
+  const source: StackFileWithText = { ...loaded, name: basename(file), text: readTextFile(file) };
   const { config, plan } = source;
   const now = new Date();
   if (options.revert && findSettingToRevertKeyRotation(config.keys?.rotation) === undefined)

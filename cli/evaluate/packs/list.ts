@@ -1,5 +1,5 @@
 /** Reads the list of the policy packs that a project runs beside Palisade's, such as those of its company. */
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { readFileText } from "../../../config/read/file-text";
@@ -7,7 +7,9 @@ import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { readStackYaml } from "../../../config/read/stack-yaml";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { ENFORCEMENT_LEVELS_FOLDER } from "../../../policy/levels";
+import { BYTE_ORDER_MARK, BYTE_ORDER_MARK_PROBLEM } from "../../../policy/text";
 import { ExpectedError } from "../../lib/exit";
+import { readTextFile } from "../../lib/input-text";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { printNotice } from "../../lib/terminal";
 
@@ -113,8 +115,7 @@ function resolveEntry(
   if (folder === undefined) return { source, folder, config: undefined };
   const read = readFileText(file, "JSON file");
   if ("fault" in read) return { wrong: `${entry.config} ${read.fault.wrong}; ${read.fault.fix}` };
-  if (readFileSync(file, "utf8").startsWith("\uFEFF"))
-    return { wrong: `${entry.config} has a byte order mark, which Pulumi rejects; save it as UTF-8 without one` };
+  if (readTextFile(file).startsWith(BYTE_ORDER_MARK)) return { wrong: `${entry.config} ${BYTE_ORDER_MARK_PROBLEM}` };
   const json: unknown = tryOrUndefined(() => JSON.parse(read.text.trim() || "{}"));
   const settings = z.record(z.string(), z.unknown()).safeParse(json).data;
   if (settings === undefined) return { wrong: `${entry.config} is no JSON object; write {"<policy>": "<level>"}` };

@@ -1,9 +1,10 @@
 /** Selects the files of a repository that reach Flux's build (`SourceIgnoreFilter` in fluxcd/pkg/artifact). */
 import { spawnSync } from "node:child_process";
-import { type Dirent, existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { type Dirent, existsSync, lstatSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { tryOrUndefined } from "../../../../pki/attempt";
 import { ExpectedError } from "../../../lib/exit";
+import { readTextFile } from "../../../lib/input-text";
 import { getSystemErrorCode } from "../../../lib/system";
 import { compileGlob } from "./glob";
 
@@ -145,7 +146,7 @@ function readIgnoreRules(folder: string, domain: readonly string[]): readonly Ig
   // A folder that can't be read, such as a container's volume, is not part of a commit.
   const entries = tryOrUndefined(() => listFolder(folder)) ?? [];
   const hasRules = entries.some((entry) => entry.name === IGNORE_FILE && entry.isFile());
-  const lines = hasRules ? readFileSync(join(folder, IGNORE_FILE), "utf8").split(/\r?\n/) : [];
+  const lines = hasRules ? readTextFile(join(folder, IGNORE_FILE)).split(/\r?\n/) : [];
   return [
     ...lines.filter((line) => line.trim() !== "" && !line.startsWith("#")).map((line) => parseIgnoreRule(line, domain)),
     ...entries
