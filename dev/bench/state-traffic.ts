@@ -11,7 +11,7 @@ import { MotoProject } from "../../test/rigs/providers/moto-project";
 
 const ENVIRONMENT = "dev";
 /** The released copy of the example, which keeps the figures comparable. */
-const STACK_FILE = join(PALISADE_ROOT, "test/e2e/released/e869deef-minimal", `Pulumi.${ENVIRONMENT}.yaml`);
+const STACK_FILE = join(PALISADE_ROOT, "test/support/stack/released-examples", `Pulumi.${ENVIRONMENT}.yaml`);
 
 interface Traffic {
   readonly uploads: number;

@@ -1,25 +1,16 @@
 /**
- * Checks that programs written for earlier releases still compile. Pulumi checks types, so a program that doesn't
+ * Checks that programs written for 0.9.0 or later still compile. Pulumi checks types, so a program that doesn't
  * compile cannot be deployed.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import ts from "typescript";
 import { listExportTypeDifferences } from "./type-differences";
 
-/** The commits of the releases that were an npm package, and so exported types. */
-const RELEASES = {
-  "0.2.0": "7b8e0db",
-  "0.3.0": "2c7d39eb",
-  "0.4.0": "61c245cf",
-  "0.5.0": "2214802d",
-  "0.6.0": "e869deef",
-  "0.7.0": "d19f17f6",
-  "0.8.0": "c2c70711",
-};
-const RELEASED_PROGRAMS = "test/e2e/released/*/*.ts.txt";
+/** The commits of the releases whose programs must keep working. */
+const RELEASES = { "0.9.0": "df46ffb8" };
 const ENTRY_POINTS = { palisade: "program/deploy.ts", "palisade/components": "program/components.ts" };
 /**
  * The file of accepted type differences. Each line is a difference that a released version has introduced, or whose fix
@@ -63,16 +54,17 @@ function buildCompilerOptions(root: string): ts.CompilerOptions {
   };
 }
 
-/** Compiles the programs of all released projects in one run of the compiler, and returns their errors. */
+/** Compiles the programs of these releases' projects in one run of the compiler, and returns their errors. */
 export function compileReleasedPrograms(root: string): readonly string[] {
+  const patterns = Object.values(RELEASES).map((commit) => `test/e2e/released/${commit}*/*.ts.txt`);
   const sources = new Map(
-    globSync(RELEASED_PROGRAMS, { cwd: root }).map((file) => [
+    globSync(patterns, { cwd: root }).map((file) => [
       join(root, file.replace(/\.txt$/, "")),
       // The program of a checkout imports Palisade's folders by their paths from the checkout's root.
       readFileSync(join(root, file), "utf8").replace(/(?<=from ")\.(?=\/\w+\/)/g, "../../../.."),
     ]),
   );
-  if (sources.size === 0) return [`${RELEASED_PROGRAMS}: matches no file; restore the released projects`];
+  if (sources.size === 0) return [`${patterns.join(", ")}: matches no file; restore the released projects`];
   const options = buildCompilerOptions(root);
   const program = ts.createProgram(
     [...sources.keys()],
@@ -92,9 +84,7 @@ export function compileReleasedPrograms(root: string): readonly string[] {
 
 function compareWithReleases(root: string, folder: string): readonly string[] {
   const pairs = Object.entries(RELEASES).flatMap(([release, commit]) =>
-    Object.values(ENTRY_POINTS)
-      .map((file) => ({ release, old: join(folder, commit, file), now: join(root, file) }))
-      .filter(({ old }) => existsSync(old)),
+    Object.values(ENTRY_POINTS).map((file) => ({ release, old: join(folder, commit, file), now: join(root, file) })),
   );
   const program = ts.createProgram(
     pairs.flatMap(({ old, now }) => [old, now]),

@@ -57,7 +57,7 @@ const TAGS = Object.entries({
 }).map(([key, value]) => nest("item", nest("key", key) + nest("value", value)));
 const PVC = nest("item", nest("volumeId", "vol-1") + nest("tagSet", TAGS.join("")));
 
-const DISPOSABLE_FILE = "test/e2e/released/2c7d39eb-init/Pulumi.dev.yaml";
+const DISPOSABLE_FILE = "test/e2e/released/df46ffb8-init/Pulumi.dev.yaml";
 const REPLACED_FILE = join(folder, "Pulumi.dev.yaml");
 const CLOUD_FILE = join(folder, "cloud.yaml");
 const ROLE = nest("Response GetRoleResult Role RoleName", "any");

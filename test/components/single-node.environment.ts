@@ -9,12 +9,12 @@ import { readImmutableNodeSettings, type SoleControlPlaneNodeStatus } from "../.
 import { renderMachineConfig } from "../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { buildPlan } from "../../model/plan";
-import { readReleasedStack } from "../e2e/released/projects";
+import { readUpdatedStack } from "../e2e/released/projects";
 import { BASE_STACK_FILES } from "../support/model/change/base-stack-files";
 import { listEffectsOfEdits } from "../support/model/change/edited-configs";
 import { createFullConfig, planMachinesForConfig } from "../support/model/machine/clusters";
 
-const { config, plan } = validateAndPlanEnvironment(readReleasedStack("27369fb-init", "dev"));
+const { config, plan } = validateAndPlanEnvironment(readUpdatedStack("27369fb-init", "dev"));
 const { controlPlane, talos, network, encryption } = config;
 const STATUS: ClusterStatus = {
   version: 1,

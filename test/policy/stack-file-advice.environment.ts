@@ -2,7 +2,7 @@ import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { groupIdenticalFindings } from "../../cli/lib/render/findings";
 import { POLICIES } from "../../policy/catalog";
 import { chooseAdvice, STACK_FILE_ADVICE, STACK_FILE_KEYS_BY_PULUMI_COMPONENT } from "../../policy/stack-file-advice";
-import { readReleasedStack } from "../e2e/released/projects";
+import { readUpdatedStack } from "../e2e/released/projects";
 import { createResource, createState } from "../support/policy/fixture";
 import { listNamedStackFileKeys, namesOnlyStackFileKeys } from "../support/policy/stack-file-keys";
 import { recordStackFile } from "../support/stack/recorded-environment";
@@ -57,7 +57,7 @@ describe("a check's own advice", () => {
 
 test("every finding about a development stack that is named prod names a key", async () => {
   const { withSecrets: judged } = await recordStackFile({
-    ...readReleasedStack("27369fb-init", "dev"),
+    ...readUpdatedStack("27369fb-init", "dev"),
     environment: "prod",
   });
   const { findings } = evaluatePoliciesOnState(judged);

@@ -3,7 +3,7 @@
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { UNBOOTABLE_AMI } from "../../rigs/mock-cloud/cluster-model";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
-import { readReleasedStack } from "../released/projects";
+import { readUpdatedStack } from "../released/projects";
 import { expectHeldBack, onEngine, removeStacks, succeeded } from "./engine-run";
 
 const REACHES_NODES =
@@ -20,7 +20,7 @@ function listChanged({ log }: EngineRun): readonly string[] {
 afterAll(removeStacks);
 
 test("a failed upgrade of five nodes costs one, and reaches no worker, add-on or other stored configuration", async () => {
-  const five = changeStackFileSection(readReleasedStack("27369fb-init", "dev"), "controlPlane", { count: 5 });
+  const five = changeStackFileSection(readUpdatedStack("27369fb-init", "dev"), "controlPlane", { count: 5 });
   const old = changeStackFileSection(five, "kubernetes", { version: "1.35.4" });
   const bad = changeStackFileSection(five, "talos", { image: { id: UNBOOTABLE_AMI } });
   const { stack } = await onEngine(old);

@@ -7,18 +7,32 @@ import type { StackFile } from "../../../config/read/stack-file";
 import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { netChanges } from "../../rigs/engine/operations";
 import { copyProgram } from "../../rigs/engine/project";
+import type { ProviderChoice } from "../../rigs/providers/plugins";
 import { changeStackFileSection, fillInIssuerUrl } from "../../support/stack/changed-settings";
-import { type ReleasedProject, readReleasedStack, writeReleasedProgram } from "../released/projects";
+import { bringUpToDate, type ReleasedProject, readReleasedStack, writeReleasedProgram } from "../released/projects";
 import { expectRejection, onEngine, succeeded } from "./engine-run";
 
-const SOURCES = ["components", "config", "functions", "model", "operations", "pki", "policy/spelling.ts", "program"];
+const SOURCES = ["components", "config", "functions", "model", "operations", "pki", "policy", "program"];
 export const NO_POLICIES = { policies: false };
 
 /** Resources whose loss loses data or identity. A control plane node has etcd on its root volume. */
 const STATEFUL =
   /\$(?:tls:|random:|aws:(?:kms\/key|s3\/bucket|s3\/bucketObject\w*|ebs\/volume|secretsmanager\/secret|cloudwatch\/logGroup):|aws:ec2\/instance:Instance::control-plane)/;
 
-export function installRelease(stack: EngineStack, project: ReleasedProject): void {
+/** Returns a new stack with this stack file, the project's program and the code of the project's release. */
+export async function createReleasedStack(
+  project: ReleasedProject,
+  stackFile: StackFile,
+  providers?: ProviderChoice,
+): Promise<EngineStack> {
+  // `onEngine` validates the stack file with the current code.
+  const { stack } = await onEngine(bringUpToDate(stackFile), providers);
+  await stack.configure(stackFile);
+  installRelease(stack, project);
+  return stack;
+}
+
+function installRelease(stack: EngineStack, project: ReleasedProject): void {
   const [commit = ""] = project.split("-");
   const folder = join(stack.folder, "project");
   const tree = spawnSync("git", ["ls-tree", "--name-only", commit, ...SOURCES], {
@@ -35,11 +49,12 @@ export function installRelease(stack: EngineStack, project: ReleasedProject): vo
   writeReleasedProgram(project, folder);
 }
 
-export function installCurrent(stack: EngineStack, project: ReleasedProject): void {
+/** Installs the current code, with the program of this project, or else with the checkout's. */
+export function installCurrent(stack: EngineStack, project?: ReleasedProject): void {
   const folder = join(stack.folder, "project");
   for (const name of [...SOURCES, "cli", "node_modules"]) rmSync(join(folder, name), { recursive: true, force: true });
   copyProgram(folder);
-  writeReleasedProgram(project, folder);
+  if (project !== undefined) writeReleasedProgram(project, folder);
 }
 
 export function listLosses(run: EngineRun, check = succeeded): readonly string[] {
@@ -51,7 +66,13 @@ export function listLosses(run: EngineRun, check = succeeded): readonly string[]
     .map(({ urn, change }) => `${change} ${urn.split("::").at(-1)}`);
 }
 
-/** The first run of the current code on the release's state. */
+/** Lists the changed instances and launch templates. A new version of a launch template replaces a pool's workers. */
+export function listChangedNodes({ log }: EngineRun): readonly string[] {
+  const names = log.changes.flatMap(({ urn }) => /:(?:Instance|LaunchTemplate)::(.*)/.exec(urn)?.[1] ?? []);
+  return [...new Set(names)].sort();
+}
+
+/** Checks that the current code reads the networks from the release's state, and then configures the stack file. */
 export async function expectNetworksRejected(stack: EngineStack, stackFile: StackFile): Promise<void> {
   await stack.configure(
     changeStackFileSection(stackFile, "network", { vpcCidr: "10.77.0.0/16", podCidr: "10.240.0.0/16" }),
@@ -60,19 +81,20 @@ export async function expectNetworksRejected(stack: EngineStack, stackFile: Stac
   await stack.configure(stackFile);
 }
 
-/** Defines one test for each stack. */
-export function testUpdates(stacks: readonly (readonly [ReleasedProject, string])[]): void {
-  test.each(stacks)("%s updates %s with the policy pack, and keeps its nodes", async (project, environment) => {
+/**
+ * Defines one test for each stack. Each row ends with the launch templates that change. In an environment with a
+ * gateway and a version below 0.5.0, the workers' configuration changes for Envoy's drain.
+ */
+export function testUpdates(stacks: readonly (readonly [ReleasedProject, string, readonly string[]])[]): void {
+  test.each(stacks)("%s updates %s without a loss, and changes the nodes %j", async (project, environment, nodes) => {
     const stackFile = fillInIssuerUrl(readReleasedStack(project, environment));
-    const { stack } = await onEngine(stackFile);
-    installRelease(stack, project);
+    const stack = await createReleasedStack(project, stackFile);
     succeeded(await stack.up(NO_POLICIES));
 
     installCurrent(stack, project);
-    await expectNetworksRejected(stack, stackFile);
-    const updated = await stack.up();
+    await expectNetworksRejected(stack, bringUpToDate(stackFile));
+    const updated = await stack.up(NO_POLICIES);
     expect(listLosses(updated)).toEqual([]);
-    // A new version of a launch template replaces workers.
-    expect(updated.log.changes.filter(({ urn }) => /:(?:Instance|LaunchTemplate)::/.test(urn))).toEqual([]);
+    expect(listChangedNodes(updated)).toEqual(nodes);
   });
 }

@@ -1,9 +1,11 @@
 /**
- * The code of each release up to 0.3.0, from Git's history, deploys a stack. The current code then updates it, under the
- * same index.ts. recently-released.engine.ts has the later releases.
+ * The code of each release up to 0.3.0, from Git's history, deploys a stack. The current code then updates it, once the
+ * stack file is up to date. The policy pack doesn't run, because old stack files need not pass today's policies.
+ * recently-released.engine.ts has the later releases.
  */
 import { join } from "node:path";
 import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
+import type { StackFile } from "../../../config/read/stack-file";
 import { ISOLATED_NODE_TAG } from "../../../model/control-plane/cluster-target";
 import type { EngineStack } from "../../rigs/engine/engine-stack";
 import { netChanges } from "../../rigs/engine/operations";
@@ -11,12 +13,13 @@ import type { SourceEdit } from "../../rigs/engine/project";
 import type { CloudResource } from "../../rigs/mock-cloud/cloud";
 import { ClusterModel } from "../../rigs/mock-cloud/cluster-model";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
-import { addBackups, readReleasedStack, STACKS_OF_2C7D39EB, STACKS_OF_7B8E0DB } from "../released/projects";
-import { expectHeldBack, expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
+import { bringUpToDate, readReleasedStack, readUpdatedStack } from "../released/projects";
+import { expectHeldBack, expectRejection, removeStacks, succeeded } from "./engine-run";
 import {
+  createReleasedStack,
   expectNetworksRejected,
   installCurrent,
-  installRelease,
+  listChangedNodes,
   listLosses,
   NO_POLICIES,
   testUpdates,
@@ -28,6 +31,8 @@ const OWN_SUBJECT: SourceEdit = {
   find: "organization === undefined ? {} :",
   replace: 'organization === undefined ? { subject: { commonName: "front-proxy" } } :',
 };
+
+const REAL_KEYS = { real: ["tls", "random"] } as const;
 
 /** The mock cluster fails the run if etcd loses its majority. */
 const ROLLED = ["a", "b", "c"].map((identity) => `replace control-plane-${identity}`);
@@ -45,15 +50,21 @@ async function deleteFunction(stack: EngineStack): Promise<void> {
   succeeded(await stack.refresh());
 }
 
+/** 27aa7bf had no backups, which production needs. */
+function addBackups(stackFile: StackFile): StackFile {
+  const backups = readReleasedStack("27369fb", "staging").values["palisade:backups"] ?? "";
+  return changeStackFileSection(stackFile, "backups", JSON.parse(backups));
+}
+
 afterEach(removeStacks);
 
 test("a cluster of 27369fb without its function is checked and repaired, and keeps its nodes", async () => {
-  const stackFile = readReleasedStack("27369fb", "staging");
-  const { stack } = await onEngine(stackFile);
-  installRelease(stack, "27369fb");
+  const stack = await createReleasedStack("27369fb", readReleasedStack("27369fb", "staging"));
   succeeded(await stack.up(NO_POLICIES));
 
-  installCurrent(stack, "27369fb");
+  installCurrent(stack);
+  const stackFile = readUpdatedStack("27369fb", "staging");
+  await stack.configure(stackFile);
   await deleteFunction(stack);
   const node = findResource(stack, "Instance::control-plane-b");
   const tags = { ...(node.inputs["tags"] as object), [ISOLATED_NODE_TAG]: "true" };
@@ -85,10 +96,8 @@ test("a cluster of 27369fb without its function is checked and repaired, and kee
 });
 
 test("production of 27aa7bf is adopted with its nodes, which a Talos upgrade then replaces one at a time", async () => {
-  const stackFile = readReleasedStack("27aa7bf", "prod");
   // Only the mock TLS provider creates the aggregator CA without a subject.
-  const { stack } = await onEngine(stackFile);
-  installRelease(stack, "27aa7bf");
+  const stack = await createReleasedStack("27aa7bf", readReleasedStack("27aa7bf", "prod"));
   succeeded(await stack.up(NO_POLICIES));
   // That release left it to its users to bootstrap etcd.
   const controlPlanes = ["a", "b", "c"].map((identity) => ({ identity }));
@@ -97,20 +106,21 @@ test("production of 27aa7bf is adopted with its nodes, which a Talos upgrade the
     JSON.stringify({ request: "reconcile" }),
   );
 
-  installCurrent(stack, "27aa7bf");
-  await expectNetworksRejected(stack, addBackups(stackFile));
+  installCurrent(stack);
+  const stackFile = addBackups(readUpdatedStack("27aa7bf", "prod"));
+  await expectNetworksRejected(stack, stackFile);
   expect(listLosses(await stack.up(NO_POLICIES), expectHeldBack)).toEqual([]);
   const talos = { version: "v1.13.9", image: { id: "ami-0123456789abcdef0" } };
-  await stack.configure(changeStackFileSection(addBackups(stackFile), "talos", talos));
+  await stack.configure(changeStackFileSection(stackFile, "talos", talos));
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([...ROLLED, ...CLIENT_DELETED]);
 });
 
 test("staging of 27aa7bf, which nobody bootstrapped, becomes a cluster in the second run", async () => {
-  const { stack } = await onEngine(readReleasedStack("27aa7bf", "staging"));
-  installRelease(stack, "27aa7bf");
+  const stack = await createReleasedStack("27aa7bf", readReleasedStack("27aa7bf", "staging"));
   succeeded(await stack.up(NO_POLICIES));
 
-  installCurrent(stack, "27aa7bf");
+  installCurrent(stack);
+  await stack.configure(readUpdatedStack("27aa7bf", "staging"));
   expect((await stack.up(NO_POLICIES)).printed).toContain("never formed a cluster");
   // The nodes are empty, and their boot firewall still admits bastion and VPN, so they must not get the CA keys.
   const replaced = ["a", "b", "c"].map((identity) => `replace control-plane-${identity}`);
@@ -119,35 +129,34 @@ test("staging of 27aa7bf, which nobody bootstrapped, becomes a cluster in the se
 
 test("production of 27369fb with an imported bundle replaces its control plane nodes one at a time", async () => {
   const { values, secretKeys, environment } = readReleasedStack("27369fb", "prod");
-  const { stack } = await onEngine({
+  const stackFile = {
     environment,
     values: { ...values, "palisade:secretsBundle": SECRET_PLACEHOLDER },
     secretKeys: [...secretKeys, "palisade:secretsBundle"],
-  });
-  installRelease(stack, "27369fb");
+  };
+  const stack = await createReleasedStack("27369fb", stackFile);
   succeeded(await stack.up(NO_POLICIES));
 
-  installCurrent(stack, "27369fb");
+  installCurrent(stack);
+  await stack.configure(bringUpToDate(stackFile));
   // The first run adds the member guards.
-  expect(listLosses(await stack.up(), expectHeldBack)).toEqual([]);
+  expect(listLosses(await stack.up(NO_POLICIES), expectHeldBack)).toEqual([]);
   // Their host firewall closes port 4244.
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual(ROLLED);
 });
 
 test("a single-node cluster of 27369fb keeps its node through updates, and rejects another image", async () => {
-  const { stack } = await onEngine(readReleasedStack("27369fb-init", "dev"), { real: ["tls", "random"] });
-  installRelease(stack, "27369fb-init");
+  const stack = await createReleasedStack("27369fb-init", readReleasedStack("27369fb-init", "dev"), REAL_KEYS);
   stack.edit(OWN_SUBJECT);
   succeeded(await stack.up(NO_POLICIES));
 
-  installCurrent(stack, "27369fb-init");
-  await expectNetworksRejected(stack, readReleasedStack("27369fb-init", "dev"));
-  expect(listLosses(await stack.up())).toEqual([]);
+  installCurrent(stack);
+  const stackFile = readUpdatedStack("27369fb-init", "dev");
+  await expectNetworksRejected(stack, stackFile);
+  expect(listLosses(await stack.up(NO_POLICIES))).toEqual([]);
   expect(netChanges(succeeded(await stack.up(NO_POLICIES)).log.steps)).toEqual([]);
 
-  const resized = changeStackFileSection(readReleasedStack("27369fb-init", "dev"), "controlPlane", {
-    instanceType: "m7i.large",
-  });
+  const resized = changeStackFileSection(stackFile, "controlPlane", { instanceType: "m7i.large" });
   await stack.configure(changeStackFileSection(resized, "talos", { image: { id: "ami-0123456789abcdef0" } }));
   const rejected = await stack.up(NO_POLICIES);
   expectRejection(rejected, ["talos.image"]);
@@ -160,30 +169,33 @@ test("a single-node cluster of 27369fb keeps its node through updates, and rejec
 });
 
 test("a first deployment of 27369fb that stopped at the aggregator CA is completed", async () => {
-  const { stack } = await onEngine(readReleasedStack("27369fb-init", "dev"), { real: ["tls", "random"] });
-  installRelease(stack, "27369fb-init");
+  const stack = await createReleasedStack("27369fb-init", readReleasedStack("27369fb-init", "dev"), REAL_KEYS);
   expect((await stack.up(NO_POLICIES)).printed).toContain("at least one Distinguished Name");
 
-  installCurrent(stack, "27369fb-init");
+  installCurrent(stack);
+  await stack.configure(readUpdatedStack("27369fb-init", "dev"));
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([]);
 });
 
-testUpdates([...STACKS_OF_7B8E0DB, ...STACKS_OF_2C7D39EB]);
-
-test("the applications of 27369fb keep their resources, and the update warns of the one that changes", async () => {
+test("the applications of 27369fb keep their resources once their allow rules name the labels", async () => {
   const project = "27369fb-applications";
-  const { stack } = await onEngine(readReleasedStack(project, "dev"));
-  installRelease(stack, project);
+  const stack = await createReleasedStack(project, readReleasedStack(project, "dev"));
   succeeded(await stack.up(NO_POLICIES));
 
   installCurrent(stack, project);
+  const labels = ['{ namespace: "orders", app: "db" }', '{ destination: "warehouse" }'];
+  for (const find of labels) stack.edit({ file: "index.ts", find, replace: `{ podLabels: ${find} }` });
+  await stack.configure(readUpdatedStack(project, "dev"));
   const updated = await stack.up(NO_POLICIES);
   expect(listLosses(updated)).toEqual([]);
-  const policies = updated.log.changes.flatMap(({ urn }) => /NetworkPolicy::(shop-.*)/.exec(urn)?.[1] ?? []);
-  expect(new Set(policies)).toEqual(new Set(["shop-allow-db", "shop-allow-db-out"]));
-  expect(updated.printed).toMatch(
-    /warning: ApplicationNamespace shop: allow.db.to selects pods in the namespace orders/,
+  // The workers' configuration changes for Envoy's drain.
+  expect(listChangedNodes(updated)).toEqual(["workers-general-a"]);
+  expect(updated.log.changes.filter(({ urn }) => /(?:NetworkPolicy::shop-|::uploads$|::settings$)/.test(urn))).toEqual(
+    [],
   );
-  expect(updated.printed).toMatch(/warning: palisade:applications.images: names ECR/);
-  expect(updated.printed).toMatch(/warning: PodRole reader: /);
 });
+
+testUpdates([
+  ["7b8e0db", "prod", []],
+  ["2c7d39eb-git-ops", "dev", []],
+]);

@@ -2,7 +2,7 @@
 import type { EngineRun, EngineStack, RunOptions } from "../../rigs/engine/engine-stack";
 import { nameOf } from "../../rigs/lifecycle/step-result";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
-import { readReleasedStack } from "../released/projects";
+import { readUpdatedStack } from "../released/projects";
 import { onEngine, removeStacks, succeeded } from "./engine-run";
 
 let stack: EngineStack;
@@ -16,7 +16,7 @@ function findNode(identity: string) {
 }
 
 beforeAll(async () => {
-  const small = changeStackFileSection(readReleasedStack("27369fb-init", "dev"), "controlPlane", { count: 3 });
+  const small = changeStackFileSection(readUpdatedStack("27369fb-init", "dev"), "controlPlane", { count: 3 });
   ({ stack } = await onEngine(
     changeStackFileSection(small, "protection", { deletionProtection: false, disposable: true }),
   ));

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { formatAwaitingFailoverMessage } from "../../../model/standby";
 import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
-import { readReleasedStack } from "../released/projects";
+import { readUpdatedStack } from "../released/projects";
 import { onEngine, removeStacks, succeeded } from "./engine-run";
 
 const PROGRAM = `import { ApplicationNamespace, deploy } from "./program/deploy";
@@ -18,7 +18,7 @@ export = async () => {
 let stack: EngineStack;
 
 const atStage = (stage: string) =>
-  changeStackFileSection(readReleasedStack("27369fb-init", "dev"), "standby", { of: "prod", stage });
+  changeStackFileSection(readUpdatedStack("27369fb-init", "dev"), "standby", { of: "prod", stage });
 const hasResource = (name: RegExp): boolean => stack.cloud().resources.some(({ urn }) => name.test(urn));
 
 function expectWaiting({ log, succeeded }: EngineRun): void {

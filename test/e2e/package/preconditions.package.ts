@@ -117,7 +117,7 @@ it.each([UP, "npx palisade shell dev -- pulumi up --yes --skip-preview"])("a sta
 
 it("the role is also checked for a program that creates Environment itself", async () => {
   const program = account.read("index.ts");
-  const released = join(__dirname, "../released/2c7d39eb-environment-component/index.ts.txt");
+  const released = join(__dirname, "../released/df46ffb8-own-environment/index.ts.txt");
   account.edit("index.ts", () => readFileSync(released, "utf8"));
   const preview = () => enter("npx palisade shell dev -- pulumi preview");
   const current = await preview();

@@ -1,37 +1,42 @@
-/** Teams' projects of earlier releases, with the installed package. Each has its own files, levels and suppressions. */
-import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+/** Runs the projects of 0.9.0, unedited, with the installed package. */
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
-import { renderProjectFiles } from "../../../cli/commands/init/template";
-import { PALISADE_ROOT } from "../../../cli/lib/root";
-import { STACKS_OF_TEAMS } from "../released/projects";
+import { join } from "node:path";
+import { git } from "../../support/git";
+import { copyReleasedProject, type ReleasedProject, SUPPORTED_STACKS } from "../released/projects";
 import { done, pack, run } from "./team";
 
-const folder = mkdtempSync(join(tmpdir(), "palisade-released-"));
-const formatDay = (days: number): string => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
+/** These examples need charts that their users download. */
+const WITH_PUBLISHED_CHARTS: readonly ReleasedProject[] = ["df46ffb8-external-secrets", "df46ffb8-monitoring"];
+/** The samples belong to a checkout. projects.environment.ts runs them. */
+const SAMPLES: ReleasedProject = "df46ffb8";
 
-beforeAll(() => {
-  done(run(PALISADE_ROOT, ["node", "dev/tools/build.mjs", "helm"]));
-  done(run(folder, ["npm", "install", "--prefix", ".", pack(folder)]));
-});
+const folder = mkdtempSync(join(tmpdir(), "palisade-released-"));
+
+beforeAll(() => done(run(folder, ["npm", "install", "--prefix", ".", pack(folder)])));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it.each(STACKS_OF_TEAMS)("%s passes the preview of %s", (name, environment) => {
-  const project = join(folder, name);
-  mkdirSync(join(project, "policy", "config"), { recursive: true });
-  // test/e2e/released/types.environment.ts checks the types of all projects at once.
-  const files = { ...renderProjectFiles("suppressions: []"), "tsconfig.json": '{"compilerOptions":{"noCheck":true}}' };
-  for (const [file, text] of Object.entries(files)) writeFileSync(join(project, file), text);
-  cpSync(join(__dirname, "..", "released", name), project, { recursive: true });
-  const find = (pattern: string) => globSync(join(project, pattern));
-  for (const file of find("*.ts.txt")) renameSync(file, join(project, basename(file, ".txt")));
-  for (const file of find("levels.json")) renameSync(file, join(project, "policy", "config", `${environment}.json`));
-  for (const file of find("suppressions.yaml")) {
-    const renewed = readFileSync(file, "utf8")
-      .replace(/created: \S+/g, `created: ${formatDay(-1)}`)
-      .replace(/expires: \S+/g, `expires: ${formatDay(90)}`);
-    writeFileSync(join(project, "policy", "suppressions.yaml"), renewed);
-  }
-  const PALISADE_HELM = join(PALISADE_ROOT, ".palisade", "tools", "helm");
-  expect(done(run(project, ["npx", "palisade", "preview", environment], { PALISADE_HELM }))).toMatch(/^PASSED /m);
+function createProject(name: ReleasedProject): string {
+  const project = mkdtempSync(join(folder, `${name}-`));
+  copyReleasedProject(name, project);
+  symlinkSync(join(folder, "node_modules"), join(project, "node_modules"));
+  return project;
+}
+
+it.each(SUPPORTED_STACKS.filter(([name]) => name !== SAMPLES && !WITH_PUBLISHED_CHARTS.includes(name)))(
+  "%s passes the preview of %s",
+  (name, environment) => {
+    expect(done(run(createProject(name), ["npx", "palisade", "preview", environment]))).toMatch(/^PASSED /m);
+  },
+);
+
+it("the project from init passes the command of its gate workflow", () => {
+  const project = createProject("df46ffb8-init");
+  git(project, "init");
+  git(project, "add", "--", ".", ":!node_modules");
+  for (const message of ["Base", "Change"]) git(project, "commit", "--allow-empty", "--message", message);
+  const workflow = readFileSync(join(project, ".github/workflows/palisade-gate.yml"), "utf8");
+  const [command = "false"] = /npx palisade gate .*/.exec(workflow) ?? [];
+  const output = done(run(project, ["sh", "-c", command], { RUNNER_TEMP: folder }));
+  for (const environment of ["dev", "prod", "prod2"]) expect(output).toMatch(new RegExp(`PASSED ${environment}\\b`));
 });

@@ -59,7 +59,7 @@ it("init looks up the AMIs of the prod sample's standby", async () => {
 });
 
 it("bootstrap caches a standby's charts, also after init has followed the primary to a new one", async () => {
-  useExample("production", "test/e2e/released/e869deef-production/Pulumi.prod.yaml");
+  useExample("production", "test/support/stack/released-examples/Pulumi.prod.yaml");
   const original = account.read("Pulumi.prod.yaml");
   const publisher = createServer((socket) => socket.destroy())
     .listen(0, "127.0.0.1")

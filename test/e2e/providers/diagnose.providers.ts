@@ -24,11 +24,10 @@ const project = new MotoProject("dev");
 let entry = "";
 
 beforeAll(async () => {
-  await project.start(readFileSync(join(PALISADE_ROOT, "test/e2e/released/e869deef-minimal/Pulumi.dev.yaml"), "utf8"), [
-    "aws",
-    "tls",
-    "random",
-  ]);
+  await project.start(
+    readFileSync(join(PALISADE_ROOT, "test/support/stack/released-examples/Pulumi.dev.yaml"), "utf8"),
+    ["aws", "tls", "random"],
+  );
   project.set(["palisade:backups", "memoryMiB"], 1769);
   await bootstrap();
 });

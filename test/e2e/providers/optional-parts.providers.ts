@@ -44,11 +44,10 @@ let project: MotoProject;
 
 beforeEach(async () => {
   project = new MotoProject("dev");
-  await project.start(readFileSync(join(PALISADE_ROOT, "test/e2e/released/e869deef-minimal/Pulumi.dev.yaml"), "utf8"), [
-    "aws",
-    "tls",
-    "random",
-  ]);
+  await project.start(
+    readFileSync(join(PALISADE_ROOT, "test/support/stack/released-examples/Pulumi.dev.yaml"), "utf8"),
+    ["aws", "tls", "random"],
+  );
 });
 afterEach(() => project.stop());
 

@@ -1,150 +1,114 @@
-/** Projects as users have them: the samples and examples of each release, what its `init` wrote, and inputs that a later release once broke. Never edit these files. */
-import { globSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+/** Reads the frozen projects in this folder, which README.md describes. */
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";
 import { changeStackFileSection } from "../../support/stack/changed-settings";
 
-export const STACKS_OF_7B8E0DB = [
-  ["7b8e0db", "staging"],
-  ["7b8e0db", "prod"],
-  ["7b8e0db-init", "dev"],
-  ["7b8e0db-init", "prod"],
-  ["7b8e0db-air-gapped", "prod"],
-  ["7b8e0db-minimal", "dev"],
-  ["7b8e0db-production", "prod"],
-  ["7b8e0db-shop", "staging"],
+/** The stacks that `init` of 0.9.0 wrote. `prod2` is a standby of `prod`. */
+export const SUPPORTED_INIT_STACKS = [
+  ["df46ffb8-init", "dev"],
+  ["df46ffb8-init", "prod"],
+  ["df46ffb8-init", "prod2"],
 ] as const;
 
-export const STACKS_OF_2C7D39EB = [
-  ["2c7d39eb", "staging"],
-  ["2c7d39eb", "prod"],
-  ["2c7d39eb-init", "dev"],
-  ["2c7d39eb-init", "prod"],
-  ["2c7d39eb-air-gapped", "prod"],
+/** The stacks of 0.9.0, which must work unedited. */
+export const SUPPORTED_STACKS = [
+  ...SUPPORTED_INIT_STACKS,
+  ["df46ffb8", "prod"],
+  ["df46ffb8", "staging"],
+  ["df46ffb8-air-gapped", "prod"],
+  ["df46ffb8-company", "prod"],
+  ["df46ffb8-existing-vpc", "prod"],
+  ["df46ffb8-external-secrets", "dev"],
+  ["df46ffb8-load-balancer", "staging"],
+  ["df46ffb8-minimal", "dev"],
+  ["df46ffb8-monitoring", "dev"],
+  ["df46ffb8-production", "prod"],
+  ["df46ffb8-shop", "staging"],
+] as const;
+
+/** The stacks of earlier releases, whose states must update once their files are brought up to date. */
+export const EARLIER_STACKS = [
+  ["27aa7bf", "prod"],
+  ["27aa7bf", "staging"],
+  ["27369fb", "prod"],
+  ["27369fb", "staging"],
+  ["27369fb-init", "dev"],
+  ["27369fb-applications", "dev"],
+  ...(["7b8e0db", "2c7d39eb", "61c245cf", "2214802d", "e869deef", "d19f17f6", "c2c70711"] as const).flatMap(
+    (commit) =>
+      [
+        [commit, "prod"],
+        [commit, "staging"],
+        [`${commit}-init`, "dev"],
+        [`${commit}-init`, "prod"],
+      ] as const,
+  ),
   ["2c7d39eb-git-ops", "dev"],
-  ["2c7d39eb-minimal", "dev"],
-  ["2c7d39eb-production", "prod"],
-  ["2c7d39eb-shop", "staging"],
-] as const;
-
-export const STACKS_OF_61C245CF = [
-  ["61c245cf", "staging"],
-  ["61c245cf", "prod"],
-  ["61c245cf-init", "dev"],
-  ["61c245cf-init", "prod"],
-  ["61c245cf-air-gapped", "prod"],
-  ["61c245cf-minimal", "dev"],
-  ["61c245cf-production", "prod"],
   ["61c245cf-shop", "staging"],
-] as const;
-
-export const STACKS_OF_2214802D = [
-  ["2214802d", "prod"],
-  ["2214802d", "staging"],
-  ["2214802d-init", "dev"],
-  ["2214802d-init", "prod"],
-  ["2214802d-air-gapped", "prod"],
-  ["2214802d-minimal", "dev"],
-  ["2214802d-production", "prod"],
-  ["2214802d-shop", "staging"],
-] as const;
-
-export const STACKS_OF_E869DEEF = [
-  ["e869deef", "prod"],
-  ["e869deef", "staging"],
-  ["e869deef-init", "dev"],
-  ["e869deef-init", "prod"],
-  ["e869deef-air-gapped", "prod"],
-  ["e869deef-minimal", "dev"],
-  ["e869deef-production", "prod"],
-  ["e869deef-shop", "staging"],
-] as const;
-
-export const STACKS_OF_D19F17F6 = [
-  ["d19f17f6", "prod"],
-  ["d19f17f6", "staging"],
-  ["d19f17f6-init", "dev"],
-  ["d19f17f6-init", "prod"],
-  ["d19f17f6-air-gapped", "prod"],
-  ["d19f17f6-minimal", "dev"],
-  ["d19f17f6-production", "prod"],
-  ["d19f17f6-shop", "staging"],
-] as const;
-
-export const STACKS_OF_C2C70711 = [
-  ["c2c70711", "prod"],
-  ["c2c70711", "staging"],
-  ["c2c70711-init", "dev"],
-  ["c2c70711-init", "prod"],
-  ["c2c70711-air-gapped", "prod"],
-  ["c2c70711-minimal", "dev"],
-  ["c2c70711-production", "prod"],
   ["c2c70711-shop", "staging"],
 ] as const;
 
-/**
- * Projects that were written from a release's manual. `typed-helpers`, `helm-charts`, `shared-vpc` and `typed-catalog`
- * have the repairs that CHANGELOG.md asks for.
- */
-export const STACKS_OF_TEAMS = [
-  ["2c7d39eb-data-services", "prod"],
-  ["2c7d39eb-gitops-teams", "prod"],
-  ["2c7d39eb-vpn-and-audit", "prod"],
-  ["2c7d39eb-environment-component", "dev"],
-  ["2c7d39eb-typed-helpers", "dev"],
-  ["2c7d39eb-log-shipping", "prod"],
-  ["2c7d39eb-public-site", "prod"],
-  ["2c7d39eb-node-agents", "prod"],
-  ["2c7d39eb-talos-113-pools", "prod"],
-  ["2c7d39eb-cluster-tuning", "prod"],
-  ["2c7d39eb-add-on-values", "prod"],
-  ["2c7d39eb-helm-charts", "dev"],
-  ["2c7d39eb-pulumi-idioms", "dev"],
-  ["2c7d39eb-shared-vpc", "prod"],
-  ["2c7d39eb-scripts", "prod"],
-  ["61c245cf-typed-catalog", "dev"],
-] as const;
-
 export type ReleasedProject =
-  | "27aa7bf"
-  | "27369fb"
-  | "2214802d-findings"
-  | `27369fb-${"init" | "applications" | "ecr" | "subnet"}`
-  | `7b8e0db-${"own-aws" | "own-kubernetes" | "small-control-plane" | "worker-role"}`
-  | `${"2c7d39eb" | "61c245cf" | "2214802d" | "e869deef" | "d19f17f6" | "c2c70711"}-${"existing-vpc" | "monitoring"}`
-  | `${"e869deef" | "d19f17f6" | "c2c70711"}-external-secrets`
-  | `${"d19f17f6" | "c2c70711"}-${"company" | "load-balancer"}`
-  | (
-      | typeof STACKS_OF_7B8E0DB
-      | typeof STACKS_OF_2C7D39EB
-      | typeof STACKS_OF_61C245CF
-      | typeof STACKS_OF_2214802D
-      | typeof STACKS_OF_E869DEEF
-      | typeof STACKS_OF_D19F17F6
-      | typeof STACKS_OF_C2C70711
-      | typeof STACKS_OF_TEAMS
-    )[number][0];
+  | (typeof SUPPORTED_STACKS | typeof EARLIER_STACKS)[number][0]
+  | `df46ffb8-${"components" | "findings" | "own-environment"}`;
 
-export function readReleasedStack(project: ReleasedProject, environment: string): StackFile {
-  return readStackFile(join(__dirname, project), environment);
+/** The values with which 0.9.0 and earlier releases read a stack file that omits these keys, by section. */
+const PROTECTIONS_OFF: Readonly<Record<string, object>> = {
+  account: { permissionsBoundaryArn: "none", podBoundaryArn: "none" },
+  network: { defaultDeny: false },
+  kubernetes: { adminKubeconfigHours: 8760 },
+  logs: { auditWrites: false, admissionAlarm: false, privilegeAlarms: false, talosHandshakes: false },
+  protection: { namedWriters: false, functionBoundRoles: false },
+};
+
+export function locateReleasedProject(project: ReleasedProject): string {
+  return join(__dirname, project);
 }
 
-/** The source of index.ts or of another file of the program, to be run from the root of a checkout. */
+export function readReleasedStack(project: ReleasedProject, environment: string): StackFile {
+  return readStackFile(locateReleasedProject(project), environment);
+}
+
+/** Returns the stack file with the version 0.9.0, and with each protection that it omits turned off. */
+export function bringUpToDate(stackFile: StackFile): StackFile {
+  const read = (section: string): Readonly<Record<string, object>> =>
+    JSON.parse(stackFile.values[`palisade:${section}`] ?? "{}");
+  const updated = Object.entries(PROTECTIONS_OFF).reduce(
+    (file, [section, off]) => changeStackFileSection(file, section, { ...off, ...read(section) }),
+    changeStackFileSection(stackFile, "requirements", { version: "0.9.0" }),
+  );
+  const trail = { mode: "own", ...read("logs")["trail"] };
+  if (trail.mode !== "own") return updated;
+  return changeStackFileSection(updated, "logs", { trail: { signInAlarms: false, ...trail } });
+}
+
+export function readUpdatedStack(project: ReleasedProject, environment: string): StackFile {
+  return bringUpToDate(readReleasedStack(project, environment));
+}
+
+/** Returns the source of index.ts or of another file of the program, to be run from the root of a checkout. */
 export function readReleasedProgram(project: ReleasedProject, file = "index.ts"): string {
-  return readFileSync(join(__dirname, project, `${file}.txt`), "utf8")
+  return readFileSync(join(locateReleasedProject(project), `${file}.txt`), "utf8")
     .replace('from "palisade"', 'from "./program/deploy"')
     .replace('from "palisade/components"', 'from "./program/components"')
-    .replace("__dirname", JSON.stringify(join(__dirname, project)));
+    .replace("__dirname", JSON.stringify(locateReleasedProject(project)));
 }
 
 /** Writes all files of the program into the root of a checkout. */
 export function writeReleasedProgram(project: ReleasedProject, root: string): void {
-  for (const file of globSync("*.ts.txt", { cwd: join(__dirname, project) }).map((name) => basename(name, ".txt")))
+  const sources = readdirSync(locateReleasedProject(project)).filter((name) => name.endsWith(".ts.txt"));
+  for (const file of sources.map((name) => basename(name, ".txt")))
     writeFileSync(join(root, file), readReleasedProgram(project, file));
 }
 
-/** The one edit of a stack file that CHANGELOG.md asks of users of 27aa7bf. */
-export function addBackups(stackFile: StackFile): StackFile {
-  const backups = readReleasedStack("27369fb", "staging").values["palisade:backups"] ?? "";
-  return changeStackFileSection(stackFile, "backups", JSON.parse(backups));
+/** Copies all files of a project into a folder, under the names that its users have. */
+export function copyReleasedProject(project: ReleasedProject, folder: string): void {
+  const root = locateReleasedProject(project);
+  for (const entry of readdirSync(root, { recursive: true, withFileTypes: true }).filter((one) => one.isFile())) {
+    const source = join(entry.parentPath, entry.name);
+    const target = join(folder, relative(root, source).replace(/\.txt$/, ""));
+    mkdirSync(dirname(target), { recursive: true });
+    copyFileSync(source, target);
+  }
 }

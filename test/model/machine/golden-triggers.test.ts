@@ -13,16 +13,7 @@ import { buildMachineConfigDocuments } from "../../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { buildPlan } from "../../../model/plan";
 import { encodeUserData, renderCanonicalDocuments } from "../../../model/user-data";
-import {
-  readReleasedStack,
-  STACKS_OF_2C7D39EB,
-  STACKS_OF_7B8E0DB,
-  STACKS_OF_61C245CF,
-  STACKS_OF_2214802D,
-  STACKS_OF_C2C70711,
-  STACKS_OF_D19F17F6,
-  STACKS_OF_E869DEEF,
-} from "../../e2e/released/projects";
+import { EARLIER_STACKS, readUpdatedStack, SUPPORTED_STACKS } from "../../e2e/released/projects";
 
 interface Trigger {
   readonly meaning: string;
@@ -30,40 +21,6 @@ interface Trigger {
 }
 
 const FILE = join(PALISADE_ROOT, "test", "golden", "replacement-triggers.yaml");
-const STACKS = [
-  ["27aa7bf", "prod"],
-  ["27369fb", "prod"],
-  ["27369fb", "staging"],
-  ["27369fb-init", "dev"],
-  ...STACKS_OF_7B8E0DB,
-  // A custom AMI with an ECR source.
-  ["27369fb-ecr", "dev"],
-  ...STACKS_OF_2C7D39EB,
-  ["2c7d39eb-existing-vpc", "prod"],
-  ["2c7d39eb-monitoring", "dev"],
-  ...STACKS_OF_61C245CF,
-  ["61c245cf-existing-vpc", "prod"],
-  ["61c245cf-monitoring", "dev"],
-  ...STACKS_OF_2214802D,
-  ["2214802d-existing-vpc", "prod"],
-  ["2214802d-monitoring", "dev"],
-  ...STACKS_OF_E869DEEF,
-  ["e869deef-existing-vpc", "prod"],
-  ["e869deef-external-secrets", "dev"],
-  ["e869deef-monitoring", "dev"],
-  ...STACKS_OF_D19F17F6,
-  ["d19f17f6-company", "prod"],
-  ["d19f17f6-existing-vpc", "prod"],
-  ["d19f17f6-external-secrets", "dev"],
-  ["d19f17f6-load-balancer", "staging"],
-  ["d19f17f6-monitoring", "dev"],
-  ...STACKS_OF_C2C70711,
-  ["c2c70711-company", "prod"],
-  ["c2c70711-existing-vpc", "prod"],
-  ["c2c70711-external-secrets", "dev"],
-  ["c2c70711-load-balancer", "staging"],
-  ["c2c70711-monitoring", "dev"],
-] as const;
 
 function digest(text: string): string {
   return createHash("sha256").update(text).digest("hex").slice(0, 16);
@@ -86,9 +43,9 @@ function describeUserData(documents: readonly object[]): Trigger {
 
 function listTriggers(): Readonly<Record<string, Trigger>> {
   const triggers: Record<string, Trigger> = {};
-  for (const [project, environment] of STACKS) {
+  for (const [project, environment] of [...EARLIER_STACKS, ...SUPPORTED_STACKS]) {
     const { machines, bootFirewall } = buildPlan(
-      validateAndPlanEnvironment(readReleasedStack(project, environment)).config,
+      validateAndPlanEnvironment(readUpdatedStack(project, environment)).config,
     );
     const stack = `${project}/${environment}`;
     const digests = computeControlPlaneConfigDigests(machines);

@@ -1,0 +1,3 @@
+name: components
+main: index.ts
+runtime: nodejs

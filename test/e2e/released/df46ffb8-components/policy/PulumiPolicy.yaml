@@ -1,0 +1,5 @@
+description: Palisade's policies
+runtime:
+  name: nodejs
+  options:
+    typescript: false

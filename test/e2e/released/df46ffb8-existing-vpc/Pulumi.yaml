@@ -1,0 +1,3 @@
+name: palisade
+main: index.ts
+runtime: nodejs
