@@ -1,8 +1,8 @@
 /**
- * A project of the previous release runs the commands of the changelog: it installs this release, turns on its
- * protections, and raises the pin. Then it takes the patches, which is the first step that replaces nodes. From the
- * tarball and in a checkout it is deployed with the Pulumi CLI, on moto and with mock providers. From a git URL it stays
- * offline. The transcripts go to .palisade/upgrade*.txt.
+ * A project of the previous release runs the commands of the changelog: it installs this release, previews and deploys.
+ * Then it takes the patches, which is the first step that replaces nodes. From the tarball and in a checkout it is
+ * deployed with the Pulumi CLI, on moto and with mock providers. From a git URL it stays offline. The transcripts go to
+ * .palisade/upgrade*.txt.
  */
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,49 +16,48 @@ import { answerAsReconcile, prepareDeployment } from "./deployment";
 import { done, INIT, pack, packRelease, run } from "./team";
 
 /** The previous release, and patch releases that a cluster of that time may still run. */
-const PREVIOUS = { version: "0.8.0", commit: "c2c70711", talos: "v1.14.1", kubernetes: "1.36.2" };
+const PREVIOUS = { version: "0.9.0", commit: "df46ffb8", talos: "v1.14.1", kubernetes: "1.36.2" };
 const { version: VERSION } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
   readonly version: string;
 };
 
 const STACK_FILE = "Pulumi.dev.yaml";
-const SAVE_BASELINE = "npx palisade gate dev --format json --out baseline.json";
-const COMMENT = "npx palisade gate dev --baseline baseline.json --format markdown";
+const BASELINE = "baseline.json";
+const SAVE_BASELINE = `npx palisade gate dev --format json --out ${BASELINE}`;
+const COMMENT = `npx palisade gate dev --baseline ${BASELINE} --format markdown`;
 const NO_NODE_REPLACED = /no node is replaced/i;
-const NEW_REQUIREMENT = "network policies that cut off CoreDNS";
 const KUBERNETES_PATCH = `kubernetes.version: ${PREVIOUS.kubernetes} → ${NEW_CLUSTER_VERSIONS.kubernetes}`;
 
 const account = new Account();
 const { enter } = prepareDeployment(account, "upgrade");
 
-/** The code blocks of the changelog's newest release, each as its commands for the environment `dev`. */
-function readChangelogSteps(): readonly (readonly string[])[] {
-  const sections = readFileSync(join(PALISADE_ROOT, "CHANGELOG.md"), "utf8").split(/^## /m);
-  const release = sections.find((section) => section.startsWith(`${VERSION} `)) ?? "";
-  return [...release.matchAll(/^```sh\n(.*?)\n```/gms)].map(([, block = ""]) =>
-    block
-      .replaceAll('"$ENVIRONMENT"', "dev")
-      .split("\n")
-      .filter((line) => line !== "ENVIRONMENT=dev"),
-  );
+const CHANGELOG = readFileSync(join(PALISADE_ROOT, "CHANGELOG.md"), "utf8");
+
+/** Returns the commands with this beginning in the changelog's newest section, for the environment `dev`. */
+function findChangelogCommands(beginning: string): readonly string[] {
+  const [, newest = ""] = CHANGELOG.split(/^## /m);
+  return [...newest.matchAll(/^```sh\n(.*?)\n```/gms)]
+    .flatMap(([, block = ""]) => block.replaceAll('"$ENVIRONMENT"', "dev").split("\n"))
+    .filter((line) => line.startsWith(beginning))
+    .map((line) => line.replace(/palisade-[\d.]+\.tgz/, `palisade-${VERSION}.tgz`));
 }
 
-const [
-  [INSTALL = ""] = [],
-  PULL = [],
-  [PREVIEW = ""] = [],
-  [UP = ""] = [],
-  [UP_WITH_ALARMS = ""] = [],
-  [PREVIEW_WITH_PIN = "", UP_WITH_PIN = ""] = [],
-  [UP_WITH_LIFETIME = ""] = [],
-] = readChangelogSteps();
+const [INSTALL = ""] = findChangelogCommands("npm install ");
+const PULL = findChangelogCommands("git ");
+const [PREVIEW = ""] = findChangelogCommands("npx palisade preview ");
+const [UP = ""] = findChangelogCommands("npx palisade up ");
 
 function writeOlderPatches(stackFile: string): string {
   return stackFile.replaceAll(/v1\.14\.\d+/g, PREVIOUS.talos).replace(/"1\.36\.\d+"/, `"${PREVIOUS.kubernetes}"`);
 }
 
-function raisePin(stackFile: string): string {
-  return stackFile.replace(`version: "${PREVIOUS.version}"`, `version: "${VERSION}"`);
+/** The gate recognizes an upgrade by the version, and the checkout keeps the previous one until it is released. */
+function addCommitToRelease(report: string): string {
+  return JSON.stringify({ ...JSON.parse(report), release: `${PREVIOUS.version}+${PREVIOUS.commit}` });
+}
+
+function expectThisRelease(project: string): void {
+  expect(readFileSync(join(project, "node_modules", "palisade", "CHANGELOG.md"), "utf8") === CHANGELOG).toBe(true);
 }
 
 function expectNodesKeptWithoutBootstrap(comment: Ended): void {
@@ -83,14 +82,10 @@ describe("from the tarball", () => {
   const GATEWAY = "  palisade:applications: { exposure: internet, pool: general, domain: apps.example.com }\n";
 
   /** Runs `up`, and returns what it has changed in the mock cloud. */
-  async function deploy(command = UP): Promise<readonly JournalEntry[]> {
+  async function deploy(): Promise<readonly JournalEntry[]> {
     const { length } = new Cloud(cloudFolder).journal();
-    expectEnd(await enter(`${command} --yes`), 0);
+    expectEnd(await enter(`${UP} --yes`), 0);
     return new Cloud(cloudFolder).journal().slice(length);
-  }
-
-  function addKey(section: string, key: string, value = "true"): void {
-    account.edit(STACK_FILE, (text) => text.replace(`palisade:${section}:`, `$&\n    ${key}: ${value}`));
   }
 
   /** Runs `upgrade`, while the mock cluster answers for the function `reconcile` and reports this release of Talos. */
@@ -122,11 +117,13 @@ describe("from the tarball", () => {
     await deploy();
     delete account.variables["PALISADE_SKIP_ACCOUNT_CHECK"];
     expectEnd(await enter(SAVE_BASELINE), 0);
+    account.edit(BASELINE, addCommitToRelease);
   });
 
   it("after the install, the gate says that the nodes stay, and up needs no bootstrap", async () => {
     pack(account.project);
     expectEnd(await enter(INSTALL), 0);
+    expectThisRelease(account.project);
     expectEnd(await enter(PREVIEW), 0, NEW_CLUSTER_VERSIONS.kubernetes);
     expectNodesKeptWithoutBootstrap(await enter(COMMENT));
   });
@@ -136,27 +133,6 @@ describe("from the tarball", () => {
     expect(listChangedNodes(changes)).toEqual([]);
     expect(listChangedKeys(changes)).toEqual([]);
     expect(changes.filter(({ urn }) => /web-.*load-balancer|:Release::/.test(urn))).toEqual([]);
-  });
-
-  it("the key of step 3 needs no bootstrap, and replaces no node", async () => {
-    expectEnd(await enter(SAVE_BASELINE), 0);
-    addKey("logs", "privilegeAlarms");
-    const comment = await enter(COMMENT);
-    expectNodesKeptWithoutBootstrap(comment);
-    expectEnd(comment, 0, "adds alarms for talosctl config new");
-    const changes = await deploy(UP_WITH_ALARMS);
-    expect([listChangedNodes(changes), listChangedKeys(changes)]).toEqual([[], []]);
-    expect(changes.map(({ urn }) => urn)).toContainEqual(expect.stringContaining("alert-system-exec"));
-  });
-
-  it("the new pin replaces no node, and needs no bootstrap", async () => {
-    expectEnd(await enter(SAVE_BASELINE), 0);
-    account.edit(STACK_FILE, raisePin);
-    expectEnd(await enter(PREVIEW_WITH_PIN), 0, "PASSED dev");
-    const comment = await enter(COMMENT);
-    expectNodesKeptWithoutBootstrap(comment);
-    expect(comment.text).toContain(NEW_REQUIREMENT);
-    expect(listChangedNodes(await deploy(UP_WITH_PIN))).toEqual([]);
   });
 
   it("upgrade takes the patches, and the gate explains them", async () => {
@@ -170,11 +146,10 @@ describe("from the tarball", () => {
     expect(comment.text).not.toMatch(/Cannot be undone|needs new IAM permissions/);
   });
 
-  it("up deploys the patches with the key of step 5, and then nothing is newer", async () => {
-    addKey("kubernetes", "adminKubeconfigHours", "1");
+  it("up deploys the patches, and then nothing is newer", async () => {
     // The trial launch asks moto, which has neither the AMIs nor the instances of the mock provider.
     account.variables["PALISADE_SKIP_LAUNCH_CHECK"] = "true";
-    expect(listChangedNodes(await deploy(UP_WITH_LIFETIME))).toEqual(
+    expect(listChangedNodes(await deploy())).toEqual(
       expect.arrayContaining(["bastion", "control-plane-a", "control-plane-b", "control-plane-c"]),
     );
     expectEnd(await upgradeWhileRunning(NEW_CLUSTER_VERSIONS.talos), 0, "Nothing to write");
@@ -230,8 +205,8 @@ describe("from a git URL", () => {
     return { code, stdout, output: stdout + stderr, text: (stdout + stderr).replaceAll(/\s+/g, " ") };
   }
 
-  function editStackFile(edit: (text: string) => string): void {
-    const file = join(project, STACK_FILE);
+  function editFile(name: string, edit: (text: string) => string): void {
+    const file = join(project, name);
     writeFileSync(file, edit(readFileSync(file, "utf8")));
   }
 
@@ -244,20 +219,21 @@ describe("from a git URL", () => {
     mkdirSync(project);
     installFromGit(`${url}#${PREVIOUS.commit}`, PREVIOUS.version);
     done(run(project, INIT));
-    editStackFile(writeOlderPatches);
+    editFile(STACK_FILE, writeOlderPatches);
     expectEnd(enterOffline(SAVE_BASELINE), 0);
+    editFile(BASELINE, addCommitToRelease);
   });
 
   it("after the install, the gate says that the nodes stay", () => {
     installFromGit(`${url}#${done(run(PALISADE_ROOT, ["git", "rev-parse", "HEAD"])).trim()}`, VERSION);
+    expectThisRelease(project);
     expectEnd(enterOffline(PREVIEW), 0, "PASSED dev");
     expectNodesKeptWithoutBootstrap(enterOffline(COMMENT));
   });
 
-  it("upgrade takes the patch that a single node can, and the project passes under the new pin", () => {
+  it("upgrade takes the patch that a single node can, and the project passes", () => {
     const written = enterOffline("npx palisade upgrade dev --offline");
     expectEnd(written, 0, KUBERNETES_PATCH, "set controlPlane.count to 3");
-    editStackFile(raisePin);
-    expectEnd(enterOffline(COMMENT), 0, NEW_CLUSTER_VERSIONS.kubernetes, NEW_REQUIREMENT);
+    expectEnd(enterOffline(COMMENT), 0, NEW_CLUSTER_VERSIONS.kubernetes);
   });
 });
