@@ -77,7 +77,7 @@ test("a rule for etcd that names the workers' group fails", () => {
   expect(evaluate(groups, "workers")).toMatchObject([{ policy: ETCD, level: "mandatory" }]);
 });
 
-test("the rules between workers only warn", () => {
+test("the rules between workers fail too", () => {
   const findings = evaluate([createGroup("main", []), createGroup("workers", OWN_RULES)], "workers");
-  expect(findings.map(({ level }) => level)).toEqual(["advisory", "advisory"]);
+  expect(findings.map(({ level }) => level)).toEqual(["mandatory", "mandatory"]);
 });
