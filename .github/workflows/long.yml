@@ -12,6 +12,10 @@ on:
 
 permissions: {}
 
+env:
+  # npx must never download a package that the lockfile doesn't name.
+  npm_config_yes: "false"
+
 jobs:
   parts:
     runs-on: ubuntu-24.04

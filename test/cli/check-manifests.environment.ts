@@ -250,7 +250,7 @@ describe("an object", () => {
     [requesting("2GB"), /^deny: .*requests.memory is not a valid quantity, got 2GB/],
     [formatDeployment("web", { env: [{ name: "PORT", value: 8080 }] }), /^deny: .*env.0.value must be text; put it/],
     [formatObject("v1", "Secret", "web", { sops: { mac: "ENC[a]" } }), /^deny: it is encrypted with SOPS/],
-    [configMap("platform"), /^warn: already belongs to ConfigMap/],
+    [configMap("platform"), /^deny: already belongs to ConfigMap/],
     [formatObject("helm.toolkit.fluxcd.io/v2", "HelmRelease", "web"), /^undecided: .*--chart web=PATH$/],
   ])("%# gets a message with the way out", (text, message) => {
     expect(listMessages(RULES, text)).toEqual([expect.stringMatching(message)]);

@@ -81,7 +81,7 @@ test.each(["ci.yml", "long.yml", "release.yml"])("every job of %s waits for the 
 
 test("npx downloads no package if Palisade is not installed", () => {
   const withNpx = WORKFLOWS.filter(({ text }) => text.includes("npx palisade"));
-  expect(withNpx.map(({ workflow }) => workflow.env?.["npm_config_yes"])).toEqual(["false", "false", "false", "false"]);
+  expect(withNpx.map(({ workflow }) => workflow.env?.["npm_config_yes"])).toEqual(Array(5).fill("false"));
 });
 
 test("deployments of an environment run one at a time, and none is cancelled", () => {
