@@ -76,7 +76,7 @@ export const PARTS = {
           "engine",
           "levels rules own-stack kubernetes monitor.engine denied-functions",
           "policies interruption.engine released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
-          "replaced-primary deferrals company-packs relative-backend",
+          "omitted-protections replaced-primary deferrals company-packs relative-backend",
         ),
         ...select("lifecycle", RELEASED_STAGING),
       ],

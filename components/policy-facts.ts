@@ -1,4 +1,3 @@
-import { getShortName } from "../config/short-name";
 import { groupByKey } from "../model/grouping";
 import { listAllMachinePlans } from "../model/machine/plan";
 import { hasCentralEgress } from "../model/network/central-egress";
@@ -11,8 +10,7 @@ import type { EnvironmentSettingsForPolicies } from "../policy/stack/environment
  * a stack policy sees a component's outputs but never its arguments.
  */
 export function policyFacts(plan: Plan): EnvironmentSettingsForPolicies {
-  const { disabledParts, networks, pins, scraper, segments, ...unchanged } = plan.facts;
-  const shortName = getShortName(plan.environment);
+  const { disabledParts, networks, pins, scraper, segments, shortName, ...unchanged } = plan.facts;
   return {
     ...unchanged,
     environment: plan.environment,

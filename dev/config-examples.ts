@@ -37,8 +37,6 @@ export const CONFIG_PAGE_LAYOUT: Readonly<Record<keyof ConfigSections, ConfigSec
         title: "Permissions boundaries",
         keys: ["permissionsBoundaryArn", "podBoundaryArn", "podPermissions"],
         example: `
-  permissionsBoundaryArn: arn:aws:iam::111122223333:policy/palisade-staging-boundary
-  podBoundaryArn: arn:aws:iam::111122223333:policy/palisade-staging-pod-boundary
   podPermissions:
     - actions: ["s3:PutObject"]
       resources: ["arn:aws:s3:::example-uploads/*"]`,
@@ -337,7 +335,7 @@ export const CONFIG_PAGE_LAYOUT: Readonly<Record<keyof ConfigSections, ConfigSec
   },
   requirements: {
     example: `
-  version: 0.9.0
+  version: "0.10.0"
   advice: [secret-variables, short-log-retention]`,
   },
   tags: {

@@ -19,7 +19,7 @@ function build(deletionProtection: boolean): Promise<ProgramRecording> {
   return ProgramRecording.of(() => {
     for (const loadBalancer of planApiLoadBalancers({
       ...config,
-      protection: { deletionProtection, disposable: false },
+      protection: { ...config.protection, deletionProtection },
     })) {
       const made = new ApiLoadBalancer("api-load-balancer-internal", {
         loadBalancer,

@@ -250,7 +250,7 @@ describe("a PodRole with a boundary", () => {
   it("gets the pod boundary, and is rejected if the shared one would deny its calls", async () => {
     const podPermissions = [{ actions: ["s3:Put*"], resources: ["*"] }];
     expect(await createRole({ podBoundaryArn, podPermissions })).toBe(podBoundaryArn);
-    await expect(createRole({})).rejects.toThrow("set account.podBoundaryArn, add that to account.podPermissions");
+    await expect(createRole({})).rejects.toThrow("turn on account.podBoundaryArn, add that to account.podPermissions");
   });
 
   it("is not compared with a boundary that the team maintains", async () => {

@@ -8,9 +8,9 @@ import { Trail } from "../../components/monitoring/trail";
 import { planAudit } from "../../model/monitoring/audit";
 import { getBaseTags } from "../../model/names";
 import { ProgramRecording } from "../support/components/recording";
-import { prodConfig } from "../support/model/environments";
+import { forwardingConfig, prodConfig } from "../support/model/environments";
 
-const audit = planAudit(prodConfig);
+const audit = planAudit(forwardingConfig);
 const tags = getBaseTags(prodConfig);
 const keyArn = "arn:aws:kms:eu-central-1:111122223333:key/0123";
 const forwardingRoleArn = "arn:aws:iam::111122223333:role/palisade-prod-event-forwarding";

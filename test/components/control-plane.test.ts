@@ -1,3 +1,4 @@
+import { buildHandshakeLogDocuments } from "../../model/machine/handshake-log";
 import { gunzipSync } from "node:zlib";
 import { ComponentResource, type ComponentResourceOptions, type CustomResourceOptions } from "@pulumi/pulumi";
 import { mockProviderInvokeResult } from "../../cli/offline/aws-resource-model";
@@ -128,18 +129,18 @@ describe("ControlPlane", () => {
   });
 
   it.each([[true], [false]])("is protected from termination if configured: %s", async (deletionProtection) => {
-    const config = { ...plain, protection: { deletionProtection, disposable: false } };
+    const config = { ...plain, protection: { ...plain.protection, deletionProtection } };
     for (const { inputs } of (await build(config)).all(INSTANCE)) {
       expect(inputs["disableApiTermination"]).toBe(deletionProtection);
     }
   });
 
-  it("has the host firewall as user data and nothing else, so no secret", async () => {
+  it("has the host firewall and the log level as user data and nothing else, so no secret", async () => {
     for (const { inputs } of (await build()).all(INSTANCE)) {
       const text = gunzipSync(Buffer.from(String(inputs["userDataBase64"]), "base64")).toString("utf8");
-      expect(text).toBe(renderCanonicalDocuments(firewall));
+      expect(text).toBe(renderCanonicalDocuments([...firewall, ...buildHandshakeLogDocuments(plain.logs)]));
       expect(new Set(text.match(/(?<="kind":")\w+/g))).toEqual(
-        new Set(["NetworkDefaultActionConfig", "NetworkRuleConfig"]),
+        new Set(["NetworkDefaultActionConfig", "NetworkRuleConfig", "EnvironmentConfig"]),
       );
       expect(inputs).not.toHaveProperty("userData");
     }

@@ -21,7 +21,10 @@ const NAMES = ["bundle", "machine-config-a", "machine-config-b", "machine-config
 );
 
 const plain: StackConfig = { ...createStackConfig(), tags: { owner: "platform" } };
-const disposable: StackConfig = { ...plain, protection: { deletionProtection: false, disposable: true } };
+const disposable: StackConfig = {
+  ...plain,
+  protection: { ...plain.protection, deletionProtection: false, disposable: true },
+};
 const controlPlanes = { a: "configuration-of-a", b: "configuration-of-b", c: "configuration-of-c" };
 
 let bundle: SecretsBundle;

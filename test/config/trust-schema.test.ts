@@ -180,7 +180,7 @@ describe("the boundary of the environment's roles", () => {
     expect(
       listMessagesAfterEdits(["account.permissionsBoundaryArn", "arn:aws:iam::aws:policy/PowerUserAccess"]),
     ).toEqual([
-      'palisade:account.permissionsBoundaryArn: must be the ARN of a managed IAM policy of the account, got "arn:aws:iam::aws:policy/PowerUserAccess"; copy it from the console or from the stack that created it',
+      'palisade:account.permissionsBoundaryArn: must be the ARN of a managed IAM policy of the account, or none, got "arn:aws:iam::aws:policy/PowerUserAccess"; copy the ARN from the console, or remove the key for the boundary that bootstrap creates',
     ]);
   });
 });

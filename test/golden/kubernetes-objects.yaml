@@ -1502,6 +1502,29 @@ subjects:
     name: agent
     namespace: monitoring
 ---
+apiVersion: cilium.io/v2
+kind: CiliumClusterwideNetworkPolicy
+metadata:
+  name: pods-deny-by-default
+  labels:
+    app.kubernetes.io/managed-by: palisade
+spec:
+  endpointSelector:
+    matchExpressions:
+      - key: k8s:io.kubernetes.pod.namespace
+        operator: Exists
+      - key: k8s:io.kubernetes.pod.namespace
+        operator: NotIn
+        values:
+          - kube-system
+  enableDefaultDeny:
+    ingress: true
+    egress: true
+  ingress:
+    - {}
+  egress:
+    - {}
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -1586,7 +1609,7 @@ data:
             - node ${NODE_NAME}
         - name: rewrite_tag
           match_regex: ^node\.talos\.apid$
-          rule: $log \b(?:PermissionDenied|Unauthenticated)\s\[ alert-talos-api true
+          rule: $log \b(?:PermissionDenied|Unauthenticated)\s\[|ServerHandshake(?!.*(?:expired|didn.t\sprovide)).*certificate|\[.machine.MachineService.GenerateClientConfiguration\] alert-talos-api true
           emitter_storage.type: filesystem
         - name: rewrite_tag
           match_regex: ^node\.talos\.(?:kernel|auditd)$
@@ -1674,7 +1697,7 @@ spec:
       labels:
         app.kubernetes.io/name: log-forwarder
       annotations:
-        palisade/settings: f9a509d4d26a9202
+        palisade/settings: 723dd292c88d094f
     spec:
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
@@ -1844,7 +1867,7 @@ data:
             - node ${NODE_NAME}
         - name: rewrite_tag
           match_regex: ^node\.talos\.apid$
-          rule: $log \b(?:PermissionDenied|Unauthenticated)\s\[ alert-talos-api true
+          rule: $log \b(?:PermissionDenied|Unauthenticated)\s\[|ServerHandshake(?!.*(?:expired|didn.t\sprovide)).*certificate|\[.machine.MachineService.GenerateClientConfiguration\] alert-talos-api true
           emitter_storage.type: filesystem
         - name: rewrite_tag
           match_regex: ^node\.talos\.(?:kernel|auditd)$
@@ -1932,7 +1955,7 @@ spec:
       labels:
         app.kubernetes.io/name: log-forwarder-worker
       annotations:
-        palisade/settings: 4427ebee72a05d46
+        palisade/settings: 97cf7dcc2e3a1af5
     spec:
       affinity:
         nodeAffinity:

@@ -51,7 +51,7 @@ it.each([
 it("the gate describes both directions, and neither needs bootstrap", () => {
   const base = { "account.permissionsBoundaryArn": "arn:aws:iam::111122223333:policy/boundary" };
   const set = (value: boolean) => ({ "protection.functionBoundRoles": value });
-  expect(listEffectsOfEdits(set(true), base)).toMatchObject([{ kind: "access" }]);
-  expect(listEffectsOfEdits(set(false), { ...base, ...set(true) })).toMatchObject([{ kind: "protection" }]);
-  expect(listEffectsOfEdits(set(false), base)).toEqual([]);
+  expect(listEffectsOfEdits(set(true), { ...base, ...set(false) })).toMatchObject([{ kind: "access" }]);
+  expect(listEffectsOfEdits(set(false), base)).toMatchObject([{ kind: "protection" }]);
+  expect(listEffectsOfEdits(set(true), base)).toEqual([]);
 });

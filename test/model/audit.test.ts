@@ -1,7 +1,7 @@
 import { planAudit } from "../../model/monitoring/audit";
 import { matchesEventPattern } from "../../policy/monitoring/security-events";
 import { toResourceProperties } from "../../policy/stack/value";
-import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
+import { disposableConfig, forwardingConfig, prodConfig, stagingConfig } from "../support/model/environments";
 import { simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const matchesPattern = (pattern: unknown, event: unknown) =>
@@ -33,11 +33,14 @@ const signIn = (type: string, mfa: "Yes" | "No", result = "Success") => ({
 });
 
 /** Keys of the rules that match an event. */
-function raised(event: unknown): readonly string[] {
-  return planAudit(prodConfig)
+function raised(event: unknown, config = prodConfig): readonly string[] {
+  return planAudit(config)
     .rules.filter((rule) => matchesPattern(rule.pattern, event))
     .map((rule) => rule.key);
 }
+
+/** Without `functionBoundRoles`, each secret has its own readers in the rule. test/model/data-alarms.test.ts has the default. */
+const unbound = { ...prodConfig, protection: { ...prodConfig.protection, functionBoundRoles: false } };
 
 describe("log groups", () => {
   it("exist for what the configuration uses, with its retention", () => {
@@ -174,7 +177,10 @@ describe("event rules", () => {
     const read = (secretId: string, role?: string) => {
       const sessionIssuer = { arn: `arn:aws:iam::111122223333:role/${role}` };
       const userIdentity = role === undefined ? { type: "IAMUser" } : { sessionContext: { sessionIssuer } };
-      return raised(call("secretsmanager", "GetSecretValue", { requestParameters: { secretId }, userIdentity }));
+      return raised(
+        call("secretsmanager", "GetSecretValue", { requestParameters: { secretId }, userIdentity }),
+        unbound,
+      );
     };
     const bundle = "/palisade/prod/talos-secrets-";
     const config = "/palisade/prod/machine-config-a-";
@@ -190,7 +196,7 @@ describe("event rules", () => {
   });
 
   it("report a denied read, whose event names the secret only in its error message", () => {
-    const rule = planAudit(prodConfig).rules.find(({ key }) => key === "secret-read");
+    const rule = planAudit(unbound).rules.find(({ key }) => key === "secret-read");
     // The event has the form of the CloudTrail record in issue 19 of aws-samples/aws-health-aware.
     const isReported = (secret: string, role?: string) => {
       const errorMessage = `User: somebody is not authorized to perform: secretsmanager:GetSecretValue on resource: ${secret} because no identity-based policy allows the secretsmanager:GetSecretValue action`;
@@ -217,7 +223,7 @@ describe("event rules", () => {
     [110, false],
   ])("fit the quota with five deploy roles' ARNs of %i characters, and match errors: %s", (length, matchesErrors) => {
     const deployRoleArns = [..."abcde"].map((letter) => "arn:aws:iam::111122223333:role/".padEnd(length, letter));
-    const { rules } = planAudit({ ...prodConfig, account: { ...prodConfig.account, deployRoleArns } });
+    const { rules } = planAudit({ ...unbound, account: { ...prodConfig.account, deployRoleArns } });
     const pattern = JSON.stringify(rules.find(({ key }) => key === "secret-read")?.pattern);
     expect(pattern.length).toBeLessThanOrEqual(2048);
     expect(pattern.includes("errorMessage")).toBe(matchesErrors);
@@ -273,7 +279,7 @@ describe("event rules", () => {
 });
 
 describe("forwarding to the home region", () => {
-  const forwarding = planAudit(prodConfig).forwardings.find(({ region }) => region === "us-east-1");
+  const forwarding = planAudit(forwardingConfig).forwardings.find(({ region }) => region === "us-east-1");
   const forwarded = (event: unknown) => matchesPattern(forwarding?.rule.pattern, event);
 
   it("sends the home bus exactly what its rules for the root user and sign-ins would match", () => {
@@ -292,7 +298,7 @@ describe("forwarding to the home region", () => {
   it("is absent if the home region gets the events itself, or can't reach us-east-1", () => {
     expect(planAudit(disposableConfig).forwardings).toEqual([]);
     const gov = {
-      ...prodConfig,
+      ...forwardingConfig,
       account: { ...prodConfig.account, region: "us-gov-west-1", backupRegions: ["us-gov-east-1"] },
     };
     expect(planAudit(gov).forwardings.map(({ region }) => region)).toEqual(["us-gov-east-1"]);

@@ -28,7 +28,8 @@ function names(config: StackConfig): readonly string[] {
 /** All ARNs of the project's own resources in the environment's policies. */
 function named(config: StackConfig): readonly string[] {
   const plans = JSON.stringify([planKmsKeys(config), planRoles(config), planStorage(config), planAudit(config)]);
-  return plans.match(/(?:palisade-|\/palisade\/)[a-z]+/g) ?? [];
+  // The state bucket has the environment after its purpose.
+  return plans.replaceAll("palisade-state-", "palisade-").match(/(?:palisade-|\/palisade\/)[a-z]+/g) ?? [];
 }
 
 describe("two environments in one account", () => {

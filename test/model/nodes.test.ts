@@ -88,7 +88,7 @@ describe("planControlPlane", () => {
       volume: { sizeGiB: 100, iops: 4000, throughputMiBps: 250 },
       terminationProtection: true,
     });
-    const lifted = { ...config, protection: { deletionProtection: false, disposable: true } };
+    const lifted = { ...config, protection: { ...config.protection, deletionProtection: false, disposable: true } };
     expect(controlPlane(lifted).terminationProtection).toBe(false);
   });
 

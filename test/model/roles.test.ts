@@ -3,7 +3,7 @@ import type { IamRoleShortName } from "../../model/arns";
 import { getAutoScalingRoleArn } from "../../model/arns";
 import { NODE_SECRET_READ_ACTIONS } from "../../model/iam/role-policies";
 import { planRoles, type RolePlan } from "../../model/iam/roles";
-import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
+import { disposableConfig, forwardingConfig, prodConfig, stagingConfig } from "../support/model/environments";
 import { type IamDecision, type SimulatedRequest, simulateSinglePolicy } from "../support/model/iam-evaluator";
 import { UNSCOPED_ACTIONS } from "../support/model/unscoped-actions";
 
@@ -45,7 +45,6 @@ describe("planRoles", () => {
       "bastion",
       "flow-logs",
       "trail",
-      "event-forwarding",
       "provisioning",
       "etcd-backup",
       "restore-test",
@@ -221,10 +220,15 @@ describe("service roles", () => {
       "aws:SourceAccount": "111122223333",
       "aws:SourceArn": `arn:aws:events:us-east-1:111122223333:rule/${rule}`,
     });
-    expect(assume("event-forwarding", "events.amazonaws.com", source("palisade-prod-account-sign-in-forwarding"))).toBe(
-      "allowed",
-    );
-    expect(assume("event-forwarding", "events.amazonaws.com", source("other"))).toBe("not allowed");
+    const { trust } = roleOf("event-forwarding", forwardingConfig);
+    const assumeAs = (rule: string) =>
+      simulateSinglePolicy(trust, {
+        principal: "events.amazonaws.com",
+        action: "sts:AssumeRole",
+        context: source(rule),
+      });
+    expect(assumeAs("palisade-prod-account-sign-in-forwarding")).toBe("allowed");
+    expect(assumeAs("other")).toBe("not allowed");
     const put = (bus: string) => may("event-forwarding", { action: "events:PutEvents", resource: bus });
     expect(put("arn:aws:events:eu-central-1:111122223333:event-bus/default")).toBe("allowed");
     expect(put("arn:aws:events:eu-central-1:111122223333:event-bus/other")).toBe("not allowed");

@@ -207,7 +207,8 @@ describe("the comparison of admission with the plan", () => {
 
 describe("the check of default deny", () => {
   const metadata = { name: "all", namespace: "shop" };
-  const verify = () => verifyDefaultDenyPolicy(buildContext(prod));
+  const verify = () =>
+    verifyDefaultDenyPolicy(buildContext({ ...prod, network: { ...prod.network, defaultDeny: false } }));
   const PROBED = "default deny works in a test namespace";
   const ADVICE =
     "limit such rules to peers or ports, or accept them by labeling the Namespace (or cluster-wide policy) with palisade/verify=accepted";
@@ -279,7 +280,7 @@ describe("the check of default deny", () => {
   });
 
   describe("with network.defaultDeny", () => {
-    const config = { ...prod, network: { ...prod.network, defaultDeny: true } };
+    const config = prod;
     const manual = [buildNamespace("manual", {}), { kind: "Pod", metadata: { name: "a", namespace: "manual" } }];
 
     test("lists the namespaces that it would cut off until it is deployed", async () => {

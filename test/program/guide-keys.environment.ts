@@ -16,7 +16,7 @@ const plan = (section: string, settings: Record<string, unknown>) =>
 
 test.each([undefined, false, true])("network.defaultDeny: %s decides on the cluster-wide policy", (defaultDeny) => {
   const { objects } = planPodIsolation(plan("network", { defaultDeny }).config);
-  expect(objects.some(({ metadata }) => metadata.name === "pods-deny-by-default")).toBe(defaultDeny === true);
+  expect(objects.some(({ metadata }) => metadata.name === "pods-deny-by-default")).toBe(defaultDeny !== false);
 });
 
 test.each([undefined, false, true])(
@@ -32,7 +32,7 @@ test.each([undefined, false, true])(
       ),
       JSON.stringify(planLogForwarder(config)).includes("ServerHandshake"),
     ];
-    expect(new Set(found)).toEqual(new Set([talosHandshakes === true]));
+    expect(new Set(found)).toEqual(new Set([talosHandshakes !== false]));
   },
 );
 

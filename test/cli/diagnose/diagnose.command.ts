@@ -178,7 +178,7 @@ test("a Region deny of us-east-1 hides none of the home region's events", async 
 });
 
 describe("with protection.functionBoundRoles", () => {
-  const REMOVAL = /remove protection\.functionBoundRoles .* run npx palisade up/;
+  const REMOVAL = /set protection\.functionBoundRoles to false .* run npx palisade up/;
   const denyRead = (message: string) =>
     addOperationContextToAwsError("read-configuration", "a", "secretsmanager:GetSecretValue", {
       name: "AccessDeniedException",

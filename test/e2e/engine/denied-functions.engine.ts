@@ -8,14 +8,14 @@ import { onEngine, removeStacks, succeeded } from "./engine-run";
 
 afterAll(removeStacks);
 
-it("deploys the removal of protection.functionBoundRoles while the functions are denied", async () => {
+it("turns protection.functionBoundRoles off while the functions are denied", async () => {
   const stackFile = readTestStackFile("staging");
-  const { stack } = await onEngine(changeStackFileSection(stackFile, "protection", { functionBoundRoles: true }));
+  const { stack } = await onEngine(stackFile);
   succeeded(await stack.up({ policies: false }));
 
   const deniedCalls = join(stack.folder, "cloud", DENIED_CALLS);
   writeFileSync(deniedCalls, "3");
-  await stack.configure(stackFile);
+  await stack.configure(changeStackFileSection(stackFile, "protection", { functionBoundRoles: false }));
   const { log } = succeeded(await stack.up({ policies: false }));
   expect(readFileSync(deniedCalls, "utf8")).toBe("0");
   const changes = log.changes.map(({ kind, type }) => `${kind} ${type}`);

@@ -15,7 +15,7 @@ import {
 
 const WITH_WRITES = buildAuditPolicy({ auditWrites: true }) as { readonly rules: readonly object[] };
 
-function renderNodes(config: StackConfig, auditWrites?: boolean): readonly (readonly [role: string, text: string])[] {
+function renderNodes(config: StackConfig, auditWrites: boolean): readonly (readonly [role: string, text: string])[] {
   const plan = planMachinesForConfig({ ...config, logs: { ...config.logs, auditWrites } });
   return listAllMachinePlans(plan).map((node) => [
     node.role,
@@ -25,8 +25,7 @@ function renderNodes(config: StackConfig, auditWrites?: boolean): readonly (read
 
 test.each(TALOS_MINOR_VERSIONS)("the key changes only the control plane's audit policy on Talos %s", (contract) => {
   const config = createMinimalConfig(contract);
-  const without = renderNodes(config);
-  expect(renderNodes(config, false)).toEqual(without);
+  const without = renderNodes(config, false);
   expect(renderNodes(config, true)).not.toEqual(without);
   expect(renderNodes(config, true)).toEqual(
     without.map(([role, text]) => [role, text.replace(JSON.stringify(AUDIT_POLICY), JSON.stringify(WITH_WRITES))]),

@@ -155,7 +155,7 @@ describe("contract 1.14", () => {
   it("has Kubernetes settings only in their own documents", () => {
     const v1alpha1 = getOnlyDocument(documents, "v1alpha1") as unknown as { machine: object; cluster: object };
     expect(Object.keys(v1alpha1.machine)).toEqual(["type", "token", "ca", "certSANs", "features"]);
-    expect(Object.keys(v1alpha1.cluster)).toEqual(["token", "etcd", "externalCloudProvider"]);
+    expect(Object.keys(v1alpha1.cluster)).toEqual(["token", "etcd", "adminKubeconfig", "externalCloudProvider"]);
   });
 
   it("leaves TLS to Talos, which denies the argument, and turns off the probes together with anonymous access", () => {

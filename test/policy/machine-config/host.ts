@@ -245,11 +245,11 @@ const signatures = mutations("images-must-be-signed-by-somebody-known", [
 
 const kubeconfigs = mutations(
   "admin-kubeconfigs-must-be-short-lived",
-  [undefined, { certLifetime: "0s" }].map((value) => ({
+  [undefined, { certLifetime: "0s" }, { certLifetime: "169h" }].map((value) => ({
     change: `adminKubeconfig ${JSON.stringify(value)}`,
     changes: () => [["", "cluster/adminKubeconfig", value]],
     findings: () => [
-      "cluster.adminKubeconfig.certLifetime is not set, so talosctl kubeconfig issues an irrevocable certificate for a year",
+      "cluster.adminKubeconfig.certLifetime must be set to at most 168h, in hours or minutes: Kubernetes cannot revoke the certificate",
     ],
   })),
 );

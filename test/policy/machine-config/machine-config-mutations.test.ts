@@ -30,6 +30,8 @@ describe("the changes of machine configurations", () => {
     const others = ["kubelets-must-be-verified"];
     // About security groups. Its mutation is in mutations/exposure.ts.
     others.push("component-metrics-must-admit-the-scraper-only");
+    // About the stack file. test/program/default-protections.environment.ts turns it off.
+    others.push("audit-of-writes-must-be-turned-on");
     // These read no machine configuration. Their mutations are in mutations/node-images.ts.
     others.push(
       amiHasGpuDriversPolicy.name,

@@ -51,8 +51,8 @@ test.each<[TalosMinorVersion, string, string]>([
   ["1.13", "machine: {features: {rbac: false}}", "ACC-01 machine.features.rbac must be true"],
   ["1.13", "machine: {kernel: {modules: [{name: nvidia, parameters: [a=1]}]}}", "K8S-17 machine.kernel.modules"],
   ["1.13", "machine: {disks: [{device: /dev/nvme1n1}]}", "K8S-18 machine.disks must be empty"],
-  ["1.13", "cluster: {adminKubeconfig: {certLifetime: 87600h}}", "K8S-17 cluster.adminKubeconfig.certLifetime"],
-  ["1.13", "cluster: {adminKubeconfig: {certLifetime: 168h1m}}", "K8S-17 cluster.adminKubeconfig.certLifetime"],
+  ["1.13", "cluster: {adminKubeconfig: {certLifetime: 87600h}}", "CRT-06 cluster.adminKubeconfig.certLifetime"],
+  ["1.13", "cluster: {adminKubeconfig: {certLifetime: 168h1m}}", "CRT-06 cluster.adminKubeconfig.certLifetime"],
   ["1.13", "cluster: {apiServer: {extraArgs: {disable-admission-plugins: ValidatingAdmissionPolicy}}}", "K8S-03"],
   [
     "1.14",

@@ -14,5 +14,5 @@ export const DEPLOY_BOUNDARY_MUTATION = changeFacts(
   "production-deploy-role-must-be-bounded",
   "no boundary",
   { deployRole: { hasBoundary: false } },
-  "account.permissionsBoundaryArn is not set, so the deploy role can become an administrator",
+  "account.permissionsBoundaryArn is none, so the deploy role can become an administrator",
 );

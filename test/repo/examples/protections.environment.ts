@@ -2,7 +2,7 @@
  * People copy the samples and examples, so each has every setting that `init` writes. The expected settings come from
  * running `init`: a key that it gains fails this test until each file has it, or until a list below excuses it.
  */
-import { globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -11,6 +11,7 @@ import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
 import { readStackFile } from "../../../config/read/stack-file";
+import { DEFAULT_PROTECTION_KEYS } from "../../../config/schema/protections";
 import type { StackConfig } from "../../../config/schema/schema";
 
 /** Keys that protect nothing, with all keys below them. */
@@ -98,14 +99,17 @@ test.each(FILES)("%s has every protection that init writes", async (file) => {
   expect(await findDifferences(file)).toEqual(DIFFERENCES[file] ?? {});
 });
 
+test.each(FILES)("%s leaves the protections that are on by default to their defaults", (file) => {
+  const text = readFileSync(join(PALISADE_ROOT, file), "utf8");
+  expect(DEFAULT_PROTECTION_KEYS.filter((key) => text.includes(`${key.split(".").at(-1)}:`))).toEqual([]);
+});
+
 test("the comparison finds what the samples of 0.6.0 lack", async () => {
-  expect(await findDifferences("test/e2e/released/e869deef/Pulumi.staging.yaml")).toMatchObject({
-    "account.permissionsBoundaryArn": "not set",
+  expect(await findDifferences("test/support/stack/released-samples/Pulumi.staging.yaml")).toMatchObject({
     "access.serviceAccountIssuer": "not set",
-    "logs.trail.signInAlarms": "not set",
     "network.podCidr": "10.244.0.0/16",
   });
-  expect(await findDifferences("test/e2e/released/e869deef/Pulumi.prod.yaml")).toMatchObject({
+  expect(await findDifferences("test/support/stack/released-samples/Pulumi.prod.yaml")).toMatchObject({
     "logs.threatDetection": "existing",
   });
 });

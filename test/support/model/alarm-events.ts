@@ -5,7 +5,7 @@
 import type { StackConfig } from "../../../config/schema/schema";
 import { planAudit } from "../../../model/monitoring/audit";
 import { limitToSecurityGroups } from "../../../model/monitoring/event-rules";
-import { prodConfig } from "./environments";
+import { forwardingConfig, prodConfig } from "./environments";
 
 const [HOME, BACKUP, GLOBAL] = ["eu-central-1", "eu-west-1", "us-east-1"];
 const [OWN_GROUP, SECOND_GROUP, FOREIGN_GROUP] = [
@@ -17,9 +17,8 @@ const OWN_VPC = "vpc-0000000000000000a";
 export const ISSUER_DOMAIN = "d111111abcdef8.cloudfront.net";
 
 export const WATCHED_CONFIG: StackConfig = {
-  ...prodConfig,
+  ...forwardingConfig,
   access: { ...prodConfig.access, serviceAccountIssuer: `https://${ISSUER_DOMAIN}` },
-  protection: { ...prodConfig.protection, namedWriters: true, functionBoundRoles: true },
 };
 
 type Call = readonly [action: string, role: string, region: string, detail: object];

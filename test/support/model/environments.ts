@@ -46,3 +46,9 @@ export const disposableConfig: StackConfig = parseTestConfig("drill", {
   },
   protection: { deletionProtection: false, disposable: true },
 });
+
+/** Production with the rule in us-east-1 that forwards sign-ins, in place of the alarms on the trail. */
+export const forwardingConfig: StackConfig = {
+  ...prodConfig,
+  logs: { ...prodConfig.logs, trail: { mode: "own", signInAlarms: false } },
+};

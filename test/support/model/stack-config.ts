@@ -67,7 +67,7 @@ export function parseTestConfig(
     kubernetes: { version: "1.36.2" },
     controlPlane: { instanceType: "m7i.large" },
     workers: [POOL],
-    requirements: { version: "0.9.0" },
+    requirements: { version: "0.10.0" },
     ...sections,
   });
   return { environment, ...parsed, workers: [] };

@@ -185,6 +185,68 @@ cluster:
                 - pods/exec
                 - pods/portforward
         - level: Metadata
+          users:
+            - system:apiserver
+            - system:kube-controller-manager
+            - system:kube-scheduler
+        - level: Metadata
+          userGroups:
+            - system:nodes
+            - system:serviceaccounts:kube-system
+            - system:serviceaccounts:cert-manager
+            - system:serviceaccounts:flux-system
+        - level: Request
+          verbs:
+            - create
+            - update
+            - patch
+            - delete
+            - deletecollection
+          resources:
+            - group: ""
+              resources:
+                - bindings
+                - limitranges
+                - namespaces
+                - nodes
+                - persistentvolumeclaims
+                - persistentvolumes
+                - pods
+                - pods/binding
+                - pods/resize
+                - replicationcontrollers
+                - replicationcontrollers/scale
+                - resourcequotas
+                - serviceaccounts
+                - services
+            - group: admissionregistration.k8s.io
+            - group: apiregistration.k8s.io
+            - group: apps
+              resources:
+                - daemonsets
+                - deployments
+                - replicasets
+                - statefulsets
+                - "*/scale"
+            - group: autoscaling
+            - group: batch
+            - group: certificates.k8s.io
+            - group: cilium.io
+              resources:
+                - ciliumclusterwidenetworkpolicies
+                - ciliumnetworkpolicies
+                - ciliumnodeconfigs
+            - group: discovery.k8s.io
+            - group: flowcontrol.apiserver.k8s.io
+            - group: gateway.networking.k8s.io
+            - group: networking.k8s.io
+            - group: node.k8s.io
+            - group: policy
+            - group: scheduling.k8s.io
+            - group: snapshot.storage.k8s.io
+            - group: storage.k8s.io
+          omitManagedFields: true
+        - level: Metadata
   controllerManager:
     image: registry.k8s.io/kube-controller-manager:v1.36.2
   scheduler:
@@ -199,6 +261,8 @@ cluster:
       key: secret:certs.etcd.key
     advertisedSubnets:
       - 10.40.16.10/32
+  adminKubeconfig:
+    certLifetime: 1h
 ---
 apiVersion: v1alpha1
 kind: NetworkDefaultActionConfig
@@ -320,6 +384,11 @@ kind: TimeSyncConfig
 ntp:
   servers:
     - 169.254.169.123
+---
+apiVersion: v1alpha1
+kind: EnvironmentConfig
+variables:
+  GRPC_GO_LOG_SEVERITY_LEVEL: info
 ---
 apiVersion: v1alpha1
 kind: VolumeConfig

@@ -147,6 +147,11 @@ ntp:
     - 169.254.169.123
 ---
 apiVersion: v1alpha1
+kind: EnvironmentConfig
+variables:
+  GRPC_GO_LOG_SEVERITY_LEVEL: info
+---
+apiVersion: v1alpha1
 kind: VolumeConfig
 name: STATE
 encryption:

@@ -18,6 +18,8 @@ cluster:
       key: secret:certs.etcd.key
     advertisedSubnets:
       - 10.20.16.10/32
+  adminKubeconfig:
+    certLifetime: 1h
   externalCloudProvider:
     enabled: true
 ---
@@ -227,6 +229,68 @@ configuration:
             - pods/exec
             - pods/portforward
     - level: Metadata
+      users:
+        - system:apiserver
+        - system:kube-controller-manager
+        - system:kube-scheduler
+    - level: Metadata
+      userGroups:
+        - system:nodes
+        - system:serviceaccounts:kube-system
+        - system:serviceaccounts:cert-manager
+        - system:serviceaccounts:flux-system
+    - level: Request
+      verbs:
+        - create
+        - update
+        - patch
+        - delete
+        - deletecollection
+      resources:
+        - group: ""
+          resources:
+            - bindings
+            - limitranges
+            - namespaces
+            - nodes
+            - persistentvolumeclaims
+            - persistentvolumes
+            - pods
+            - pods/binding
+            - pods/resize
+            - replicationcontrollers
+            - replicationcontrollers/scale
+            - resourcequotas
+            - serviceaccounts
+            - services
+        - group: admissionregistration.k8s.io
+        - group: apiregistration.k8s.io
+        - group: apps
+          resources:
+            - daemonsets
+            - deployments
+            - replicasets
+            - statefulsets
+            - "*/scale"
+        - group: autoscaling
+        - group: batch
+        - group: certificates.k8s.io
+        - group: cilium.io
+          resources:
+            - ciliumclusterwidenetworkpolicies
+            - ciliumnetworkpolicies
+            - ciliumnodeconfigs
+        - group: discovery.k8s.io
+        - group: flowcontrol.apiserver.k8s.io
+        - group: gateway.networking.k8s.io
+        - group: networking.k8s.io
+        - group: node.k8s.io
+        - group: policy
+        - group: scheduling.k8s.io
+        - group: snapshot.storage.k8s.io
+        - group: storage.k8s.io
+      omitManagedFields: true
+    - level: Metadata
 ---
 apiVersion: v1alpha1
 kind: KubeAuthenticationConfig
@@ -391,6 +455,11 @@ kind: TimeSyncConfig
 ntp:
   servers:
     - 169.254.169.123
+---
+apiVersion: v1alpha1
+kind: EnvironmentConfig
+variables:
+  GRPC_GO_LOG_SEVERITY_LEVEL: info
 ---
 apiVersion: v1alpha1
 kind: VolumeConfig

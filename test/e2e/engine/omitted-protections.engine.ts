@@ -1,0 +1,69 @@
+/** An environment that 0.9.0 deployed without the protections' keys follows the message of the current code. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { StackFile } from "../../../config/read/stack-file";
+import { formatAwaitingFailoverMessage } from "../../../model/standby";
+import { SUPPRESSIONS_FILE } from "../../../policy/suppressions";
+import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
+import { linkPolicyPack } from "../../rigs/engine/project";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { addPrintedLines, readPrintedFiles } from "../../support/stack/printed-lines";
+import { readTestStackFile } from "../../support/stack/test-environments";
+import { removeStacks, succeeded } from "./engine-run";
+import { createReleasedStack, installCurrent, NO_POLICIES } from "./release-updates";
+
+afterEach(removeStacks);
+
+const readOmitting = (environment: string): StackFile =>
+  changeStackFileSection(readTestStackFile(environment), "requirements", { version: "0.9.0" });
+
+/** The current code only updates the Lambda functions, so anything else would be an effect of the defaults. */
+const listOtherChanges = ({ log }: EngineRun): readonly string[] =>
+  log.changes.filter(({ type }) => !/^(?:aws:lambda\/function:|palisade:|pulumi:)/.test(type)).map(({ urn }) => urn);
+
+/** Installs the current code, meets its refusal, and writes what that prints. Returns the edited stack file. */
+async function followRefusal(stack: EngineStack, stackFile: StackFile): Promise<StackFile> {
+  installCurrent(stack);
+  const refused = await stack.up(NO_POLICIES);
+  expect({ succeeded: refused.succeeded, changes: refused.log.changes }).toEqual({ succeeded: false, changes: [] });
+  const message = refused.log.errors.join("\n");
+  const project = join(stack.folder, "project");
+  linkPolicyPack(project);
+  writeFileSync(join(project, SUPPRESSIONS_FILE), readPrintedFiles(message, "unchanged")[SUPPRESSIONS_FILE] ?? "");
+  const edited = addPrintedLines(stackFile, message, "unchanged");
+  await stack.configure(edited);
+  return edited;
+}
+
+const upWithPolicies = (stack: EngineStack): Promise<EngineRun> =>
+  stack.up({ policiesOf: join(stack.folder, "project") });
+
+test("production passes the policies with the printed lines, and changes no node", async () => {
+  const stackFile = readOmitting("prod");
+  const stack = await createReleasedStack("df46ffb8", stackFile);
+  succeeded(await stack.up(NO_POLICIES));
+
+  await followRefusal(stack, stackFile);
+  expect(listOtherChanges(succeeded(await upWithPolicies(stack)))).toEqual([]);
+});
+
+test("a waiting standby keeps its nodes with the printed lines, also through the stages of a failover", async () => {
+  const atStage = (stackFile: StackFile, stage: string) =>
+    changeStackFileSection(stackFile, "standby", { of: "prod", stage });
+  const expectWaiting = (run: EngineRun): EngineRun => {
+    const errors = run.log.errors.filter((error) => !/update failed/.test(error));
+    expect(errors).toEqual([expect.stringContaining(formatAwaitingFailoverMessage("staging"))]);
+    return run;
+  };
+  const stackFile = atStage(readOmitting("staging"), "waiting");
+  const stack = await createReleasedStack("df46ffb8", stackFile);
+  expectWaiting(await stack.up(NO_POLICIES));
+
+  const edited = await followRefusal(stack, stackFile);
+  expect(listOtherChanges(expectWaiting(await upWithPolicies(stack)))).toEqual([]);
+  for (const stage of ["workloads", "active"]) {
+    await stack.configure(atStage(edited, stage));
+    const changes = listOtherChanges(succeeded(await upWithPolicies(stack)));
+    expect(changes.filter((urn) => /:(?:Instance|LaunchTemplate|SecretVersion)::/.test(urn))).toEqual([]);
+  }
+});
