@@ -2,7 +2,7 @@
  * Reports the protections that are on by default, and that the stack file turns off. Each finding belongs to the
  * checklist item that depends on the protection, so that the compliance report doesn't attest that item.
  */
-import { fail, offerChoices, type PolicyMetadataArgs, type StackScopedPolicy } from "../definition";
+import { fail, type PolicyMetadataArgs, type StackScopedPolicy } from "../definition";
 import { formatDocsPath } from "../spelling";
 import { defineEnvironmentSettingsPolicy } from "./node-images";
 
@@ -21,10 +21,7 @@ function defineProtectionPolicy(
     check: ({ disabledProtections }) =>
       disabledProtections
         ?.filter((key) => key in losses)
-        .map((key) => {
-          const finding = fail(`${key} is turned off, so ${losses[key]}`, { stackFile: advise(key), keys: [key] });
-          return offerChoices(finding, { field: key });
-        }),
+        .map((key) => fail(`${key} is turned off, so ${losses[key]}`, { stackFile: advise(key), keys: [key] })),
   });
 }
 
