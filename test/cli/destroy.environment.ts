@@ -57,7 +57,7 @@ const TAGS = Object.entries({
 }).map(([key, value]) => nest("item", nest("key", key) + nest("value", value)));
 const PVC = nest("item", nest("volumeId", "vol-1") + nest("tagSet", TAGS.join("")));
 
-const DISPOSABLE_FILE = "test/e2e/released/df46ffb8-init/Pulumi.dev.yaml";
+const DISPOSABLE_FILE = "test/support/stack/released-examples/Pulumi.dev.yaml";
 const REPLACED_FILE = join(folder, "Pulumi.dev.yaml");
 const CLOUD_FILE = join(folder, "cloud.yaml");
 const ROLE = nest("Response GetRoleResult Role RoleName", "any");
@@ -260,7 +260,7 @@ describe("in an environment that is deployed as protected", () => {
 });
 
 it.each<[string, ScenarioOverrides, RegExp]>([
-  ["the typed name", { options: {}, answer: () => "dev" }, /palisade-state-dev-111122223333 .* eu-west-1: snap-1 To/],
+  ["the typed name", { options: {}, answer: () => "dev" }, /palisade-state-dev-111122223333 .* eu-central-1: snap-1 To/],
   [
     "a deployed replacement",
     {
@@ -289,7 +289,7 @@ it.each<[string, ScenarioOverrides, RegExp]>([
   ["a denied lookup", { snapshots: reject(403, "UnauthorizedOperation") }, /cannot be listed/],
   ["a failure of Pulumi", { code: 255 }, /still costs money. To continue: .*dev $/],
 ])("destroys with %s", async (_, change, said) => {
-  const ran = "destroy --stack dev --yes s3://palisade-state-dev-111122223333?region=eu-west-1\n";
+  const ran = "destroy --stack dev --yes s3://palisade-state-dev-111122223333?region=eu-central-1\n";
   expect(await run(change)).toEqual({ code: change.code ?? 0, said: expect.stringMatching(said), ran });
 });
 
