@@ -65,9 +65,7 @@ import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
 import { loadTestEnvironment } from "../support/stack/test-environments";
 import { Audit } from "./audit";
 
-const loaded = validateAndPlanEnvironment(
-  changeSections(loadTestEnvironment("prod").stackFile, { protection: { functionBoundRoles: true } }),
-);
+const loaded = loadTestEnvironment("prod");
 const { config, plan } = loaded;
 const { region } = plan.account;
 const BACKUP = { id: "20261224T031500Z-4f2a", generation: "recent" } as const;

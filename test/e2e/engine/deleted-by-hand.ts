@@ -80,6 +80,7 @@ export const DELETED_BY_HAND: readonly Deletion[] = [
       ":Dashboard::dashboard",
       ":EventRule::alarms-bundle-read",
       ":EventTarget::alarms-key-change",
+      ":LogMetricFilter::sign-in-alarms-alert-root-use",
       ":MetricAlarm::backup-alarms-alert-restore-test-dropped",
       ...labelAll("alarms", "Topic TopicPolicy"),
       ":TopicSubscription::alarms-webhook",

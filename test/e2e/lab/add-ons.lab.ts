@@ -69,7 +69,13 @@ function expectDnsOn(...nodes: readonly string[]): Promise<void> {
 
 beforeAll(async () => {
   const applications = { exposure: "internet", pool: "general", domain: "apps.example.com" };
-  const settings = { "controlPlane.count": 1, protection: { disposable: true }, applications };
+  const settings = {
+    "controlPlane.count": 1,
+    // The tests of pod isolation need pods that no other policy limits. Later tests apply the default deny themselves.
+    "network.defaultDeny": false,
+    protection: { disposable: true },
+    applications,
+  };
   site = await Site.start("add-ons", settings, { realAddOns: true });
   lab = new CiliumCluster(site.cluster, site.plan);
   // `verify` calls the Talos API from the bastion's address.

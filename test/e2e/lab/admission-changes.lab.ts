@@ -22,8 +22,7 @@ import { createStackConfig } from "../../support/model/stack-config";
 const API = "/apis/admissionregistration.k8s.io/v1";
 const BINDINGS = `${API}/validatingadmissionpolicybindings`;
 const BINDING = `${BINDINGS}/test`;
-const base = createStackConfig();
-const config = { ...base, logs: { ...base.logs, admissionAlarm: true } };
+const config = createStackConfig();
 const pattern = planLogAlarms(config).find(({ key }) => key === "alert-admission")?.pattern;
 
 const server = new BareApiServer();

@@ -82,7 +82,6 @@ beforeAll(async () => {
     "controlPlane.count": 1,
     protection: { disposable: true },
     "logs.siem": siem,
-    "logs.talosHandshakes": true,
   });
   await site.form();
   const { crt: cert, key } = await issueTestServerCertificate("localhost", authority);

@@ -117,7 +117,9 @@ beforeAll(async () => {
   site = await Site.start("audit-trail", {
     "controlPlane.count": 1,
     protection: { disposable: true },
-    "logs.privilegeAlarms": true,
+    // A test turns both on in the running node.
+    "kubernetes.adminKubeconfigHours": 8760,
+    "logs.auditWrites": false,
     "access.talos.admin": USER_ROLES,
     "access.talos.reader": USER_ROLES,
   });
@@ -229,9 +231,9 @@ function testAuditAlarms(): void {
   });
 }
 
-describe("without logs.auditWrites", testAuditAlarms);
+describe("with logs.auditWrites off", testAuditAlarms);
 
-test("talosctl kubeconfig gives a year, and an hour once the node has rebooted with the key", async () => {
+test("talosctl kubeconfig gives a year, and an hour once the node has rebooted with that setting", async () => {
   expect(await fetchKubeconfig("year")).toBeCloseTo(8760, 0);
   await site.configure({ "kubernetes.adminKubeconfigHours": 1, "logs.auditWrites": true });
   const take = async (step: string) => (await site.call("reconcile", { request: "single-node", step })).answer;
@@ -249,7 +251,7 @@ test("talosctl kubeconfig gives a year, and an hour once the node has rebooted w
   expect(await kubectl("get nodes", { file: "year" })).toMatchObject({ code: 0 });
 });
 
-describe("with logs.auditWrites", () => {
+describe("with logs.auditWrites on", () => {
   beforeAll(async () => {
     for (const namespace of ["kube-system", "flux-system", "team"])
       await until(async () => (await kubectl(`exec -n ${namespace} agent -- /bin/busybox true`)).code === 0, 180, 2);

@@ -32,7 +32,6 @@ function expectTraffic(expected: object, seconds = 90): Promise<void> {
 beforeAll(async () => {
   const settings = {
     "controlPlane.count": 1,
-    "network.defaultDeny": true,
     protection: { disposable: true },
     applications: { exposure: "internet", pool: "general", domain: "apps.example.com" },
   };

@@ -24,7 +24,6 @@ export const CLIENT = "203.0.113.20";
 
 const SETTINGS = {
   "controlPlane.count": 1,
-  "network.defaultDeny": true,
   protection: { disposable: true },
   applications: {
     exposure: "internet",

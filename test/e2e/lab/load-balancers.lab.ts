@@ -132,7 +132,6 @@ beforeAll(async () => {
   // The nodes start from a stack file without the entries.
   const settings = {
     "controlPlane.count": 1,
-    "network.defaultDeny": true,
     protection: { disposable: true },
     "applications.images": ["lab.invalid/"],
   };

@@ -25,6 +25,7 @@ beforeAll(async () => {
     "controlPlane.count": 1,
     protection: { disposable: true },
     "kubernetes.version": PREVIOUS_KUBERNETES.slice(1),
+    "logs.talosHandshakes": false,
   });
   await site.launch("control-plane-a");
   await site.reconcile();
@@ -56,7 +57,7 @@ test("a new node runs the stored configuration", async () => {
   expect(await take("inspect")).toMatchObject({ configuration: "current", apiReady: true, fixed });
 });
 
-test("without logs.talosHandshakes, a foreign certificate leaves no line", async () => {
+test("with logs.talosHandshakes off, a foreign certificate leaves no line", async () => {
   await callWithCertificate(site, "control-plane-a", "foreign");
   await until(hasLoggedForeignCertificate, 5, 1);
   expect(hasLoggedForeignCertificate()).toBe(false);

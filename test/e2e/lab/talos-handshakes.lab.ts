@@ -8,18 +8,15 @@ import { callWithCertificate, readLogLines } from "./talos-strangers";
 
 const NODES = ["control-plane-a", "worker-general"];
 const MEASURED_SECONDS = 120;
-/** Matches a line of gRPC's own logger, which writes only errors without the key. */
+/** Matches a line of gRPC's own logger, which writes only errors if the key is off. */
 const GRPC_LINE = /\d\d:\d\d:\d\d (?:INFO|WARNING): /;
 const { config } = loadTestEnvironment("staging");
-const ALARM = new RegExp(
-  getAlarmLinePattern({ ...config, logs: { ...config.logs, talosHandshakes: true } }, "alert-talos-api"),
-);
+const ALARM = new RegExp(getAlarmLinePattern(config, "alert-talos-api"));
 
 let site: Site;
 
 beforeAll(async () => {
-  const settings = { "controlPlane.count": 1, protection: { disposable: true }, "logs.talosHandshakes": true };
-  site = await Site.start("talos-handshakes", settings);
+  site = await Site.start("talos-handshakes", { "controlPlane.count": 1, protection: { disposable: true } });
   await site.form();
 });
 afterAll(() => site?.stop());

@@ -80,6 +80,8 @@ const kubectl = (role: TalosRole, words: string) =>
 beforeAll(async () => {
   site = await Site.start("users", {
     "controlPlane.count": 1,
+    // The cluster-wide default deny needs Cilium, which this lab lacks.
+    "network.defaultDeny": false,
     protection: { disposable: true },
     "access.talos.kubectl": true,
     ...Object.fromEntries(TALOS_ROLE_NAMES.map((role) => [`access.talos.${role}`, [USER_ROLES]])),

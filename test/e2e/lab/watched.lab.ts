@@ -31,7 +31,13 @@ const addressOf = (node: string) => site.cluster.lab.nodes[node]?.address.split(
 beforeAll(async () => {
   // This lab installs no sensors.
   const addOns = { falco: { enabled: false }, logs: { enabled: false } };
-  site = await Site.start("watched", { "controlPlane.count": 1, addOns, protection: { disposable: true } });
+  site = await Site.start("watched", {
+    "controlPlane.count": 1,
+    // The cluster-wide default deny needs Cilium, which this lab lacks.
+    "network.defaultDeny": false,
+    addOns,
+    protection: { disposable: true },
+  });
   await site.form();
   await until(async () => (await kubectl("get", "nodes")).match(/ Ready/g)?.length === 2, 180, 2);
   await sendPlannedAdmission(site, "apply");

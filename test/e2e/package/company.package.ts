@@ -318,10 +318,7 @@ describe("an organization's boundary", () => {
     expectEnd(await palisade(`init dev --region ${REGION}`), 0);
     account.importSources();
     account.edit("Pulumi.dev.yaml", (text) =>
-      text.replace(
-        /permissionsBoundaryArn: .*/,
-        `permissionsBoundaryArn: ${BOUNDARY}\n    deployBoundaryArn: ${BOUNDARY}`,
-      ),
+      text.replace("    region:", `    permissionsBoundaryArn: ${BOUNDARY}\n    deployBoundaryArn: ${BOUNDARY}\n$&`),
     );
     await iam.createPolicy({ PolicyName: "Workloads", Path: "/org/", PolicyDocument: allow("s3:*", "logs:*") });
   });

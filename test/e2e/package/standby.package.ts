@@ -116,8 +116,7 @@ it("bootstrap creates a standby beside the primary's own backend, and later trus
   account.edit("Pulumi.prod.yaml", (text) => `${text}  palisade:pins: ${JSON.stringify({ charts })}\n`);
   for (const chart of PINNED_DOWNLOADS)
     saveDownloadAtomically(join(account.project, listLocalChartFiles({ ...chart, digest })[0]), "chart");
-  const settings = "--set protection.namedWriters=true";
-  expectEnd(await palisade(`init prod4 --standby-of prod ${settings}`), 0);
+  expectEnd(await palisade("init prod4 --standby-of prod"), 0);
   expectEnd(await palisade("bootstrap prod4 --yes"), 0, "Let only the deploy role write the state");
   const colleague = `arn:aws:iam::${ID}:user/on-call`;
   expectEnd(await palisade(`bootstrap prod4 --trust ${colleague} --yes`), 0, `Let ${colleague}`);

@@ -44,7 +44,8 @@ export const EVERY_FEATURE: StackFile = changeSections(readReleasedSample("prod"
     signers: [`ed25519-${"0".repeat(64)}`],
     secondAccount: { keyArn: "arn:aws:kms:eu-north-1:777788889999:key/1234abcd-12ab-34cd-56ef-1234567890ab" },
   },
-  logs: { threatDetection: "own", namespaces: [{ name: "shop" }] },
+  // The forwarding rule in us-east-1 exists only without the sign-in alarms. The second revision replaces it with them.
+  logs: { threatDetection: "own", namespaces: [{ name: "shop" }], trail: { mode: "own", signInAlarms: false } },
   encryption: { diskKey: "tpm" },
 });
 

@@ -21,11 +21,11 @@ import { startLabStack } from "./lab-stack";
 import { GATEWAY_TAINT } from "./namespace-escapes";
 
 const SETTINGS = {
+  account: { podPermissions: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::shop-uploads/*"] }] },
   access: { serviceAccountIssuer: "https://d111111abcdef8.cloudfront.net" },
   controlPlane: { count: Number(process.env["PALISADE_CONTROL_PLANES"] ?? 1) },
   protection: { deletionProtection: false, disposable: true },
-  logs: { talosHandshakes: true },
-  network: { defaultDeny: true, workloadBuckets: ["shop-uploads"], destinations: DESTINATIONS },
+  network: { workloadBuckets: ["shop-uploads"], destinations: DESTINATIONS },
   applications: {
     exposure: "internet",
     pool: "ingress",

@@ -119,12 +119,13 @@ export function runPalisade(cwd: string, ...words: string[]) {
   return { code: status, output: stdout + stderr };
 }
 
-/** Returns the tests' staging with two nodes, a gateway, the repository, and the sources of the images. */
+/** Returns the tests' staging with two nodes, a gateway, the repository, and what the example's pods need. */
 function buildStackFile(exampleFile: string): object {
   const read = (file: string) => parse(readFileSync(file, "utf8")).config;
   const example = read(exampleFile);
   const config = read(join(PALISADE_ROOT, "test/support/stack/files", `Pulumi.${ENVIRONMENT}.yaml`));
   const settings = {
+    account: { podPermissions: example["palisade:account"].podPermissions },
     access: { serviceAccountIssuer: "https://d111111abcdef8.cloudfront.net" },
     kubernetes: { version: KUBERNETES.slice(1) },
     talos: { trustedRoots: [{ name: "lab", certificates: readFileSync(getOrCreateLabCa().certificate, "utf8") }] },

@@ -1,4 +1,3 @@
-import { getPhysicalName } from "../../../model/names";
 import { readReleasedSample } from "../../support/stack/released-samples";
 import { EVERY_FEATURE, TEAM_RESOURCES } from "./every-feature";
 import { createStack, expectPassed, listViolations, removeAccount } from "./first-preview";
@@ -19,10 +18,9 @@ test("every feature passes, and the providers behave as recorded", async () => {
 
 test("every feature passes with the longest name of an environment", async () => {
   const environment = "prod-platform-eu-central-1-abc";
-  const prefix = getPhysicalName({ environment }, "");
   const values = Object.entries(EVERY_FEATURE.values).map(([key, text]) => [
     key,
-    text.replaceAll("palisade-prod-", prefix).replace("prod.palisade", `${environment}.palisade`),
+    text.replace("prod.palisade", `${environment}.palisade`),
   ]);
   const stack = await createStack({ ...EVERY_FEATURE, environment, values: Object.fromEntries(values) });
   stack.edit(TEAM_RESOURCES);

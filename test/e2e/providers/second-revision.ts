@@ -12,7 +12,7 @@ export function reviseStackFile(first: StackFile): StackFile {
       access: { talos: {} },
       applications: { pool: "general" },
       backups: { everyHours: 2, keepDays: 60 },
-      logs: { retentionDays: 731, trail: { mode: "own", signInAlarms: true } },
+      logs: { retentionDays: 731, trail: undefined },
       protection: { deletionProtection: false, disposable: true },
       tags: { owner: undefined, team: "platform" },
     },

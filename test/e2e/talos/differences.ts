@@ -55,6 +55,13 @@ export const DIFFERENCES: readonly Difference[] = [
     CONTRACTS,
     CONTROL_PLANE,
   ),
+  difference(/^EnvironmentConfig variables\./, "failed handshakes with the Talos API are logged"),
+  difference(
+    /^v1alpha1 cluster\.adminKubeconfig\.certLifetime$/,
+    "the certificate from talosctl kubeconfig expires after an hour",
+    CONTRACTS,
+    CONTROL_PLANE,
+  ),
   difference(
     /^(v1alpha1 cluster\.apiServer|KubeAPIServerConfig) ?\.?extraArgs\./,
     "audit log, bound tokens, TLS 1.3",

@@ -32,6 +32,8 @@ const config: StackConfig = {
   },
   network: {
     ...base.network,
+    // The default deny would hide a gap in the other policies. The test of that key adds it.
+    defaultDeny: false,
     destinations: [
       { ...destination, name: "erp", cidrs: ["10.50.0.0/24"], ports: [1521, 1522] },
       { ...destination, name: "statsd", cidrs: ["10.50.0.0/24"], ports: [8125], protocol: "udp" },

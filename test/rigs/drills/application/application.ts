@@ -67,6 +67,7 @@ export function listApplicationSettings(): Settings {
     monitor: { from: { app: "client" }, to: "internet" },
   };
   return {
+    "account.podPermissions": [{ actions: ["s3:PutObject"], resources: [`arn:aws:s3:::${BUCKET}/*`] }],
     "network.workloadBuckets": [BUCKET],
     "talos.trustedRoots": [{ name: "lab", certificates: readFileSync(getOrCreateLabCa().certificate, "utf8") }],
     applications: {

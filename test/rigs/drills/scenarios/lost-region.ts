@@ -15,38 +15,29 @@ import { RegionLoss } from "../lost-region/region-loss";
 import { createStandby, endRehearsal, rehearse, releaseNewImage } from "../lost-region/rehearsal";
 import { backUp, REGION, resume, STANDBY, suspend } from "../lost-region/setup";
 import { ACTIVE_STANDBY_SETTINGS, returnToFirstRegion } from "../lost-region/way-back";
-import { BUCKET } from "../program/objects";
 import "../program/single-control-plane";
 import type { Settings } from "../site";
 
+const PRODUCTION_SETTINGS: Settings = {
+  "controlPlane.count": 1,
+  "logs.retentionDays": 400,
+  "protection.deletionProtection": true,
+};
+
 export const populated = true;
 export const environment = "prod";
-export const settings = {
-  ...listProductionSettings(environment),
-  "account.backupRegions": [REGION],
-  "account.podPermissions": [{ actions: ["s3:PutObject"], resources: [`arn:aws:s3:::${BUCKET}/*`] }],
-};
+export const settings = { ...PRODUCTION_SETTINGS, "account.backupRegions": [REGION] };
 export const pulumi = {};
 
 /** The way back runs only alone, and without real add-ons, which would take most of its time. */
 export const phases: Readonly<Record<string, Scenario>> = {
   "way-back": {
     environment: STANDBY,
-    settings: { ...listProductionSettings(STANDBY), ...ACTIVE_STANDBY_SETTINGS, workers: listPools(1) },
+    settings: { ...PRODUCTION_SETTINGS, ...ACTIVE_STANDBY_SETTINGS, workers: listPools(1) },
     pulumi: { "application:namespace": "shop" },
     run: returnToFirstRegion,
   },
 };
-
-function listProductionSettings(name: string): Settings {
-  return {
-    "controlPlane.count": 1,
-    "account.permissionsBoundaryArn": `arn:aws:iam::111122223333:policy/palisade-${name}-boundary`,
-    "account.podBoundaryArn": `arn:aws:iam::111122223333:policy/palisade-${name}-pod-boundary`,
-    "logs.retentionDays": 400,
-    "protection.deletionProtection": true,
-  };
-}
 
 export async function run(drill: Drill): Promise<void> {
   const { application, writer } = drill;
