@@ -269,7 +269,17 @@ describe("with a repository", () => {
   test("a stuck source fails", async () => {
     const { code, stdout } = await runWithRepository(BROKEN);
     expect(code).toBe(1);
-    expect(stdout.match(/^(?:flux|alarms) .*(?:\n .*)*/gm)?.join("\n")).toMatchInlineSnapshot();
+    expect(stdout.match(/^(?:flux|alarms) .*(?:\n .*)*/gm)?.join("\n")).toMatchInlineSnapshot(`
+"flux           failed   0 ready, 1 stuck, 1 suspended (Kustomization
+                        wiki/applications); see
+                        docs/guides/gitops.md#a-stuck-repository
+flux           failed   GitRepository blog/applications is stuck since
+                        2027-01-04T09:30:00Z (GitOperationFailed): unable to
+                        clone 'https://git.example.com/blog': authentication
+                        required; check its URL, its revision and the Secret
+                        that it signs in with
+alarms         failed   alert-flux is firing; see docs/reference/alarms.md"
+`);
   });
 
   test.each<[string, number, RegExp, Partial<typeof HEALTHY>]>([
