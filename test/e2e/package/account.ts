@@ -15,6 +15,7 @@ import type { Plan } from "../../../model/plan";
 import { Enforcement } from "../../iam/enforcement";
 import { answerSimulation } from "../../iam/organization";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
+import { BucketPolicies } from "../../rigs/drills/bucket-policies";
 import {
   type AwsCall,
   type Interceptor,
@@ -83,7 +84,7 @@ export class Account {
   readonly quotas: Record<string, number> = { "L-1216C47A": 32, "L-0263D0A3": 5 };
   moto!: Moto;
   variables: NodeJS.ProcessEnv = {};
-  readonly #bucketPolicies = new Map<string, string>();
+  readonly #bucketPolicies = new BucketPolicies();
   #child: ChildProcess | undefined;
   readonly #allowedRegions: readonly string[] | undefined;
   readonly #deniedActions: readonly string[];
@@ -114,7 +115,7 @@ export class Account {
         ? await startMoto(
             account,
             undefined,
-            async (call) => (await this.#answer(call)) ?? this.#keepBucketPolicy(call),
+            async (call) => (await this.#answer(call)) ?? this.#bucketPolicies.answer(call),
           )
         : await this.#startHardened(account, this.#allowedRegions);
     const { Role } = await new IAM(this.moto.settings).createRole({
@@ -260,14 +261,6 @@ export class Account {
       answerEc2Setting(call) ??
       answerSimulationWithoutOrganization(call)
     );
-  }
-
-  /** moto would apply the policy, which denies the plain HTTP of these tests. */
-  #keepBucketPolicy({ action, url, body }: AwsCall): Reply | undefined {
-    if (!/\?policy=?$/.test(url)) return undefined;
-    if (action === "s3:PUT") this.#bucketPolicies.set(url, String(body));
-    const text = action === "s3:PUT" ? "" : this.#bucketPolicies.get(url);
-    return text === undefined ? undefined : { text };
   }
 
   #answerQuota({ action, url, body }: AwsCall): Reply | undefined {

@@ -35,6 +35,7 @@ import { builtProgram, KUBERNETES, LabError, TALOS } from "../lab/programs";
 import { describeImage } from "../providers/moto-gaps";
 import type { Disks } from "../services/disks";
 import { Account } from "./account";
+import { BucketPolicies } from "./bucket-policies";
 import { type AwsCall, type Interceptor, type Moto, type Observer, type Reply, startMoto } from "./moto";
 import { applyPowerCall } from "./power";
 
@@ -84,6 +85,7 @@ export class Site {
   disks: Pick<Disks, "follow" | "copy" | "detachFrom"> | undefined;
   /** What each node was launched with. A new root volume has the same. */
   readonly #launched = new Map<string, LabNode>();
+  readonly #bucketPolicies = new BucketPolicies();
   #settings: Settings = {};
   readonly #functions = new Map<string, Pick<FunctionCall, "handler" | "variables">>();
 
@@ -310,8 +312,7 @@ export class Site {
     const { action, url, body } = call;
     await applyPowerCall(this.cluster.lab, this.instances, call);
     const [service, name] = action.split(":");
-    // moto would apply the state bucket's policy, which denies plain HTTP.
-    if (action === "s3:PUT" && /\?policy=?$/.test(url)) return { text: "" };
+    if (service === "s3") return this.#bucketPolicies.answer(call);
     if (service === "lambda") return await this.#lambda(url, body);
     if (service !== "ec2" && service !== "autoscaling") return undefined;
     const form = new URLSearchParams(String(body));
