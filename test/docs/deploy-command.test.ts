@@ -34,7 +34,9 @@ it("names pulumi up without the pack in no guide or runbook, except to say what 
   const pages = DOCS.filter((page) => !page.startsWith("docs/design/") && page !== "docs/reference/commands.md");
   expect(findLines(pages)).toEqual([
     expect.stringMatching(/^docs\/guides\/getting-started.md: .*runs `pulumi up` with .*the policy pack/),
-    expect.stringMatching(/^docs\/guides\/pulumi.md: From `requirements.version` 0.8.0 on/),
+    expect.stringMatching(
+      /^docs\/guides\/pulumi.md: `pulumi up` and `pulumi preview` in that shell run the policy pack/,
+    ),
   ]);
 });
 
