@@ -14,6 +14,7 @@ const PATCHES = [
 ];
 /** What the advice of the findings about Talos' defaults asks for. */
 const ADVISED_PATCHES = [
+  "cluster:\n  adminKubeconfig:\n    certLifetime: 1h\n",
   "cluster:\n  apiServer:\n    extraArgs:\n      tls-min-version: VersionTLS13\n",
   "cluster:\n  scheduler:\n    config:\n      enableProfiling: false\n",
   "machine:\n  kubelet:\n    extraConfig:\n      serverTLSBootstrap: true\n      podPidsLimit: 4096\n",
@@ -54,6 +55,7 @@ function listPoliciesWithFindings(configPatches: readonly string[], isKnown = tr
 
 test("a deployed stack fails only for the defaults of Talos that its patches keep", () => {
   expect(listPoliciesWithFindings(PATCHES)).toEqual([
+    "admin-kubeconfigs-must-be-short-lived",
     "kubernetes-api-must-speak-current-tls",
     "control-plane-components-must-be-closed",
     "kubelet-settings-must-be-hardened",
