@@ -15,7 +15,7 @@ import {
 } from "../schema/protections";
 import { STACK_FILE_VERSION } from "../schema/requirements";
 import { PROJECT_FILE_NAME } from "./project-file";
-import { formatConfigPath, formatRedactedValue, isAtOrBelowConfigKey } from "./redacted-text";
+import { formatConfigPath, formatRedactedValue } from "./redacted-text";
 import { getAtDottedPath } from "./schema-walk";
 
 /** The format in which an absent protection was off. A file of it that sets them all means the same in both formats. */
@@ -81,59 +81,81 @@ function checkOmittedProtections(
   );
   if (omitted.length === 0) return [];
   const inherited = source.listInheritedPaths?.() ?? [];
-  const stackFile = `Pulumi.${source.environment}.yaml`;
   // Pulumi doesn't merge maps, so a section in the stack file would hide the whole section of Pulumi.yaml.
-  const findFile = (key: string): string =>
-    inherited.some((path) => isAtOrBelowConfigKey(formatConfigPath(key.split(".")), path))
-      ? PROJECT_FILE_NAME
-      : stackFile;
-  const render = (renderKey: (key: DefaultProtectionKey) => readonly string[]): readonly string[] =>
-    [stackFile, PROJECT_FILE_NAME].flatMap((file) => {
-      const keys = omitted.filter((key) => findFile(key) === file);
-      return keys.length === 0 ? [] : ["", `# ${file}`, ...renderSections(keys, renderKey)];
-    });
+  const isShared = (key: DefaultProtectionKey): boolean => inherited.includes(getSectionPath(key));
+  const unchanged = omitted.map((key) => ({
+    key,
+    isShared: isShared(key),
+    lines: [renderSetting(key, DEFAULT_PROTECTIONS[key].off)],
+  }));
+  const safe = omitted.map((key) => {
+    const arn = findDefaultBoundaryArn(key, sections, source.environment);
+    const lines = [
+      `# ${DEFAULT_PROTECTIONS[key].effect}`,
+      ...(arn !== undefined && isShared(key) ? [`# First copy the whole section here from ${PROJECT_FILE_NAME}.`] : []),
+      renderSetting(key, arn ?? (key === "kubernetes.adminKubeconfigHours" ? 1 : true)),
+    ];
+    // A boundary belongs to one environment, so its ARN can't be shared.
+    return { key, isShared: isShared(key) && arn === undefined, lines };
+  });
   const details = [
     "",
     "To change no node and no traffic, write these lines. Merge them with the",
     "sections and keys that each file has already.",
-    ...render((key) => renderSetting(key, DEFAULT_PROTECTIONS[key].off)),
+    ...renderFiles(unchanged, source.environment),
     ...renderSuppressions(omitted, source, sections),
     "",
     "To turn a protection on, now or later, write its line from here instead:",
-    ...render((key) => [
-      `# ${DEFAULT_PROTECTIONS[key].effect}`,
-      ...renderSetting(key, getSafeValue(key, sections, source.environment)),
-    ]),
+    ...renderFiles(safe, source.environment),
   ];
   const keys = omitted.length === 1 ? "a key that is" : `${omitted.length} keys that are`;
   const message = `is "${PREVIOUS_VERSION}", and the file omits ${keys} now on by default`;
   return [{ path: VERSION_PATH, message, fix: "keep the version, and choose their values:", details }];
 }
 
-function getSafeValue(key: DefaultProtectionKey, { account }: ValidConfigSections, environment: string): unknown {
+/** Returns the ARN that turns a key's boundary on, or undefined if the key is not a boundary. */
+function findDefaultBoundaryArn(
+  key: DefaultProtectionKey,
+  { account: { id = "ACCOUNT", region = "" } = {} }: ValidConfigSections,
+  environment: string,
+): string | undefined {
   const boundary = BOUNDARY_KEYS.find((name) => key === `account.${name}`);
-  if (boundary === undefined) return key === "kubernetes.adminKubeconfigHours" ? 1 : true;
-  return getDefaultBoundaryArn(boundary, { id: account?.id ?? "ACCOUNT", region: account?.region ?? "" }, environment);
+  return boundary && getDefaultBoundaryArn(boundary, { id, region }, environment);
 }
 
-function renderSections(
-  keys: readonly DefaultProtectionKey[],
-  renderKey: (key: DefaultProtectionKey) => readonly string[],
-): readonly string[] {
-  const sections = new Set(keys.map((key) => key.slice(0, key.indexOf("."))));
-  return [...sections].flatMap((section) => [
-    `  ${formatConfigPath([section])}:`,
-    ...keys
-      .filter((key) => key.startsWith(`${section}.`))
-      .flatMap((key) => renderKey(key).map((line) => `    ${line}`)),
-  ]);
+/** The lines of YAML for one key, as they stand below its section. */
+interface PrintedKey {
+  readonly key: DefaultProtectionKey;
+  /** True if the lines belong in `Pulumi.yaml`, and not in the stack file. */
+  readonly isShared: boolean;
+  readonly lines: readonly string[];
 }
 
-/** Returns the YAML of a key below its section. */
-function renderSetting(key: DefaultProtectionKey, value: unknown): readonly string[] {
+function renderFiles(keys: readonly PrintedKey[], environment: string): readonly string[] {
+  const indent = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
+  const renderFile = (heading: string, isShared: boolean): readonly string[] => {
+    const own = keys.filter((printed) => printed.isShared === isShared);
+    const sections = [...new Set(own.map(({ key }) => getSectionPath(key)))].flatMap((section) => {
+      const lines = own.filter(({ key }) => getSectionPath(key) === section).flatMap((printed) => printed.lines);
+      // Pulumi accepts a map in Pulumi.yaml only below `value`.
+      return [`${section}:`, ...indent(isShared ? ["value:", ...indent(lines)] : lines)];
+    });
+    return own.length === 0 ? [] : ["", `# ${heading}`, ...indent(sections)];
+  };
+  return [
+    ...renderFile(`Pulumi.${environment}.yaml`, false),
+    ...renderFile(`${PROJECT_FILE_NAME} (applies to each environment without a section of its own)`, true),
+  ];
+}
+
+function getSectionPath(key: DefaultProtectionKey): string {
+  return formatConfigPath([key.slice(0, key.indexOf("."))]);
+}
+
+function renderSetting(key: DefaultProtectionKey, value: boolean | number | string): string {
   return key === "logs.trail.signInAlarms"
-    ? [`trail: { mode: own, signInAlarms: ${value} }`]
-    : [`${key.slice(key.indexOf(".") + 1)}: ${value}`];
+    ? `trail: { mode: own, signInAlarms: ${value} }`
+    : `${key.slice(key.indexOf(".") + 1)}: ${value}`;
 }
 
 /** Returns the entries of the suppressions file for the mandatory policies that fail if the keys are turned off. */
@@ -155,13 +177,11 @@ function renderSuppressions(
   const ofKubeconfig = TYPES_WITH_MACHINE_CONFIGS.flatMap((type) =>
     renderEntry("CRT-06", "admin-kubeconfigs-must-be-short-lived", type),
   );
-  const ofBoundary = [
-    "  # Omit this entry if you have already suppressed or lowered its policy.",
-    ...renderEntry("ACC-15", "production-deploy-role-must-be-bounded", "palisade:index:Environment"),
-  ];
+  const ofBoundary = renderEntry("ACC-15", "production-deploy-role-must-be-bounded", "palisade:index:Environment");
   const entries = [
     ...(keys.includes("kubernetes.adminKubeconfigHours") ? ofKubeconfig : []),
     ...(keys.includes("account.permissionsBoundaryArn") && isInProductionStack(`::${environment}`) ? ofBoundary : []),
   ];
-  return entries.length === 0 ? [] : ["", "# policy/suppressions.yaml", "suppressions:", ...entries];
+  const advice = "# Omit what is already suppressed, also for a standby's primary, or lowered.";
+  return entries.length === 0 ? [] : ["", "# policy/suppressions.yaml", advice, "suppressions:", ...entries];
 }

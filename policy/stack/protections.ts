@@ -1,93 +1,100 @@
 /**
- * Reports the protections that are on by default, and that the stack file turns off. Each finding belongs to the
- * checklist item that depends on the protection, so that the compliance report doesn't attest that item.
+ * Reports the protections that are on by default, and that the stack file turns off. Each has its own policy, so that a
+ * suppression or a level covers no other. The policy belongs to the checklist item that depends on the protection, so
+ * that the compliance report doesn't attest that item.
  */
-import { fail, type PolicyMetadataArgs, type StackScopedPolicy } from "../definition";
+import { type PolicyMetadata, requireThat, type StackScopedPolicy } from "../definition";
 import { formatDocsPath } from "../spelling";
 import { defineEnvironmentSettingsPolicy } from "./node-images";
 
-/** @param losses What is lost without each protection, by its stack file key. */
-function defineProtectionPolicy(
-  metadata: Pick<PolicyMetadataArgs, "id" | "name" | "statement">,
-  losses: Readonly<Record<string, string>>,
-): StackScopedPolicy {
-  const advise = (what: string): string =>
-    `Turn on ${what}, in a change of its own (${formatDocsPath("docs/guides/protections.md")}). If it must stay off, suppress the finding.`;
+const NAME_SUFFIX = "-must-be-turned-on";
+
+/** Returns whether a finding of a policy is a protection that is turned off. */
+export function isProtectionPolicy(name: string): boolean {
+  return name.endsWith(NAME_SUFFIX);
+}
+
+/** @param loss What is lost without the protection, as a clause that follows "so". */
+function defineProtectionPolicy(id: PolicyMetadata["id"], noun: string, key: string, loss: string): StackScopedPolicy {
   return defineEnvironmentSettingsPolicy({
-    ...metadata,
+    id,
+    name: noun + NAME_SUFFIX,
+    statement: `The stack file doesn't turn off ${key}`,
     severity: "medium",
     level: "advisory",
-    remediation: advise("the protection"),
-    check: ({ disabledProtections }) =>
-      disabledProtections
-        ?.filter((key) => key in losses)
-        .map((key) => fail(`${key} is turned off, so ${losses[key]}`, { stackFile: advise(key), keys: [key] })),
+    remediation: `Turn on ${key} in a change of its own (${formatDocsPath("docs/guides/protections.md#turn-a-protection-on")}).`,
+    stackFileKeys: [key],
+    check: ({ disabledProtections: off }) =>
+      off && [requireThat(!off.includes(key), `${key} is turned off, so ${loss}`)],
   });
 }
 
-export const defaultDenyEnabledPolicy = defineProtectionPolicy(
-  {
-    id: "INF-20",
-    name: "default-deny-must-be-turned-on",
-    statement: "The stack file leaves on the default deny for namespaces that are created outside the stack",
-  },
-  { "network.defaultDeny": "a namespace without network policies allows all traffic" },
+export const defaultDenyOnPolicy = defineProtectionPolicy(
+  "INF-20",
+  "default-deny",
+  "network.defaultDeny",
+  "a namespace without network policies allows all traffic",
 );
 
-export const keyReadersProtectedPolicy = defineProtectionPolicy(
-  {
-    id: "CRT-05",
-    name: "key-protections-must-be-turned-on",
-    statement: "The stack file leaves on the protections of the state and of the roles that read the CA keys",
-  },
-  {
-    "protection.namedWriters": "other roles can change the state, the functions and the OIDC issuer unnoticed",
-    "protection.functionBoundRoles": "whoever may pass a function's role to Lambda gets the CA keys unnoticed",
-  },
+export const namedWritersOnPolicy = defineProtectionPolicy(
+  "CRT-05",
+  "named-writers",
+  "protection.namedWriters",
+  "other roles can change the state, the functions and the OIDC issuer unnoticed",
 );
 
-export const boundariesEnabledPolicy = defineProtectionPolicy(
-  {
-    id: "ACC-15",
-    name: "boundaries-must-be-turned-on",
-    statement: "The stack file leaves on the permissions boundaries of the environment's roles and of pods' roles",
-  },
-  {
-    "account.permissionsBoundaryArn": "the deploy role can give its roles any permission",
-    "account.podBoundaryArn": "account.podPermissions doesn't limit the roles of pods",
-  },
+export const functionBoundRolesOnPolicy = defineProtectionPolicy(
+  "CRT-05",
+  "function-bound-roles",
+  "protection.functionBoundRoles",
+  "whoever may pass a function's role to Lambda gets the CA keys unnoticed",
 );
 
-export const auditWritesEnabledPolicy = defineProtectionPolicy(
-  {
-    id: "K8S-05",
-    name: "audit-of-writes-must-be-turned-on",
-    statement: "The stack file leaves on the logging of what people write to Kubernetes",
-  },
-  { "logs.auditWrites": "the audit log has the content of writes only for RBAC objects" },
+export const permissionsBoundaryOnPolicy = defineProtectionPolicy(
+  "ACC-15",
+  "permissions-boundary",
+  "account.permissionsBoundaryArn",
+  "the deploy role can give its roles any permission",
 );
 
-export const securityAlarmsEnabledPolicy = defineProtectionPolicy(
-  {
-    id: "MON-07",
-    name: "security-alarms-must-be-turned-on",
-    statement: "The stack file leaves on the alarms for admission, privileges, foreign certificates and sign-ins",
-  },
-  {
-    "logs.admissionAlarm": "a changed admission policy or webhook raises no alarm",
-    "logs.privilegeAlarms": "a new talosconfig, ClusterRoleBinding or exec in kube-system raises no alarm",
-    "logs.talosHandshakes": "a foreign certificate at the Talos API raises no alarm",
-    "logs.trail.signInAlarms": "sign-ins outside account.region and us-east-1 raise no alarm",
-  },
+export const podBoundaryOnPolicy = defineProtectionPolicy(
+  "ACC-15",
+  "pod-boundary",
+  "account.podBoundaryArn",
+  "account.podPermissions doesn't limit the roles of pods",
 );
 
-/** Returns whether each finding of a policy is one protection that is turned off. */
-export function isProtectionPolicy(name: string): boolean {
-  return [
-    defaultDenyEnabledPolicy,
-    keyReadersProtectedPolicy,
-    boundariesEnabledPolicy,
-    auditWritesEnabledPolicy,
-    securityAlarmsEnabledPolicy,
-  ].some((policy) => policy.name === name);
-}
+export const auditWritesOnPolicy = defineProtectionPolicy(
+  "K8S-05",
+  "audit-of-writes",
+  "logs.auditWrites",
+  "the audit log has the content of writes only for RBAC objects",
+);
+
+export const admissionAlarmOnPolicy = defineProtectionPolicy(
+  "MON-07",
+  "admission-alarm",
+  "logs.admissionAlarm",
+  "a changed admission policy or webhook raises no alarm",
+);
+
+export const privilegeAlarmsOnPolicy = defineProtectionPolicy(
+  "MON-07",
+  "privilege-alarms",
+  "logs.privilegeAlarms",
+  "a new talosconfig, ClusterRoleBinding or exec in kube-system raises no alarm",
+);
+
+export const talosHandshakesOnPolicy = defineProtectionPolicy(
+  "MON-07",
+  "log-of-handshakes",
+  "logs.talosHandshakes",
+  "a foreign certificate at the Talos API raises no alarm",
+);
+
+export const signInAlarmsOnPolicy = defineProtectionPolicy(
+  "MON-07",
+  "sign-in-alarms",
+  "logs.trail.signInAlarms",
+  "sign-ins outside account.region and us-east-1 raise no alarm",
+);

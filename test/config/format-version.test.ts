@@ -1,8 +1,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseDocument } from "yaml";
+import { parse, stringify } from "yaml";
 import { loadEnvironmentLeniently, validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { isObject } from "../../config/read/schema-walk";
 import { readStackFile, type StackFile } from "../../config/read/stack-file";
 import { DEFAULT_PROTECTION_KEYS, listDisabledProtections } from "../../config/schema/protections";
 import { changeStackFileSection } from "../support/stack/changed-settings";
@@ -74,33 +75,46 @@ describe("a stack file of 0.9.0 that omits protections", () => {
     expect(listPolicies(readRefusal(atVersion("0.9.0", "prod")))).toContain("production-deploy-role-must-be-bounded");
   });
 
-  test("counts the keys of Pulumi.yaml, and names the file that has each section", () => {
-    const stack = parseDocument(STAGING.replace('"0.10.0"', '"0.9.0"'));
-    stack.deleteIn(["config", "palisade:logs"]);
-    writeFileSync(join(folder, "Pulumi.staging.yaml"), String(stack));
-    writeFileSync(
-      join(folder, "Pulumi.yaml"),
-      `name: palisade
-runtime: nodejs
-config:
-  palisade:logs:
-    value: { alarmEmails: [alarms@example.com], auditWrites: true }
-  palisade:network.defaultDeny: true
-  palisade:protection:
-    value: { namedWriters: true }
-`,
-    );
-    const files = readPrintedFiles(readRefusal(readStackFile(folder, "staging")), "unchanged");
-    const listKeys = (file: string) => files[file]?.match(/(?<=^ {4})\w+/gm);
-    expect(listKeys("Pulumi.yaml")).toEqual(["talosHandshakes", "admissionAlarm", "privilegeAlarms", "trail"]);
-    // The stack file's own section hides that of Pulumi.yaml, so namedWriters is missing too.
-    expect(listKeys("Pulumi.staging.yaml")).toEqual([
-      "permissionsBoundaryArn",
-      "podBoundaryArn",
-      "adminKubeconfigHours",
-      "namedWriters",
-      "functionBoundRoles",
-    ]);
+  describe("with sections in Pulumi.yaml", () => {
+    /** Writes a project that shares these settings, and whose stack file lacks the sections `moved`. */
+    function writeProject(shared: Readonly<Record<string, unknown>>, ...moved: readonly string[]): string {
+      const stack = parse(STAGING.replace('"0.10.0"', '"0.9.0"'));
+      const config: Record<string, unknown> = { ...shared };
+      for (const section of moved) {
+        config[section] = { value: stack.config[section] };
+        delete stack.config[section];
+      }
+      writeFileSync(join(folder, "Pulumi.staging.yaml"), stringify(stack));
+      writeFileSync(join(folder, "Pulumi.yaml"), stringify({ name: "palisade", runtime: "nodejs", config }));
+      return readRefusal(readStackFile(folder, "staging"));
+    }
+    const merge = (base: unknown, added: unknown): unknown =>
+      isObject(base) && isObject(added)
+        ? { ...base, ...Object.fromEntries(Object.entries(added).map(([key, one]) => [key, merge(base[key], one)])) }
+        : added;
+
+    test("is valid once each file has the lines that are printed for it", () => {
+      const files = readPrintedFiles(writeProject({}, "palisade:logs", "palisade:account"), "unchanged");
+      expect(Object.keys(parse(files["Pulumi.yaml"] ?? ""))).toEqual(["palisade:account", "palisade:logs"]);
+      for (const name of ["Pulumi.yaml", "Pulumi.staging.yaml"]) {
+        const written = parse(readFileSync(join(folder, name), "utf8"));
+        writeFileSync(join(folder, name), stringify(merge(written, { config: parse(files[name] ?? "") })));
+      }
+      expect(listDisabled(readStackFile(folder, "staging"))).toEqual(DEFAULT_PROTECTION_KEYS);
+    });
+
+    test("counts a key there as written, unless the stack file's own section hides it", () => {
+      const shared = { "palisade:network.defaultDeny": true, "palisade:protection": { value: { namedWriters: true } } };
+      const lines = readPrintedFiles(writeProject(shared), "unchanged")["Pulumi.staging.yaml"];
+      expect(lines).not.toContain("defaultDeny");
+      expect(lines).toContain("namedWriters");
+    });
+
+    test("gives no other environment this one's boundaries", () => {
+      const files = readPrintedFiles(writeProject({}, "palisade:logs", "palisade:account"), "safe");
+      expect(files["Pulumi.yaml"]).not.toContain("arn:");
+      expect(files["Pulumi.staging.yaml"]).toMatch(/copy the whole section.*\n +permissionsBoundaryArn: arn:/);
+    });
   });
 });
 

@@ -1,10 +1,12 @@
 /** The pack on the real program: everything passes. mutations.environment.ts has the changes that each rule refuses. */
+
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalog";
 import type { PolicyDefinition } from "../../policy/definition";
 import { noRulesAddedOutsidePulumiPolicy } from "../../policy/stack/additions";
+import { isProtectionPolicy } from "../../policy/stack/protections";
 import {
   getNonPassingOutcomes,
   getRecordedState,
@@ -91,7 +93,9 @@ describe("the catalog", () => {
       ADMISSION_WARNING_MUTATION,
       UNMET_NEED_MUTATION,
     ].map(({ rule }) => rule);
-    expect(new Set(changed)).toEqual(new Set(POLICIES.map(({ name }) => name)));
+    // test/program/default-protections.environment.ts turns off each protection in a stack file.
+    const others = POLICIES.map(({ name }) => name).filter((name) => !isProtectionPolicy(name));
+    expect(new Set(changed)).toEqual(new Set(others));
   });
 
   test("has unique names in the same form", () => {

@@ -21,10 +21,18 @@ const OMITTING = changeStackFileSection(PROD, "requirements", { version: "0.9.0"
 const MESSAGE = readRefusal(OMITTING);
 
 test("a production file without the keys records the same resources as one with them", async () => {
-  // The digests of machine configurations depend on throw-away values, which differ between any two recordings.
+  // These inputs have throw-away keys, which differ between any two recordings. The machine configurations that they
+  // contain are also outputs of MachineConfigs, without the keys.
+  const WITH_KEYS = ["kubeconfig", "userData"];
   const record = async (stackFile: StackFile) =>
-    (await recordStackFile(stackFile)).deployment.deployment.resources.map(({ urn, inputs }) => ({ urn, inputs }));
-  expect(await record(PROD)).toEqual(await record(addPrintedLines(OMITTING, MESSAGE, "safe")));
+    (await recordStackFile(stackFile)).deployment.deployment.resources.map(({ urn, inputs = {}, outputs }) => ({
+      urn,
+      inputs: Object.entries(inputs).filter(([name]) => !WITH_KEYS.includes(name)),
+      machineConfigs: outputs?.["documents"],
+    }));
+  const resources = await record(PROD);
+  expect(JSON.stringify(resources.map(({ machineConfigs }) => machineConfigs))).toContain("certLifetime");
+  expect(resources).toEqual(await record(addPrintedLines(OMITTING, MESSAGE, "safe")));
 });
 
 test.each(["prod", "team-platform-ap-southeast-3-b"])(
@@ -65,6 +73,16 @@ describe("production with every protection turned off", () => {
     expect(findings.map(({ level, message }) => `${level} ${message.split(" ")[0]}`).sort()).toEqual(
       DEFAULT_PROTECTION_KEYS.filter((key) => key !== "kubernetes.adminKubeconfigHours")
         .map((key) => `advisory ${key}`)
+        .sort(),
+    );
+  });
+
+  test("has a policy for each of them, so that a suppression hides no other", () => {
+    const { findings } = evaluatePoliciesOnState(state);
+    const reported = findings.map(({ policy }) => policy).filter(isProtectionPolicy);
+    expect(reported.sort()).toEqual(
+      POLICIES.map(({ name }) => name)
+        .filter(isProtectionPolicy)
         .sort(),
     );
   });

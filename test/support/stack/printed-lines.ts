@@ -19,7 +19,7 @@ export function readRefusal(stackFile: StackFile): string {
 /** Returns the text that a part of the message has for each file, by the file's name. */
 export function readPrintedFiles(message: string, choice: "unchanged" | "safe"): Readonly<Record<string, string>> {
   const part = message.split("To turn a protection on")[choice === "unchanged" ? 0 : 1] ?? "";
-  return Object.fromEntries([...part.matchAll(/^# (\S+)\n((?:.+\n?)+)/gm)].map(([, file, text]) => [file, text]));
+  return Object.fromEntries([...part.matchAll(/^# (\S+).*\n((?:.+\n?)+)/gm)].map(([, file, text]) => [file, text]));
 }
 
 /** Returns the stack file with the lines that the message prints for it. */
