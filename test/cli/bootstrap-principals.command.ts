@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkPipelineTrust } from "../../cli/commands/doctor/pipeline-trust";
 import { checkDeployRoleIsCurrent } from "../../cli/commands/doctor/setup";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { parseTrustOption, planIamSteps } from "../../cli/setup/iam";
 import {
   dropDeletedPrincipals,
@@ -13,9 +14,16 @@ import {
   toIamPolicyJson,
 } from "../../cli/setup/iam-documents";
 import { AwsApi, nest, reject } from "../rigs/aws-api/aws-api";
-import { loadTestEnvironment } from "../support/stack/test-environments";
+import { changeStackFileSection } from "../support/stack/changed-settings";
+import { readTestStackFile } from "../support/stack/test-environments";
 
-const { config } = loadTestEnvironment("staging");
+// The tests plan no policies, so the environment can't have the boundaries that bootstrap creates.
+const { config } = validateAndPlanEnvironment(
+  changeStackFileSection(readTestStackFile("staging"), "account", {
+    permissionsBoundaryArn: "none",
+    podBoundaryArn: "none",
+  }),
+);
 const IAM = `arn:aws:iam::${config.account.id}`;
 const [USER, ROLE, SUCCESSOR] = ["AIDAEXAMPLE", "AROAEXAMPLE", `${IAM}:role/successor`];
 const allow = (Principal: unknown): IamStatementJson => ({ Effect: "Allow", Action: "sts:AssumeRole", Principal });

@@ -103,10 +103,15 @@ it.each([
   "protection.functionBoundRoles",
   "logs.privilegeAlarms",
   "kubernetes.adminKubeconfigHours",
-])("has %s only if its primary does", async (key) => {
-  const line = `    ${key.split(".")[1]}: ${key.endsWith("Hours") ? 1 : true}\n`;
+])("turns %s off only while its primary does", async (key) => {
+  const [section, name] = key.split(".");
+  const line = `    ${name}: ${key.endsWith("Hours") ? 8760 : false}\n`;
+  const original = read(PRIMARY);
+  if (section === "protection") edit(PRIMARY, "  palisade:tags:", "  palisade:protection:\n$&");
+  edit(PRIMARY, `  palisade:${section}:\n`, `$&${line}`);
+  await init();
   expect(read()).toContain(line);
-  edit(PRIMARY, line, "");
+  writeFileSync(join(folder, PRIMARY), original);
   await init();
   expect(read()).not.toContain(line);
   rmSync(join(folder, STANDBY));
@@ -118,8 +123,8 @@ it("changes only the value, and keeps comments, the stage, secrets and what boot
   simulateBootstrap();
   edit(
     PRIMARY,
-    "palisade:protection:\n",
-    "$&    replacedBy: staging2\n    confirmRemoval: staging\n    disposable: true\n    deletionProtection: false\n",
+    "  palisade:tags:",
+    "  palisade:protection:\n    replacedBy: staging2\n    confirmRemoval: staging\n    disposable: true\n    deletionProtection: false\n$&",
   );
   edit(STANDBY, "Issuer: cloudfront", "Issuer: https://d111111abcdef8.cloudfront.net");
   edit(STANDBY, "stage: waiting", "stage: workloads");

@@ -5,14 +5,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { recordOutputsUsedInHelmValues } from "../../components/kubernetes/chart-outputs";
 import { kubernetesObjectsEvaluablePolicy } from "../../policy/kubernetes/object-evaluation";
-import { toCrossGuardPolicies } from "../../policy/pack";
 import { parseSuppressions, type Suppressions } from "../../policy/suppressions";
 import { ProgramRecording } from "../support/components/recording";
-import { callSdkHandler, policySdkServer, toAnalyzeStackRequest } from "../support/policy/sdk-handlers";
 
 const REMOTE = { chart: "shop", version: "1.2.3", namespace: "shop", repositoryOpts: { repo: "https://example.com" } };
-/** What 7b8e0db computes for that chart with one string in `image.tag`. */
-const RELEASED_DIGEST = "sha256:732d0a57c2f04b835c06f7fb30f1a1e6";
 
 async function run(create: () => unknown): Promise<PulumiStateForPolicies> {
   const { stack } = await ProgramRecording.of(() => {
@@ -83,31 +79,4 @@ test.each(["1.0.0", "", Promise.resolve("1.0.0")])("a chart accepted with the ta
   });
   const changed = await release({ values: { image: { tag: "latest" } } });
   expect(evaluatePoliciesOnState(changed, [kubernetesObjectsEvaluablePolicy], suppressions).passed).toBe(false);
-});
-
-describe("the digest of a released version", () => {
-  it("still accepts its chart, with a warning that has the new digest", async () => {
-    const state = await release({ values: { image: { tag: "1.0.0" } } });
-    const warning = expect.stringMatching(`any image.*write digest: ${String(listDigests(state)[0])}$`);
-    expect(evaluatePoliciesOnState(state, [kubernetesObjectsEvaluablePolicy], accept(RELEASED_DIGEST))).toMatchObject({
-      passed: true,
-      warnings: [warning],
-    });
-    const notices: string[] = [];
-    const policies = toCrossGuardPolicies([kubernetesObjectsEvaluablePolicy], accept(RELEASED_DIGEST), (notice) =>
-      notices.push(notice),
-    );
-    const handler = policySdkServer.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
-    expect(JSON.stringify((await callSdkHandler(handler, toAnalyzeStackRequest(state))).toObject())).not.toContain(
-      "was not checked",
-    );
-    expect(notices).toContainEqual(warning);
-  });
-
-  it("accepts no more than it did", async () => {
-    const state = await release({ values: { image: { tag: "1.0.0" }, hostNetwork: true } });
-    expect(evaluatePoliciesOnState(state, [kubernetesObjectsEvaluablePolicy], accept(RELEASED_DIGEST)).passed).toBe(
-      false,
-    );
-  });
 });

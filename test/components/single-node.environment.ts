@@ -104,11 +104,11 @@ it.each([
 });
 
 it("restarts the node for logs.talosHandshakes, as the change model predicts", async () => {
-  const changes = { logs: { ...config.logs, talosHandshakes: true } };
+  const changes = { logs: { ...config.logs, talosHandshakes: false } };
   report = { ...report, configuration: "outdated" };
   expect(await deploy(changes)).toBe("done");
   expect([...steps]).toEqual(["backup", "apply"]);
-  const effects = listEffectsOfEdits({ "logs.talosHandshakes": true }, BASE_STACK_FILES.single);
+  const effects = listEffectsOfEdits({ "logs.talosHandshakes": false }, BASE_STACK_FILES.single);
   expect(effects.filter(({ kind }) => kind === "rejected")).toEqual([]);
   expect(effects.flatMap(({ steps = [] }) => steps)).toContainEqual({
     target: "control-plane",

@@ -102,7 +102,7 @@ const entry = { actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-upl
 it.each([
   [{ podPermissions: Array(80).fill(entry) }, "managed policy of 6144"],
   [{ deployBoundaryArn: "arn:aws:iam::111122223333:policy/palisade-prod-boundary" }, "allows no deployment"],
-  [{ podPermissions: [entry] }, "no effect without account.podBoundaryArn"],
+  [{ podPermissions: [entry] }, "no effect, because account.podBoundaryArn is none"],
   [{ podBoundaryArn: "arn:aws:iam::111122223333:policy/pods" }, "needs a different policy"],
 ])("rejects configuration %#", (account, message) => {
   expect(planProblems({ ...prodConfig, account: { ...prodConfig.account, ...account } })[0]?.message).toContain(

@@ -109,7 +109,7 @@ describe("staging", () => {
   it("gets the same advice in the engine and offline, but the engine prints each problem once", async () => {
     const advice = listOfflineMessages(state, of("advisory"));
     const answer = await analyzed(state, of("advisory"));
-    expect(answer.findings).toHaveLength(3);
+    expect(answer.findings).toHaveLength(2);
     for (const finding of answer.findings) {
       const same = advice.filter((one) => one.split(" ")[0] === finding.split(" ")[0]);
       const { size } = new Set(same.map((one) => one.split(" ")[1]));

@@ -12,6 +12,7 @@ const KEPT_AS: Readonly<Record<string, RegExp>> = {
   "aws:autoscaling/lifecycleHook:LifecycleHook": /^palisade-[a-z-]+$/,
   "aws:cloudwatch/eventTarget:EventTarget":
     /^palisade-[a-z-]+-(?:alarm-topic|home-bus|reconcile|etcd-backup|restore-test|certificate-monitor)$/,
+  "aws:cloudwatch/logMetricFilter:LogMetricFilter": /^palisade-[a-z-]+$/,
   "aws:cloudwatch/logStream:LogStream": /^connections$/,
   "aws:ec2/networkAclRule:NetworkAclRule": /^nacl-\d+$/,
   "aws:ec2/route:Route": /^r-rtb-[0-9a-f]{17}\d+$/,

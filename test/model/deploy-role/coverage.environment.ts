@@ -102,15 +102,16 @@ describe.each(TEST_ENVIRONMENT_NAMES)("%s", (name) => {
     const missing = [...new Set(resources.map(({ type }) => type))].flatMap((type) =>
       [...collectRequiredActions([type])].filter((action) => !asked.has(`${type} ${action}`)),
     );
-    // The first is needed only with a boundary (boundary.environment.ts), the others only with `forceDestroy`, which no protected environment has.
+    // The S3 actions are needed only with `forceDestroy`, which no protected environment has.
     expect(missing).toEqual([
-      ...(name === "prod" ? [] : ["iam:PutRolePermissionsBoundary"]),
       "s3:ListBucketVersions",
       "s3:BypassGovernanceRetention",
       "s3:DeleteObject",
       "s3:DeleteObjectVersion",
       "s3:GetObjectLegalHold",
       "s3:PutObjectLegalHold",
+      // Only a rule that forwards events passes a role, as those in the backup regions do.
+      ...(name === "prod" ? [] : ["iam:PassRole"]),
     ]);
   });
 
