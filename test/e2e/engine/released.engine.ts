@@ -188,11 +188,13 @@ test("the applications of 27369fb keep their resources once their allow rules na
   await stack.configure(readUpdatedStack(project, "dev"));
   const updated = await stack.up(NO_POLICIES);
   expect(listLosses(updated)).toEqual([]);
-  // The workers' configuration changes for Envoy's drain.
-  expect(listChangedNodes(updated)).toEqual(["workers-general-a"]);
-  expect(updated.log.changes.filter(({ urn }) => /(?:NetworkPolicy::shop-|::uploads$|::settings$)/.test(urn))).toEqual(
-    [],
-  );
+  // The control plane node is updated in place. The workers' configuration changes for Envoy's drain.
+  expect(listChangedNodes(updated)).toEqual(["control-plane-a", "workers-general-a"]);
+  const ownResources = /NetworkPolicy::shop-allow-|::(?:uploads|settings)$/;
+  // The S3 object stops inheriting the environment's tags.
+  expect(updated.log.changes.filter(({ urn }) => ownResources.test(urn))).toMatchObject([
+    { kind: "update", type: "aws:s3/bucketObjectv2:BucketObjectv2", diffs: ["overrideProvider"] },
+  ]);
 });
 
 testUpdates([
