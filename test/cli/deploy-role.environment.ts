@@ -69,7 +69,7 @@ it("prints a summary in 80 columns without options for the documents", async () 
   expect(stdout).toContain("arn:aws:iam::111122223333:role/palisade-staging-deploy");
   expect(stdout).toContain("palisade-staging-deploy-state");
   expect(stdout).toContain("palisade-staging-boundary");
-  expect(stdout).toContain("Not used, because account.permissionsBoundaryArn is not set.");
+  expect(stdout).toContain("arn:aws:iam::111122223333:policy/palisade-staging-pod-boundary");
   expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
 });
 

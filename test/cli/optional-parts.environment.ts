@@ -5,6 +5,7 @@ import { buildArgsToDisableContinueOnError, runUpCommand } from "../../cli/comma
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { buildPlan } from "../../model/plan";
 import { AwsError } from "../../operations/aws-error";
+import { changeStackFileSection } from "../support/stack/changed-settings";
 import { readTestStackFile } from "../support/stack/test-environments";
 
 afterEach(() => jest.restoreAllMocks());
@@ -61,7 +62,10 @@ describe("a part that fails", () => {
 });
 
 test("doctor names the switch for each region that the organization denies", async () => {
-  const { config, plan } = validateAndPlanEnvironment(readTestStackFile("prod"));
+  const trail = { mode: "own", signInAlarms: false };
+  const { config, plan } = validateAndPlanEnvironment(
+    changeStackFileSection(readTestStackFile("prod"), "logs", { trail }),
+  );
   const denial = {
     $metadata: {},
     name: "AccessDeniedException",

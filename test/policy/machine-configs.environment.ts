@@ -7,11 +7,7 @@ import { getRecordedState } from "../support/policy/recorded-states";
 import { TEST_ENVIRONMENT_NAMES } from "../support/stack/recorded-environment";
 
 /** The rules that advise and are not content with the environments as they are. */
-const ADVISED = [
-  "admin-kubeconfigs-must-be-short-lived",
-  "volume-keys-must-not-follow-from-the-node",
-  "images-must-be-signed-by-somebody-known",
-];
+const ADVISED = ["volume-keys-must-not-follow-from-the-node", "images-must-be-signed-by-somebody-known"];
 
 describe.each(TEST_ENVIRONMENT_NAMES)("configurations of %s", (environment) => {
   let state: PulumiStateForPolicies;

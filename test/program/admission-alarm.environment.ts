@@ -10,10 +10,9 @@ import { recordStackFile } from "../support/stack/recorded-environment";
 import { readTestStackFile } from "../support/stack/test-environments";
 
 const NAME = "palisade-staging-alert-admission";
-const WITHOUT = readTestStackFile("staging");
+const file = readTestStackFile("staging");
 
-test("the key adds a filter on the audit log, and an alarm on its metric", async () => {
-  const file = changeStackFileSection(WITHOUT, "logs", { admissionAlarm: true });
+test("an environment has a filter on the audit log, and an alarm on its metric", async () => {
   const { resources } = (await recordStackFile(file)).withSecrets.deployment;
   const read = (type: string) =>
     resources.find((resource) => resource.type.endsWith(type) && resource.inputs["name"] === NAME)?.inputs;
@@ -32,14 +31,18 @@ test("the key adds a filter on the audit log, and an alarm on its metric", async
   expect(listAlarmNames(validateAndPlanEnvironment(file).plan)).toContain(NAME);
 });
 
-test("an environment without the key has no such alarm", () => {
-  expect(listAlarmNames(validateAndPlanEnvironment(WITHOUT).plan)).not.toContain(NAME);
+test("an environment that turns the key off has no such alarm", () => {
+  const off = changeStackFileSection(file, "logs", { admissionAlarm: false });
+  expect(listAlarmNames(validateAndPlanEnvironment(off).plan)).not.toContain(NAME);
 });
 
 test("the key is named as the reason for bootstrap, if the stack had no metric filter", () => {
   const withoutFilters = Object.keys(IAM_ACTIONS_BY_RESOURCE_TYPE).filter((type) => !type.endsWith(":LogMetricFilter"));
-  const before = planEditedSample(BASE_STACK_FILES.small, withoutFilters).configuration;
-  const after = planEditedSample({ ...BASE_STACK_FILES.small, "logs.admissionAlarm": true }).configuration;
+  const before = planEditedSample(
+    { ...BASE_STACK_FILES.small, "logs.admissionAlarm": false },
+    withoutFilters,
+  ).configuration;
+  const after = planEditedSample(BASE_STACK_FILES.small).configuration;
   expect(compareConfigurations(before, after).filter(({ kind }) => kind === "bootstrap")).toMatchObject([
     { causes: [{ key: "logs.admissionAlarm" }] },
   ]);

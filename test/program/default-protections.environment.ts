@@ -21,13 +21,13 @@ const OMITTING = changeStackFileSection(PROD, "requirements", { version: "0.9.0"
 const MESSAGE = readRefusal(OMITTING);
 
 test("a production file without the keys records the same resources as one with them", async () => {
-  // These inputs have throw-away keys, which differ between any two recordings. The machine configurations that they
-  // contain are also outputs of MachineConfigs, without the keys.
-  const WITH_KEYS = ["kubeconfig", "userData"];
+  // These inputs and variables have throw-away keys, which differ between any two recordings. The machine
+  // configurations in the user data are also outputs of MachineConfigs, without the keys.
+  const WITH_KEYS = ["kubeconfig", "userData", "AUTHORITIES", "CA_FINGERPRINTS", "ISSUER"];
   const record = async (stackFile: StackFile) =>
-    (await recordStackFile(stackFile)).deployment.deployment.resources.map(({ urn, inputs = {}, outputs }) => ({
+    (await recordStackFile(stackFile)).deployment.deployment.resources.map(({ urn, inputs, outputs }) => ({
       urn,
-      inputs: Object.entries(inputs).filter(([name]) => !WITH_KEYS.includes(name)),
+      inputs: JSON.stringify(inputs, (name, value) => (WITH_KEYS.includes(name) ? undefined : value)),
       machineConfigs: outputs?.["documents"],
     }));
   const resources = await record(PROD);

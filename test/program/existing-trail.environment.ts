@@ -53,5 +53,7 @@ test("a stack file that doesn't turn the rule off keeps it, and fails if the pro
 });
 
 test("an own trail without sign-in alarms still needs the rule", async () => {
-  expect(listFindings(await record({ mode: "own" }, ["sign-in-forwarding"]))).toContain("no rule there forwards it");
+  expect(listFindings(await record({ mode: "own", signInAlarms: false }, ["sign-in-forwarding"]))).toContain(
+    "no rule there forwards it",
+  );
 });

@@ -2,13 +2,10 @@ import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { listAlarmNames } from "../../model/monitoring/alarm-names";
 import { securityEventsRaiseAlarmPolicy } from "../../policy/monitoring/account-alarms";
-import { changeStackFileSection } from "../support/stack/changed-settings";
 import { recordStackFile } from "../support/stack/recorded-environment";
 import { readTestStackFile } from "../support/stack/test-environments";
 
-const FILE = changeStackFileSection(readTestStackFile("staging"), "logs", {
-  trail: { mode: "own", signInAlarms: true },
-});
+const FILE = readTestStackFile("staging");
 let state: Awaited<ReturnType<typeof recordStackFile>>["withSecrets"];
 
 beforeAll(async () => {

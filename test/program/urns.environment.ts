@@ -5,11 +5,14 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { RecordedResource } from "../../cli/offline/deployment";
+import { changeStackFileSection } from "../support/stack/changed-settings";
 import {
   getRedactedResources,
+  recordStackFile,
   TEST_ENVIRONMENT_NAMES,
   type TestEnvironmentName,
 } from "../support/stack/recorded-environment";
+import { readTestStackFile } from "../support/stack/test-environments";
 
 const FOLDER = join(__dirname, "../golden/urns");
 const update = process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined;
@@ -37,12 +40,16 @@ describe.each(TEST_ENVIRONMENT_NAMES)("the URNs of %s", (environment: TestEnviro
   const file = `${environment}.txt`;
 
   beforeAll(async () => {
-    resources = await getRedactedResources(environment);
+    // The rule in us-east-1 exists only without the alarms on the trail.
+    const trail = { mode: "own", signInAlarms: false };
+    const forwarding = await recordStackFile(changeStackFileSection(readTestStackFile(environment), "logs", { trail }));
+    const all = [...(await getRedactedResources(environment)), ...forwarding.deployment.deployment.resources];
+    resources = [...new Map(all.map((resource) => [resource.urn, resource])).values()];
     if (!update) return;
     mkdirSync(FOLDER, { recursive: true });
-    const all = new Set([...linesOf(file), ...resources.map(({ urn }) => urn)]);
-    for (const urn of gone.keys()) all.delete(urn);
-    writeFileSync(join(FOLDER, file), `${[...all].sort().join("\n")}\n`);
+    const urns = new Set([...linesOf(file), ...resources.map(({ urn }) => urn)]);
+    for (const urn of gone.keys()) urns.delete(urn);
+    writeFileSync(join(FOLDER, file), `${[...urns].sort().join("\n")}\n`);
   });
 
   it("are all in the list (UPDATE_GOLDEN=1 npm run test:environments -- urns adds them)", () => {

@@ -7,6 +7,7 @@ import type { Mutation } from "./mutation";
 
 const RULE = "aws:cloudwatch/eventRule:EventRule";
 const TARGET = "aws:cloudwatch/eventTarget:EventTarget";
+const FILTER = "aws:cloudwatch/logMetricFilter:LogMetricFilter";
 const SUBSCRIPTION = "aws:sns/topicSubscription:TopicSubscription";
 const ALARMS = "security-events-must-raise-an-alarm";
 const READS = "reads-of-the-authority-by-others-must-raise-an-alarm";
@@ -20,6 +21,14 @@ const silent = (when: RegExp, why = "") => {
   const kinds = SECURITY_EVENTS.map((event) => event.when).filter((kind) => when.test(kind));
   return `${ALARMS} environment: ${why && `${why}, so `}no alarm is raised when ${kinds.join(", or ")}`;
 };
+
+const NOT_FORWARDED = "AWS sends the event in us-east-1 only, and no rule there forwards it to event rule alarms";
+
+/** The findings if the alarms on the trail's log group miss the sign-ins of other regions. */
+export const LOST_SIGN_INS: readonly string[] = [
+  silent(/root user/, `${NOT_FORWARDED}-root-use`),
+  silent(/signs in .*MFA/, `${NOT_FORWARDED}-console-sign-in-without-mfa`),
+];
 
 /** Every secret of the environment holds a part of an authority. */
 const unread = (draft: EditableState, why = "") => {
@@ -60,6 +69,7 @@ export const EVENT_MUTATIONS: readonly Mutation[] = [
       return [
         `${RECORDS} environment: a CloudTrail trail must record all management events, to show who reads the private keys of the cluster's CAs`,
         `trail-must-record-the-account trail: ${management}`,
+        ...LOST_SIGN_INS,
       ];
     },
   },
@@ -81,19 +91,20 @@ export const EVENT_MUTATIONS: readonly Mutation[] = [
   },
   {
     rule: ALARMS,
-    change: "the rule for the root user switched off",
+    change: "the rule for the root user switched off, and no filter for it",
     apply: (draft) => {
+      draft.remove(draft.named(FILTER, "sign-in-alarms-alert-root-use"));
       draft.change(draft.named(RULE, "alarms-root-use"), { state: "DISABLED" });
       return [silent(/root user/, "event rule alarms-root-use is off")];
     },
   },
   {
     rule: ALARMS,
-    change: "sign-ins that no rule hands on from the region where they are sent",
+    change: "sign-ins that nothing reports from the region where they are sent",
     apply: (draft) => {
-      draft.remove(draft.named(TARGET, "alarms-account-sign-in-forwarding-us-east-1"));
-      const lost = "AWS sends the event in us-east-1 only, and no rule there forwards it to event rule alarms";
-      return [silent(/root user/, `${lost}-root-use`), silent(/signs in .*MFA/, `${lost}-console-sign-in-without-mfa`)];
+      for (const name of ["root-use", "sign-in-without-mfa"])
+        draft.remove(draft.named(FILTER, `sign-in-alarms-alert-${name}`));
+      return LOST_SIGN_INS;
     },
   },
   {

@@ -5,6 +5,7 @@ import { type FixtureProperties, UNKNOWN_STRING } from "../../support/policy/fix
 import type { EditableState } from "../../support/policy/recorded-states";
 import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import { addAdministrator } from "./administrator";
+import { LOST_SIGN_INS } from "./events";
 import type { Mutation } from "./mutation";
 
 const TRAIL = "aws:cloudtrail/trail:Trail";
@@ -64,7 +65,10 @@ const logs: readonly Mutation[] = [
   {
     rule: TRAIL_POLICY,
     change: "a trail of one region",
-    apply: change(TRAIL_POLICY, TRAIL, {}, { isMultiRegionTrail: false }, "isMultiRegionTrail must be true"),
+    apply: (draft) => [
+      ...change(TRAIL_POLICY, TRAIL, {}, { isMultiRegionTrail: false }, "isMultiRegionTrail must be true")(draft),
+      ...LOST_SIGN_INS,
+    ],
   },
   {
     rule: TRAIL_POLICY,
