@@ -92,7 +92,7 @@ function describeHowToRelyOnTrail(trails: readonly OtherTrail[]): string {
   );
   const complete = candidates.find(({ records }) => records === "all");
   if (complete !== undefined) {
-    return `If you accept that, replace the line of logs.trail with the following, and run bootstrap: trail: { mode: existing, arn: "${complete.TrailARN}" }`;
+    return `If you accept that, write the following under palisade:logs, in place of any other trail, and run bootstrap: trail: { mode: existing, arn: "${complete.TrailARN}" }`;
   }
   const unread = candidates.filter(({ records }) => records === "unknown").map(({ Name }) => Name);
   const need =

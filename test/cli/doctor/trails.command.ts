@@ -12,7 +12,6 @@ import { awsVariables } from "../../rigs/aws-api/aws-api";
 import { type Moto, startMoto } from "../../rigs/drills/moto";
 
 const ACCOUNT = { id: "123456789012", region: "eu-west-1" };
-const OWN_LINE = "trail: { mode: own, signInAlarms: true }";
 const MANAGEMENT = { Field: "eventCategory", Equals: ["Management"] };
 const savedVariables = { ...process.env };
 let moto: Moto;
@@ -92,9 +91,9 @@ test("init keeps the own trail, names the price, the quota and the losses, and p
   expect(printed.replaceAll(/\s+/g, " ")).toMatch(
     /2 USD per 100,000 events.* 1 of at most 5 trails.*access to the backups.*sign-ins in most regions/,
   );
-  expect(text).toContain(OWN_LINE);
+  expect(loadEnvironmentFromText("Pulumi.dev.yaml", "dev", text).plan.audit.trail.mode).toBe("own");
   const [line = ""] = /trail:\s+\{[^}]+\}/.exec(printed) ?? [];
-  const pasted = loadEnvironmentFromText("Pulumi.dev.yaml", "dev", text.replace(OWN_LINE, line));
+  const pasted = loadEnvironmentFromText("Pulumi.dev.yaml", "dev", text.replace("palisade:logs:\n", `$&    ${line}\n`));
   expect(pasted.plan.audit.trail).toEqual({ mode: "existing", arn });
   expect(await check(pasted)).toBeUndefined();
 });
