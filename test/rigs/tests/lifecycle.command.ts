@@ -13,7 +13,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 it("has help", async () => {
-  const { code, stdout, stderr } = await runCliCommand("rehearse", "--help");
+  const { code, stdout, stderr } = await runCliCommand("test:lifecycle", "--help");
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
   for (const part of [
     "providers are simulated",
@@ -38,7 +38,7 @@ it.each<[string, () => readonly string[], string]>([
   ["an unknown option", () => [NONE, "--kep"], "unknown option '--kep'"],
   ["an extra argument", () => [NONE, "prod"], "too many arguments"],
 ])("%s is rejected, and nothing is written", async (_, args, part) => {
-  const { code, stdout, stderr } = await runCliCommand("rehearse", ...args());
+  const { code, stdout, stderr } = await runCliCommand("test:lifecycle", ...args());
   expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
   expect(stderr).toContain(part);
   expect(stderr).not.toMatch(/\n\s+at /);
@@ -49,7 +49,7 @@ it("a stack file with mistakes is rejected with a list of them, and nothing is w
   const file = join(folder, "Pulumi.wrong.yaml");
   const text = readFileSync(locateReleasedSample("staging"), "utf8");
   writeFileSync(file, text.replace(/^ {2}palisade:talos:/m, "  palisade:talks:"));
-  const { code, stdout, stderr } = await runCliCommand("rehearse", NONE, "--config", file);
+  const { code, stdout, stderr } = await runCliCommand("test:lifecycle", NONE, "--config", file);
   expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
   expect(stderr).toContain("talks");
   expect(existsSync(getLifecycleTestFolder(NONE))).toBe(false);
