@@ -260,7 +260,11 @@ describe("in an environment that is deployed as protected", () => {
 });
 
 it.each<[string, ScenarioOverrides, RegExp]>([
-  ["the typed name", { options: {}, answer: () => "dev" }, /palisade-state-dev-111122223333 .* eu-central-1: snap-1 To/],
+  [
+    "the typed name",
+    { options: {}, answer: () => "dev" },
+    /palisade-state-dev-111122223333 .* eu-central-1: snap-1 To/,
+  ],
   [
     "a deployed replacement",
     {
