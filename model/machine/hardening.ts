@@ -180,7 +180,7 @@ export const HARDENING_MEASURES: readonly HardeningMeasure[] = [
   row(AUDIT, "Files of the audit log", "control-plane", ["K8S-05"], apiServerArgument("audit-log-maxbackup")),
   row(AUDIT, "Megabytes of each file", "control-plane", ["K8S-05"], apiServerArgument("audit-log-maxsize")),
   row(AUDIT, "Audit policy, specific rules first", "control-plane", ["K8S-05"], { "1.13": apiServerField("auditPolicy", "rules"), "1.14": fieldAt("KubeAuditPolicyConfig", "configuration", "rules") }),
-  row(AUDIT, "Failed handshakes with the Talos API are logged", "node", ["MON-07"], inEveryLayout(fieldAt("EnvironmentConfig", "variables")), "logs.talosHandshakes"),
+  row(AUDIT, "Failed handshakes with the Talos API are logged", "node", ["MON-07"], inEveryLayout(fieldAt("EnvironmentConfig", "variables", "GRPC_GO_LOG_SEVERITY_LEVEL")), "logs.talosHandshakes"),
   row(AUDIT, "Logs to the collector over TLS, which Talos does not support", "node", ["MON-05"], inEveryLayout({ own: "left to the forwarder, for logs.siem" })),
   row(AIR_GAP, "Images from mirrors only", "node", ["K8S-11"], inEveryLayout(fieldAt("RegistryMirrorConfig", "skipFallback")), "registryMirrors"),
   row(AIR_GAP, "Additional trusted roots", "node", [], inEveryLayout(fieldAt("TrustedRootsConfig")), "talos.trustedRoots"),

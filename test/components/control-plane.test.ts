@@ -1,9 +1,9 @@
-import { buildHandshakeLogDocuments } from "../../model/machine/handshake-log";
 import { gunzipSync } from "node:zlib";
 import { ComponentResource, type ComponentResourceOptions, type CustomResourceOptions } from "@pulumi/pulumi";
 import { mockProviderInvokeResult } from "../../cli/offline/aws-resource-model";
 import { ControlPlane } from "../../components/nodes/control-plane";
 import type { StackConfig } from "../../config/schema/schema";
+import { buildHandshakeLogDocuments } from "../../model/machine/handshake-log";
 import { getBaseTags, getClusterTags } from "../../model/names";
 import { planBootFirewall } from "../../model/network/host-firewall";
 import { planNetwork } from "../../model/network/network";

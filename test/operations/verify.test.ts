@@ -314,7 +314,7 @@ describe("the check of default deny", () => {
       { kind: "CiliumNetworkPolicy", metadata, spec: { ingress: [{}, { fromEndpoints: [{}] }] } },
       { kind: "NetworkPolicy", metadata: { ...metadata, namespace: "kube-system" }, spec: { egress: [{}] } },
     ];
-    expect(await verify()).toEqual([true, "default deny works in a test namespace"]);
+    expect(await verify()).toEqual([true, "a new namespace denies traffic until a policy allows it"]);
   });
 });
 

@@ -124,9 +124,12 @@ describe.each(TALOS_MINOR_VERSIONS)("hardening of contract %s", (contract) => {
 
 /** Either switched off or absent. */
 test.each(TALOS_MINOR_VERSIONS)("measures of contract %s that need a setting are off without it", (contract) => {
+  const minimal = createMinimalConfig(contract);
   const config = {
-    ...createMinimalConfig(contract),
-    talos: { ...createMinimalConfig(contract).talos, discovery: "off" as const },
+    ...minimal,
+    talos: { ...minimal.talos, discovery: "off" as const },
+    kubernetes: { ...minimal.kubernetes, adminKubeconfigHours: 8760 },
+    logs: { ...minimal.logs, talosHandshakes: false },
   };
   for (const row of HARDENING_MEASURES.filter(({ setting }) => setting !== undefined)) {
     const at = row.at[getTalosVersion(contract).layout];

@@ -56,7 +56,7 @@ describe("Dependabot", () => {
     // A module without go.sum has no requirements.
     ["gomod", listFolders("*/go.sum")],
     ["pip", listFolders("*/requirements.txt")],
-    ["github-actions", listFolders("*/workflows/*.yml")],
+    ["github-actions", listFolders("*/workflows/*.yml", ":!test/e2e/released")],
   ])("covers every folder for %s once", (ecosystem, folders) => {
     const entries = updates.filter((entry) => entry["package-ecosystem"] === ecosystem);
     expect(entries.flatMap(({ directory, directories }) => directories ?? directory).toSorted()).toEqual(folders);
