@@ -129,7 +129,7 @@ it("changes only the value, and keeps comments, the stage, secrets and what boot
   edit(STANDBY, "Issuer: cloudfront", "Issuer: https://d111111abcdef8.cloudfront.net");
   edit(STANDBY, "stage: waiting", "stage: workloads");
   edit(STANDBY, "max: 4", "max: 4 # the quota");
-  edit(STANDBY, "namedWriters: true\n", '$&    acceptedChanges: { "*": never deployed }\n');
+  edit(STANDBY, "  palisade:tags:", '  palisade:protection:\n    acceptedChanges: { "*": never deployed }\n$&');
   edit(STANDBY, /$/, `  # Ours\n  shop:apiKey: ${SECRET}\n`);
   expect(listWarnings()).toEqual([]);
   const before = read();
