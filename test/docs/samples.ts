@@ -10,10 +10,7 @@ export interface Sample {
   readonly program: string;
 }
 
-const BOUNDARY = "arn:aws:iam::111122223333:policy/palisade-staging";
-const BASE = merge(parse(readPage("test/support/stack/files/Pulumi.staging.yaml")).config, {
-  "palisade:account": { permissionsBoundaryArn: `${BOUNDARY}-boundary`, podBoundaryArn: `${BOUNDARY}-pod-boundary` },
-});
+const BASE = parse(readPage("test/support/stack/files/Pulumi.staging.yaml")).config;
 
 export const CONFIGURATION = "docs/reference/configuration.md";
 /**
