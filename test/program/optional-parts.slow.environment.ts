@@ -16,6 +16,11 @@ import { readTestStackFile } from "../support/stack/test-environments";
 
 const SWITCHED = Object.keys({ ...OPTIONAL_AWS_PARTS, ...OPTIONAL_ADD_ONS }) as OptionalPartName[];
 
+/** The rule in us-east-1 exists only without the alarms on the trail. */
+const WITH_FORWARDING = changeStackFileSection(readTestStackFile("staging"), "logs", {
+  trail: { mode: "own", signInAlarms: false },
+});
+
 function turnOff(file: StackFile, names: readonly OptionalPartName[]): StackFile {
   const addOns = names.filter((name) => name in OPTIONAL_ADD_ONS).map((name) => [name, { enabled: false }]);
   const values = {
@@ -45,10 +50,11 @@ test("IRSA cannot be turned off under cert-manager", () => {
 test.each([...SWITCHED.map((name) => [name, [name]] as const), ["all of them", SWITCHED] as const])(
   "turning off %s removes only optional resources, changes no node, and has only suppressible findings",
   async (_, names) => {
-    const file = turnOff(readTestStackFile("staging"), names);
+    const hasForwarding = names.includes("sign-in-forwarding");
+    const file = turnOff(hasForwarding ? WITH_FORWARDING : readTestStackFile("staging"), names);
     const { plan } = validateAndPlanEnvironment(file);
     const [before, { withSecrets: judged }] = [
-      (await getRecordedEnvironment("staging")).withSecrets,
+      (await (hasForwarding ? recordStackFile(WITH_FORWARDING) : getRecordedEnvironment("staging"))).withSecrets,
       await recordStackFile(file),
     ];
     const left = judged.deployment.resources.filter(({ custom }) => custom);

@@ -93,8 +93,8 @@ describe("an allow", () => {
 
 test("ends its S3 replication as a replaced primary, and can be destroyed without the standby's data", () => {
   const file = join(project, "Pulumi.staging.yaml");
-  const protection = "$&    replacedBy: staging2\n    disposable: true\n";
-  writeFileSync(file, readFileSync(file, "utf8").replace("palisade:protection:\n", protection));
+  const protection = "  palisade:protection:\n    replacedBy: staging2\n    disposable: true\n$&";
+  writeFileSync(file, readFileSync(file, "utf8").replace("  palisade:tags:", protection));
   run("preview", "staging");
   const text = readFileSync(join(project, ".palisade", "staging", "state.json"), "utf8");
   const { resources = [] } = parseExportedState(text, "state.json").deployment;
