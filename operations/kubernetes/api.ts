@@ -1,7 +1,7 @@
 /**
  * Implements the few Kubernetes API requests that the Lambda functions and the commands need, without a client library.
  */
-import { request } from "node:https";
+import { type Agent, request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CertificateAndKey } from "../../pki/bundle";
 import type { HostAndPort } from "../reach";
@@ -21,10 +21,13 @@ export interface KubernetesApiConnection {
   readonly impersonatedNode?: string;
   /** If true, a request fails after five seconds even while its response is arriving. */
   readonly hasDeadline?: boolean;
+  /** Connections to reuse, for requests that are safe to send twice. Without it, each request opens a new one. */
+  readonly pool?: Agent | undefined;
 }
 
 const REQUEST_TIMEOUT_SECONDS = 5;
 const BUSY_RETRIES = 3;
+const CLOSED_CONNECTION_CODES = ["ECONNRESET", "EPIPE"];
 
 class NoAnswerError extends Error {}
 
@@ -64,7 +67,7 @@ export interface KubernetesNode {
 
 /** Returns the Kubernetes version of an API server, such as "v1.36.2", or undefined if the server isn't ready. */
 export async function readApiServerVersionIfReady(api: KubernetesApiConnection): Promise<string | undefined> {
-  const probe = { ...api, hasDeadline: true };
+  const probe = { ...api, hasDeadline: true, pool: undefined };
   const [ready, version] = await Promise.all([
     sendKubernetesRequest(probe, "GET", "/readyz"),
     sendKubernetesRequest(probe, "GET", "/version"),
@@ -186,18 +189,19 @@ export function hasReadyCondition({ status }: ObjectWithConditions): boolean {
 /**
  * Sends one request to the Kubernetes API, and returns the response's status and body, whatever the status is. Rejects
  * if the connection fails, or if nothing arrives for five seconds. A long response may take longer, because the
- * bastion's tunnel carries only about 1 MB a second.
+ * bastion's tunnel carries only about 1 MB a second. The wait for a free connection of the pool doesn't count.
  */
 export async function sendKubernetesRequest(
-  { server, name, authority, client, impersonatedNode, hasDeadline }: KubernetesApiConnection,
+  api: KubernetesApiConnection,
   method: string,
   path: string,
   body?: { readonly type: string; readonly content: object },
 ): Promise<{ readonly status: number; readonly text: string }> {
+  const { server, name, authority, client, impersonatedNode, hasDeadline, pool } = api;
   const payload = body && (Buffer.isBuffer(body.content) ? body.content : Buffer.from(JSON.stringify(body.content)));
   const timeout = new AbortController();
-  const timer = setTimeout(() => timeout.abort(), REQUEST_TIMEOUT_SECONDS * 1000);
-  return await new Promise<{ readonly status: number; readonly text: string }>((resolve, reject) => {
+  let timer: NodeJS.Timeout | undefined;
+  const answer = new Promise<{ readonly status: number; readonly text: string }>((resolve, reject) => {
     const options = {
       ...server,
       method,
@@ -206,7 +210,7 @@ export async function sendKubernetesRequest(
       cert: client.crt,
       key: client.key,
       servername: name,
-      agent: false,
+      agent: pool ?? false,
       headers: {
         // The content length is set explicitly, because Node.js sets none for DELETE. The API server would then ignore
         // the body and its preconditions.
@@ -230,12 +234,20 @@ export async function sendKubernetesRequest(
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => {
         chunks.push(chunk);
-        if (!hasDeadline) timer.refresh();
+        if (!hasDeadline) timer?.refresh();
       });
       response.on("error", fail);
       response.on("end", () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }));
     })
+      .on("socket", () => {
+        timer = setTimeout(() => timeout.abort(), REQUEST_TIMEOUT_SECONDS * 1000);
+      })
       .on("error", fail)
       .end(payload);
   }).finally(() => clearTimeout(timer));
+  return await answer.catch((error: NodeJS.ErrnoException) => {
+    if (pool === undefined || !CLOSED_CONNECTION_CODES.includes(error.code ?? "")) throw error;
+    // The server may close a kept connection at any time, and may have closed the pool's other connections too.
+    return sendKubernetesRequest({ ...api, pool: undefined }, method, path, body);
+  });
 }

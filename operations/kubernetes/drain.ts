@@ -8,9 +8,12 @@ import {
   listNodesWithAddress,
   sendKubernetesRequest,
 } from "./api";
+import { withConnectionPool } from "./connection-pool";
 import type { Pod } from "./pods";
 
 const PAUSE_MILLISECONDS = 1_000;
+/** Keeps the queue for a pool's connections short, so that the nodes of a batch share them and stop on time. */
+const PARALLEL_EVICTIONS_PER_NODE = 4;
 /** The status with which the API rejects an eviction that a PodDisruptionBudget doesn't allow at the moment. */
 const TOO_MANY_REQUESTS = 429;
 /** The statuses of an eviction whose pod is gone, or has been replaced by one with the same name. */
@@ -104,28 +107,26 @@ export async function drainNodeAtAddress(
   const node = selectNewestNode(await listNodesWithAddress(api, address));
   if (node === undefined) return [];
   await cordon(api, node.name);
-  return evictPods(api, node, end, isSelected);
+  return await withConnectionPool((pool) => evictPods({ ...api, pool }, node, end, isSelected));
 }
 
-/** Evicts the pods of a cordoned node in the same way. `runRound` may delay each round of listing and evicting them. */
+/** Evicts the pods of a cordoned node in the same way. */
 export async function evictPods(
   api: KubernetesApiConnection,
   node: Pick<NodeDrainStatus, "name" | "drainingSince">,
   end: number,
   isSelected: (pod: Pod) => boolean = () => true,
-  runRound = (round: () => Promise<readonly string[] | undefined>) => round(),
 ): Promise<readonly string[]> {
-  const evictOrFinish = async (): Promise<readonly string[] | undefined> => {
+  for (;;) {
     const pods = (await listPodsToEvict(api, node.name, node.drainingSince)).filter(isSelected);
     if (pods.length === 0 || Date.now() >= end) return pods.map(({ metadata }) => formatPodName(metadata));
-    await Promise.all(
-      pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined).map((pod) => evict(api, pod)),
-    );
-    return undefined;
-  };
-  for (;;) {
-    const remainingPods = await runRound(evictOrFinish);
-    if (remainingPods !== undefined) return remainingPods;
+    const waiting = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined).values();
+    const errors: unknown[] = [];
+    const evictWaitingPods = async (): Promise<void> => {
+      for (const pod of waiting) if (Date.now() < end) await evict(api, pod).catch((error) => errors.push(error));
+    };
+    await Promise.all(Array.from({ length: PARALLEL_EVICTIONS_PER_NODE }, evictWaitingPods));
+    if (errors.length > 0) throw errors[0];
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MILLISECONDS));
   }
 }

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { RequestListener } from "node:http";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { readNodeMetadataFromTalos, restoreMetadataOfWorkers } from "../../operations/incidents/rebuild-node-metadata";
@@ -11,6 +11,8 @@ import {
   readApiServerVersionIfReady,
   sendKubernetesRequest,
 } from "../../operations/kubernetes/api";
+import { MAX_POOLED_CONNECTIONS, withConnectionPool } from "../../operations/kubernetes/connection-pool";
+import { drainNodeAtAddress } from "../../operations/kubernetes/drain";
 import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { issueTestServerCertificate } from "../support/operations/certificates";
 
@@ -97,6 +99,54 @@ test("a server that stays busy is an error", async () => {
   await expect(listAfter(Number.POSITIVE_INFINITY)).rejects.toThrow("failed with status 429");
 });
 
+describe("a pool of connections", () => {
+  test("serves a whole drain, and is closed after it", async () => {
+    const node = { metadata: { name: "a" }, status: { addresses: [{ type: "InternalIP", address: "10.0.0.1" }] } };
+    const pods = new Set(Array.from({ length: 110 }, (_, index) => `pod${index}`));
+    const sockets = new Set<Socket>();
+    const answer: RequestListener = ({ url = "", socket }, response) => {
+      if (url.includes("pods")) sockets.add(socket);
+      pods.delete(url.split("/").at(-2) ?? "");
+      const items = [...pods].map((name) => ({ metadata: { name, namespace: "shop" }, spec: {}, status: {} }));
+      response.end(JSON.stringify({ items: url.includes("pods") ? items : [node] }));
+    };
+    await withServer(answer, async (api) => {
+      expect(await drainNodeAtAddress(api, "10.0.0.1", Date.now() + 20_000)).toEqual([]);
+      await sleep(500);
+      expect([...sockets].map(({ destroyed }) => destroyed)).toEqual([true, true, true, true]);
+    });
+  });
+
+  test("isn't used by a health check", async () => {
+    const sockets = new Set<Socket>();
+    const answer: RequestListener = ({ socket }, response) => {
+      sockets.add(socket);
+      response.end("{}");
+    };
+    await withServer(answer, (api) =>
+      withConnectionPool(async (pool) => {
+        await sendKubernetesRequest({ ...api, pool }, "GET", "/");
+        await readApiServerVersionIfReady({ ...api, pool });
+      }),
+    );
+    expect(sockets.size).toBe(3);
+  });
+
+  test("repeats a request on a new connection if the server closes a kept one", async () => {
+    const sockets = new Set<Socket>();
+    const answer: RequestListener = ({ socket }, response) => {
+      if (sockets.has(socket)) socket.destroy();
+      else response.end(String(sockets.add(socket).size));
+    };
+    const answers = await withServer(answer, (api) =>
+      withConnectionPool((pool) =>
+        Promise.all(Array.from({ length: 50 }, () => sendKubernetesRequest({ ...api, pool }, "POST", "/"))),
+      ),
+    );
+    expect(new Set(answers.map(({ text }) => text)).size).toBe(50);
+  });
+});
+
 describe("the time limit of five seconds", () => {
   beforeEach(() => {
     const start = setTimeout;
@@ -121,6 +171,21 @@ describe("the time limit of five seconds", () => {
 
   test("doesn't end a response that keeps arriving", async () => {
     expect(await withServer(trickle, (api) => listKubernetesObjects(api, "/api/v1/nodes"))).toEqual([{}]);
+  });
+
+  test("doesn't include the wait for one of a pool's connections", async () => {
+    const sockets = new Set<Socket>();
+    const answer: RequestListener = async ({ socket }, response) => {
+      sockets.add(socket);
+      response.end(await sleep(50, "{}"));
+    };
+    const answers = await withServer(answer, (api) =>
+      withConnectionPool((pool) =>
+        Promise.all(Array.from({ length: 500 }, () => sendKubernetesRequest({ ...api, pool }, "POST", "/"))),
+      ),
+    );
+    expect(answers.filter(({ status }) => status === 200)).toHaveLength(500);
+    expect(sockets.size).toBe(MAX_POOLED_CONNECTIONS);
   });
 
   test("is a deadline for a health check", async () => {

@@ -2,13 +2,26 @@
 
 export const MINUTE = 60_000;
 
-let waiters: { readonly at: number; readonly wake: () => void }[] = [];
+interface Waiter {
+  readonly at: number;
+  readonly wake: () => void;
+  isCanceled: boolean;
+}
+
+let waiters: Waiter[] = [];
 
 export function sleep(milliseconds: number): Promise<void> {
-  return new Promise((wake) => {
-    const at = Date.now() + milliseconds;
-    waiters.splice(waiters.findLastIndex((one) => one.at <= at) + 1, 0, { at, wake });
-  });
+  return new Promise((wake) => void schedule(wake, milliseconds));
+}
+
+function schedule(wake: () => void, milliseconds: number): Waiter {
+  const waiter = { at: Date.now() + milliseconds, wake, isCanceled: false };
+  waiters.splice(waiters.findLastIndex(({ at }) => at <= waiter.at) + 1, 0, waiter);
+  return waiter;
+}
+
+function cancel(waiter: Waiter | undefined): void {
+  if (waiter !== undefined) waiter.isCanceled = true;
 }
 
 /** Starts at the same time in every scenario, and advances whenever everything waits. */
@@ -16,8 +29,8 @@ export async function runInSimulatedTime(
   scenario: () => Promise<void>,
   setTime = (time: number): void => jest.setSystemTime(time),
 ): Promise<void> {
-  const original = globalThis.setTimeout;
-  Object.assign(globalThis, { setTimeout: (wake: () => void, delay: number) => void sleep(delay).then(wake) });
+  const originals = { setTimeout, clearTimeout };
+  Object.assign(globalThis, { setTimeout: schedule, clearTimeout: cancel });
   setTime(Date.parse("2030-01-01"));
   waiters = [];
   let isOver = false;
@@ -29,13 +42,14 @@ export async function runInSimulatedTime(
     for (;;) {
       await new Promise(setImmediate);
       if (isOver) return await work;
+      while (waiters[0]?.isCanceled) waiters.shift();
       const next = waiters.shift();
       if (next === undefined) throw new Error("a command waits for something that never happens");
       setTime(next.at);
       next.wake();
     }
   } finally {
-    Object.assign(globalThis, { setTimeout: original });
+    Object.assign(globalThis, originals);
   }
 }
 

@@ -3,7 +3,7 @@
  * Auto Scaling, the load balancer, Kubernetes and Lambda's triggers are simulated, and so are all their times.
  */
 import { EventEmitter } from "node:events";
-import https from "node:https";
+import https, { type Agent } from "node:https";
 import timers from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import type { KubernetesApiConnection } from "../../operations/kubernetes/api";
@@ -36,6 +36,11 @@ type Work = (target: ClusterTarget, dependencies: ReconcileDependencies, groups:
 /** Runs a call of one invocation after its latency. It never returns once the invocation has crashed. */
 type Call = <T>(effect: () => T, milliseconds?: number) => Promise<T>;
 
+interface Request extends Record<"method" | "path" | "servername", string> {
+  readonly agent: Agent | false;
+  readonly signal: AbortSignal;
+}
+
 export class SimulatedRollout {
   readonly fleet: SimulatedFleet;
   /** The errors that the BlockedDrains metric has counted. */
@@ -45,6 +50,8 @@ export class SimulatedRollout {
   minutes = 0;
   readonly #options: RolloutOptions;
   readonly #calls = new Map<string, Call>();
+  /** How many connections of each pool are in use, and the requests that wait for one. */
+  readonly #pools = new WeakMap<Agent, { used: number; readonly waiting: (() => void)[] }>();
   #evictions = 0;
 
   private constructor(options: RolloutOptions) {
@@ -134,7 +141,7 @@ export class SimulatedRollout {
     let count = 0;
     const call: Call = async (effect, milliseconds = CALL_MILLISECONDS) => {
       await pause?.(count++);
-      await sleep(milliseconds);
+      if (milliseconds > 0) await sleep(milliseconds);
       return effect();
     };
     const name = String(this.#calls.size);
@@ -166,25 +173,40 @@ export class SimulatedRollout {
   }
 
   /** Stands in for `https.request`. The server name tells which invocation calls. */
-  #request(
-    { method, path, servername }: Record<"method" | "path" | "servername", string>,
-    respond: (response: EventEmitter) => void,
-  ): object {
+  #request({ method, path, servername, agent, signal }: Request, respond: (response: EventEmitter) => void): object {
+    const request = new EventEmitter();
     const end = async (payload?: Buffer): Promise<void> => {
       const { kubernetes } = this.fleet;
+      const release = await this.#takeConnection(agent);
+      signal.addEventListener("abort", () => request.emit("error", signal.reason));
       const evictions = Number(path.endsWith("/eviction"));
       this.#evictions += evictions;
       this.mostEvictions = Math.max(this.mostEvictions, this.#evictions);
       const latency = CALL_MILLISECONDS + (path === "/api/v1/nodes" ? NODE_MILLISECONDS * kubernetes.nodes.size : 0);
-      const answer = () => kubernetes.answer(method, path, JSON.parse(String(payload ?? "{}")));
-      const [statusCode, body] = await (this.#calls.get(servername) as Call)(answer, latency);
+      // The deadline starts after any stall of the invocation, because a frozen function's timers don't run.
+      await (this.#calls.get(servername) as Call)(() => request.emit("socket"), 0);
+      await sleep(latency);
+      const [statusCode, body] = kubernetes.answer(method, path, JSON.parse(String(payload ?? "{}")));
       this.#evictions -= evictions;
+      release();
       const response = Object.assign(new EventEmitter(), { statusCode });
       respond(response);
       response.emit("data", Buffer.from(JSON.stringify(body ?? {})));
       response.emit("end");
     };
-    return { on: () => ({ end }) };
+    return Object.assign(request, { end });
+  }
+
+  /** Waits for a free connection, and returns the function that frees it. */
+  async #takeConnection(agent: Agent | false): Promise<() => void> {
+    if (agent === false) return () => {};
+    const pool = this.#pools.get(agent) ?? { used: 0, waiting: [] };
+    this.#pools.set(agent, pool);
+    if (pool.used++ >= agent.maxSockets) await new Promise<void>((take) => pool.waiting.push(take));
+    return () => {
+      pool.used--;
+      pool.waiting.shift()?.();
+    };
   }
 }
 

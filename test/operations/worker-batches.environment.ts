@@ -1,5 +1,6 @@
 /** The safety rules of a rollout in batches, with the real `reconcile` code on simulated groups and a fake clock. */
 import { estimateRolloutMinutes } from "../../model/change/rollout-time";
+import { MAX_POOLED_CONNECTIONS } from "../../operations/kubernetes/connection-pool";
 import { MINUTE, sleep } from "./simulated-clock";
 import type { Application } from "./simulated-kubernetes";
 import { type RolloutOptions, SimulatedRollout } from "./simulated-rollout";
@@ -175,8 +176,7 @@ test("100 workers take about as long as the comment estimates", async () => {
   const applications = [{ name: "web", replicas: 500, maxUnavailable: 20 }];
   const rollout = await roll({ pools: [{ ...GENERAL, size: 100 }], applications, waitsForHook: false });
   expectComplete(rollout);
-  // The evictions under way are those of one node, and not those of the whole batch.
-  expect(rollout.mostEvictions).toBeLessThan(15);
+  expect(rollout.mostEvictions).toBeLessThanOrEqual(MAX_POOLED_CONNECTIONS);
   const groups = rollout.fleet.groups.map(({ zone, size }) => ({ zone, size, max: size, surge: 25 }));
   expect(rollout.minutes).toBeLessThan(1.5 * estimateRolloutMinutes(groups, "size"));
 });
