@@ -18,6 +18,8 @@ const PARALLEL_EVICTIONS_PER_NODE = 4;
 const TOO_MANY_REQUESTS = 429;
 /** The statuses of an eviction whose pod is gone, or has been replaced by one with the same name. */
 const POD_GONE = [404, 409];
+/** Only the message tells this refusal from other errors (Kubernetes' pkg/registry/core/pod/storage/eviction.go). */
+const SEVERAL_BUDGETS_MESSAGE = "more than one PodDisruptionBudget";
 
 /** How long a worker must be NotReady to count as dead. By default, Kubernetes evicts its pods after as long. */
 export const DEAD_NODE_MINUTES = 5;
@@ -212,10 +214,16 @@ async function evict(api: KubernetesApiConnection, { metadata }: Pod): Promise<v
   const { name, namespace, uid } = metadata;
   // Without the UID, a late request could evict the successor of a StatefulSet's pod from another node.
   const deleteOptions = { preconditions: { uid } };
-  const { status } = await sendKubernetesRequest(api, "POST", `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, {
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`;
+  const { status, text } = await sendKubernetesRequest(api, "POST", path, {
     type: "application/json",
     content: { apiVersion: "policy/v1", kind: "Eviction", metadata: { name, namespace }, deleteOptions },
   });
+  if (status === 500 && text.includes(SEVERAL_BUDGETS_MESSAGE)) {
+    throw new Error(
+      `cannot evict ${formatPodName(metadata)}, because more than one PodDisruptionBudget selects it; delete all but one, or change their selectors`,
+    );
+  }
   if (status >= 400 && !POD_GONE.includes(status) && status !== TOO_MANY_REQUESTS) {
     throw new Error(`evicting ${formatPodName(metadata)} failed with status ${status}`);
   }

@@ -12,7 +12,8 @@ import {
   sendKubernetesRequest,
 } from "../../operations/kubernetes/api";
 import { MAX_POOLED_CONNECTIONS, withConnectionPool } from "../../operations/kubernetes/connection-pool";
-import { drainNodeAtAddress } from "../../operations/kubernetes/drain";
+import { listBlockingBudgets } from "../../operations/kubernetes/disruption-budgets";
+import { drainNodeAtAddress, evictPods } from "../../operations/kubernetes/drain";
 import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { issueTestServerCertificate } from "../support/operations/certificates";
 
@@ -97,6 +98,41 @@ test("a list is repeated after status 429", async () => {
 
 test("a server that stays busy is an error", async () => {
   await expect(listAfter(Number.POSITIVE_INFINITY)).rejects.toThrow("failed with status 429");
+});
+
+describe("two PodDisruptionBudgets on one pod", () => {
+  test("are named by a drain, which still evicts the other pods", async () => {
+    const names = ["web-0", "web-1", "web-2", "web-3", "web-4", "free"];
+    const items = names.map((name) => ({ metadata: { name, namespace: "shop" }, spec: {}, status: {} }));
+    const message = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.";
+    const evicted: string[] = [];
+    const answer: RequestListener = ({ method, url = "" }, response) => {
+      if (url.includes("/web-")) return void response.writeHead(500).end(JSON.stringify({ message, code: 500 }));
+      if (method === "POST") evicted.push(url);
+      response.end(JSON.stringify({ items }));
+    };
+    await expect(
+      withServer(answer, (api) => evictPods(api, { name: "a", drainingSince: 0 }, Date.now() + 20_000)),
+    ).rejects.toThrow(/^cannot evict shop\/web-\d, because more than one PodDisruptionBudget selects it/);
+    expect(evicted).toEqual(["/api/v1/namespaces/shop/pods/free/eviction"]);
+  });
+
+  test.each([
+    ["some of the labels", "shop", { matchLabels: { app: "web" } }, ["shop/chart (team selects its pods too)"]],
+    ["every pod", "shop", {}, ["shop/chart (team selects its pods too)"]],
+    ["another value", "shop", { matchLabels: { app: "db" } }, []],
+    ["an expression", "shop", { matchExpressions: [{ key: "db", operator: "Exists" }] }, []],
+    ["another namespace", "blog", {}, []],
+  ])("are looked for before a drain, if the second selects %s", async (_, namespace, selector, expected) => {
+    const status = { expectedPods: 2, disruptionsAllowed: 1 };
+    const matchLabels = { app: "web", release: "one" };
+    const items = [
+      { metadata: { namespace: "shop", name: "chart" }, spec: { selector: { matchLabels } }, status },
+      { metadata: { namespace, name: "team" }, spec: { selector }, status },
+    ];
+    const answer: RequestListener = (_, response) => void response.end(JSON.stringify({ items }));
+    expect(await withServer(answer, listBlockingBudgets)).toEqual(expected);
+  });
 });
 
 describe("a pool of connections", () => {

@@ -96,6 +96,14 @@ test("after 30 minutes the refresh is cancelled and the alarm fires, and the pod
   expect(await hasPod()).toBe(true);
 });
 
+test("a second budget on the pod is named as the cause", async () => {
+  await cluster.kubectl(["create", "poddisruptionbudget", "two", "--selector=app=one", "--max-unavailable=1"]);
+  const result = await pass().finally(() => cluster.kubectl(["delete", "poddisruptionbudget", "two"]));
+  const cause = expect.stringMatching(/cannot evict default\/one-.*more than one PodDisruptionBudget selects it/);
+  expect(result).toMatchObject({ errors: expect.arrayContaining([cause]) });
+  expect(await hasPod()).toBe(true);
+});
+
 test("may go when its pods have left", async () => {
   await cluster.kubectl(["delete", "poddisruptionbudget", "one"]);
   await pass();
