@@ -66,9 +66,12 @@ export class AwsTargetGroups implements TargetGroupsClient {
     this.#client = createClient(ElasticLoadBalancingV2Client, { region });
   }
 
-  async list(): Promise<readonly TargetGroupHealth[]> {
-    const arns = await Promise.all(this.#names.map((name) => this.#find(name)));
-    return await Promise.all(arns.flat().map((arn) => this.#describe(arn)));
+  async list(arns?: readonly string[], id?: string): Promise<readonly TargetGroupHealth[]> {
+    // An ARN ends in "targetgroup/<name>/<ID>".
+    const selected =
+      arns?.filter((arn) => this.#names.includes(arn.split("/")[1] ?? "")) ??
+      (await Promise.all(this.#names.map((name) => this.#find(name)))).flat();
+    return (await Promise.all(selected.map((arn) => this.#describe(arn, id)))).flat();
   }
 
   async register(arn: string, Id: string): Promise<void> {
@@ -89,28 +92,30 @@ export class AwsTargetGroups implements TargetGroupsClient {
    * Returns the ARN of the target group with this name, or an empty list if there is none. Nodes are created without
    * waiting for the load balancers, so a target group may not exist yet.
    */
-  #find(name: string): Promise<readonly string[]> {
-    return callAwsWithErrorContext("find-targets", undefined, "elasticloadbalancing:DescribeTargetGroups", async () => {
-      try {
-        const { TargetGroups = [] } = await this.#client.send(new DescribeTargetGroupsCommand({ Names: [name] }));
-        return TargetGroups.flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []);
-      } catch (error) {
-        if (getErrorName(error).startsWith("TargetGroupNotFound")) return [];
-        throw error;
-      }
-    });
+  async #find(name: string): Promise<readonly string[]> {
+    const command = new DescribeTargetGroupsCommand({ Names: [name] });
+    const found = await readIfExists("DescribeTargetGroups", () => this.#client.send(command));
+    return found?.TargetGroups?.flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []) ?? [];
   }
 
-  async #describe(arn: string): Promise<TargetGroupHealth> {
-    const { TargetHealthDescriptions: all = [] } = await callAwsWithErrorContext(
-      "find-targets",
-      undefined,
-      "elasticloadbalancing:DescribeTargetHealth",
-      () => this.#client.send(new DescribeTargetHealthCommand({ TargetGroupArn: arn })),
-    );
-    const entries = all
+  /** Returns an empty list for a deleted target group, which an Auto Scaling group may still list as attached. */
+  async #describe(arn: string, Id: string | undefined): Promise<readonly TargetGroupHealth[]> {
+    const Targets = Id === undefined ? undefined : [{ Id, Port: this.#port }];
+    const command = new DescribeTargetHealthCommand({ TargetGroupArn: arn, Targets });
+    const found = await readIfExists("DescribeTargetHealth", () => this.#client.send(command));
+    if (found === undefined) return [];
+    const entries = (found.TargetHealthDescriptions ?? [])
       .filter(({ TargetHealth }) => TargetHealth?.Reason !== "Target.NotRegistered")
       .map(({ Target, TargetHealth }) => [Target?.Id ?? "", TargetHealth?.State ?? "unavailable"] as const);
-    return { arn, states: Object.fromEntries(entries) };
+    return [{ arn, states: Object.fromEntries(entries) }];
   }
+}
+
+function readIfExists<T>(action: string, read: () => Promise<T>): Promise<T | undefined> {
+  return callAwsWithErrorContext("find-targets", undefined, `elasticloadbalancing:${action}`, () =>
+    read().catch((error: unknown) => {
+      if (getErrorName(error).startsWith("TargetGroupNotFound")) return undefined;
+      throw error;
+    }),
+  );
 }

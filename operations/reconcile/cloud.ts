@@ -49,7 +49,8 @@ export interface TargetGroupHealth {
  * that of a worker is its instance ID.
  */
 export interface TargetGroupsClient {
-  list(): Promise<readonly TargetGroupHealth[]>;
+  /** Lists the groups that exist. `arns` selects among them without a lookup by name, and `id` selects one target. */
+  list(arns?: readonly string[], id?: string): Promise<readonly TargetGroupHealth[]>;
   register(arn: string, id: string): Promise<void>;
   deregister(arn: string, id: string): Promise<void>;
 }

@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/cluster-target";
 import { getEc2PrivateDnsDomain } from "../../model/names";
 import { loadX509Library } from "../../pki/x509-library";
+import type { KubernetesMetadata } from "../kubernetes/api";
 import { type BootstrapTokens, CSR_AUTO_APPROVED_GROUP } from "../kubernetes/credentials";
 import type { WorkerInstance } from "./cloud";
 
@@ -15,7 +16,7 @@ export const KUBELET_SERVING_SIGNER = "kubernetes.io/kubelet-serving";
 
 /** The fields of a Kubernetes CertificateSigningRequest that the decision needs. */
 export interface CertificateSigningRequest {
-  readonly metadata: { readonly name: string; readonly creationTimestamp: string };
+  readonly metadata: KubernetesMetadata;
   /** The request and its requester. The API server, not the requester, sets `username` and `groups`. */
   readonly spec: {
     readonly signerName: string;
@@ -52,8 +53,7 @@ export function decideCsrApproval(
   context: CsrDecisionContext,
 ): "Approved" | "Denied" | undefined {
   const isFrom = (role: "controlPlane" | "worker"): boolean => isBootstrapUser(spec.username, role, context.tokens);
-  const getName = (address: string): string =>
-    `ip-${address.replaceAll(".", "-")}.${getEc2PrivateDnsDomain(context.region)}`;
+  const getName = (address: string): string => getNodeName(address, context.region);
   if (spec.signerName === KUBELET_SERVING_SIGNER) {
     const names = context.controlPlanes.map(({ address }) => getName(address));
     return names.some((name) => spec.username === `system:node:${name}`) ? "Approved" : undefined;
@@ -78,6 +78,11 @@ export function decideCsrApproval(
     isSinceLaunch(node?.metadata.creationTimestamp) ||
     node?.status?.conditions?.some(({ lastHeartbeatTime }) => isSinceLaunch(lastHeartbeatTime));
   return isSinceLaunch(metadata.creationTimestamp) && !hasJoined ? "Approved" : undefined;
+}
+
+/** Returns the only name for which the kubelet at an IP address gets a certificate. */
+export function getNodeName(address: string, region: string): string {
+  return `ip-${address.replaceAll(".", "-")}.${getEc2PrivateDnsDomain(region)}`;
 }
 
 /**

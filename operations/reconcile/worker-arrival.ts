@@ -14,9 +14,18 @@ import {
   WORKER_READY_TIMEOUT_SECONDS,
 } from "../../model/control-plane/cluster-target";
 import { EBS_CSI_DRIVER_NAME } from "../../model/kubernetes/volume-classes";
-import { getNodeInternalIp, hasReadyCondition, type KubernetesNode, listKubernetesNodes } from "../kubernetes/api";
+import {
+  findKubernetesObject,
+  getNodeApiPath,
+  getNodeInternalIp,
+  type KubernetesApiConnection,
+  hasReadyCondition,
+  type KubernetesNode,
+  listKubernetesNodes,
+} from "../kubernetes/api";
 import { formatErrorMessage, StepError } from "../step-error";
 import type { TargetGroupsClient, WorkerInstance } from "./cloud";
+import { getNodeName } from "./csr-decision";
 import { reconcileTokensAndCsrs } from "./identities";
 import { ClusterSession, type ReconcileDependencies } from "./session";
 import {
@@ -44,6 +53,17 @@ export const GATEWAY_WARM_UP_SECONDS = 60;
 const VOLUME_PLUGIN_SECONDS = 300;
 /** The Node annotation in which the kubelet lists the CSI drivers that have registered with it (nodeinfomanager.go). */
 const CSI_DRIVERS_ANNOTATION = "csi.volume.kubernetes.io/nodeid";
+const VOLUME_PLUGIN_PATH = "/apis/apps/v1/namespaces/kube-system/daemonsets/ebs-csi-node";
+
+/** What a Ready worker still waits for. */
+interface Wait {
+  readonly reason: string;
+  /**
+   * Returns whether the wait goes on, from the worker's own Node or target alone. Each worker of a batch polls, so
+   * reading all instances and targets each time would grow with the square of the pool.
+   */
+  readonly lasts?: (node: KubernetesNode) => boolean | Promise<boolean>;
+}
 
 /**
  * Waits until a new worker is ready, and then completes its launch lifecycle hook. Throws a `StepError` if the worker
@@ -54,13 +74,27 @@ export async function completeLaunchHookWhenReady(
   target: ClusterTarget,
   dependencies: ReconcileDependencies,
   seconds: number,
-  client?: WorkerGroupsClient,
+  client = createWorkerGroupsClient(target),
 ): Promise<void> {
   const end = Date.now() + seconds * 1000;
-  const workers = await dependencies.cloud.workers(instanceId);
-  if (workers.length === 0) return;
+  const [worker] = await dependencies.cloud.workers(instanceId);
+  if (worker === undefined) return;
   const session = await ClusterSession.open(target, dependencies);
-  while ((await admitReadyWorkers(workers, session, client)) === 0) {
+  const path = getNodeApiPath(getNodeName(worker.address, target.region));
+  let wait: Wait | undefined;
+  const tryToAdmit = async (): Promise<boolean> => {
+    const api = await session.readyKubernetes();
+    if (api === undefined) return false;
+    const node = await findKubernetesObject<KubernetesNode>(api, path);
+    if (node === undefined || !hasReadyCondition(node)) {
+      await reconcileTokensAndCsrs(session, api, worker);
+      return false;
+    }
+    if (await wait?.lasts?.(node)) return false;
+    wait = await admitUnlessWaiting(session, api, client, worker, node);
+    return wait === undefined;
+  };
+  while (!(await tryToAdmit().catch((error: unknown) => logFailure(session, error, instanceId)))) {
     if (Date.now() >= end) {
       throw new StepError(
         "admit",
@@ -80,63 +114,70 @@ export async function completeLaunchHookWhenReady(
 export async function completeLaunchHooksOfReadyWorkers(
   target: ClusterTarget,
   dependencies: ReconcileDependencies,
-  client?: WorkerGroupsClient,
+  client = createWorkerGroupsClient(target),
 ): Promise<void> {
   const since = Date.now() - WORKER_READY_TIMEOUT_SECONDS * 1000;
   const workers = (await dependencies.cloud.workers()).filter(({ launched }) => launched.getTime() > since);
-  if (workers.length > 0) await admitReadyWorkers(workers, await ClusterSession.open(target, dependencies), client);
-}
-
-/** Completes the launch lifecycle hook of each given worker that is ready, and returns the number of those workers. */
-async function admitReadyWorkers(
-  workers: readonly WorkerInstance[],
-  session: ClusterSession,
-  client = createWorkerGroupsClient(session.target),
-): Promise<number> {
+  if (workers.length === 0) return;
+  const session = await ClusterSession.open(target, dependencies);
   const api = await session.readyKubernetes();
-  if (api !== undefined) {
-    await reconcileTokensAndCsrs(session, api).catch(({ message }: StepError) =>
-      session.log({ step: "admit", what: "failed", reason: message }),
-    );
-  }
-  const nodes = api === undefined ? [] : await listKubernetesNodes(api).catch(() => []);
-  const byAddress = new Map(nodes.filter(hasReadyCondition).map((node) => [getNodeInternalIp(node), node]));
-  const { gateways, list } = client;
-  let groups: readonly WorkerGroup[] | undefined;
-  let count = 0;
+  if (api === undefined) return;
+  await reconcileTokensAndCsrs(session, api).catch((error: unknown) => logFailure(session, error));
+  const nodes = (await listKubernetesNodes(api)).filter(hasReadyCondition);
+  const byAddress = new Map(nodes.map((node) => [getNodeInternalIp(node), node]));
+  let groups: Promise<readonly WorkerGroup[]> | undefined;
+  const list = (): Promise<readonly WorkerGroup[]> => {
+    groups ??= client.list();
+    return groups;
+  };
   for (const worker of workers) {
     const node = byAddress.get(worker.address);
-    if (node === undefined) continue;
-    groups ??= await list();
-    const group = groups.find(({ name }) => name === worker.group);
-    const reason = awaitsVolumePlugin(node, nodes)
-      ? "the EBS plugin has not registered"
-      : await joinGateways(gateways, group, worker, node).catch(formatErrorMessage);
-    if (reason === undefined) {
-      await session.cloud.admit(worker);
-      count++;
-    }
-    session.log({ step: "admit", what: reason === undefined ? "done" : "waits", instance: worker.id, reason });
+    if (node !== undefined) await admitUnlessWaiting(session, api, { ...client, list }, worker, node);
   }
-  return count;
+}
+
+function logFailure(session: ClusterSession, error: unknown, instance?: string): void {
+  session.log({ step: "admit", what: "failed", instance, reason: formatErrorMessage(error) });
+}
+
+/** Completes the launch lifecycle hook of a Ready worker, or returns what it still waits for. */
+async function admitUnlessWaiting(
+  session: ClusterSession,
+  api: KubernetesApiConnection,
+  { gateways, list }: WorkerGroupsClient,
+  worker: WorkerInstance,
+  node: KubernetesNode,
+): Promise<Wait | undefined> {
+  const findWait = async (): Promise<Wait | undefined> => {
+    if (await awaitsVolumePlugin(api, node)) return { reason: "the EBS plugin has not registered" };
+    const group = (await list()).find(({ name }) => name === worker.group);
+    return await joinGateways(gateways, group, worker, node);
+  };
+  const wait = await findWait().catch((error: unknown): Wait => ({ reason: formatErrorMessage(error) }));
+  if (wait === undefined) await session.cloud.admit(worker);
+  session.log({ step: "admit", what: wait ? "waits" : "done", instance: worker.id, reason: wait?.reason });
+  return wait;
 }
 
 /**
  * Returns whether a new node's launch lifecycle hook must wait until the EBS CSI plugin has registered on the node.
  * Without this wait, a database pod that was drained from an old node would be stuck on the new node, which can't mount
- * the pod's volume yet. There is no wait if no node of the cluster has the plugin, and the wait ends after
+ * the pod's volume yet. There is no wait if no node of the cluster runs the plugin, and the wait ends after
  * `VOLUME_PLUGIN_SECONDS`.
  */
-function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode[]): boolean {
-  const hasPlugin = ({ metadata }: KubernetesNode): boolean =>
-    metadata.annotations?.[CSI_DRIVERS_ANNOTATION]?.includes(`"${EBS_CSI_DRIVER_NAME}"`) === true;
-  return !hasPlugin(node) && nodes.some(hasPlugin) && !isReadyFor(node, VOLUME_PLUGIN_SECONDS);
+async function awaitsVolumePlugin(api: KubernetesApiConnection, node: KubernetesNode): Promise<boolean> {
+  const hasPlugin = node.metadata.annotations?.[CSI_DRIVERS_ANNOTATION]?.includes(`"${EBS_CSI_DRIVER_NAME}"`);
+  if (hasPlugin || isReadyFor(node, VOLUME_PLUGIN_SECONDS)) return false;
+  const plugin = await findKubernetesObject<{ readonly status?: { readonly numberReady?: number } }>(
+    api,
+    VOLUME_PLUGIN_PATH,
+  );
+  return (plugin?.status?.numberReady ?? 0) > 0;
 }
 
 /**
  * Registers a new worker in its gateways' target groups, because Auto Scaling would register it only after the launch
- * lifecycle hook has completed. Returns a description of what the worker still waits for, or undefined if it waits for
- * nothing.
+ * lifecycle hook has completed. Returns what the worker still waits for, if anything.
  *
  * The worker doesn't wait to become healthy in a target group whose other targets are all unhealthy, because that
  * gateway may be new, lack its certificate or be down. It still warms up: after a change of the health check, those
@@ -147,7 +188,7 @@ async function joinGateways(
   group: WorkerGroup | undefined,
   { id }: WorkerInstance,
   node: KubernetesNode,
-): Promise<string | undefined> {
+): Promise<Wait | undefined> {
   // Only instances that wait in the launch lifecycle hook are registered in the target groups. A recently launched
   // instance may already be terminating, and must then stay deregistered.
   if (!group?.arriving.includes(id)) return undefined;
@@ -155,12 +196,17 @@ async function joinGateways(
     ({ states }) => states[id] !== "healthy",
   );
   if (unjoined.length === 0) return undefined;
-  if (!isReadyFor(node, GATEWAY_WARM_UP_SECONDS))
-    return `the node and Cilium have not been ready for ${GATEWAY_WARM_UP_SECONDS} s`;
+  const warmsUp = (current: KubernetesNode): boolean => !isReadyFor(current, GATEWAY_WARM_UP_SECONDS);
+  if (warmsUp(node))
+    return { reason: `the node and Cilium have not been ready for ${GATEWAY_WARM_UP_SECONDS} s`, lasts: warmsUp };
   const pendingGroups = unjoined.filter((targetGroup) => hasOtherHealthyNode(targetGroup, id));
   if (pendingGroups.length === 0) return undefined;
   for (const { arn, states } of pendingGroups) if (states[id] === undefined) await gateways.register(arn, id);
-  return pendingGroups.map(({ arn, states }) => `${states[id] ?? "initial"} in ${arn}`).join(", ");
+  const arns = pendingGroups.map(({ arn }) => arn);
+  return {
+    reason: pendingGroups.map(({ arn, states }) => `${states[id] ?? "initial"} in ${arn}`).join(", "),
+    lasts: async () => (await gateways.list(arns, id)).some(({ states }) => states[id] !== "healthy"),
+  };
 }
 
 /**

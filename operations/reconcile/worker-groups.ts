@@ -138,10 +138,8 @@ export async function listTargetGroupsWithOtherNode(
   group: WorkerGroup | undefined,
   instance: string,
 ): Promise<readonly TargetGroupHealth[]> {
-  if (group === undefined || group.targetGroupArns.length === 0) return [];
-  return (await gateways.list()).filter(
-    ({ arn, states }) => group.targetGroupArns.includes(arn) && Object.keys(states).some((id) => id !== instance),
-  );
+  const targetGroups = await gateways.list(group?.targetGroupArns ?? []);
+  return targetGroups.filter(({ states }) => Object.keys(states).some((id) => id !== instance));
 }
 
 /** Returns whether a target group has a healthy target other than `instance`. */

@@ -87,6 +87,11 @@ export class SimulatedKubernetes {
   answer(method: string, path: string, body: Body): Answer {
     const match = (request: RegExp): string | undefined => request.exec(`${method} ${decodeURIComponent(path)}`)?.[1];
     if (match(/^GET \/api\/v1\/(nodes)$/)) return [200, { items: [...this.nodes.values()].map(toNodeObject) }];
+    // A simulated node's name also serves as its address.
+    const read = match(/^GET \/api\/v1\/nodes\/ip-([^.]+)\./);
+    const found = this.nodes.get(read ?? "");
+    if (read) return found === undefined ? [404] : [200, toNodeObject(found)];
+    if (path.endsWith("/daemonsets/ebs-csi-node")) return [404];
     const listed = match(/^GET \/api\/v1\/pods\?fieldSelector=spec.nodeName=(.+)$/);
     if (listed) return [200, { items: [...(this.nodes.get(listed)?.pods ?? [])].map(toPodObject) }];
     const evicted = match(/^POST \/api\/v1\/namespaces\/shop\/pods\/(.+)\/eviction$/);

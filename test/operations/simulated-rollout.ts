@@ -22,6 +22,10 @@ const EVENT_SECONDS = 45;
 const CALL_MILLISECONDS = 30;
 /** What each Node adds to the time of a list, on the function's share of a vCPU. */
 const NODE_MILLISECONDS = 5;
+/** An account's token bucket for reads ("Request throttling for the Elastic Load Balancing API" in AWS' guide). */
+const ELB_READS = { capacity: 40, perSecond: 10 } as const;
+/** The AWS SDK waits for up to this time before its second and last attempt. */
+const THROTTLING_BACKOFF_MILLISECONDS = 500;
 
 export interface RolloutOptions extends FleetOptions {
   /** Ends the simulation even if workers are still being replaced. */
@@ -47,12 +51,15 @@ export class SimulatedRollout {
   readonly alarms: string[] = [];
   /** The most evictions that were under way at once. */
   mostEvictions = 0;
+  /** The calls to AWS and Kubernetes, the ELB reads that were throttled, and the requests that took too long. */
+  readonly counts = { calls: 0, throttled: 0, timeouts: 0, listedNodes: 0 };
   minutes = 0;
   readonly #options: RolloutOptions;
   readonly #calls = new Map<string, Call>();
   /** How many connections of each pool are in use, and the requests that wait for one. */
   readonly #pools = new WeakMap<Agent, { used: number; readonly waiting: (() => void)[] }>();
   #evictions = 0;
+  #elbReads = { tokens: 0, at: 0 };
 
   private constructor(options: RolloutOptions) {
     this.#options = options;
@@ -141,6 +148,7 @@ export class SimulatedRollout {
     let count = 0;
     const call: Call = async (effect, milliseconds = CALL_MILLISECONDS) => {
       await pause?.(count++);
+      this.counts.calls++;
       if (milliseconds > 0) await sleep(milliseconds);
       return effect();
     };
@@ -158,7 +166,14 @@ export class SimulatedRollout {
       isRefreshing: () => Promise.reject(new Error("healing is not simulated")),
       markUnhealthy: () => Promise.reject(new Error("healing is not simulated")),
       gateways: {
-        list: () => call(() => fleet.listTargetGroups()),
+        list: async (arns) => {
+          if (arns?.length === 0) return [];
+          if (!(await call(() => this.#takeElbRead()))) {
+            await sleep(fleet.random() * THROTTLING_BACKOFF_MILLISECONDS);
+            if (!(await call(() => this.#takeElbRead()))) throw new Error("Rate exceeded");
+          }
+          return fleet.listTargetGroups();
+        },
         register: (_, id) => call(() => fleet.register(id)),
         deregister: (_, id) => call(() => fleet.deregister(id)),
       },
@@ -168,8 +183,22 @@ export class SimulatedRollout {
     };
     const api = { name, client: {}, hasDeadline: true } as KubernetesApiConnection;
     const surges = this.#options.pools.flatMap((pool) => (pool.surge === undefined ? [] : [[pool.name, pool.surge]]));
-    const target = { environment: "prod", ...(surges.length > 0 && { surgeByPool: Object.fromEntries(surges) }) };
+    const target = {
+      environment: "prod",
+      region: "eu-central-1",
+      ...(surges.length > 0 && { surgeByPool: Object.fromEntries(surges) }),
+    };
     return work(target as ClusterTarget, { cloud, log, api } as unknown as ReconcileDependencies, groups);
+  }
+
+  /** Returns whether ELB's rate limit allows a read now. */
+  #takeElbRead(): boolean {
+    const { tokens, at } = this.#elbReads;
+    const available = Math.min(ELB_READS.capacity, tokens + ((Date.now() - at) / 1000) * ELB_READS.perSecond);
+    const isAllowed = available >= 1;
+    this.#elbReads = { tokens: available - Number(isAllowed), at: Date.now() };
+    if (!isAllowed) this.counts.throttled++;
+    return isAllowed;
   }
 
   /** Stands in for `https.request`. The server name tells which invocation calls. */
@@ -178,14 +207,18 @@ export class SimulatedRollout {
     const end = async (payload?: Buffer): Promise<void> => {
       const { kubernetes } = this.fleet;
       const release = await this.#takeConnection(agent);
-      signal.addEventListener("abort", () => request.emit("error", signal.reason));
+      signal.addEventListener("abort", () => {
+        this.counts.timeouts++;
+        request.emit("error", signal.reason);
+      });
       const evictions = Number(path.endsWith("/eviction"));
       this.#evictions += evictions;
       this.mostEvictions = Math.max(this.mostEvictions, this.#evictions);
-      const latency = CALL_MILLISECONDS + (path === "/api/v1/nodes" ? NODE_MILLISECONDS * kubernetes.nodes.size : 0);
+      const listedNodes = path === "/api/v1/nodes" ? kubernetes.nodes.size : 0;
+      this.counts.listedNodes += listedNodes;
       // The deadline starts after any stall of the invocation, because a frozen function's timers don't run.
       await (this.#calls.get(servername) as Call)(() => request.emit("socket"), 0);
-      await sleep(latency);
+      await sleep(CALL_MILLISECONDS + NODE_MILLISECONDS * listedNodes);
       const [statusCode, body] = kubernetes.answer(method, path, JSON.parse(String(payload ?? "{}")));
       this.#evictions -= evictions;
       release();

@@ -1,5 +1,6 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { listKubernetesNodes } from "../../operations/kubernetes/api";
+import { findKubernetesObject, listKubernetesNodes } from "../../operations/kubernetes/api";
 import type { TargetGroupHealth } from "../../operations/reconcile/cloud";
 import { ClusterSession, type ReconcileDependencies } from "../../operations/reconcile/session";
 import {
@@ -11,8 +12,10 @@ import { createWorkerGroupsClient } from "../../operations/reconcile/worker-grou
 jest.mock("../../operations/reconcile/session", () => ({ ClusterSession: { open: jest.fn() } }));
 jest.mock("../../operations/kubernetes/api", () => ({
   ...jest.requireActual("../../operations/kubernetes/api"),
+  findKubernetesObject: jest.fn(),
   listKubernetesNodes: jest.fn(),
 }));
+jest.mock("node:timers/promises", () => ({ setTimeout: jest.fn() }));
 jest.mock("../../operations/reconcile/worker-groups", () => ({
   ...jest.requireActual("../../operations/reconcile/worker-groups"),
   createWorkerGroupsClient: jest.fn(),
@@ -21,7 +24,7 @@ jest.mock("../../operations/reconcile/worker-groups", () => ({
 type Gateways = Readonly<Record<string, TargetGroupHealth["states"]>>;
 type Fault = "not Ready" | "just Ready" | "new agent" | "tainted" | "terminating" | "denied" | "none";
 
-const TARGET = {} as ClusterTarget;
+const TARGET = { region: "eu-central-1" } as ClusterTarget;
 const SERVING = { old: "healthy" };
 
 /** The worker "new" is a gateway node, and "plain" is in another pool. */
@@ -33,28 +36,32 @@ function arrange(gateways: Gateways, fault: Fault): [string[], ReconcileDependen
     workers: async (only) => (only ? [only] : ids).map((id) => ({ id, address: id, group: id, launched: new Date() })),
     admit: ({ id }) => record(`admit ${id}`),
   };
-  const dependencies = { cloud, log: (_) => undefined } as ReconcileDependencies;
+  const dependencies = { cloud, log: jest.fn() } as unknown as ReconcileDependencies;
   jest
     .mocked(ClusterSession.open)
     .mockResolvedValue({ cloud, log: dependencies.log, readyKubernetes: async () => ({}) } as ClusterSession);
   const date = (recent: Fault): string => new Date(Date.now() - (fault === recent ? 30_000 : 61_000)).toISOString();
-  jest.mocked(listKubernetesNodes).mockResolvedValue(
-    ids.map((name) => ({
-      metadata: { name, creationTimestamp: "" },
-      spec: { taints: fault === "tainted" ? [{ key: "node.cilium.io/agent-not-ready" }] : [] },
-      status: {
-        addresses: [{ type: "InternalIP", address: name }],
-        conditions: [
-          {
-            type: "Ready",
-            status: fault === "not Ready" && name === "new" ? "False" : "True",
-            lastTransitionTime: date("just Ready"),
-          },
-          { type: "NetworkUnavailable", status: "False", lastTransitionTime: date("new agent") },
-        ],
-      },
-    })),
-  );
+  const nodes = ids.map((name) => ({
+    metadata: { name, creationTimestamp: "" },
+    spec: { taints: fault === "tainted" ? [{ key: "node.cilium.io/agent-not-ready" }] : [] },
+    status: {
+      addresses: [{ type: "InternalIP", address: name }],
+      conditions: [
+        {
+          type: "Ready",
+          status: fault === "not Ready" && name === "new" ? "False" : "True",
+          lastTransitionTime: date("just Ready"),
+        },
+        { type: "NetworkUnavailable", status: "False", lastTransitionTime: date("new agent") },
+      ],
+    },
+  }));
+  jest.mocked(listKubernetesNodes).mockReset().mockResolvedValue(nodes);
+  jest.mocked(findKubernetesObject).mockImplementation(async (_, path) => {
+    const numberReady = nodes.filter(({ metadata }) => "annotations" in metadata).length;
+    if (path.endsWith("/daemonsets/ebs-csi-node")) return { status: { numberReady } };
+    return nodes.find(({ metadata }) => path === `/api/v1/nodes/ip-${metadata.name}.eu-central-1.compute.internal`);
+  });
   jest.mocked(createWorkerGroupsClient).mockReturnValue({
     list: async () =>
       ids.map((name) => ({
@@ -71,7 +78,8 @@ function arrange(gateways: Gateways, fault: Fault): [string[], ReconcileDependen
         targetGroupArns: name === "new" ? ["a", "b"] : [],
       })),
     gateways: {
-      list: async () => Object.entries(gateways).map(([arn, states]) => ({ arn, states })),
+      list: async (arns) =>
+        Object.entries(gateways).flatMap(([arn, states]) => (arns?.includes(arn) ? { arn, states } : [])),
       register: (arn) => (fault === "denied" ? Promise.reject(new Error("denied")) : record(`register in ${arn}`)),
       deregister: jest.fn(),
     },
@@ -123,4 +131,35 @@ test.each([
 test("the event of a node without routes fails, so that Lambda retries it", async () => {
   const [, dependencies] = arrange({ a: { ...SERVING, new: "unhealthy" } }, "none");
   await expect(completeLaunchHookWhenReady("new", TARGET, dependencies, 0)).rejects.toThrow("is not in service yet");
+});
+
+test("a waiting gateway node polls only its own Node and target", async () => {
+  const states: Record<string, string> = { ...SERVING };
+  const [calls, dependencies] = arrange({ a: states }, "just Ready");
+  const client = createWorkerGroupsClient(TARGET);
+  const [groups, targets] = [jest.spyOn(client, "list"), jest.spyOn(client.gateways, "list")];
+  const start = Date.now();
+  const clock = jest.spyOn(Date, "now").mockReturnValue(start);
+  jest.mocked(sleep).mockImplementation(async () => {
+    clock.mockReturnValue(Date.now() + 5_000);
+    if (Date.now() >= start + 60_000) states["new"] = "healthy";
+  });
+  await completeLaunchHookWhenReady("new", TARGET, dependencies, 90).finally(() => clock.mockRestore());
+  expect(calls).toEqual(["register in a", "admit new"]);
+  expect(listKubernetesNodes).not.toHaveBeenCalled();
+  // Everything is read when the node is Ready, when it is warm, and when it is healthy.
+  expect(groups).toHaveBeenCalledTimes(3);
+  expect(targets.mock.calls.filter(([, id]) => id === undefined)).toHaveLength(3);
+});
+
+test("an error in reading the Node is logged", async () => {
+  const [, dependencies] = arrange({}, "none");
+  jest.mocked(findKubernetesObject).mockRejectedValue(new Error("no answer"));
+  await expect(completeLaunchHookWhenReady("new", TARGET, dependencies, 0)).rejects.toThrow("is not in service yet");
+  expect(dependencies.log).toHaveBeenCalledWith({
+    step: "admit",
+    what: "failed",
+    instance: "new",
+    reason: "no answer",
+  });
 });

@@ -69,8 +69,7 @@ export class GatewayPool {
   async #answer({ action, body }: AwsCall): Promise<Reply | undefined> {
     const [, name = ""] = action.split(":");
     const form = new URLSearchParams(String(body));
-    // A target group's name serves as its ARN.
-    const arns = this.#balancers.map(({ targetGroup }) => targetGroup);
+    const arns = this.#balancers.map(getTargetGroupArn);
     if (name === "DescribeAutoScalingGroups") {
       const instances = [...this.#instances].map(
         ([id, { state }]) => `<InstanceId>${id}</InstanceId><LifecycleState>${state}</LifecycleState>`,
@@ -81,8 +80,7 @@ export class GatewayPool {
         renderList("AutoScalingGroups", [`<AutoScalingGroupName>workers</AutoScalingGroupName>${lists}`]),
       );
     }
-    const arn = form.get("TargetGroupArn") ?? form.get("Names.member.1") ?? "";
-    const balancer = this.#balancers[arns.indexOf(arn)];
+    const balancer = this.#balancers.find((candidate) => isCallFor(candidate, form));
     if (balancer === undefined) return undefined;
     if (name !== "RegisterTargets") return await describeTargets(balancer, name);
     await this.#register(balancer, form.get("Targets.member.1.Id") ?? "");
@@ -90,10 +88,21 @@ export class GatewayPool {
   }
 }
 
+function getTargetGroupArn({ targetGroup }: WebBalancer): string {
+  return `arn:aws:elasticloadbalancing:eu-central-1:111122223333:targetgroup/${targetGroup}/0123456789abcdef`;
+}
+
+/** Returns whether a call's parameters name the load balancer's target group. */
+export function isCallFor(balancer: WebBalancer, form: URLSearchParams): boolean {
+  return (
+    form.get("TargetGroupArn") === getTargetGroupArn(balancer) || form.get("Names.member.1") === balancer.targetGroup
+  );
+}
+
 /** Answers the calls that read the load balancer's target group, and no other. */
 export async function describeTargets(balancer: WebBalancer, action: string): Promise<Reply | undefined> {
   if (action === "DescribeTargetGroups") {
-    const group = `<TargetGroupArn>${balancer.targetGroup}</TargetGroupArn>`;
+    const group = `<TargetGroupArn>${getTargetGroupArn(balancer)}</TargetGroupArn>`;
     return reply(action, renderList("TargetGroups", [group]));
   }
   if (action !== "DescribeTargetHealth") return undefined;

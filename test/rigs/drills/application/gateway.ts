@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { freeAddress } from "../../lab/planned-cluster";
 import { WebBalancer } from "../../lab/web-balancer";
 import type { Fleet } from "../fleet";
-import { describeTargets } from "../gateway-pool";
+import { describeTargets, isCallFor } from "../gateway-pool";
 import type { AwsCall, Reply } from "../moto";
 import type { Site } from "../site";
 import { SHOP_HOST } from "./repository";
@@ -58,7 +58,7 @@ export class Gateway {
   async answer({ action, body }: AwsCall): Promise<Reply | undefined> {
     if (!action.startsWith("elasticloadbalancing:")) return undefined;
     const form = new URLSearchParams(String(body));
-    if ((form.get("TargetGroupArn") ?? form.get("Names.member.1")) !== this.#balancer.targetGroup) return undefined;
+    if (!isCallFor(this.#balancer, form)) return undefined;
     return await describeTargets(this.#balancer, action.split(":")[1] ?? "");
   }
 
