@@ -18,8 +18,8 @@ import {
   findKubernetesObject,
   getNodeApiPath,
   getNodeInternalIp,
-  type KubernetesApiConnection,
   hasReadyCondition,
+  type KubernetesApiConnection,
   type KubernetesNode,
   listKubernetesNodes,
 } from "../kubernetes/api";
