@@ -54,13 +54,9 @@ export class NodeQuarantine {
     const { GroupId = "", IpPermissionsEgress = [] } = await waitFor("the security group", 1, () =>
       this.#findQuarantineGroup(id),
     );
-    // The default egress rule is removed, because a new security group allows all outgoing traffic.
-    if (IpPermissionsEgress.length > 0) {
-      await ec2.revokeSecurityGroupEgress({
-        GroupId,
-        IpPermissions: [{ IpProtocol: "-1", IpRanges: [{ CidrIp: "0.0.0.0/0" }] }],
-      });
-    }
+    // A new security group allows all outgoing traffic, also over IPv6 if the VPC has such a range.
+    if (IpPermissionsEgress.length > 0)
+      await ec2.revokeSecurityGroupEgress({ GroupId, IpPermissions: IpPermissionsEgress });
     await ec2.createTags({ Resources: [id], Tags: [{ Key: ISOLATED_NODE_TAG, Value: "true" }] });
     await ec2.modifyInstanceAttribute({ InstanceId: id, Groups: [GroupId] });
   }

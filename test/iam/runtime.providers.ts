@@ -31,6 +31,7 @@ import { diagnoseCloudTrailErrors } from "../../operations/diagnose/cloudtrail";
 import { DiagnosisContext as DiagnosisSubject } from "../../operations/diagnose/context";
 import { diagnoseNetwork } from "../../operations/diagnose/infrastructure";
 import { finishEvidenceSnapshots, startEvidenceSnapshots } from "../../operations/incidents/evidence";
+import { planNodeIsolation } from "../../operations/incidents/isolate";
 import { NodeInstanceManager, toEc2Filters } from "../../operations/incidents/machines";
 import { NodeQuarantine } from "../../operations/incidents/quarantine";
 import {
@@ -324,6 +325,34 @@ describe("with a control plane node", () => {
       await quarantine.lift(machine);
     }
     expect(review("deploy")).toEqual([]);
+  });
+
+  test.each([false, true])("isolate leaves no egress rule, and can be repeated (IPv6: %s)", async (hasIpv6) => {
+    const machines = new NodeInstanceManager(config);
+    const { ec2 } = machines;
+    const { Vpc } = await ec2.createVpc({ CidrBlock: "10.9.0.0/16", AmazonProvidedIpv6CidrBlock: hasIpv6 });
+    const { Subnet } = await ec2.createSubnet({ VpcId: Vpc?.VpcId, CidrBlock: "10.9.1.0/24" });
+    const { Instances = [] } = await ec2.runInstances({
+      ImageId: "ami-00000000000000000",
+      MinCount: 1,
+      MaxCount: 1,
+      SubnetId: Subnet?.SubnetId,
+      ...machines.tags("instance", { "palisade:role": "worker" }),
+    });
+    const id = Instances[0]?.InstanceId ?? "";
+    const session = async () => ({ withTalos: async () => ({}), readyKubernetes: async () => undefined });
+    for (const _ of ["first run", "second run"]) {
+      const { steps } = await planNodeIsolation({ config, session } as never, id, {}, "");
+      // The test has no Kubernetes API.
+      for (const { run } of steps.filter(({ text }) => !text.startsWith("Cordon")))
+        await run((problem) => expect(problem).toBeUndefined());
+      const { Reservations = [] } = await ec2.describeInstances({ InstanceIds: [id] });
+      const GroupIds = Reservations[0]?.Instances?.[0]?.SecurityGroups?.map(({ GroupId = "" }) => GroupId);
+      expect((await ec2.describeSecurityGroups({ GroupIds })).SecurityGroups).toMatchObject([
+        { Description: `Isolates ${id}`, IpPermissionsEgress: [] },
+      ]);
+    }
+    await machines.terminate(id);
   });
 });
 
