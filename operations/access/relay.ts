@@ -115,6 +115,7 @@ export class ApiRelay {
   private readonly lostEndpoints = new Set<TcpEndpoint>();
   private lastLoss = Number.NEGATIVE_INFINITY;
   private hasUpstreamFailed = false;
+  private lastAccept = Number.NEGATIVE_INFINITY;
   private idle: NodeJS.Timeout | undefined;
   private ending: Promise<void> | undefined;
   private settle: () => void = () => {};
@@ -147,6 +148,15 @@ export class ApiRelay {
     return this.hasUpstreamFailed;
   }
 
+  get hasClients(): boolean {
+    return this.clients.size > 0;
+  }
+
+  /** Checks whether a client has connected since `time`, a value of `performance.now()`. */
+  hasAcceptedSince(time: number): boolean {
+    return this.lastAccept > time;
+  }
+
   /** Stops the relay and closes its connections. It is safe to call this more than once. */
   end(reason: string): Promise<void> {
     this.ending ??= this.close(reason);
@@ -174,6 +184,7 @@ export class ApiRelay {
 
   private accept(client: Socket): void {
     clearTimeout(this.idle);
+    this.lastAccept = performance.now();
     this.clients.add(client);
     client.on("error", () => {});
     client.once("close", () => {

@@ -30,10 +30,7 @@ import { type IncidentProcedure, waitFor } from "./procedure";
  * new Talos CA under this label, as an extra version of the secret that holds the secrets bundle.
  */
 const PENDING_ROTATION_LABEL = "PALISADE_ROTATION";
-/**
- * How many workers get the CA change in parallel. The number is limited because each node that is reached through the
- * bastion needs its own Session Manager session.
- */
+/** How many workers get the CA change in parallel. It is below the limit on tunnels, so that each keeps its own. */
 const WORKERS_AT_ONCE = 5;
 
 /**

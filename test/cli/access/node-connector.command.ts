@@ -89,6 +89,18 @@ it("connects through the bastion if another server has the address of the API's 
   expect((await reach.api().finally(() => other.close())).host).toBe("127.0.0.1");
 });
 
+it("ends the processes of idle tunnels to stay within ten", async () => {
+  const counts: number[] = [];
+  for (let worker = 0; worker < 12; worker++) {
+    const vpn = createServer((client) => client.destroy());
+    await once(vpn.listen(0, NEAR), "listening");
+    const place = await reach.reach(NEAR, (vpn.address() as AddressInfo).port).finally(() => vpn.close());
+    expect(await fetchServerCertificate(place, 2_000)).toBeDefined();
+    counts.push(cli.sessions().length);
+  }
+  expect(Math.max(...counts)).toBe(10);
+});
+
 it("leaves no session behind, even if it is closed while it checks a tunnel", async () => {
   cli.silenceAfter(0);
   const reaching = reach.reach(FAR, port);
