@@ -19,7 +19,9 @@ import type { NodeInstance } from "./machines";
 import { waitFor } from "./procedure";
 import { isNodeOfInstance } from "./rebuild-storage";
 
+/** How long to wait for the next worker to register. */
 const REGISTRATION_MINUTES = 2;
+const WORKERS_AT_ONCE = 5;
 
 /** The spec of Talos' resources for a label and for an annotation. */
 interface MetadataEntrySpec {
@@ -49,28 +51,37 @@ export async function readNodeMetadataFromTalos(talos: Pick<TalosClient, "listRe
  * Nodes, which is large for the bastion's tunnel. A failure is reported, and doesn't affect the other workers.
  */
 export async function restoreMetadataOfWorkers(
-  api: KubernetesApiConnection,
+  connect: () => Promise<KubernetesApiConnection>,
   workers: readonly NodeInstance[],
   readMetadata: (worker: NodeInstance) => Promise<NodeMetadata>,
   reportFailure: (worker: NodeInstance, error: unknown) => void,
 ): Promise<void> {
   const waiting = new Set(workers);
-  await waitFor("its Node", REGISTRATION_MINUTES, async () => {
-    const nodes = await listKubernetesNodes(api).catch(() => []);
-    await Promise.all(
-      [...waiting].map(async (worker) => {
-        const node = nodes.find((candidate) => isNodeOfInstance(candidate, worker));
-        if (node === undefined) return;
-        waiting.delete(worker);
-        await readMetadata(worker)
-          .then((metadata) => setNodeMetadata(api, node.metadata.name, metadata))
-          .catch((error: unknown) => reportFailure(worker, error));
-      }),
-    );
-    return waiting.size === 0;
-  }).catch((error: unknown) => {
+  const findRegistered = async () => {
+    const nodes = await listKubernetesNodes(await connect()).catch(() => []);
+    const registered = [...waiting].flatMap((worker) => {
+      const node = nodes.find((candidate) => isNodeOfInstance(candidate, worker));
+      return node === undefined ? [] : { worker, name: node.metadata.name };
+    });
+    return registered.length > 0 && registered;
+  };
+  try {
+    while (waiting.size > 0) {
+      const registered = await waitFor("its Node", REGISTRATION_MINUTES, findRegistered);
+      while (registered.length > 0) {
+        const api = await connect();
+        const batch = registered.splice(0, WORKERS_AT_ONCE).map(async ({ worker, name }) => {
+          waiting.delete(worker);
+          await readMetadata(worker)
+            .then((metadata) => setNodeMetadata(api, name, metadata))
+            .catch((error: unknown) => reportFailure(worker, error));
+        });
+        await Promise.all(batch);
+      }
+    }
+  } catch (error) {
     for (const worker of waiting) reportFailure(worker, error);
-  });
+  }
 }
 
 /**

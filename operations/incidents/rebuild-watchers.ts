@@ -36,13 +36,13 @@ const AGENT_TIMEOUT_MINUTES = 5;
  * need a restart but won't get one this way, such as pods that belong to no Deployment, StatefulSet or DaemonSet.
  */
 export async function restartWorkloadsUsingKubernetesApi(
-  api: KubernetesApiConnection,
+  connect: () => Promise<KubernetesApiConnection>,
   addOnNamespaces: readonly string[],
   isRestored: boolean,
 ): Promise<readonly string[]> {
   const remainingPods: string[] = [];
   const podsByWorkload = new Map<string, string[]>();
-  for await (const { metadata, spec } of listUnfinishedPods(api)) {
+  for await (const { metadata, spec } of listUnfinishedPods(await connect())) {
     const hasToken = mountsServiceAccountToken(spec);
     if (!(hasToken && isRestored) && !addOnNamespaces.includes(metadata.namespace)) continue;
     const path = findWorkloadPath(metadata);
@@ -57,7 +57,7 @@ export async function restartWorkloadsUsingKubernetesApi(
     const pods = podsByWorkload.get(path);
     if (pods === undefined) return false;
     podsByWorkload.delete(path);
-    const isRestarted = await restartWorkload(api, path, time);
+    const isRestarted = await restartWorkload(await connect(), path, time);
     if (!isRestarted) remainingPods.push(...pods);
     return isRestarted;
   };
@@ -65,7 +65,7 @@ export async function restartWorkloadsUsingKubernetesApi(
   // starting doesn't learn of new pods. If the CoreDNS pods were replaced during that time, every DNS lookup would
   // fail.
   await restartOnce(CILIUM_OPERATOR);
-  if (await restartOnce(CILIUM_AGENTS)) await awaitAgents(api, time);
+  if (await restartOnce(CILIUM_AGENTS)) await awaitAgents(await connect(), time);
   for (const path of podsByWorkload.keys()) await restartOnce(path);
   return remainingPods;
 }

@@ -54,6 +54,8 @@ export interface VerifyClusterOptions {
  */
 export type ClusterAccessForVerification = Pick<VerifyContext, "config" | "controlPlanes" | "talos"> & {
   readonly api: KubernetesApiConnection | undefined;
+  /** Connects with a new client certificate, because inspecting a large cluster's nodes can outlast that of `api`. */
+  readonly renewApi?: () => Promise<KubernetesApiConnection | undefined>;
 };
 
 /**
@@ -61,7 +63,7 @@ export type ClusterAccessForVerification = Pick<VerifyContext, "config" | "contr
  * deleted afterwards, or when a signal interrupts the command.
  */
 export async function verifyCluster(
-  { config, controlPlanes, talos, api }: ClusterAccessForVerification,
+  { config, controlPlanes, talos, api, renewApi }: ClusterAccessForVerification,
   {
     image = chooseImageReferenceToPull(config, KUBE_BENCH_ADD_ON.image),
     seconds,
@@ -74,10 +76,11 @@ export async function verifyCluster(
       next: `check it with ${formatCliCommand("status", config.environment)}`,
     });
   const namespace = `${VERIFY_COMMAND_NAMESPACE_PREFIX}${randomBytes(4).toString("hex")}`;
+  const path = `/api/v1/namespaces/${namespace}`;
   const cleanUp = () =>
-    deleteKubernetesObject(api, `/api/v1/namespaces/${namespace}`).catch(() =>
-      tell(`Could not delete the namespace ${namespace}; delete it with kubectl.`),
-    );
+    deleteKubernetesObject(api, path)
+      .catch(async () => deleteKubernetesObject((await renewApi?.()) ?? api, path))
+      .catch(() => tell(`Could not delete the namespace ${namespace}; delete it with kubectl.`));
   cleanUpOnSignal(cleanUp);
   try {
     // The namespace gets no labels, so that the checks test the cluster's own defaults.
@@ -167,7 +170,8 @@ export async function connectWithSecretsBundle({
   session,
   dependencies: { reach },
 }: RunningEnvironment): Promise<ClusterAccessForVerification> {
-  const api = await (await session()).readyKubernetes();
+  const renewApi = async () => (await session()).readyKubernetes();
+  const api = await renewApi();
   const bundle = await new ClusterAccessLookups(config).bundle();
   const client = await issueClientCertificateAndKey({
     authority: bundle.certs.os,
@@ -180,6 +184,7 @@ export async function connectWithSecretsBundle({
     config,
     controlPlanes: target.controlPlanes,
     api,
+    renewApi,
     talos: { reach, client, authorities: extractCaPublicData(bundle) },
   };
 }

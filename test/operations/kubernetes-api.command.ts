@@ -67,7 +67,14 @@ describe("the labels and annotations of a worker that registers again after a re
       response.writeHead(status).end("{}");
     };
     const read = () => readNodeMetadataFromTalos({ listResources: async (_, type) => specsByType[type] ?? [] });
-    await withServer(answer, (api) => restoreMetadataOfWorkers(api, workers, read, (_, error) => failures.push(error)));
+    await withServer(answer, (api) =>
+      restoreMetadataOfWorkers(
+        async () => api,
+        workers,
+        read,
+        (_, error) => failures.push(error),
+      ),
+    );
     return { patches, failures, lists };
   }
 

@@ -65,7 +65,7 @@ describe("the restart of what watches the API", () => {
       events.push("look");
       return readAgents(annotations, ++looks);
     });
-    return restartWorkloadsUsingKubernetesApi(API, ["kube-system"], true);
+    return restartWorkloadsUsingKubernetesApi(async () => API, ["kube-system"], true);
   }
 
   test("begins with Cilium's agents, waits for those of live nodes, and leaves Envoy alone", async () => {
