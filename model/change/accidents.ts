@@ -3,7 +3,7 @@
  * each of them, and lose a change or data.
  */
 import { getOwnProperty } from "../../config/read/schema-walk";
-import { formatPulumiCommand } from "../../policy/spelling";
+import { formatCliCommand, formatPulumiCommand, quoteShellWord } from "../../policy/spelling";
 import { getResourceNameFromUrn, getResourceTypeFromUrn, isLive, readProviderUrn, type StateResource } from "../state";
 
 /** The values of `PALISADE_ACCEPT_CHANGES` that each turn the stop after one kind of accident into a warning. */
@@ -12,8 +12,19 @@ export type Accident = (typeof ACCIDENTS)[number];
 
 export const SECURITY_GROUP_TYPE = "aws:ec2/securityGroup:SecurityGroup";
 const FUNCTION_TYPE = "aws:lambda/function:Function";
+const NAT_GATEWAY_TYPE = "aws:ec2/natGateway:NatGateway";
 const KEY_TYPE = "aws:kms/key:Key";
 const ALIAS_TYPE = "aws:kms/alias:Alias";
+
+interface UnfinishedCreation {
+  /** Matches the errors after which the resource must be created again. */
+  readonly error: RegExp;
+  readonly harm: string;
+  readonly byHand: string;
+}
+
+/** Matches the provider's error for a resource that AWS has given up on. After a timeout, the resource may still start. */
+const FAILED_START = /^creating.*unexpected state 'failed'/s;
 
 /**
  * The types that no refresh repairs after a failed creation, so that the resource must be created again:
@@ -21,18 +32,33 @@ const ALIAS_TYPE = "aws:kms/alias:Alias";
  * - A security group may still have AWS' default rule, which allows all egress. Only a creation revokes that rule.
  * - A Lambda function may be in the state `Failed`, which only a deletion ends ("Lambda function states" in the Lambda
  *   Developer Guide). The provider doesn't read that state.
+ * - A load balancer or a NAT gateway may be in the state `failed`, which the provider doesn't read either.
  */
-const UNFINISHED_CREATIONS: Readonly<Record<string, { readonly harm: string; readonly byHand: string }>> = {
-  [SECURITY_GROUP_TYPE]: { harm: "the group may allow all egress", byHand: "Revoke that rule by hand" },
-  [FUNCTION_TYPE]: { harm: "the function may never run", byHand: "Delete the function by hand" },
+const UNFINISHED_CREATIONS: Readonly<Record<string, UnfinishedCreation>> = {
+  [SECURITY_GROUP_TYPE]: {
+    error: /^creating/,
+    harm: "the group may allow all egress",
+    byHand: "Revoke that rule by hand",
+  },
+  [FUNCTION_TYPE]: { error: /^creating/, harm: "the function may never run", byHand: "Delete the function by hand" },
+  "aws:lb/loadBalancer:LoadBalancer": {
+    error: FAILED_START,
+    harm: "the load balancer will never work",
+    byHand: "Delete the load balancer by hand",
+  },
+  [NAT_GATEWAY_TYPE]: {
+    error: FAILED_START,
+    harm: "the gateway will never work",
+    byHand: "Wait until AWS has deleted the gateway, which takes about an hour",
+  },
 };
 
 type Resource = Omit<StateResource, "type" | "inputs" | "outputs"> & { readonly inputs?: unknown };
 
-/** The URNs of the AWS resources whose creation or update failed halfway, by the Pulumi command that repairs them. */
+/** The AWS resources whose creation or update failed halfway: the URNs to refresh, and the resources to delete. */
 export interface HalfMadeResources {
   readonly refresh: readonly string[];
-  readonly destroy: readonly string[];
+  readonly destroy: readonly Resource[];
 }
 
 /**
@@ -45,10 +71,10 @@ export function listHalfMadeResources(state: readonly Resource[]): HalfMadeResou
     .filter(isLive)
     .filter(({ urn, initErrors }) => initErrors?.length && getResourceTypeFromUrn(urn).startsWith("aws:"));
   const mustBeDeleted = ({ urn, initErrors = [] }: Resource): boolean =>
-    getResourceTypeFromUrn(urn) in UNFINISHED_CREATIONS && initErrors.some((error) => error.startsWith("creating"));
+    initErrors.some((error) => UNFINISHED_CREATIONS[getResourceTypeFromUrn(urn)]?.error.test(error));
   return {
     refresh: failed.filter((resource) => !mustBeDeleted(resource)).map(({ urn }) => urn),
-    destroy: failed.filter(mustBeDeleted).map(({ urn }) => urn),
+    destroy: failed.filter(mustBeDeleted),
   };
 }
 
@@ -79,15 +105,35 @@ export function describeHalfMadeResources(
     );
   }
   for (const [type, { harm, byHand }] of Object.entries(UNFINISHED_CREATIONS)) {
-    const urns = destroy.filter((urn) => getResourceTypeFromUrn(urn) === type);
-    if (urns.length === 0) continue;
+    const resources = destroy.filter(({ urn }) => getResourceTypeFromUrn(urn) === type);
+    if (resources.length === 0) continue;
+    const urns = resources.map(({ urn }) => urn);
+    // AWS deletes a failed NAT gateway itself ("Troubleshoot NAT gateways" in the VPC User Guide). The provider's
+    // deletion fails for as long as AWS lists the gateway as failed.
+    const isNatGateway = type === NAT_GATEWAY_TYPE;
+    const deletions = isNatGateway
+      ? urns.map((urn) => ["state", "delete", urn])
+      : [["destroy", ...urns.flatMap((urn) => ["--target", urn])]];
     lines.push(
       `${urns.map(formatResourceLabel).join(", ")}: the creation did not finish, so ${harm}. Delete it, and then run up again:`,
-      `  ${formatPulumiCommand(environment, ["destroy", ...urns.flatMap((urn) => ["--target", urn])])}`,
-      `If Pulumi refuses because other resources depend on it, don't delete those. ${byHand}, and run the command with refresh in place of destroy.`,
+      ...resources.flatMap((resource) => listCommandsToUnprotect(environment, resource)).map((line) => `  ${line}`),
+      ...deletions.map((args) => `  ${formatPulumiCommand(environment, args)}`),
+      `If Pulumi refuses because other resources depend on it, don't delete those. ${byHand}, and run the command with ${isNatGateway ? "refresh --target in place of state delete" : "refresh in place of destroy"}.`,
     );
   }
   return lines;
+}
+
+/** Returns the commands that lift Pulumi's protection of a resource, and a load balancer's deletion protection. */
+function listCommandsToUnprotect(environment: string, { urn, id = "", inputs, protect }: Resource): readonly string[] {
+  const commands = protect ? [formatPulumiCommand(environment, ["state", "unprotect", urn])] : [];
+  if (getOwnProperty(inputs, "enableDeletionProtection") !== true) return commands;
+  const [, , , region = ""] = id.split(":");
+  const args = [
+    ...["aws", "elbv2", "modify-load-balancer-attributes", "--region", region, "--load-balancer-arn", id],
+    ...["--attributes", "Key=deletion_protection.enabled,Value=false"],
+  ];
+  return [...commands, formatCliCommand("shell", environment, "--", ...args.map(quoteShellWord))];
 }
 
 /** Returns a warning if a function is half-made. The provider uploads its code after its settings, and never reads it. */

@@ -40,6 +40,25 @@ export const POINTS = {
     nodes: [],
     repair: ["up"],
   },
+  "a NAT gateway": {
+    fault: failHalfway(
+      "NatGateway::network-nat-a",
+      "waiting for EC2 NAT Gateway (nat-1) create: unexpected state 'failed', wanted target 'available'",
+    ),
+    says: ["AWS could not start a new NAT Gateway", REMOVAL_LINK],
+    nodes: [],
+    repair: ["pulumi state", "up"],
+  },
+  "the load balancer": {
+    fault: failHalfway(
+      "LoadBalancer::api-load-balancer-internal",
+      "waiting for ELBv2 Load Balancer (arn) create: unexpected state 'failed', wanted target 'active'",
+    ),
+    says: ["AWS could not start a new Load Balancer", REMOVAL_LINK],
+    nodes: CONTROL_PLANE,
+    hasKubernetesResources: true,
+    repair: ["aws elbv2", "pulumi destroy", "up"],
+  },
   IAM: {
     fault: reject("Role::roles-provisioning", deny("iam:CreateRole")),
     says: ["iam:CreateRole", "service control policy", REMOVAL_LINK],
@@ -141,7 +160,7 @@ export function describeFirstFailures(site: FailureSite, names: readonly (keyof 
       for (const [, ended] of followed) expectEnd(ended, 0);
       expect(followed.map(([, { text }]) => text).join()).not.toContain("still down");
       const deleted = site.cloud.journal().filter(({ operation }, index) => index >= start && operation === "delete");
-      expect(deleted.filter(({ type }) => type !== "aws:lambda/function:Function")).toEqual([]);
+      expect(deleted.filter(({ urn }) => !urn.endsWith(`:${fault[FAILED_CALL]}`))).toEqual([]);
       await site.expectRepaired();
     });
 
