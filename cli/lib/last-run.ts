@@ -23,7 +23,22 @@ export interface PulumiRunSummary {
   readonly isCancelled: boolean;
   readonly violatesPolicy: boolean;
   readonly isPreview: boolean;
+  /** The names of the Auto Scaling groups that the run created with a minimum size, or whose minimum size it raised. */
+  readonly enlargedGroups: readonly string[];
 }
+
+const groupStateSchema = z.object({ outputs: z.object({ name: z.string(), minSize: z.number() }) });
+
+const groupEventSchema = z.object({
+  resOutputsEvent: z.object({
+    metadata: z.object({
+      type: z.literal("aws:autoscaling/group:Group"),
+      op: z.enum(["create", "create-replacement", "update"]),
+      old: groupStateSchema.nullish(),
+      new: groupStateSchema,
+    }),
+  }),
+});
 
 const engineEventSchema = z.object({
   diagnosticEvent: z.object({ urn: z.string().optional(), message: z.string(), severity: z.string() }).optional(),
@@ -46,17 +61,26 @@ const CONCLUSION = /^(?:update|preview|refresh) failed$/;
 /** Reads Pulumi's event log, and returns the run's errors without secrets. A missing file counts as empty. */
 export async function readPulumiEventLog(file: string): Promise<PulumiRunSummary> {
   const errors: PulumiRunError[] = [];
+  const enlargedGroups: string[] = [];
   const flags = { isCancelled: false, violatesPolicy: false, isPreview: false };
   for await (const line of existsSync(file) ? createInterface({ input: createReadStream(file) }) : []) {
     const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent } = parseJson(engineEventSchema, line) ?? {};
     flags.isCancelled ||= stdoutEvent?.message.includes("received; cancelling") === true;
     flags.violatesPolicy ||= policyEvent?.enforcementLevel === "mandatory" && !policyEvent.exceptions?.length;
     flags.isPreview ||= summaryEvent?.isPreview === true;
+    enlargedGroups.push(...findEnlargedGroup(line));
     if (diagnosticEvent?.severity !== "error") continue;
     const message = redactSecrets(diagnosticEvent.message.replace(COLORS, "").trim());
     if (!CONCLUSION.test(message)) errors.push({ message, ...omitUndefined({ urn: diagnosticEvent.urn }) });
   }
-  return { errors, ...flags };
+  return { errors, enlargedGroups, ...flags };
+}
+
+function findEnlargedGroup(line: string): readonly string[] {
+  const step = parseJson(groupEventSchema, line)?.resOutputsEvent.metadata;
+  if (step === undefined) return [];
+  const before = step.op === "update" ? (step.old?.outputs.minSize ?? 0) : 0;
+  return step.new.outputs.minSize > before ? [step.new.outputs.name] : [];
 }
 
 function locateRecord(environment: string): string {

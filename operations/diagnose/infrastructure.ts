@@ -2,6 +2,7 @@
  * Checks the resources that AWS creates asynchronously, and that can therefore fail after Pulumi's call has succeeded.
  */
 import { AutoScaling } from "@aws-sdk/client-auto-scaling";
+import type { WorkerGroupPlan } from "../../model/nodes";
 import { formatCliCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
 import { toAwsError } from "../aws-error";
@@ -91,28 +92,9 @@ export async function diagnoseNetwork({
 export async function diagnoseWorkerGroups({ plan }: DiagnosisContext): Promise<DiagnosisFindings> {
   const client = createClient(AutoScaling, plan.account, { explain: toAwsError });
   const findings = await Promise.all(
-    plan.workers.map(async ({ name, key }): Promise<DiagnosisFinding | DiagnosisFindings> => {
-      const { AutoScalingGroups: [group] = [] } = await client.describeAutoScalingGroups({
-        AutoScalingGroupNames: [name],
-      });
-      if (group === undefined) return reportMissingResource(key, plan);
-      const count = group.Instances?.length ?? 0;
-      const desired = group.DesiredCapacity ?? 0;
-      if (count >= desired) return [];
-      const { Activities = [] } = await client.describeScalingActivities({
-        AutoScalingGroupName: name,
-        MaxRecords: 10,
-      });
-      const summary = `${key} has ${count} of ${desired} instances`;
-      const { StatusCode = "", StatusMessage = "" } = Activities.find(({ EndTime }) => EndTime !== undefined) ?? {};
-      if (!["Failed", "Cancelled"].includes(StatusCode)) return { status: "pending", summary };
-      const known = explainKnownAwsError(plan.environment, StatusMessage);
-      return {
-        status: "fail",
-        summary: `${summary}: ${known?.summary ?? "its last launch failed"}`,
-        evidence: [{ title: "Scaling activity", lines: [StatusMessage] }],
-        next: known?.next ?? "Fix what the activity names. Auto Scaling tries again by itself.",
-      };
+    plan.workers.map(async (group): Promise<DiagnosisFinding | DiagnosisFindings> => {
+      const capacity = await inspectWorkerGroup(client, plan.environment, group);
+      return capacity === undefined ? reportMissingResource(group.key, plan) : (capacity.finding ?? []);
     }),
   );
   const { state, detail } = buildInstanceRefreshStatusRow(
@@ -121,4 +103,51 @@ export async function diagnoseWorkerGroups({ plan }: DiagnosisContext): Promise<
   const next = "Fix its cause. If that leaves the stack file unchanged, start a new refresh, because up starts none.";
   if (state === "failed") return [{ status: "fail", summary: `an instance refresh has stopped: ${detail}`, next }];
   return passIfNoFindings(findings.flat(), "all have their instances");
+}
+
+/** How far a worker Auto Scaling group is from its desired capacity. */
+export interface WorkerGroupCapacity {
+  /** Describes the missing instances, if there are any. Its status is "fail" if the last launch has failed. */
+  readonly finding?: DiagnosisFinding;
+  readonly isBelowMin?: boolean;
+  /** When the failed launch began. */
+  readonly failedAt?: Date | undefined;
+}
+
+/** Compares a group's instances with its capacity, and finds out why any are missing. Returns undefined without a group. */
+export async function inspectWorkerGroup(
+  client: AutoScaling,
+  environment: string,
+  { name, key }: WorkerGroupPlan,
+): Promise<WorkerGroupCapacity | undefined> {
+  const { AutoScalingGroups: [group] = [] } = await client.describeAutoScalingGroups({ AutoScalingGroupNames: [name] });
+  if (group === undefined) return undefined;
+  const { Instances = [], DesiredCapacity = 0, MinSize = 0, SuspendedProcesses = [] } = group;
+  const staying = Instances.filter(({ LifecycleState = "" }) => !/^(?:Terminat|Detach)/.test(LifecycleState));
+  // A launch can still fail in the state `Pending`, for example at the volume's KMS key, but not in `Pending:Wait`.
+  const count = staying.filter(({ LifecycleState }) => LifecycleState !== "Pending").length;
+  if (count >= DesiredCapacity) return {};
+  const isBelowMin = count < MinSize;
+  const summary = `${key} has ${count} of ${DesiredCapacity} instances`;
+  const pending: WorkerGroupCapacity = { isBelowMin, finding: { status: "pending", summary } };
+  if (staying.length >= DesiredCapacity) return pending;
+  // Auto Scaling itself suspends the launches of a group that has failed to launch for a day ("Suspend and resume
+  // Amazon EC2 Auto Scaling processes" in its User Guide).
+  if (SuspendedProcesses.some(({ ProcessName }) => ProcessName === "Launch")) {
+    const next = formatAdviceToRunUpWithRefresh({ environment });
+    return { isBelowMin, finding: { status: "fail", summary: `${summary}: its launches are suspended`, next } };
+  }
+  // Activities in progress are listed first, and then the newest.
+  const { Activities = [] } = await client.describeScalingActivities({ AutoScalingGroupName: name, MaxRecords: 100 });
+  const launches = Activities.filter(({ Description = "" }) => !/^(?:Terminating|Detaching)/.test(Description));
+  const { StatusCode = "", StatusMessage = "", StartTime } = launches.find(({ EndTime }) => EndTime) ?? {};
+  if (!["Failed", "Cancelled"].includes(StatusCode)) return pending;
+  const known = explainKnownAwsError(environment, StatusMessage);
+  const finding: DiagnosisFinding = {
+    status: "fail",
+    summary: `${summary}: ${known?.summary ?? "its last launch failed"}`,
+    evidence: [{ title: "Scaling activity", lines: [StatusMessage] }],
+    next: `${known?.next ?? "Fix what the activity names."} Auto Scaling tries again by itself.`,
+  };
+  return { isBelowMin, finding, failedAt: StartTime };
 }

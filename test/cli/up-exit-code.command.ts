@@ -34,6 +34,7 @@ const UPDATE = { summaryEvent: { isPreview: false } };
 const ERROR = { diagnosticEvent: { severity: "error", urn: "u", message: "creating EC2 Instance: failed" } };
 let aws: AwsApi;
 let denial = "AccessDenied";
+let isAtQuota = false;
 
 beforeAll(async () => {
   const stackFile = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
@@ -52,6 +53,20 @@ beforeAll(async () => {
       return nest("ListBucketResult", prefix.endsWith("staging.json") ? nest("Contents Key", prefix) : "");
     },
     "autoscaling:DescribeInstanceRefreshes": () => nest("Response DescribeInstanceRefreshesResult", ""),
+    "autoscaling:DescribeAutoScalingGroups": () =>
+      nest(
+        "Response DescribeAutoScalingGroupsResult AutoScalingGroups member",
+        nest("MinSize", 1) +
+          nest("DesiredCapacity", 1) +
+          nest("Instances", isAtQuota ? "" : nest("member LifecycleState", "InService")),
+      ),
+    "autoscaling:DescribeScalingActivities": () =>
+      nest(
+        "Response DescribeScalingActivitiesResult Activities member",
+        nest("StatusCode", "Failed") +
+          nest("StatusMessage", "VcpuLimitExceeded") +
+          nest("EndTime", new Date().toISOString()),
+      ),
     "*": () => reject(403, "AccessDenied", denial),
   });
   delete process.env["AWS_PROFILE"];
@@ -117,6 +132,32 @@ describe("after a failed call", () => {
   it("never refreshes a security group whose creation failed", async () => {
     await deploy("aws:ec2/securityGroup:SecurityGroup", "creating");
     expect(existsSync(refreshed)).toBe(false);
+  });
+});
+
+describe("with worker groups that can't launch", () => {
+  beforeAll(() => {
+    isAtQuota = true;
+  });
+  afterAll(() => {
+    isAtQuota = false;
+  });
+
+  it.each([
+    [1, "created one", "create", undefined, {}],
+    [1, "raised the min of one", "update", 0, {}],
+    [0, "changed something else of one", "update", 1, {}],
+    [0, "left them as they were", "same", 1, {}],
+    [0, "created one for another command", "create", undefined, { asStep: {} }],
+  ])("names the quota, and exits with %i if it has %s", async (code, _, op, oldMin, options) => {
+    const name = loadEnvironment({ environment: "staging" }).plan.workers[0]?.name;
+    const old = oldMin === undefined ? null : { outputs: { name, minSize: oldMin } };
+    const metadata = { op, type: "aws:autoscaling/group:Group", old, new: { outputs: { name, minSize: 1 } } };
+    const EVENTS = [{ resOutputsEvent: { metadata } }, UPDATE].map((event) => `${JSON.stringify(event)}\n`).join("");
+    Object.assign(process.env, { CODE: "0", EVENTS });
+    const write = jest.mocked(process.stderr.write).mockClear();
+    expect(await runUpCommand("staging", [], { yes: true, wait: false, ...options })).toBe(code);
+    expect(write.mock.calls.join().replaceAll(/\s+/g, " ")).toContain("quota of vCPUs is used up");
   });
 });
 

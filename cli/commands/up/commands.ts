@@ -17,7 +17,7 @@ export function addUpCommand(program: Command): void {
     .option(...MFA_CODE_OPTION)
     .option(...MFA_DEVICE_OPTION)
     .option("--yes", "do not ask after the preview")
-    .option("--no-wait", "end while workers are still being replaced")
+    .option("--no-wait", "end while workers are still being launched or replaced")
     .allowUnknownOption()
     .addHelpText(
       "after",
@@ -31,8 +31,9 @@ Examples:
   ${formatCliCommand("up dev")}
   ${formatCliCommand("up prod --refresh --diff")}
 
-Exit codes: Pulumi's own; 1 if workers keep an earlier configuration; 2 if
-Pulumi could not be started, or the workers could not be checked`,
+Exit codes: Pulumi's own; 1 if workers don't launch or keep an earlier
+configuration; 2 if Pulumi could not be started, or the workers could not be
+checked`,
     )
     .action(async (environment: string, args: readonly string[], options: UpOptions) => {
       // Pulumi has no such option either, but `up` may change things before it starts Pulumi.

@@ -12,6 +12,8 @@ import { parse, stringify } from "yaml";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { getResourceNameFromUrn, type StateResource } from "../../../model/state";
 import { readBlocks, readPage } from "../../docs/pages";
+import { nest } from "../../rigs/aws-api/aws-api";
+import type { AwsCall, Reply } from "../../rigs/drills/moto";
 import { RUNTIME } from "../../rigs/engine/project";
 import { Cloud } from "../../rigs/mock-cloud/cloud";
 import { ClusterStart } from "../../rigs/mock-cloud/cluster-start";
@@ -43,6 +45,8 @@ export class FailureSite {
   readonly clusterStart = new ClusterStart(this.cloudFolder);
   /** The variables of the mock providers that cause the failure. They apply to each command until they are replaced. */
   fault: NodeJS.ProcessEnv = {};
+  /** The reason for which Auto Scaling launches no instance, if it doesn't. */
+  launchError: string | undefined;
   readonly #transcript: string;
   readonly #states = new Map<string, Uint8Array>();
 
@@ -72,11 +76,36 @@ export class FailureSite {
     writeFileSync(cli, AWS_CLI);
     const start = [process.execPath, "--require", join(PALISADE_ROOT, "cli/loader.cjs"), cli];
     writeFileSync(join(account.bin, "aws"), `#!/bin/sh\nexec '${start.join("' '")}' "$@"\n`);
-    account.intercept = answerAsReconcile(this.cloudFolder);
+    const reconcile = answerAsReconcile(this.cloudFolder);
+    account.intercept = (call) => this.#answerAsAutoScaling(call) ?? reconcile(call);
     const values = `--account ${ID} --admin arn:aws:iam::${ID}:user/alice --alarm-email ops@example.com`;
     expectEnd(await this.type(`npx palisade bootstrap staging ${values} --yes`), 0);
     this.clusterStart.delay(ETCD_SECONDS);
     await this.save("bootstrapped");
+  }
+
+  /** Answers for the groups of the mock providers, which moto doesn't have. */
+  #answerAsAutoScaling({ action, body }: AwsCall): Reply | undefined {
+    const name = action.replace("autoscaling:", "");
+    const reply = (list: string, member: string): Reply => ({
+      text: nest(`${name}Response ${name}Result ${list} member`, member),
+    });
+    if (name === "DescribeScalingActivities") {
+      const now = new Date().toISOString();
+      const times = nest("StartTime", now) + nest("EndTime", now);
+      return reply("Activities", nest("StatusCode", "Failed") + nest("StatusMessage", this.launchError ?? "") + times);
+    }
+    if (name !== "DescribeAutoScalingGroups") return undefined;
+    const wanted = new URLSearchParams(String(body)).get("AutoScalingGroupNames.member.1");
+    const group = this.cloud.resources.find(({ type, id }) => type === "aws:autoscaling/group:Group" && id === wanted);
+    if (group === undefined) return undefined;
+    const min = Number(group.inputs["minSize"]);
+    const desired = Math.max(min, Number(group.inputs["desiredCapacity"]));
+    const instances = nest("member LifecycleState", "InService").repeat(this.launchError === undefined ? desired : 0);
+    return reply(
+      "AutoScalingGroups",
+      nest("MinSize", min) + nest("DesiredCapacity", desired) + nest("Instances", instances),
+    );
   }
 
   /** Runs shell commands in the project, and answers Pulumi's prompts with yes. `watch` gets the output so far. */
@@ -154,17 +183,19 @@ export class FailureSite {
   }
 
   /**
-   * After a failed `up`, runs the Pulumi commands that it printed and then `up`, at most `count` times until that succeeds.
+   * After a failed `up`, runs the commands of repair that it printed and then `up`, at most `count` times until that succeeds.
    * Returns every command's result, by its first words.
    */
   async followMessages(failed: Ended, count: number): Promise<readonly (readonly [string, Ended])[]> {
     const followed: [string, Ended][] = [];
     for (let [run, last] = [0, failed]; run < count && last.code !== 0; run++) {
       for (const command of new Set(
-        last.output.match(/(?<=^ +)npx palisade shell staging -- pulumi .*--target .*/gm),
+        last.output.match(
+          /(?<=^ +)npx palisade shell staging -- (?:pulumi .*--target|pulumi state delete|aws elbv2) .*/gm,
+        ),
       )) {
         expect(command).not.toContain("--target-dependents");
-        followed.push([/pulumi \w+/.exec(command)?.[0] ?? "", await this.type(command)]);
+        followed.push([/(?:pulumi|aws) \w+/.exec(command)?.[0] ?? "", await this.type(command)]);
       }
       last = await this.up();
       followed.push(["up", last]);

@@ -41,6 +41,7 @@ const ANSWERS = {
     return nest("Response GetCallerIdentityResult", nest("Arn", role) + nest("Account", ACCOUNT));
   },
   s3: () => nest("ListBucketResult Contents Key", ".pulumi/stacks/palisade/dev.json"),
+  "autoscaling:DescribeAutoScalingGroups": () => nest("Response DescribeAutoScalingGroupsResult AutoScalingGroups", ""),
   "autoscaling:DescribeInstanceRefreshes": () => nest("Response DescribeInstanceRefreshesResult InstanceRefreshes", ""),
 };
 let aws: AwsApi;
