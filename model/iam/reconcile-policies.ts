@@ -120,11 +120,7 @@ export function buildWorkerLifecyclePolicy(config: StackConfig): PolicyDocument 
   const groups = `autoScalingGroup:*:autoScalingGroupName/${getPhysicalName(config, "worker")}-*`;
   const heals = listAutoHealPools(config).length > 0;
   return buildPolicyDocument(
-    allowActions(
-      "FindGroups",
-      ["autoscaling:DescribeAutoScalingGroups", ...(heals ? ["autoscaling:DescribeInstanceRefreshes"] : [])],
-      "*",
-    ),
+    allowActions("FindGroups", ["autoscaling:DescribeAutoScalingGroups", "autoscaling:DescribeInstanceRefreshes"], "*"),
     allowActions(
       "Finish",
       [

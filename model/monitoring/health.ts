@@ -67,8 +67,15 @@ export interface HealthAlarm {
   readonly runbook: string;
 }
 
-/** How long a drain must have lasted to count as blocked. */
+/** How long no pod must have left for a drain to count as blocked. */
 export const BLOCKED_DRAIN_THRESHOLD_MINUTES = 30;
+/**
+ * How long a worker may wait in the terminating lifecycle hook before the rollout stops. This is about half of the 700
+ * minutes for which AWS holds a worker of a disposable environment.
+ */
+export const OVERDUE_DRAIN_HOURS = 6;
+export const BLOCKED_DRAIN_RUNBOOK = formatDocsPath("docs/guides/upgrades.md#a-blocked-drain");
+export const FAILED_WORKERS_RUNBOOK = formatDocsPath("docs/guides/upgrades.md#new-workers-that-fail");
 export const FULL_ETCD_RUNBOOK = formatDocsPath("docs/runbooks/full-etcd.md");
 const CERTIFICATES_RUNBOOK = formatDocsPath("docs/guides/monitoring.md#certificates");
 export const GATEWAY_RUNBOOK = formatDocsPath("docs/guides/troubleshooting.md#requests");
@@ -172,8 +179,8 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     key: "alert-drain",
     metric: "BlockedDrains",
     threshold: 1,
-    text: "A terminating worker cannot be drained. Worker upgrades have stopped, and AWS holds the node for 48 hours at most",
-    runbook: formatDocsPath("docs/guides/upgrades.md#a-blocked-drain"),
+    text: "Worker upgrades have stopped, because a drain is blocked or new workers fail. AWS holds a terminating node for 48 hours at most",
+    runbook: BLOCKED_DRAIN_RUNBOOK,
   },
   {
     key: "alert-reconcile",

@@ -123,10 +123,9 @@ export async function invokeLambdaFunction(
   payload: object,
   notify: (text: string) => void,
 ): Promise<unknown> {
-  // Chooses the timeout. Lambda responds only when the function ends, which can take up to 900 s. Payloads whose
-  // `request` is "look" or "health" get a shorter timeout, because they only read the cluster's status, and take
-  // seconds.
-  const isQuick = "request" in payload && ["look", "health"].includes(String(payload.request));
+  // Chooses the timeout. Lambda responds only when the function ends, which can take up to 900 s. Requests that only
+  // read the cluster's status get a shorter timeout, because they take seconds.
+  const isQuick = "request" in payload && ["look", "health", "rollout"].includes(String(payload.request));
   const lambda = createClient(LambdaClient, account, { attempts: 1, idleSeconds: isQuick ? 120 : 930 });
   const command = new InvokeCommand({ FunctionName: name, Payload: JSON.stringify(payload) });
   let isWaiting = false;

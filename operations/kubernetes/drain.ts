@@ -2,7 +2,6 @@
 import {
   deleteKubernetesObject,
   getNodeApiPath,
-  getNodeInternalIp,
   type KubernetesApiConnection,
   type KubernetesNode,
   listNodesWithAddress,
@@ -27,29 +26,41 @@ export const DEAD_NODE_MINUTES = 5;
 /** The annotation that records on a Node when Palisade began to drain it. */
 export const DRAINING_SINCE_ANNOTATION = "palisade/draining-since";
 
+/** The annotation that records on a Node when it was first seen in the terminating lifecycle hook. */
+export const WAITING_SINCE_ANNOTATION = "palisade/waiting-since";
+
 /** The drain status of a node that is leaving the cluster. Its times are in milliseconds since the epoch. */
 export interface NodeDrainStatus {
   readonly name: string;
   /** The pods that still have to be evicted, as "namespace/name". */
   readonly pods: readonly string[];
   readonly drainingSince: number | undefined;
-  readonly notReadySince: number | undefined;
 }
 
-/** Cordons the node at an address and returns its drain status, or undefined if `nodes` has no such node. */
+/** Cordons a terminating worker, given the Nodes at its address, and returns its drain status if it has a Node. */
 export async function cordonAndReadDrainStatus(
   api: KubernetesApiConnection,
-  address: string,
   nodes: readonly KubernetesNode[],
 ): Promise<NodeDrainStatus | undefined> {
-  const candidates = nodes.filter((candidate) => getNodeInternalIp(candidate) === address);
-  const node = selectNewestNode(candidates);
+  const node = selectNewestNode(nodes);
   if (node === undefined) return undefined;
-  if (candidates.some(({ spec }) => spec?.unschedulable !== true)) await cordon(api, node.name);
+  const waitingSince = readWaitingSince(nodes);
+  if (waitingSince === undefined || nodes.some(({ spec }) => spec?.unschedulable !== true))
+    await cordon(
+      api,
+      node.name,
+      {},
+      { [WAITING_SINCE_ANNOTATION]: new Date(waitingSince ?? Date.now()).toISOString() },
+    );
   return {
     ...node,
     pods: (await listPodsToEvict(api, node.name, node.drainingSince)).map(({ metadata }) => formatPodName(metadata)),
   };
+}
+
+/** Returns when a worker was first seen in the terminating lifecycle hook, given the Nodes at its address. */
+export function readWaitingSince(nodes: readonly KubernetesNode[]): number | undefined {
+  return parseOptionalTime(findNewestNode(nodes)?.metadata.annotations?.[WAITING_SINCE_ANNOTATION]);
 }
 
 /** Cordons a node, and records the start of its drain in an annotation. It evicts no pods. */
@@ -78,15 +89,17 @@ export async function cancelDrain(api: KubernetesApiConnection, address: string)
   }
 }
 
-/** Selects the newest of the Nodes at one address, because the Node of a former instance can have the same address. */
+/** Finds the newest of the Nodes at one address, because the Node of a former instance can have the same address. */
+function findNewestNode(nodes: readonly KubernetesNode[]): KubernetesNode | undefined {
+  return nodes.toSorted((a, b) => b.metadata.creationTimestamp.localeCompare(a.metadata.creationTimestamp))[0];
+}
+
 function selectNewestNode(nodes: readonly KubernetesNode[]): Omit<NodeDrainStatus, "pods"> | undefined {
-  const [node] = nodes.toSorted((a, b) => b.metadata.creationTimestamp.localeCompare(a.metadata.creationTimestamp));
+  const node = findNewestNode(nodes);
   if (node === undefined) return undefined;
-  const unready = node.status?.conditions?.find(({ type, status }) => type === "Ready" && status !== "True");
   return {
     name: node.metadata.name,
     drainingSince: parseOptionalTime(node.metadata.annotations?.[DRAINING_SINCE_ANNOTATION]),
-    notReadySince: parseOptionalTime(unready?.lastTransitionTime),
   };
 }
 

@@ -135,7 +135,9 @@ export class AwsCloudOperations implements CloudOperations {
       const { InstanceId: id = "", PrivateIpAddress: address, LaunchTime: launched = new Date(0) } = instance;
       const group = getEc2Tag(instance, "aws:autoscaling:groupName");
       if (instance.State?.Name === "terminated" || address === undefined || group === undefined) return [];
-      return { id, address, group, launched, isIsolated: getEc2Tag(instance, ISOLATED_NODE_TAG) !== undefined };
+      const isIsolated = getEc2Tag(instance, ISOLATED_NODE_TAG) !== undefined;
+      const isStopped = ["stopping", "stopped", "shutting-down"].includes(instance.State?.Name ?? "");
+      return { id, address, group, launched, isIsolated, isStopped };
     });
   }
 

@@ -27,6 +27,8 @@ export interface WorkerInstance {
   readonly group: string;
   readonly launched: Date;
   readonly isIsolated?: boolean;
+  /** Whether EC2 reports the instance as stopping, stopped or shutting down. */
+  readonly isStopped?: boolean;
 }
 
 /** An EBS volume that Kubernetes created for a PVC. */

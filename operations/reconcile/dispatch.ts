@@ -22,6 +22,7 @@ import { runRebuildLambdaAction } from "./rebuild-step";
 import { readClusterStatus, reconcile } from "./reconcile";
 import { prepareInstanceDeletion } from "./removal";
 import { parseEtcdMemberGuardRequest, parseReconcileRequest, type ReconcileLambdaRequest } from "./request";
+import { type RolloutReport, reportRollout } from "./rollout";
 import type { ReconcileDependencies } from "./session";
 import { runSoleControlPlaneUpdateStep } from "./single-node";
 import { completeLaunchHooksOfReadyWorkers, completeLaunchHookWhenReady } from "./worker-arrival";
@@ -33,6 +34,7 @@ export type ReconcileResponse =
   | ClusterStatus
   | HealthCheckResult
   | SoleControlPlaneNodeStatus
+  | RolloutReport
   | KeyRotationReport
   | SecretReencryptionResult
   | undefined;
@@ -94,6 +96,8 @@ async function route(request: ReconcileLambdaRequest, ...context: Context): Prom
       return await report(await runRebuildLambdaAction(request.step, ...context));
     case "single-node":
       return await runSoleControlPlaneUpdateStep(request.step, ...context);
+    case "rollout":
+      return await reportRollout(...context).catch(failInvocation);
     case "inspect-keys":
       return await inspectKeyRotation(...context).catch(failInvocation);
     case "rewrite-secrets":

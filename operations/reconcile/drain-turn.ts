@@ -5,12 +5,13 @@
  * and is written only if it is unchanged since it was read. It passes on only when the batch has no pods left, so a
  * late invocation finds nothing to evict there.
  */
-import { findKubernetesObject, type KubernetesApiConnection, sendKubernetesRequest } from "../kubernetes/api";
+import type { KubernetesApiConnection } from "../kubernetes/api";
 import type { NodeDrainStatus } from "../kubernetes/drain";
+import { readLease, writeLease } from "../kubernetes/leases";
 import type { WorkerInstance } from "./cloud";
 import type { WorkerGroup } from "./worker-groups";
 
-const LEASES_PATH = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
+/** The holder of the Lease is the batch's zone, and the Lease is renewed when a pod has left. */
 const LEASE_NAME = "palisade-drain";
 const INSTANCES_ANNOTATION = "palisade/instances";
 const PODS_ANNOTATION = "palisade/pods";
@@ -33,12 +34,6 @@ export interface DrainTurn {
   readonly since?: number | undefined;
 }
 
-interface Lease {
-  readonly metadata: { readonly resourceVersion?: string; readonly annotations?: Readonly<Record<string, string>> };
-  /** The holder is the batch's zone, and the Lease is renewed when a pod has left. */
-  readonly spec?: { readonly holderIdentity?: string; readonly acquireTime?: string; readonly renewTime?: string };
-}
-
 /**
  * Returns the batch that has the turn, after passing the turn on if the last batch is done. The batch is empty if
  * another invocation knows better.
@@ -51,7 +46,7 @@ export async function takeDrainTurn(
   queue: readonly TerminatingWorker[],
   observedAt: number,
 ): Promise<DrainTurn> {
-  const lease = await findKubernetesObject<Lease>(api, `${LEASES_PATH}/${LEASE_NAME}`);
+  const lease = await readLease(api, LEASE_NAME);
   const { annotations = {} } = lease?.metadata ?? {};
   const { holderIdentity = "", acquireTime = "", renewTime = "" } = lease?.spec ?? {};
   // A batch that is newer than the queue may be missing from it, and would seem to be done.
@@ -67,7 +62,6 @@ export async function takeDrainTurn(
   const content = {
     metadata: {
       ...lease?.metadata,
-      name: LEASE_NAME,
       annotations: {
         [INSTANCES_ANNOTATION]: batch.map(({ worker }) => worker.id).join(),
         [PODS_ANNOTATION]: String(countPods(batch)),
@@ -79,13 +73,12 @@ export async function takeDrainTurn(
       renewTime: now,
     },
   };
-  const [method, path] = lease === undefined ? ["POST", LEASES_PATH] : ["PUT", `${LEASES_PATH}/${LEASE_NAME}`];
-  const { status } = await sendKubernetesRequest(api, method, path, { type: "application/json", content });
-  if (status === 409) return { batch: [] };
-  if (status < 300) return { batch };
-  throw new Error(
-    `writing the Lease kube-system/${LEASE_NAME} failed with status ${status}, so no batch is drained; check etcd and your admission webhooks`,
-  );
+  return { batch: (await writeLease(api, LEASE_NAME, content)) ? batch : [] };
+}
+
+/** Returns when a batch last got the turn or lost a pod, in milliseconds since the epoch, or 0 if none ever has. */
+export async function readLastDrainProgress(api: KubernetesApiConnection): Promise<number> {
+  return Date.parse((await readLease(api, LEASE_NAME))?.spec?.renewTime ?? "") || 0;
 }
 
 /**
@@ -95,7 +88,7 @@ export async function takeDrainTurn(
  */
 function selectNextBatch(queue: readonly TerminatingWorker[], lastZone: string): readonly TerminatingWorker[] {
   const zones = queue.map(({ group }) => group.zone).toSorted();
-  // A drain that began before `surge` was set is finished first.
+  // A drain that has already begun is finished first.
   const begun = queue.find(({ node }) => node.drainingSince !== undefined);
   const zone = begun?.group.zone ?? zones.find((name) => name > lastZone) ?? zones[0];
   const waiting = queue.filter(({ group }) => group.zone === zone);

@@ -10,6 +10,8 @@ export type ReconcileLambdaRequest =
   /** Runs a step of the `rebuild` command. The step never bootstraps etcd, and needs no S3 bucket. */
   | { readonly request: "rebuild"; readonly step: RebuildLambdaAction }
   | { readonly request: "look" }
+  /** Reports the progress of the workers' rollout to the `up` command. */
+  | { readonly request: "rollout" }
   /** Reports the progress of a key rotation to the `rotate` command. */
   | { readonly request: "inspect-keys" }
   | { readonly request: "rewrite-secrets"; readonly from: string }
@@ -71,6 +73,7 @@ const directRequestSchema = z.discriminatedUnion("request", [
     reason: z.string().min(1),
     environment: z.string().exactOptional(),
   }),
+  z.strictObject({ request: z.literal("rollout"), environment: z.string().exactOptional() }),
   z.strictObject({ request: z.literal("inspect-keys"), environment: z.string().exactOptional() }),
   z.strictObject({ request: z.literal("rewrite-secrets"), from: z.string(), environment: z.string().exactOptional() }),
   z.strictObject({ request: z.literal("health"), environment: z.string().exactOptional() }),

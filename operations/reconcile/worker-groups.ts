@@ -7,6 +7,7 @@ import {
   type AutoScalingGroup,
   CancelInstanceRefreshCommand,
   DescribeInstanceRefreshesCommand,
+  type LaunchTemplateSpecification,
   paginateDescribeAutoScalingGroups,
   RecordLifecycleActionHeartbeatCommand,
   SetInstanceHealthCommand,
@@ -42,7 +43,17 @@ export interface WorkerGroup {
   readonly inService: readonly string[];
   /** The IDs of the instances that are terminating, in the lifecycle hook or not, or are marked as unhealthy. */
   readonly departing: readonly string[];
+  /** The launch template and its version with which the group launches instances. */
+  readonly version: string;
+  /** The IDs of the instances that an instance refresh replaces, because of their version or their instance type. */
+  readonly outdated: readonly string[];
   readonly targetGroupArns: readonly string[];
+}
+
+export interface InstanceRefresh {
+  readonly isRunning: boolean;
+  /** In milliseconds since the epoch. */
+  readonly startedAt: number;
 }
 
 /** The operations on the workers' Auto Scaling groups and on the gateways' target groups. */
@@ -53,8 +64,8 @@ export interface WorkerGroupsClient {
   extendHook(group: string, instance: string): Promise<void>;
   /** Cancels a group's instance refresh. Instances that are already in a lifecycle hook stay there. */
   cancelRefresh(group: string): Promise<void>;
-  /** Returns whether a group's latest instance refresh is unfinished. */
-  isRefreshing(group: string): Promise<boolean>;
+  /** Returns a group's latest instance refresh, or undefined if it never had one. */
+  readRefresh(group: string): Promise<InstanceRefresh | undefined>;
   /** Marks an instance as unhealthy, so that Auto Scaling replaces it. It passes through the lifecycle hook. */
   markUnhealthy(instance: string): Promise<void>;
 }
@@ -69,20 +80,12 @@ export function createWorkerGroupsClient({ region, environment, clusterName }: C
       }),
     );
   };
-  const Filters = [
-    { Name: "tag:palisade:environment", Values: [environment] },
-    { Name: "tag:palisade:role", Values: ["worker"] },
-  ];
   return {
     gateways: new AwsTargetGroups(region, listGatewayTargetGroupNames(clusterName)),
     list: () =>
-      callAwsWithErrorContext("drain", undefined, "autoscaling:DescribeAutoScalingGroups", async () => {
-        const groups: WorkerGroup[] = [];
-        for await (const { AutoScalingGroups = [] } of paginateDescribeAutoScalingGroups({ client }, { Filters })) {
-          groups.push(...AutoScalingGroups.map(toWorkerGroup));
-        }
-        return groups;
-      }),
+      callAwsWithErrorContext("drain", undefined, "autoscaling:DescribeAutoScalingGroups", () =>
+        listWorkerGroups(client, environment),
+      ),
     extendHook: (group, InstanceId) => {
       const input = { AutoScalingGroupName: group, LifecycleHookName: group, InstanceId };
       const call = client.send(new RecordLifecycleActionHeartbeatCommand(input));
@@ -96,17 +99,38 @@ export function createWorkerGroupsClient({ region, environment, clusterName }: C
       const call = client.send(new CancelInstanceRefreshCommand(input));
       return change("CancelInstanceRefresh", "ActiveInstanceRefreshNotFound", call);
     },
-    isRefreshing: (AutoScalingGroupName) =>
-      callAwsWithErrorContext("heal-worker", undefined, "autoscaling:DescribeInstanceRefreshes", async () => {
+    readRefresh: (AutoScalingGroupName) =>
+      callAwsWithErrorContext("drain", undefined, "autoscaling:DescribeInstanceRefreshes", async () => {
         const command = new DescribeInstanceRefreshesCommand({ AutoScalingGroupName, MaxRecords: 1 });
-        const status = (await client.send(command)).InstanceRefreshes?.[0]?.Status;
-        return status !== undefined && !FINISHED_REFRESH_STATUSES.includes(status);
+        const { Status, StartTime } = (await client.send(command)).InstanceRefreshes?.[0] ?? {};
+        if (Status === undefined) return undefined;
+        const isRunning = !FINISHED_REFRESH_STATUSES.includes(Status);
+        // A refresh has no start time while it is pending.
+        return { isRunning, startedAt: StartTime?.getTime() ?? (isRunning ? Date.now() : 0) };
       }),
     markUnhealthy: (InstanceId) =>
       callAwsWithErrorContext("heal-worker", undefined, "autoscaling:SetInstanceHealth", async () => {
         await client.send(new SetInstanceHealthCommand({ InstanceId, HealthStatus: "Unhealthy" }));
       }),
   };
+}
+
+export async function listWorkerGroups(
+  client: AutoScalingClient,
+  environment: string,
+): Promise<readonly WorkerGroup[]> {
+  const Filters = [
+    { Name: "tag:palisade:environment", Values: [environment] },
+    { Name: "tag:palisade:role", Values: ["worker"] },
+  ];
+  const groups: WorkerGroup[] = [];
+  for await (const { AutoScalingGroups = [] } of paginateDescribeAutoScalingGroups({ client }, { Filters }))
+    groups.push(...AutoScalingGroups.map(toWorkerGroup));
+  return groups;
+}
+
+function formatVersion({ LaunchTemplateId, Version }: LaunchTemplateSpecification = {}): string {
+  return `${LaunchTemplateId}:${Version}`;
 }
 
 function toWorkerGroup(group: AutoScalingGroup): WorkerGroup {
@@ -117,6 +141,13 @@ function toWorkerGroup(group: AutoScalingGroup): WorkerGroup {
     ({ LifecycleState, HealthStatus }) =>
       LifecycleState?.startsWith("Terminating") === true || HealthStatus?.toLowerCase() === "unhealthy",
   ).map(({ InstanceId = "" }) => InstanceId);
+  const template = group.MixedInstancesPolicy?.LaunchTemplate;
+  const version = formatVersion(template?.LaunchTemplateSpecification);
+  const outdated = Instances.filter(
+    ({ LaunchTemplate, InstanceType }) =>
+      formatVersion(LaunchTemplate) !== version ||
+      template?.Overrides?.every((override) => override.InstanceType !== InstanceType),
+  );
   return {
     name: AutoScalingGroupName,
     pool: getEc2Tag(group, "palisade:pool") ?? "",
@@ -128,6 +159,8 @@ function toWorkerGroup(group: AutoScalingGroup): WorkerGroup {
     arriving: listInstancesIn("Pending:Wait"),
     inService: listInstancesIn("InService").filter((id) => !departing.includes(id)),
     departing,
+    version,
+    outdated: outdated.map(({ InstanceId = "" }) => InstanceId),
     targetGroupArns: TargetGroupARNs,
   };
 }

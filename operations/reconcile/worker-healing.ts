@@ -27,7 +27,7 @@ export type WorkerHealingReport =
     }
   | { readonly error: string };
 
-type HealingGroupsClient = Pick<WorkerGroupsClient, "list" | "isRefreshing" | "markUnhealthy">;
+type HealingGroupsClient = Pick<WorkerGroupsClient, "list" | "readRefresh" | "markUnhealthy">;
 
 /**
  * Takes the next step towards the replacement of an unhealthy worker, if any pool has `autoHeal`. A failure is not
@@ -99,7 +99,7 @@ async function assessWorkers(
   if (listUnhealthyWorkers(first).length === 0) return { journal, decisions: [] };
   const controlPlane = await observeControlPlaneReadiness(session);
   const refreshing: string[] = [];
-  for (const { name } of first.groups) if (await client.isRefreshing(name)) refreshing.push(name);
+  for (const { name } of first.groups) if ((await client.readRefresh(name))?.isRunning === true) refreshing.push(name);
   // The workers are read again, because one may have recovered, or been cordoned or isolated, during the slow calls.
   const decisions = decideWorkerHealing({
     ...(await observeWorkers(session, client)),

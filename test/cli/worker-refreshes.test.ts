@@ -1,6 +1,6 @@
-/** The AWS SDK against a loopback Auto Scaling. */
+/** The AWS SDK against a loopback Auto Scaling and Lambda. test/operations/rollout-stop.environment.ts has whole rollouts. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { waitForWorkerInstanceRefreshes } from "../../cli/commands/up/workers";
+import { waitForWorkerRollout } from "../../cli/commands/up/workers";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { buildPlan } from "../../model/plan";
 import { AwsApi, awsVariables, nest, reject } from "../rigs/aws-api/aws-api";
@@ -12,9 +12,10 @@ const { config, plan } = validateAndPlanEnvironment(readTestStackFile("prod"));
 const [group] = plan.workers;
 /** Of the first group's latest refresh, one for each look. The other groups never had one. */
 let statuses: string[];
-/** The number of the first group's instances that wait in the termination hook, one for each look. */
-let waiting: number[];
-let alarm: string;
+/** The lifecycle state, the launch template version and the type of the first group's only instance. */
+let instance: readonly [string, string, string];
+/** The function's answers, one for each look. */
+let reports: object[];
 let keys: string[];
 let printed: string;
 let server: AwsApi;
@@ -29,17 +30,27 @@ beforeAll(async () => {
       const members = status === undefined ? "" : nest("member Status", status);
       return nest("Response DescribeInstanceRefreshesResult InstanceRefreshes", members);
     },
-    "autoscaling:DescribeAutoScalingGroups": ({ parameters }) => {
-      const count = parameters.get("AutoScalingGroupNames.member.1") === group?.name ? waiting.shift() : 0;
-      const states = ["InService", ...Array(count ?? 0).fill("Terminating:Wait")];
-      const members = states.map((state) => nest("member LifecycleState", state)).join("");
-      return nest("Response DescribeAutoScalingGroupsResult AutoScalingGroups member Instances", members);
+    "autoscaling:DescribeAutoScalingGroups": () => {
+      const [state, version, type] = instance;
+      const template = (number: string) => nest("LaunchTemplateId", "lt-1") + nest("Version", number);
+      const member = [
+        nest("AutoScalingGroupName", group?.name ?? ""),
+        nest(
+          "MixedInstancesPolicy LaunchTemplate",
+          nest("LaunchTemplateSpecification", template("2")) + nest("Overrides member InstanceType", "m7i.large"),
+        ),
+        nest(
+          "Instances member",
+          nest("LifecycleState", state) + nest("InstanceType", type) + nest("LaunchTemplate", template(version)),
+        ),
+      ];
+      return nest("Response DescribeAutoScalingGroupsResult AutoScalingGroups member", member.join(""));
     },
-    "monitoring:DescribeAlarms": () => ({ MetricAlarms: [{ StateValue: alarm }] }),
+    lambda: () => ({ departing: 0, unready: [], ...reports.shift() }),
   });
 });
 beforeEach(() => {
-  [keys, printed] = [[], ""];
+  [keys, printed, instance, reports] = [[], "", ["InService", "2", "m7i.large"], []];
   jest.mocked(sleep).mockClear();
   const { AWS_PROFILE: _, ...variables } = process.env;
   jest.replaceProperty(process, "env", { ...variables, ...awsVariables(server.url) });
@@ -61,9 +72,11 @@ test.each([
   [["Cancelled"], 1, 0],
 ])("after the refresh states %j, up exits with %i", async (states, code, pauses) => {
   statuses = [...states];
-  expect(await waitForWorkerInstanceRefreshes(plan, undefined, true)).toBe(code);
+  expect(await waitForWorkerRollout(plan, undefined, true, Date.now())).toBe(code);
   expect(sleep).toHaveBeenCalledTimes(pauses);
-  expect(/not fully deployed.*#a-failed-instance-refresh/.test(printed)).toBe(code === 1);
+  expect(/not fully deployed.*#(.*)/.exec(printed)?.[1]?.trim()).toBe(
+    { Failed: "a-failed-instance-refresh", Cancelled: "a-blocked-drain" }[states.at(-1) ?? ""],
+  );
   expect(printed.includes(`${group?.key} ${states[0]}`)).toBe(code + pauses > 0);
 });
 
@@ -72,35 +85,45 @@ test.each([
   ["Failed", 1],
 ])("with --no-wait and a refresh that is %s, up exits with %i", async (status, code) => {
   statuses = [status];
-  expect(await waitForWorkerInstanceRefreshes(plan, undefined, false)).toBe(code);
+  expect(await waitForWorkerRollout(plan, undefined, false, Date.now())).toBe(code);
   expect(sleep).not.toHaveBeenCalled();
   expect(printed).toContain(status);
 });
 
+test.each<[typeof instance, number]>([
+  [["Terminating", "1", "m7i.large"], 2],
+  [["Terminating:Wait", "1", "m7i.large"], 2],
+  [["Terminating:Wait", "2", "m6i.large"], 2],
+  // A scale-in.
+  [["Terminating:Wait", "2", "m7i.large"], 0],
+])("after an earlier refresh, with the instance %j, up waits %i times", async (given, pauses) => {
+  [statuses, instance, reports] = [Array(3).fill("Successful"), given, [{ departing: 24 }, { departing: 1 }]];
+  expect(await waitForWorkerRollout(plan, undefined, true, Date.now())).toBe(0);
+  expect(sleep).toHaveBeenCalledTimes(pauses);
+  expect(/24 old workers are leaving.*1 old worker is leaving/.test(printed)).toBe(pauses > 0);
+});
+
 test.each([
-  [[24, 24, 3], "OK", 0, 3, /24 old workers wait to be drained.*3 old workers/],
-  [[24], "ALARM", 1, 0, /not fully deployed.*#a-blocked-drain/],
-  [[0], "ALARM", 0, 0, /^$/],
-])(
-  "with surge, %j workers in the hook and the alarm %s, up exits with %i",
-  async (counts, state, code, pauses, text) => {
-    [statuses, waiting, alarm] = [["Successful"], [...counts], state];
-    const workers = config.workers.map((pool) => ({ ...pool, surge: 25 }));
-    expect(await waitForWorkerInstanceRefreshes(buildPlan({ ...config, workers }), undefined, true)).toBe(code);
-    expect(sleep).toHaveBeenCalledTimes(pauses);
-    expect(printed).toMatch(text);
-  },
-);
+  ["a refresh that makes no progress", {}, 12, /no old worker has left for 6 hours/],
+  ["an answer that can't be read", { departing: "?" }, 1, /the workers can't be checked/],
+])("up gives up on %s", async (_name, report, pauses, text) => {
+  [statuses, reports] = [Array(20).fill("InProgress"), Array(20).fill(report)];
+  const start = Date.now();
+  jest.spyOn(Date, "now").mockImplementation(() => start + 30 * 60_000 * jest.mocked(sleep).mock.calls.length);
+  expect(await waitForWorkerRollout(plan, undefined, true, start)).toBe(1);
+  expect(sleep).toHaveBeenCalledTimes(pauses);
+  expect(printed).toMatch(text);
+});
 
 test("a group in an unavailable zone is not awaited", async () => {
   statuses = ["Failed"];
   const account = { ...config.account, unavailableZone: group?.zone ?? "" };
-  expect(await waitForWorkerInstanceRefreshes(buildPlan({ ...config, account }), undefined, true)).toBe(0);
+  expect(await waitForWorkerRollout(buildPlan({ ...config, account }), undefined, true, Date.now())).toBe(0);
 });
 
 test("a refresh that cannot be read is no success", async () => {
   statuses = ["denied"];
-  expect(await waitForWorkerInstanceRefreshes(plan, undefined, true)).toBe(2);
+  expect(await waitForWorkerRollout(plan, undefined, true, Date.now())).toBe(2);
   expect(printed).toMatch(/Pulumi has succeeded.*autoscaling:DescribeInstanceRefreshes/);
 });
 
@@ -111,6 +134,6 @@ test("the role's session is renewed before it ends", async () => {
     expiration: new Date(Date.now() + minutes * 60_000),
   });
   const renew = jest.fn().mockResolvedValueOnce(issue("SECOND", 1)).mockResolvedValue(issue("THIRD", 60));
-  expect(await waitForWorkerInstanceRefreshes(plan, { role: "", first: issue("FIRST", -1), renew }, true)).toBe(0);
+  expect(await waitForWorkerRollout(plan, { role: "", first: issue("FIRST", -1), renew }, true, Date.now())).toBe(0);
   expect([keys, renew.mock.calls.length]).toEqual([["SECOND", "THIRD", "THIRD"], 2]);
 });

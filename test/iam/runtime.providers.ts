@@ -393,7 +393,7 @@ test.each([
     "aws:autoscaling:groupName": name,
   };
   const groups = createWorkerGroupsClient(target);
-  await Promise.all([groups.isRefreshing(name), groups.markUnhealthy(id)]);
+  await Promise.all([groups.readRefresh(name), groups.markUnhealthy(id)]);
   expect(review("provisioning")).toHaveLength(denied);
 });
 

@@ -31,6 +31,7 @@ test.each([
 test("while it is off, the function can't mark workers as unhealthy", () => {
   expect(buildWorkerLifecyclePolicy(createConfig(false)).Statement.flatMap(({ Action }) => Action)).toEqual([
     "autoscaling:DescribeAutoScalingGroups",
+    "autoscaling:DescribeInstanceRefreshes",
     "autoscaling:CancelInstanceRefresh",
     "autoscaling:CompleteLifecycleAction",
     "autoscaling:RecordLifecycleActionHeartbeat",

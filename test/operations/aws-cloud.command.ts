@@ -99,13 +99,13 @@ describe("the healing of workers", () => {
   });
 
   it.each([
-    ["none", false],
+    ["none", undefined],
     ["Successful", false],
     ["Cancelled", false],
     ["InProgress", true],
     ["Cancelling", true],
   ])("takes an instance refresh with the status %s as unfinished: %s", async (status, expected) => {
-    expect(await createWorkerGroupsClient(TARGET as ClusterTarget).isRefreshing(status)).toBe(expected);
+    expect((await createWorkerGroupsClient(TARGET as ClusterTarget).readRefresh(status))?.isRunning).toBe(expected);
   });
 });
 

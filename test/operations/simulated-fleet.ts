@@ -14,6 +14,8 @@ export const ZONES = ["a", "b", "c"];
 const SECONDS = { launch: [90, 150], healthyTarget: 20, termination: 60 } as const;
 /** AWS retries a failing instance refresh for an hour. */
 const RETRY_MINUTES = 60;
+/** AWS ends a lifecycle hook after 100 times its heartbeat timeout, and after 48 hours at the latest. */
+const HOOK_LIMIT = { timeouts: 100, seconds: 48 * 60 * 60 } as const;
 
 export interface FleetOptions {
   readonly seed: number;
@@ -22,16 +24,23 @@ export interface FleetOptions {
   readonly applications: readonly Application[];
   /** Whether a refresh launches its next batch only when the last one is terminated. AWS promises neither. */
   readonly waitsForHook: boolean;
+  /** Whether a canceled refresh's last successors displace old workers. AWS doesn't say which instances go. */
+  readonly displacesAfterCancel?: boolean;
   /** A zone whose new nodes never become Ready. */
   readonly brokenZone?: string;
+  readonly zones?: readonly string[];
+  readonly isDisposable?: boolean;
 }
 
 interface Group {
   readonly name: string;
   readonly pool: FleetOptions["pools"][number];
   readonly zone: string;
-  readonly size: number;
+  size: number;
+  /** The launch template version. The old workers have version 1. */
+  version: number;
   refresh: "InProgress" | "Successful" | "Cancelled" | "Failed";
+  refreshedAt: number;
   isRemoved: boolean;
 }
 
@@ -39,9 +48,11 @@ interface Instance {
   readonly id: string;
   readonly group: Group;
   readonly launched: Date;
+  readonly version: number;
   readonly isOld: boolean;
   state: "Pending:Wait" | "InService" | "Terminating" | "Terminating:Wait" | "Terminating:Proceed" | "Terminated";
   hookEndsAt: number;
+  waitingSince?: number;
   /** When the load balancer finds it healthy, if it is registered. */
   healthyAt?: number | undefined;
 }
@@ -53,6 +64,8 @@ export class SimulatedFleet {
   readonly groups: readonly Group[];
   instances: Instance[] = [];
   mostInstances = 0;
+  /** Called when a new worker has registered its Node. */
+  onJoin: (instance: Instance) => void = () => {};
   readonly #options: FleetOptions;
   readonly #onLaunch: (id: string) => void;
   #seed: number;
@@ -63,10 +76,12 @@ export class SimulatedFleet {
     this.#onLaunch = onLaunch;
     this.#seed = options.seed;
     this.kubernetes = new SimulatedKubernetes(this.violations, () => this.random());
+    const { zones = ZONES } = options;
     this.groups = options.pools.flatMap((pool) =>
-      ZONES.map((zone, index): Group => {
-        const size = computeZoneShare(pool.size, ZONES.length, index);
-        return { name: `${pool.name}-${zone}`, pool, zone, size, refresh: "InProgress", isRemoved: false };
+      zones.map((zone, index): Group => {
+        const size = computeZoneShare(pool.size, zones.length, index);
+        const refresh = { version: 2, refresh: "InProgress", refreshedAt: Date.now() } as const;
+        return { name: `${pool.name}-${zone}`, pool, zone, size, isRemoved: false, ...refresh };
       }),
     );
     for (const group of this.groups) {
@@ -90,8 +105,29 @@ export class SimulatedFleet {
     return this.#seed / 2 ** 32;
   }
 
-  startRefreshes(): void {
-    for (const group of this.groups) void this.#refresh(group);
+  startRefreshes(groups = this.groups): void {
+    for (const group of groups) void this.#refresh(group);
+  }
+
+  /** Gives the groups a new launch template version and refreshes them, as Pulumi does for a change or its revert. */
+  deploy(groups = this.groups): void {
+    for (const group of groups) group.version++;
+    this.startRefreshes(groups);
+  }
+
+  /** Lowers a group's desired capacity by one. Auto Scaling terminates an old worker first. */
+  scaleIn(group: Group): Instance | undefined {
+    const instance = this.instances.find((one) => one.group === group && one.state === "InService");
+    group.size--;
+    void this.terminate(instance?.id ?? "");
+    return instance;
+  }
+
+  markUnhealthy(id: string): void {
+    const instance = this.#find(id);
+    if (instance?.state !== "InService") return;
+    void this.terminate(id);
+    void this.#launchUntilAdmitted(instance.group);
   }
 
   cancelRefresh(name: string): void {
@@ -120,6 +156,8 @@ export class SimulatedFleet {
         arriving: list(/Pending/),
         inService: list(/InService/),
         departing: list(/Terminating/),
+        version: String(group.version),
+        outdated: this.instances.filter((one) => one.group === group && one.isOld).map(({ id }) => id),
         targetGroupArns: this.#isGateway(group) ? ["web"] : [],
       };
     });
@@ -147,8 +185,11 @@ export class SimulatedFleet {
 
   extendHook(id: string): void {
     const instance = this.#find(id);
-    if (instance?.state === "Terminating:Wait")
-      instance.hookEndsAt = Date.now() + DRAIN_HOOK_TIMEOUT_SECONDS.protected * 1000;
+    if (instance?.state !== "Terminating:Wait") return;
+    const timeout = DRAIN_HOOK_TIMEOUT_SECONDS[this.#options.isDisposable === true ? "disposable" : "protected"];
+    const limit = Math.min(HOOK_LIMIT.timeouts * timeout, HOOK_LIMIT.seconds);
+    instance.waitingSince ??= Date.now();
+    instance.hookEndsAt = Math.min(Date.now() + timeout * 1000, instance.waitingSince + limit * 1000);
   }
 
   completeHook(id: string, hook: "Pending:Wait" | "Terminating:Wait"): void {
@@ -180,13 +221,19 @@ export class SimulatedFleet {
     // Rounding down is the slower of the two ways in which AWS may round.
     const batchSize = Math.max(1, Math.floor((group.size * (surge ?? 0)) / 100));
     const listOld = () => this.instances.filter((one) => one.group === group && one.isOld && one.state === "InService");
-    const isRunning = (): boolean => group.refresh === "InProgress";
+    const startedAt = Date.now();
+    Object.assign(group, { refresh: "InProgress", refreshedAt: startedAt });
+    const isRunning = (): boolean => group.refresh === "InProgress" && group.refreshedAt === startedAt;
     while (isRunning() && listOld().length > 0) {
-      const batch = listOld().slice(0, batchSize);
-      const admitted = await Promise.all(batch.map(() => this.#launchUntilAdmitted(group)));
-      if (admitted.includes(false)) group.refresh = "Failed";
+      const admitted = await Promise.all(
+        listOld()
+          .slice(0, batchSize)
+          .map(() => this.#launchUntilAdmitted(group)),
+      );
+      if (admitted.includes(false) && isRunning()) group.refresh = "Failed";
       await sleep(getRefreshWarmupSeconds(surge) * 1000);
-      if (!isRunning()) return;
+      if (!isRunning() && (this.#options.displacesAfterCancel !== true || admitted.includes(false))) return;
+      const batch = listOld().slice(0, admitted.length);
       const terminated = Promise.all(batch.map(({ id }) => this.terminate(id)));
       if (this.#options.waitsForHook) await terminated;
     }
@@ -198,9 +245,10 @@ export class SimulatedFleet {
       const instance = this.#addInstance(group, false);
       const [least, most] = SECONDS.launch;
       if (group.zone !== this.#options.brokenZone)
-        void sleep((least + this.random() * (most - least)) * 1000).then(() =>
-          this.kubernetes.addNode(instance.id, group.zone),
-        );
+        void sleep((least + this.random() * (most - least)) * 1000).then(() => {
+          this.kubernetes.addNode(instance.id, group.zone);
+          this.onJoin(instance);
+        });
       this.#onLaunch(instance.id);
       await waitUntil(() => instance.state !== "Pending:Wait" || Date.now() >= instance.hookEndsAt);
       if (instance.state !== "Pending:Wait") return true;
@@ -213,7 +261,10 @@ export class SimulatedFleet {
     const instance: Instance = {
       id: `${group.name}-${this.#launches++}`,
       group,
-      isOld,
+      version: isOld ? 1 : group.version,
+      get isOld() {
+        return this.version !== group.version;
+      },
       launched: new Date(Date.now() - (isOld ? (1 + this.random()) * 24 * 60 * MINUTE : 0)),
       state: isOld ? "InService" : "Pending:Wait",
       hookEndsAt: Date.now() + WORKER_READY_TIMEOUT_SECONDS * 1000,

@@ -1,5 +1,5 @@
 /** The Kubernetes API as far as drains use it, with a scheduler and disruption budgets. See simulated-rollout.ts. */
-import { sleep } from "./simulated-clock";
+import { MINUTE, sleep } from "./simulated-clock";
 
 /** Assumed times in seconds: from an eviction until the pod is gone, and from a pod's creation until it is ready. */
 const SECONDS = { stop: 30, start: 30 } as const;
@@ -23,7 +23,10 @@ interface Node {
   readonly annotations: Record<string, string>;
   readonly pods: Set<Pod>;
   isCordoned: boolean;
-  notReadySince?: string;
+  notReadySince?: string | undefined;
+  readySince?: string;
+  /** Whether its pods still run although it is NotReady. */
+  isCutOff?: boolean;
   /** Whether its drain needs no turn, and may leave pods behind. */
   isExempt?: boolean;
 }
@@ -39,7 +42,11 @@ interface Pod {
 }
 
 interface Body {
-  readonly metadata?: { readonly resourceVersion?: string; readonly annotations?: Record<string, string> };
+  readonly metadata?: {
+    readonly name?: string;
+    readonly resourceVersion?: string;
+    readonly annotations?: Record<string, string>;
+  };
   readonly spec?: { readonly unschedulable?: boolean; readonly acquireTime?: string; readonly renewTime?: string };
   readonly deleteOptions?: { readonly preconditions?: { readonly uid?: string } };
 }
@@ -48,7 +55,9 @@ type Answer = readonly [status: number, body?: object];
 
 export class SimulatedKubernetes {
   readonly nodes = new Map<string, Node>();
-  lease: Body | undefined;
+  readonly leases = new Map<string, Body>();
+  /** When a running pod was first terminated with its node, without having been evicted. */
+  firstKillAt: number | undefined;
   /** The most nodes of one Auto Scaling group, and of the cluster, that were losing their pods at once. */
   readonly mostDraining = { group: 0, cluster: 0 };
   /** The zone of each turn, in order. */
@@ -75,7 +84,21 @@ export class SimulatedKubernetes {
     if (node === undefined) return;
     this.nodes.delete(name);
     if (node.pods.size > 0 && node.isExempt !== true) this.#violations.add(`${name} was terminated with pods`);
+    const isAlive = node.notReadySince === undefined || node.isCutOff === true;
+    if (isAlive && [...node.pods].some(({ isEvicted }) => !isEvicted)) this.firstKillAt ??= Date.now();
     for (const pod of [...node.pods]) this.#replace(pod);
+  }
+
+  /** A node that is cut off stays NotReady if it dies, and a dead one doesn't return. */
+  setCondition(name: string, condition: "ready" | "cut off" | "dead"): void {
+    const node = this.nodes.get(name);
+    if (node === undefined || (node.notReadySince !== undefined && node.isCutOff !== true)) return;
+    node.isCutOff = condition === "cut off";
+    if (condition !== "ready") node.notReadySince ??= new Date().toISOString();
+    else if (node.notReadySince !== undefined) {
+      Object.assign(node, { notReadySince: undefined, readySince: new Date().toISOString() });
+      for (const pod of node.pods) if (pod.isEvicted) void sleep(SECONDS.stop * 1000).then(() => this.#replace(pod));
+    }
   }
 
   deploy(applications: readonly Application[]): void {
@@ -86,7 +109,7 @@ export class SimulatedKubernetes {
 
   answer(method: string, path: string, body: Body): Answer {
     const match = (request: RegExp): string | undefined => request.exec(`${method} ${decodeURIComponent(path)}`)?.[1];
-    if (match(/^GET \/api\/v1\/(nodes)$/)) return [200, { items: [...this.nodes.values()].map(toNodeObject) }];
+    if (match(/^GET \/api\/v1\/(nodes)(?:\?|$)/)) return this.#listNodes(new URLSearchParams(path.split("?")[1]));
     // A simulated node's name also serves as its address.
     const read = match(/^GET \/api\/v1\/nodes\/ip-([^.]+)\./);
     const found = this.nodes.get(read ?? "");
@@ -96,7 +119,8 @@ export class SimulatedKubernetes {
     if (listed) return [200, { items: [...(this.nodes.get(listed)?.pods ?? [])].map(toPodObject) }];
     const evicted = match(/^POST \/api\/v1\/namespaces\/shop\/pods\/(.+)\/eviction$/);
     if (evicted) return [this.#evict(this.#pods.get(evicted), body)];
-    if (path === (method === "POST" ? LEASES : `${LEASES}/palisade-drain`)) return this.#answerForLease(method, body);
+    if (path.startsWith(LEASES))
+      return this.#answerForLease(method, path.slice(LEASES.length + 1) || (body.metadata?.name ?? ""), body);
     const patched = match(/^PATCH \/api\/v1\/nodes\/(.+)$/);
     if (patched === undefined) this.#violations.add(`${method} ${path} is not simulated`);
     const node = this.nodes.get(patched ?? "");
@@ -106,12 +130,21 @@ export class SimulatedKubernetes {
     return [200];
   }
 
-  #answerForLease(method: string, body: Body): Answer {
-    if (method !== "POST" && this.lease === undefined) return [404];
-    if (method === "GET") return [200, { ...this.lease }];
-    if (![body.spec?.acquireTime, body.spec?.renewTime].every((time = "") => /\.\d{6}Z$/.test(time))) return [400];
-    if (body.metadata?.resourceVersion !== this.lease?.metadata?.resourceVersion) return [409];
-    this.lease = { ...body, metadata: { ...body.metadata, resourceVersion: String(++this.#version) } };
+  /** The continue token is the name of the page's last Node. */
+  #listNodes(query: URLSearchParams): Answer {
+    const rest = [...this.nodes.keys()].filter((name) => name > (query.get("continue") ?? "")).toSorted();
+    const page = rest.slice(0, Number(query.get("limit") ?? Infinity));
+    const items = page.map((name) => toNodeObject(this.nodes.get(name) as Node));
+    return [200, { items, metadata: page.length < rest.length ? { continue: page.at(-1) } : {} }];
+  }
+
+  #answerForLease(method: string, name: string, body: Body): Answer {
+    const lease = this.leases.get(name);
+    if (method !== "POST" && lease === undefined) return [404];
+    if (method === "GET") return [200, { ...lease }];
+    if ([body.spec?.acquireTime, body.spec?.renewTime].some((time) => time && !/\.\d{6}Z$/.test(time))) return [400];
+    if (body.metadata?.resourceVersion !== lease?.metadata?.resourceVersion) return [409];
+    this.leases.set(name, { ...body, metadata: { ...body.metadata, resourceVersion: String(++this.#version) } });
     return [method === "POST" ? 201 : 200];
   }
 
@@ -121,9 +154,12 @@ export class SimulatedKubernetes {
     if (pod.isEvicted) return 201;
     const { application, node } = pod;
     const unavailable = [...this.#pods.values()].filter(
-      (other) => other.application === application && (other.isEvicted || other.readyAt > Date.now()),
+      (other) =>
+        other.application === application &&
+        (other.isEvicted || other.readyAt > Date.now() || other.node.notReadySince !== undefined),
     );
-    if (unavailable.length >= (application.maxUnavailable ?? Infinity)) return 429;
+    // A pod that isn't ready may go as long as the budget is kept.
+    if (unavailable.filter((other) => other !== pod).length >= (application.maxUnavailable ?? Infinity)) return 429;
     pod.isEvicted = true;
     if (node.isExempt !== true) this.#recordEviction(node);
     // The kubelet of a dead node never confirms the eviction.
@@ -157,7 +193,10 @@ export class SimulatedKubernetes {
       )
       .map((node) => ({ node, score: node.pods.size + this.#random() }))
       .toSorted((a, b) => a.score - b.score);
-    if (best === undefined) return void this.#violations.add(`${name} has no node to go to`);
+    if (best === undefined) {
+      this.#violations.add(`${name} has no node to go to`);
+      return void sleep(MINUTE).then(() => this.#schedule(name, application, Date.now() + SECONDS.start * 1000));
+    }
     const [uid, created] = [String(++this.#version), new Date().toISOString()];
     const pod = { name, uid, application, node: best.node, created, readyAt, isEvicted: false };
     best.node.pods.add(pod);
@@ -165,11 +204,11 @@ export class SimulatedKubernetes {
   }
 }
 
-function toNodeObject({ name, created, annotations, isCordoned, notReadySince }: Node): object {
+function toNodeObject({ name, created, annotations, isCordoned, notReadySince, readySince }: Node): object {
   const ready = {
     type: "Ready",
     status: notReadySince ? "Unknown" : "True",
-    lastTransitionTime: notReadySince ?? created,
+    lastTransitionTime: notReadySince ?? readySince ?? created,
   };
   return {
     metadata: { name, creationTimestamp: created, annotations },

@@ -7,6 +7,7 @@ import https, { type Agent } from "node:https";
 import timers from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import type { KubernetesApiConnection } from "../../operations/kubernetes/api";
+import { type RolloutReport, reportRollout } from "../../operations/reconcile/rollout";
 import { ClusterSession, type ReconcileDependencies } from "../../operations/reconcile/session";
 import {
   completeLaunchHooksOfReadyWorkers,
@@ -32,11 +33,15 @@ export interface RolloutOptions extends FleetOptions {
   readonly minutes?: number;
   /** Whether scheduled drains overlap, stall and crash at random. */
   readonly hasFaults?: boolean;
-  /** Runs beside the rollout. */
+  /** Runs beside the rollout, which is simulated for as long. */
   readonly meanwhile?: (rollout: SimulatedRollout) => Promise<void>;
 }
 
-type Work = (target: ClusterTarget, dependencies: ReconcileDependencies, groups: WorkerGroupsClient) => Promise<void>;
+type Work<T = void> = (
+  target: ClusterTarget,
+  dependencies: ReconcileDependencies,
+  groups: WorkerGroupsClient,
+) => Promise<T>;
 /** Runs a call of one invocation after its latency. It never returns once the invocation has crashed. */
 type Call = <T>(effect: () => T, milliseconds?: number) => Promise<T>;
 
@@ -49,6 +54,10 @@ export class SimulatedRollout {
   readonly fleet: SimulatedFleet;
   /** The errors that the BlockedDrains metric has counted. */
   readonly alarms: string[] = [];
+  /** When the alarm first fired, which takes three breaching minutes in a row. */
+  alarmAt: number | undefined;
+  /** While this is true, every invocation crashes at its next call. */
+  isCrashing = false;
   /** The most evictions that were under way at once. */
   mostEvictions = 0;
   /** The calls to AWS and Kubernetes, the ELB reads that were throttled, and the requests that took too long. */
@@ -58,6 +67,8 @@ export class SimulatedRollout {
   readonly #calls = new Map<string, Call>();
   /** How many connections of each pool are in use, and the requests that wait for one. */
   readonly #pools = new WeakMap<Agent, { used: number; readonly waiting: (() => void)[] }>();
+  readonly #breaches = new Set<number>();
+  #hasEnded = false;
   #evictions = 0;
   #elbReads = { tokens: 0, at: 0 };
 
@@ -113,6 +124,16 @@ export class SimulatedRollout {
     );
   }
 
+  /** Answers the request with which `up` follows a rollout. */
+  report(): Promise<RolloutReport> {
+    return this.#invoke(reportRollout);
+  }
+
+  /** Ends the simulation within a minute, even if workers still wait. */
+  end(): void {
+    this.#hasEnded = true;
+  }
+
   async #runSchedules(): Promise<void> {
     const { fleet } = this;
     const { minutes = 24 * 60, hasFaults, meanwhile } = this.#options;
@@ -122,9 +143,13 @@ export class SimulatedRollout {
       else if (chance < 0.03) await sleep(fleet.random() * 3 * MINUTE);
     };
     fleet.startRefreshes();
-    const side = meanwhile?.(this);
-    for (; this.minutes < minutes && !fleet.isSettled; this.minutes++) {
-      if (this.minutes % 5 === 0) void this.#invoke(completeLaunchHooksOfReadyWorkers);
+    let isBusy = true;
+    const side = Promise.resolve(meanwhile?.(this)).finally(() => {
+      isBusy = false;
+    });
+    side.catch(() => {});
+    for (; this.minutes < minutes && !this.#hasEnded && (isBusy || !fleet.isSettled); this.minutes++) {
+      if (this.minutes % 5 === 0) void Promise.allSettled([this.#invoke(completeLaunchHooksOfReadyWorkers)]);
       if (hasFaults !== true) void this.drain();
       else for (const delay of [0, 20, fleet.random() * MINUTE]) void sleep(delay).then(() => this.drain(fail));
       await sleep(MINUTE);
@@ -143,11 +168,13 @@ export class SimulatedRollout {
     }
   }
 
-  #invoke(work: Work, pause?: (call: number) => Promise<void>): Promise<void> {
+  #invoke<T>(work: Work<T>, pause?: (call: number) => Promise<void>): Promise<T> {
     const { fleet } = this;
+    const startedAt = Date.now();
     let count = 0;
     const call: Call = async (effect, milliseconds = CALL_MILLISECONDS) => {
       await pause?.(count++);
+      if (this.isCrashing) await new Promise(() => {});
       this.counts.calls++;
       if (milliseconds > 0) await sleep(milliseconds);
       return effect();
@@ -163,8 +190,12 @@ export class SimulatedRollout {
       list: () => call(() => fleet.listGroups()),
       extendHook: (_, id) => call(() => fleet.extendHook(id)),
       cancelRefresh: (group) => call(() => fleet.cancelRefresh(group)),
-      isRefreshing: () => Promise.reject(new Error("healing is not simulated")),
-      markUnhealthy: () => Promise.reject(new Error("healing is not simulated")),
+      readRefresh: (group) =>
+        call(() => {
+          const { refresh, refreshedAt = 0 } = fleet.groups.find(({ name }) => name === group) ?? {};
+          return { isRunning: refresh === "InProgress", startedAt: refreshedAt };
+        }),
+      markUnhealthy: (id) => call(() => fleet.markUnhealthy(id)),
       gateways: {
         list: async (arns) => {
           if (arns?.length === 0) return [];
@@ -179,16 +210,21 @@ export class SimulatedRollout {
       },
     };
     const log: ReconcileDependencies["log"] = (entry) => {
-      if (entry["BlockedDrains"]) this.alarms.push(...(entry["errors"] as string[]));
+      if (!entry["BlockedDrains"]) return;
+      this.alarms.push(...(entry["errors"] as string[]));
+      const minute = Math.floor(startedAt / MINUTE);
+      this.#breaches.add(minute);
+      if (this.#breaches.has(minute - 1) && this.#breaches.has(minute - 2)) this.alarmAt ??= Date.now();
     };
     const api = { name, client: {}, hasDeadline: true } as KubernetesApiConnection;
     const surges = this.#options.pools.flatMap((pool) => (pool.surge === undefined ? [] : [[pool.name, pool.surge]]));
     const target = {
       environment: "prod",
       region: "eu-central-1",
+      autoHealPools: this.#options.pools.map((pool) => pool.name),
       ...(surges.length > 0 && { surgeByPool: Object.fromEntries(surges) }),
     };
-    return work(target as ClusterTarget, { cloud, log, api } as unknown as ReconcileDependencies, groups);
+    return work(target as unknown as ClusterTarget, { cloud, log, api } as unknown as ReconcileDependencies, groups);
   }
 
   /** Returns whether ELB's rate limit allows a read now. */
@@ -214,7 +250,9 @@ export class SimulatedRollout {
       const evictions = Number(path.endsWith("/eviction"));
       this.#evictions += evictions;
       this.mostEvictions = Math.max(this.mostEvictions, this.#evictions);
-      const listedNodes = path === "/api/v1/nodes" ? kubernetes.nodes.size : 0;
+      const { pathname, searchParams } = new URL(path, "https://api");
+      const limit = Number(searchParams.get("limit") ?? Infinity);
+      const listedNodes = pathname === "/api/v1/nodes" ? Math.min(kubernetes.nodes.size, limit) : 0;
       this.counts.listedNodes += listedNodes;
       // The deadline starts after any stall of the invocation, because a frozen function's timers don't run.
       await (this.#calls.get(servername) as Call)(() => request.emit("socket"), 0);

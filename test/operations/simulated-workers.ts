@@ -69,6 +69,8 @@ export class SimulatedWorkers {
         departing: list("terminating"),
         arriving: list("pending"),
         inService: list("serving"),
+        version: "1",
+        outdated: [],
         targetGroupArns: [],
       };
     });

@@ -70,6 +70,8 @@ function arrange(gateways: Gateways, fault: Fault): [string[], ReconcileDependen
         zone: "a",
         desiredCapacity: 1,
         isSuspended: false,
+        version: "1",
+        outdated: [],
         inService: [],
         departing: [],
         isRemoved: false,
@@ -85,7 +87,7 @@ function arrange(gateways: Gateways, fault: Fault): [string[], ReconcileDependen
     },
     extendHook: jest.fn(),
     cancelRefresh: jest.fn(),
-    isRefreshing: jest.fn(),
+    readRefresh: jest.fn(),
     markUnhealthy: jest.fn(),
   });
   return [calls, dependencies];

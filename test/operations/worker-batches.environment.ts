@@ -73,10 +73,10 @@ test.each([30, 90])("an invocation that stalls for %i s at any call evicts nothi
   }
 });
 
-test("without surge, one node is drained at a time, and no Lease is written", async () => {
+test("without surge, one node is drained at a time", async () => {
   const rollout = await roll({ pools: [{ name: "general", size: 12 }] });
   expectComplete(rollout);
-  expect(rollout.fleet.kubernetes).toMatchObject({ mostDraining: { cluster: 1 }, lease: undefined });
+  expect(rollout.fleet.kubernetes.mostDraining.cluster).toBe(1);
 });
 
 test("a pool without surge is drained one node at a time beside a pool with it", async () => {

@@ -58,7 +58,7 @@ function arrange(scenario: Scenario): WorkerHealingSituation {
   const groups = Object.entries(sizes).map(([name, size], index): WorkerGroup => {
     const [pool = "", zone = ""] = name.split("-");
     const inService = Array.from({ length: size }, (_, at) => `${pool === "web" ? "" : pool}${zone}${at + 1}`);
-    const empty = { leaving: [], arriving: [], departing: [], targetGroupArns: [] };
+    const empty = { leaving: [], arriving: [], departing: [], outdated: [], targetGroupArns: [] };
     const changes = [scenario.group, scenario.otherGroup][index];
     return {
       name,
@@ -67,6 +67,7 @@ function arrange(scenario: Scenario): WorkerHealingSituation {
       inService,
       desiredCapacity: size,
       isRemoved: false,
+      version: "1",
       isSuspended: false,
       ...empty,
       ...changes,
@@ -227,14 +228,14 @@ describe("the scheduled run", () => {
   };
   const log: ReconcileDependencies["log"] = (entry) => void logged.push(`${entry.what}: ${entry["reason"]}`);
   const dependencies = { cloud, log } as ReconcileDependencies;
-  const client = { list: async () => situation.groups, isRefreshing: jest.fn(), markUnhealthy: jest.fn() };
+  const client = { list: async () => situation.groups, readRefresh: jest.fn(), markUnhealthy: jest.fn() };
   const heal = (): Promise<void> => healWorkers(target, dependencies, client);
 
   // Each test begins five minutes after the notice.
   beforeEach(async () => {
     jest.useFakeTimers({ now: ago(5) });
     objects.clear();
-    client.isRefreshing.mockReset().mockResolvedValue(false);
+    client.readRefresh.mockReset();
     client.markUnhealthy.mockReset();
     [situation, hasApi, meanwhile] = [arrange({}), true, () => {}];
     const session = { target, cloud, keys: {}, readyKubernetes: async () => (hasApi ? {} : undefined) };
@@ -307,7 +308,7 @@ describe("the scheduled run", () => {
   });
 
   test("waits for an instance refresh, and for Auto Scaling to say whether there is one", async () => {
-    client.isRefreshing.mockRejectedValueOnce(new Error("denied")).mockResolvedValue(true);
+    client.readRefresh.mockRejectedValueOnce(new Error("denied")).mockResolvedValue({ isRunning: true });
     await heal();
     await heal();
     expect(logged).toEqual(["failed: denied", "waits: an instance refresh of web-a is running"]);

@@ -1,48 +1,74 @@
-/** Waits for the instance refreshes of the worker groups, which Auto Scaling runs after Pulumi has ended. */
+/** Waits for the rollout of the workers, which Auto Scaling and the `reconcile` Lambda function run after Pulumi has ended. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { AutoScaling } from "@aws-sdk/client-auto-scaling";
-import { CloudWatch } from "@aws-sdk/client-cloudwatch";
+import { AutoScalingClient } from "@aws-sdk/client-auto-scaling";
+import {
+  BLOCKED_DRAIN_RUNBOOK,
+  FAILED_WORKERS_RUNBOOK,
+  INSTANCE_REFRESH_RUNBOOK,
+  OVERDUE_DRAIN_HOURS,
+} from "../../../model/monitoring/health";
 import type { Plan } from "../../../model/plan";
+import { invokeLambdaFunction } from "../../../operations/access/deployed";
 import { createClient, SLOW_CALL_OPTIONS, type TemporaryCredentials } from "../../../operations/aws-client";
 import { toAwsError } from "../../../operations/aws-error";
-import { buildInstanceRefreshStatusRow, listInstanceRefreshes, type StatusRow } from "../../../operations/status";
+import { abbreviateList } from "../../../operations/health-readings";
+import { type RolloutReport, rolloutReportSchema } from "../../../operations/reconcile/rollout";
+import { hasLasted } from "../../../operations/reconcile/rollout-decision";
+import { listWorkerGroups } from "../../../operations/reconcile/worker-groups";
+import { buildInstanceRefreshStatusRow, listInstanceRefreshes } from "../../../operations/status";
 import { formatErrorMessage } from "../../../operations/step-error";
-import { formatDocsPath } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
 import { printNotice, withProgress } from "../../lib/terminal";
 import { createRenewingCredentialProvider, type DeployRoleSession } from "../../session/role-session";
 
 const POLL_INTERVAL_MILLISECONDS = 30_000;
+/** How long a problem may last that can end by itself, or whose cause the user has just removed. */
+const PATIENCE_MINUTES = 15;
+
+/** What one look at an unfinished rollout shows. */
+interface RolloutState {
+  readonly detail: string;
+  /** The number of workers that don't match the stack file. */
+  readonly outdated: number;
+  readonly problem?: string | undefined;
+  /** Whether the problem needs the user. */
+  readonly hasStopped?: boolean;
+}
 
 /**
- * Polls the instance refreshes of the workers' Auto Scaling groups until they have ended, and returns the exit code. If
- * `waits` is false, it checks them only once. The loop needs no time limit, because a refresh stops by itself if a node
- * fails to join the cluster or to drain.
+ * Waits until the old workers have left and their successors are Ready, and returns the exit code. If `waits` is false,
+ * it looks only once.
+ *
+ * @param startedAt When the deployment began, in milliseconds since the epoch.
  */
-export async function waitForWorkerInstanceRefreshes(
+export async function waitForWorkerRollout(
   plan: Plan,
   session: DeployRoleSession | undefined,
   waits: boolean,
+  startedAt: number,
 ): Promise<number> {
   // A replaced primary has no workers, so an instance refresh that failed in its outage no longer matters.
   if (plan.replacedBy !== undefined) return ExitCode.passed;
   const getCredentials = session && createRenewingCredentialProvider(session);
+  const rolledGroups = new Set<string>();
+  let last: RolloutState | undefined;
+  let [changedAt, healthyAt] = [Date.now(), Date.now()];
   try {
-    for (let shown = ""; ; await withProgress(sleep(POLL_INTERVAL_MILLISECONDS))) {
-      const refreshes = await listInstanceRefreshes(plan, await getCredentials?.());
-      const rollout = refreshes.every(({ status }) => status === "Successful")
-        ? await describeWaitingWorkers(plan, await getCredentials?.())
-        : { ...buildInstanceRefreshStatusRow(refreshes), cause: "an instance refresh has stopped" };
-      if (rollout === undefined) return ExitCode.passed;
-      const { state, detail, cause } = rollout;
-      if (state === "failed") {
-        printNotice(`the stack file is not fully deployed, because ${cause}: ${detail}`, "Failed: ");
+    for (; ; await withProgress(sleep(POLL_INTERVAL_MILLISECONDS))) {
+      const state = await readRolloutState(plan, await getCredentials?.(), startedAt, rolledGroups);
+      if (state === undefined) return ExitCode.passed;
+      if (state.outdated !== last?.outdated) changedAt = Date.now();
+      if (state.problem === undefined) healthyAt = Date.now();
+      const failure = findFailure(state, changedAt, healthyAt);
+      if (failure !== undefined) {
+        printNotice(`the stack file is not fully deployed, because ${failure}`, "Failed: ");
         return ExitCode.failed;
       }
-      if (detail !== shown)
-        printNotice(`${detail}. AWS continues even if you stop this command.`, "Replacing workers: ");
+      if (state.detail !== last?.detail)
+        printNotice(`${state.detail}. AWS continues even if you stop this command.`, "Replacing workers: ");
+      if (state.problem !== undefined && state.problem !== last?.problem) printNotice(state.problem, "Warning: ");
       if (!waits) return ExitCode.passed;
-      shown = detail;
+      last = state;
     }
   } catch (error) {
     printNotice(`Pulumi has succeeded, but the workers' instance refreshes are unknown: ${formatErrorMessage(error)}`);
@@ -50,38 +76,70 @@ export async function waitForWorkerInstanceRefreshes(
   }
 }
 
+function findFailure({ problem, hasStopped }: RolloutState, changedAt: number, healthyAt: number): string | undefined {
+  if (hasStopped === true || hasLasted(healthyAt, PATIENCE_MINUTES)) return problem;
+  return problem === undefined && hasLasted(changedAt, OVERDUE_DRAIN_HOURS * 60)
+    ? `no old worker has left for ${OVERDUE_DRAIN_HOURS} hours; see ${BLOCKED_DRAIN_RUNBOOK} and ${INSTANCE_REFRESH_RUNBOOK}`
+    : undefined;
+}
+
 /**
- * Describes the workers of pools with `surge` that still wait to be drained, or returns undefined if there are none. A
- * refresh can succeed before its batches have left the termination hook, and then only the alarm shows a blocked drain.
+ * Returns undefined if no rollout is under way. A refresh can succeed before its workers have been drained, so its
+ * status is not enough. A terminating worker that matches the stack file belongs to a scale-in, and isn't awaited.
+ *
+ * @param rolledGroups The names of the groups that have had a rollout during this command, to which this look adds.
  */
-async function describeWaitingWorkers(
-  { account, disabledParts, prefix, workers }: Plan,
+async function readRolloutState(
+  plan: Plan,
   credentials: TemporaryCredentials | undefined,
-): Promise<(Pick<StatusRow, "state" | "detail"> & { readonly cause: string }) | undefined> {
-  const names = workers.filter(({ surge, max }) => surge !== undefined && max > 0).map(({ name }) => name);
-  const [access, options] = [
-    { ...account, credentials },
-    { ...SLOW_CALL_OPTIONS, explain: toAwsError },
-  ];
-  const client = createClient(AutoScaling, access, options);
-  let count = 0;
-  for (const name of names) {
-    const { AutoScalingGroups } = await client.describeAutoScalingGroups({ AutoScalingGroupNames: [name] });
-    const instances = AutoScalingGroups?.[0]?.Instances ?? [];
-    count += instances.filter(({ LifecycleState }) => LifecycleState === "Terminating:Wait").length;
+  startedAt: number,
+  rolledGroups: Set<string>,
+): Promise<RolloutState | undefined> {
+  const refreshes = await listInstanceRefreshes(plan, credentials);
+  if (refreshes.length === 0) return undefined;
+  const account = { ...plan.account, credentials };
+  const client = createClient(AutoScalingClient, account, { ...SLOW_CALL_OPTIONS, explain: toAwsError });
+  const groups = await listWorkerGroups(client, plan.environment);
+  for (const { name, key } of plan.workers) {
+    const refresh = refreshes.find(({ group }) => group === key);
+    if (refresh === undefined) continue;
+    const { departing = [], outdated = [] } = groups.find((group) => group.name === name) ?? {};
+    const isOwn = (refresh.startedAt?.getTime() ?? 0) >= startedAt;
+    if (isOwn || refresh.status !== "Successful" || departing.some((id) => outdated.includes(id)))
+      rolledGroups.add(name);
   }
-  if (count === 0) return undefined;
-  const [cause, detail] = [
-    "a drain is blocked",
-    `${count} old ${count === 1 ? "worker waits" : "workers wait"} to be drained`,
-  ];
-  const alarms = disabledParts.includes("metric-alarms")
-    ? undefined
-    : await createClient(CloudWatch, access, options).describeAlarms({ AlarmNames: [`${prefix}-alert-drain`] });
-  if (alarms?.MetricAlarms?.[0]?.StateValue !== "ALARM") return { state: "ok", detail, cause };
+  if (rolledGroups.size === 0) return undefined;
+
+  const outdated = groups.flatMap((group) => group.outdated).length;
+  const { departing, stop, blockage, unready, error } = await requestReport({ ...plan, account });
+  const { state, detail } = buildInstanceRefreshStatusRow(refreshes);
+  if (stop !== undefined) {
+    const problem = `${stop}. Revert the change, and run up again; see ${FAILED_WORKERS_RUNBOOK}`;
+    return { detail, outdated, problem, hasStopped: true };
+  }
+  if (state === "failed") {
+    const problem = `${blockage ?? "an instance refresh has stopped"}: ${detail}`;
+    return { detail, outdated, problem, hasStopped: true };
+  }
+  const problem = error ?? (blockage && `${blockage}; see ${BLOCKED_DRAIN_RUNBOOK}`);
+  if (refreshes.some(({ status }) => status !== "Successful")) return { detail, outdated, problem };
+  if (departing > 0)
+    return { detail: `${departing} old ${departing === 1 ? "worker is" : "workers are"} leaving`, outdated, problem };
+  const failed = unready.filter(({ group }) => rolledGroups.has(group)).map(({ id }) => id);
+  if (failed.length === 0 && error === undefined) return undefined;
   return {
-    state: "failed",
-    detail: `${detail}; see ${formatDocsPath("docs/guides/upgrades.md#a-blocked-drain")}`,
-    cause,
+    detail: "the instance refreshes have ended",
+    outdated,
+    problem: problem ?? `these new workers are not Ready: ${abbreviateList(failed)}; see ${FAILED_WORKERS_RUNBOOK}`,
   };
+}
+
+/** An error is part of the report, because the Kubernetes API may be away for a while without harm to the rollout. */
+async function requestReport(plan: Plan): Promise<RolloutReport & { readonly error?: string }> {
+  try {
+    const answer = await invokeLambdaFunction(plan, plan.reconcile.name, { request: "rollout" }, printNotice);
+    return rolloutReportSchema.parse(answer);
+  } catch (error) {
+    return { departing: 0, unready: [], error: `the workers can't be checked: ${formatErrorMessage(error)}` };
+  }
 }

@@ -17,9 +17,13 @@ afterEach(removeStacks);
 const readOmitting = (environment: string): StackFile =>
   changeStackFileSection(readTestStackFile(environment), "requirements", { version: "0.9.0" });
 
-/** The current code only updates the Lambda functions, so anything else would be an effect of the defaults. */
+/** The current code only updates the Lambda functions and one alarm's text. Anything else is an effect of the defaults. */
 const listOtherChanges = ({ log }: EngineRun): readonly string[] =>
-  log.changes.filter(({ type }) => !/^(?:aws:lambda\/function:|palisade:|pulumi:)/.test(type)).map(({ urn }) => urn);
+  log.changes
+    .filter(
+      ({ type, urn }) => !/^(?:aws:lambda\/function:|palisade:|pulumi:)/.test(type) && !urn.endsWith("alert-drain"),
+    )
+    .map(({ urn }) => urn);
 
 /** Installs the current code, meets its refusal, and writes what that prints. Returns the edited stack file. */
 async function followRefusal(stack: EngineStack, stackFile: StackFile): Promise<StackFile> {

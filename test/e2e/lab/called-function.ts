@@ -27,6 +27,7 @@ export class CalledFunction {
   readonly scaling: string[] = [];
   /** The `surge` of the pool of the leaving instances, whose group has eight nodes. */
   surge: number | undefined;
+  rollout: ReturnType<Required<CloudFacts>["rollout"]>;
   /** How much older the instances appear. */
   minutesOlder = 0;
   /** Identities of the planned control planes. */
@@ -106,6 +107,7 @@ export class CalledFunction {
       console: (id) => this.consoles.get(nameOf(id) ?? "") ?? cluster.console(id),
       leaving: this.leaving,
       pool: { name: "general", zone: "eu-central-1a", size: 8 },
+      rollout: () => this.rollout,
       onScaling: (action, id) =>
         void (action === "CompleteLifecycleAction" ? this.released.push(id) : this.scaling.push(action)),
       secret: (arn) => cluster.secret(arn),

@@ -1,5 +1,5 @@
 /** Workers whose group is about to terminate them: real nodes, with real pods on them. Auto Scaling is a mock. */
-import { DRAINING_SINCE_ANNOTATION } from "../../../operations/kubernetes/drain";
+import { DRAINING_SINCE_ANNOTATION, WAITING_SINCE_ANNOTATION } from "../../../operations/kubernetes/drain";
 import { BUSYBOX } from "../../rigs/lab/images";
 import type { LabCluster } from "../../rigs/lab/lab-cluster";
 import { freeAddress, prefixOf } from "../../rigs/lab/planned-cluster";
@@ -77,20 +77,27 @@ async function pass(): Promise<unknown> {
   return JSON.parse(log.findLast((line) => line.includes("BlockedDrains")) ?? "{}");
 }
 
+const LEASE = ["--namespace=kube-system", "lease", "palisade-drain"];
+
+async function backdateProgress(): Promise<void> {
+  const renewTime = new Date(Date.now() - 31 * 60_000).toISOString().replace("Z", "000Z");
+  await cluster.kubectl(["patch", ...LEASE, "--type=merge", `--patch=${JSON.stringify({ spec: { renewTime } })}`]);
+}
+
 test("stays, with a longer hook, while a disruption budget needs its pod", async () => {
   called.leaving.push(cluster.lab.nodes[WORKER]?.instance ?? "");
   expect(await pass()).toMatchObject({ BlockedDrains: 0, errors: [] });
   expect(called.scaling.splice(0)).toEqual(["RecordLifecycleActionHeartbeat"]);
   expect(await worker()).toMatchObject({
-    metadata: { annotations: { [DRAINING_SINCE_ANNOTATION]: expect.any(String) } },
+    metadata: {
+      annotations: { [DRAINING_SINCE_ANNOTATION]: expect.any(String), [WAITING_SINCE_ANNOTATION]: expect.any(String) },
+    },
     spec: { unschedulable: true },
   });
 });
 
 test("after 30 minutes the refresh is cancelled and the alarm fires, and the pod still runs", async () => {
-  const since = new Date(Date.now() - 31 * 60_000).toISOString();
-  const name = (await worker())?.metadata.name ?? "";
-  await cluster.kubectl(["annotate", "node", name, "--overwrite", `${DRAINING_SINCE_ANNOTATION}=${since}`]);
+  await backdateProgress();
   expect(await pass()).toMatchObject({ BlockedDrains: 1, errors: [expect.stringContaining("the pods default/one-")] });
   expect(called.scaling.splice(0)).toEqual(["RecordLifecycleActionHeartbeat", "CancelInstanceRefresh"]);
   expect(await hasPod()).toBe(true);
@@ -113,8 +120,6 @@ test("may go when its pods have left", async () => {
 });
 
 describe("a batch of two workers, with a budget that allows one disruption across them", () => {
-  const LEASE = ["--namespace=kube-system", "lease", "palisade-drain"];
-
   async function launch(name: string, index: number): Promise<string> {
     const plan = stagingPlan(1);
     const planned = cluster.planned.nodes.find((node) => node.name === WORKER);
@@ -126,11 +131,6 @@ describe("a batch of two workers, with a budget that allows one disruption acros
 
   async function countRunning(app: string): Promise<number> {
     return (await listWithKubectl("pods", `--selector=app=${app}`, "--field-selector=status.phase=Running")).length;
-  }
-
-  async function backdateProgress(): Promise<void> {
-    const renewTime = new Date(Date.now() - 31 * 60_000).toISOString().replace("Z", "000Z");
-    await cluster.kubectl(["patch", ...LEASE, "--type=merge", `--patch=${JSON.stringify({ spec: { renewTime } })}`]);
   }
 
   beforeAll(async () => {
@@ -173,5 +173,25 @@ describe("a batch of two workers, with a budget that allows one disruption acros
     await pass();
     expect(new Set(called.released)).toEqual(new Set(called.leaving));
     expect(await countRunning("budgeted")).toBe(1);
+  });
+
+  test("if two successors fail, the rollout stops, and the old worker keeps its pods until the revert", async () => {
+    const successors = called.leaving.splice(0, Infinity, cluster.lab.nodes["worker-new"]?.instance ?? "");
+    called.rollout = { version: 2, successors };
+    called.released.length = 0;
+    for (const name of ["worker-first", "worker-second"]) await cluster.lab.stopKubelet(name);
+    const readReport = async () => (await called.run({ request: "rollout" })).answer as { readonly stop?: string };
+    expect(await until(async () => (await readReport()).stop !== undefined, 240, 10)).toBe(true);
+
+    expect(await pass()).toMatchObject({ errors: [expect.stringContaining(successors[0] ?? "")] });
+    expect(called.scaling.splice(0)).toContain("CancelInstanceRefresh");
+    // The stop outlasts its evidence.
+    called.rollout = { version: 2, successors: [] };
+    expect(await pass()).toMatchObject({ errors: [expect.stringContaining("the rollout is stopped")] });
+    expect([await countRunning("free"), called.released]).toEqual([2, []]);
+
+    called.rollout = { version: 3, successors: [] };
+    expect(await pass()).toMatchObject({ BlockedDrains: 0, errors: [] });
+    expect(await countRunning("free")).toBe(0);
   });
 });

@@ -58,21 +58,38 @@ function ec2({ action, parameters: form }: Call, facts: CloudFacts): Reply {
 }
 
 function autoScaling({ action, parameters: form }: Call, facts: CloudFacts): Reply {
+  if (action === "DescribeInstanceRefreshes") {
+    const refresh = nest("Status", "InProgress") + nest("StartTime", new Date(0).toISOString());
+    return nest(`Response ${action}Result InstanceRefreshes`, facts.leaving?.length ? nest("member", refresh) : "");
+  }
   const isRead = action === "DescribeAutoScalingGroups";
   if (!isRead) facts.onScaling?.(action, form.get("InstanceId") ?? "");
-  const result = isRead ? describeGroups(facts.leaving ?? [], 9, facts.pool) : `<${action}Result/>`;
+  const result = isRead ? describeGroups(facts.leaving ?? [], 9, facts.pool, facts.rollout?.()) : `<${action}Result/>`;
   return nest("Response", result);
 }
 
 /** One group with these instances in its terminating lifecycle hook, a state that moto lacks. */
-export function describeGroups(leaving: readonly string[], maxSize = 9, pool?: CloudFacts["pool"]): string {
+export function describeGroups(
+  leaving: readonly string[],
+  maxSize = 9,
+  pool?: CloudFacts["pool"],
+  rollout?: ReturnType<Required<CloudFacts>["rollout"]>,
+): string {
   const state = "<LifecycleState>Terminating:Wait</LifecycleState>";
-  const instances = leaving.map((id) => `<member><InstanceId>${id}</InstanceId>${state}</member>`).join("");
+  const version = nest("Version", rollout?.version ?? "");
+  const successors = (rollout?.successors ?? []).map((id) =>
+    nest("member", nest("InstanceId", id) + nest("LifecycleState", "InService") + nest("LaunchTemplate", version)),
+  );
+  const instances = [
+    ...leaving.map((id) => `<member><InstanceId>${id}</InstanceId>${state}</member>`),
+    ...successors,
+  ].join("");
+  const template = rollout && nest("MixedInstancesPolicy LaunchTemplate LaunchTemplateSpecification", version);
   const details =
     pool === undefined
       ? ""
       : `<DesiredCapacity>${pool.size}</DesiredCapacity><AvailabilityZones><member>${pool.zone}</member></AvailabilityZones><Tags><member><Key>palisade:pool</Key><Value>${pool.name}</Value></member></Tags>`;
-  const group = `${details}<AutoScalingGroupName>workers</AutoScalingGroupName><MaxSize>${maxSize}</MaxSize><Instances>${instances}</Instances>`;
+  const group = `${details}${template ?? ""}<AutoScalingGroupName>workers</AutoScalingGroupName><MaxSize>${maxSize}</MaxSize><Instances>${instances}</Instances>`;
   return `<DescribeAutoScalingGroupsResult><AutoScalingGroups><member>${group}</member></AutoScalingGroups></DescribeAutoScalingGroupsResult>`;
 }
 

@@ -35,6 +35,8 @@ export interface CloudFacts {
   readonly leaving?: readonly string[];
   /** The pool, zone and desired capacity of their Auto Scaling group. */
   readonly pool?: { readonly name: string; readonly zone: string; readonly size: number };
+  /** The group's launch template version, and its instances in service. Only those have that version. */
+  rollout?(): { readonly version: number; readonly successors: readonly string[] } | undefined;
   /** Hears changes in Auto Scaling, such as "CompleteLifecycleAction". */
   onScaling?(action: string, instanceId: string): void;
   /** Called for every request. */

@@ -338,6 +338,7 @@ export class Site {
         return undefined;
       case "DescribeAutoScalingGroups":
         return xml(describeGroups(this.leaving, this.maxWorkers));
+      case "DescribeInstanceRefreshes":
       case "RecordLifecycleActionHeartbeat":
         return xml(`<${name}Result/>`);
       case "CompleteLifecycleAction":

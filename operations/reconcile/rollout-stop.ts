@@ -1,0 +1,116 @@
+/**
+ * Stops a rollout whose successors fail, and keeps the old workers that it has already taken out of service.
+ *
+ * The stop is recorded in a Lease, because its evidence doesn't last: Auto Scaling may replace a failed successor with
+ * one that is Ready for a few minutes. It ends for a group when the group gets another launch template version, or
+ * starts another instance refresh.
+ */
+import { z } from "zod";
+import { abbreviateList } from "../health-readings";
+import type { KubernetesApiConnection } from "../kubernetes/api";
+import { type Lease, readLease, writeLease } from "../kubernetes/leases";
+import { listFailedSuccessors, type RolloutGroup, type RolloutWorker } from "./rollout-decision";
+
+const LEASE_NAME = "palisade-rollout";
+const STOP_ANNOTATION = "palisade/stop";
+
+const groupRecordSchema = z.object({
+  /** The launch template version that the group was being updated to. */
+  version: z.string(),
+  /** The instance IDs of the old workers that the rollout has taken out of service. Others belong to a scale-in. */
+  departed: z.array(z.string()),
+  /** How many successors were launched in advance. Auto Scaling may still terminate as many old workers. */
+  surplus: z.number(),
+});
+const recordSchema = z.object({
+  /** When the rollout was stopped, in milliseconds since the epoch. */
+  at: z.number(),
+  /** The instance IDs of the successors that had failed by then. */
+  failed: z.array(z.string()),
+  groups: z.record(z.string(), groupRecordSchema),
+});
+type GroupRecord = z.infer<typeof groupRecordSchema>;
+type StopRecord = z.infer<typeof recordSchema>;
+
+/** What the latest stop means for the workers now. */
+export interface RolloutStop {
+  /** The groups whose rollout is stopped. */
+  readonly groups: readonly RolloutGroup[];
+  /** Why they are stopped, if there are any. */
+  readonly reason: string | undefined;
+  /** The instance IDs of the old workers that keep their pods. */
+  readonly held: readonly string[];
+  /** Writes the record if it has changed. */
+  save(): Promise<void>;
+}
+
+/** Reads the latest stop, and decides on a new one. It changes nothing until `save` is called. */
+export async function assessRolloutStop(
+  api: KubernetesApiConnection,
+  allGroups: readonly RolloutGroup[],
+  workers: readonly RolloutWorker[],
+): Promise<RolloutStop> {
+  const lease = await readLease(api, LEASE_NAME);
+  const stored = parseRecord(lease);
+  const record = updateRecord(stored, allGroups, workers);
+  const groups = allGroups.filter((group) => isStopped(group, record));
+  return {
+    groups,
+    reason:
+      record !== undefined && groups.length > 0
+        ? `the new workers ${abbreviateList(record.failed)} were Ready and then failed`
+        : undefined,
+    held: groups.flatMap((group) => listHeldWorkers(group, record?.groups[group.name]?.departed ?? [])),
+    save: async () => {
+      const text = JSON.stringify(record);
+      if (text === JSON.stringify(stored)) return;
+      await writeLease(api, LEASE_NAME, { metadata: { ...lease?.metadata, annotations: { [STOP_ANNOTATION]: text } } });
+    },
+  };
+}
+
+function parseRecord(lease: Lease | undefined): StopRecord | undefined {
+  const text = lease?.metadata.annotations?.[STOP_ANNOTATION];
+  return text === undefined ? undefined : recordSchema.parse(JSON.parse(text));
+}
+
+function updateRecord(
+  stored: StopRecord | undefined,
+  groups: readonly RolloutGroup[],
+  workers: readonly RolloutWorker[],
+): StopRecord | undefined {
+  const failed = listFailedSuccessors(workers.filter(({ group }) => !isStopped(group, stored)));
+  const latest = failed.length > 0 ? { at: Date.now(), failed: failed.map(({ instance }) => instance.id) } : stored;
+  if (latest === undefined) return undefined;
+  // A stop applies to all pools, because they share the image and most of the configuration.
+  const entries = groups.flatMap((group) => {
+    const known = isStopped(group, stored) ? stored?.groups[group.name] : undefined;
+    return known === undefined && failed.length === 0 ? [] : [[group.name, updateGroupRecord(known, group)] as const];
+  });
+  return { ...latest, groups: Object.fromEntries(entries) };
+}
+
+function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup): GroupRecord {
+  const { version, departing, outdated, inService, arriving, desiredCapacity, refresh } = group;
+  const old = departing.filter((id) => outdated.includes(id));
+  const surplus = Math.max(0, inService.length + arriving.length - desiredCapacity);
+  if (known === undefined || refresh?.isRunning === true) return { version, departed: old, surplus };
+  const late = old.filter((id) => !known.departed.includes(id)).slice(0, known.surplus);
+  return { version, departed: [...known.departed, ...late], surplus: Math.min(surplus, known.surplus - late.length) };
+}
+
+function isStopped({ name, version, outdated, isRemoved, refresh }: RolloutGroup, record?: StopRecord): boolean {
+  return (
+    record?.groups[name]?.version === version &&
+    (refresh?.startedAt ?? 0) <= record.at &&
+    outdated.length > 0 &&
+    !isRemoved
+  );
+}
+
+/** A group keeps no more old workers than its desired capacity, so that it can still be scaled in. */
+function listHeldWorkers(group: RolloutGroup, departed: readonly string[]): readonly string[] {
+  const { desiredCapacity, inService, outdated, leaving } = group;
+  const room = desiredCapacity - inService.filter((id) => outdated.includes(id)).length;
+  return departed.filter((id) => leaving.includes(id)).slice(0, Math.max(0, room));
+}

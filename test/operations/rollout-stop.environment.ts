@@ -1,0 +1,238 @@
+/** How a rollout stops and goes on, with the real `reconcile` code and the real wait of `up` on simulated groups. */
+import { MINUTE, sleep } from "./simulated-clock";
+import type { SimulatedFleet } from "./simulated-fleet";
+import { type RolloutOptions, SimulatedRollout } from "./simulated-rollout";
+import { runUp } from "./simulated-up";
+
+const FREE = { name: "free", replicas: 48 };
+const PASSED = { code: 0, message: expect.not.stringContaining("Failed") };
+const createPools = (size: number, surge: number | undefined) => [{ name: "general", size, surge }];
+/** With and without `surge`, and whether a refresh waits for the termination hook. */
+const WAYS = [25, undefined].flatMap((surge) => [true, false].map((waits) => [surge, waits] as const));
+
+/** Runs a scenario beside a rollout, and fails if it doesn't end, or if a running pod is killed before the alarm. */
+async function roll(options: Partial<RolloutOptions>, scenario: (rollout: SimulatedRollout) => Promise<void>) {
+  let hasEnded = false;
+  const meanwhile = async (rollout: SimulatedRollout) => {
+    await scenario(rollout).finally(() => rollout.end());
+    hasEnded = true;
+  };
+  const defaults = { seed: 1, pools: createPools(24, 25), applications: [FREE], waitsForHook: true };
+  const { fleet } = await SimulatedRollout.run({ ...defaults, ...options, meanwhile });
+  expect([hasEnded, fleet.kubernetes.firstKillAt]).toEqual([true, undefined]);
+}
+
+/** Lets the workers of the first new version die some minutes after they were Ready. */
+function failSuccessors(fleet: SimulatedFleet, minutes = 4): void {
+  fleet.onJoin = ({ id, version }) => {
+    if (version === 2) void sleep(minutes * MINUTE).then(() => fleet.kubernetes.setCondition(id, "dead"));
+  };
+}
+
+async function waitFor(isDone: () => boolean): Promise<void> {
+  while (!isDone()) await sleep(5000);
+}
+
+const listWaiting = (fleet: SimulatedFleet) => fleet.listGroups().flatMap(({ leaving }) => leaving);
+const listRefreshes = (fleet: SimulatedFleet) => [...new Set(fleet.groups.map(({ refresh }) => refresh))];
+/** Lists the original workers that have pods, with the number of those. */
+const listOriginal = ({ instances, kubernetes }: SimulatedFleet) =>
+  instances
+    .filter(
+      ({ id, version }) => version === 1 && [...(kubernetes.nodes.get(id)?.pods ?? [])].some((pod) => !pod.isEvicted),
+    )
+    .map(({ id }) => id);
+
+describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge, waitsForHook) => {
+  test.each([["a"], ["a", "b", "c"]].map((zones) => [zones]))(
+    "successors that fail in the zones %j stop the rollout until it is reverted",
+    (zones) => {
+      const applications = [FREE, { name: "db", replicas: 12, maxUnavailable: 1 }];
+      const options = { pools: createPools(24, surge), zones, applications, waitsForHook, displacesAfterCancel: true };
+      return roll(options, async (rollout) => {
+        const { fleet } = rollout;
+        failSuccessors(fleet);
+        expect(await runUp(rollout)).toEqual({
+          code: 1,
+          message: expect.stringMatching(/new workers general-.* then failed. Revert .*#new-workers-that-fail$/),
+        });
+        await sleep(3 * MINUTE);
+        const kept = listOriginal(fleet);
+        expect(kept.length).toBeGreaterThanOrEqual(16);
+        // Auto Scaling's replacements are Ready for a while, which must not end the stop.
+        for (const { id, version } of fleet.instances) if (version === 2) fleet.markUnhealthy(id);
+        await sleep(60 * MINUTE);
+        expect([listOriginal(fleet), listRefreshes(fleet)]).toEqual([kept, ["Cancelled"]]);
+        expect(rollout.alarmAt).toBeLessThan(Date.now() - 55 * MINUTE);
+        expect((await runUp(rollout)).code).toBe(1);
+
+        fleet.deploy();
+        expect(await runUp(rollout)).toEqual(PASSED);
+        expect(fleet.instances.filter(({ version }) => version !== 3)).toEqual([]);
+      });
+    },
+  );
+
+  test("if all kubelets lose the API for ten minutes, the drains pause, and the rollout goes on", () =>
+    roll({ pools: createPools(24, surge), waitsForHook }, async (rollout) => {
+      const { fleet } = rollout;
+      const up = runUp(rollout);
+      await waitFor(() => listWaiting(fleet).length >= 2);
+      const names = [...fleet.kubernetes.nodes.keys()];
+      for (const name of names) fleet.kubernetes.setCondition(name, "cut off");
+      await sleep(10 * MINUTE);
+      for (const name of names) fleet.kubernetes.setCondition(name, "ready");
+      expect((await up).code).toBe(0);
+      expect(rollout.alarms[0]).toBe("most workers in a, b, c are NotReady, so none is drained");
+    }));
+
+  test("after a blocked drain, refreshes that are started right after the cure succeed", () => {
+    const db = { name: "db", replicas: 24, maxUnavailable: 0, startSeconds: 120 };
+    return roll({ pools: createPools(6, surge), applications: [db], waitsForHook }, async (rollout) => {
+      const { fleet } = rollout;
+      expect(await runUp(rollout)).toEqual({
+        code: 1,
+        message: expect.stringMatching(/no pod has left the old workers for 30 minutes.*#a-blocked-drain$/),
+      });
+      await sleep(10 * MINUTE);
+      db.maxUnavailable = 1;
+      fleet.startRefreshes(fleet.groups.filter(({ refresh }) => refresh === "Cancelled"));
+      expect(await runUp(rollout)).toEqual(PASSED);
+      expect(fleet.instances.filter(({ isOld }) => isOld)).toEqual([]);
+    });
+  });
+
+  test("up waits for the last drain of a pool of three", () =>
+    roll({ pools: createPools(3, surge), waitsForHook }, async (rollout) => {
+      expect(await runUp(rollout)).toEqual(PASSED);
+      expect(rollout.fleet.instances.filter(({ isOld }) => isOld)).toEqual([]);
+    }));
+});
+
+describe("a stopped rollout", () => {
+  const stop = async (rollout: SimulatedRollout) => {
+    failSuccessors(rollout.fleet, 6);
+    await runUp(rollout);
+    await sleep(10 * MINUTE);
+    expect(listWaiting(rollout.fleet)).not.toEqual([]);
+  };
+  const options = { waitsForHook: false, displacesAfterCancel: true };
+
+  test("holds no scale-in", () =>
+    roll(options, async (rollout) => {
+      const { fleet } = rollout;
+      await stop(rollout);
+      const held = listWaiting(fleet);
+      const surplus = fleet.groups.map((group) => fleet.scaleIn(group));
+      await sleep(15 * MINUTE);
+      expect(surplus).toMatchObject(Array(3).fill({ version: 1, state: "Terminated" }));
+      expect(listWaiting(fleet)).toEqual(held);
+    }));
+
+  test("holds no worker that has died, no removed pool, and no group that is scaled to zero", () =>
+    roll(options, async (rollout) => {
+      const { fleet } = rollout;
+      await stop(rollout);
+      const [a, b, c] = fleet.groups.map((group) => ({
+        group,
+        held: listWaiting(fleet).filter((id) => id.startsWith(group.name)),
+      }));
+      if (!a?.held[0] || !b?.held[0] || !c?.held[0]) throw new Error("a zone has no held worker");
+      fleet.kubernetes.setCondition(a.held[0], "dead");
+      b.group.isRemoved = true;
+      c.group.size = 0;
+      await sleep(20 * MINUTE);
+      expect(listWaiting(fleet)).toEqual(a.held.slice(1));
+    }));
+
+  test("goes on if its refreshes are started again after the successors have recovered", () =>
+    roll(options, async (rollout) => {
+      const { fleet } = rollout;
+      await sleep(6 * MINUTE);
+      const successors = fleet.instances.filter(({ isOld }) => !isOld).map(({ id }) => id);
+      for (const id of successors) fleet.kubernetes.setCondition(id, "cut off");
+      expect((await runUp(rollout)).code).toBe(1);
+      for (const id of successors) fleet.kubernetes.setCondition(id, "ready");
+      await sleep(10 * MINUTE);
+      fleet.startRefreshes();
+      expect(await runUp(rollout)).toEqual(PASSED);
+    }));
+
+  test("doesn't cancel a revert that reaches the groups one after the other", () =>
+    roll(options, async (rollout) => {
+      await stop(rollout);
+      for (const group of rollout.fleet.groups) {
+        rollout.fleet.deploy([group]);
+        await sleep(2 * MINUTE);
+      }
+      expect(await runUp(rollout)).toEqual(PASSED);
+    }));
+});
+
+test.each<[string, (fleet: SimulatedFleet) => readonly { id: string }[]]>([
+  ["a lost zone", ({ instances }) => instances.filter(({ group }) => group.zone === "b")],
+  ["one dead successor", ({ instances }) => instances.filter(({ isOld }) => !isOld).slice(0, 1)],
+])("%s doesn't stop the rollout, and up doesn't pass", (_name, select) =>
+  roll({}, async (rollout) => {
+    const { fleet } = rollout;
+    await waitFor(() => listWaiting(fleet).length > 0);
+    for (const { id } of select(fleet)) fleet.kubernetes.setCondition(id, "dead");
+    expect(await runUp(rollout)).toEqual({
+      code: 1,
+      message: expect.stringMatching(/these new workers are not Ready: general-/),
+    });
+    expect([rollout.alarms, listRefreshes(fleet)]).toEqual([[], ["Successful"]]);
+  }),
+);
+
+test.each([[["a"]], [["a", "b", "c"]]])(
+  "in the zones %j, a revert replaces a pool that has failed as a whole",
+  (zones) =>
+    roll(
+      { pools: createPools(6, undefined), zones, applications: [{ ...FREE, maxUnavailable: 1 }] },
+      async (rollout) => {
+        const { fleet } = rollout;
+        expect(await runUp(rollout)).toEqual(PASSED);
+        for (const { id } of fleet.instances) fleet.kubernetes.setCondition(id, "dead");
+        await sleep(10 * MINUTE);
+        fleet.deploy();
+        expect(await runUp(rollout)).toEqual(PASSED);
+      },
+    ),
+);
+
+test("a blocked scale-in doesn't fail an up that changes no worker", () => {
+  const db = { name: "db", replicas: 6, maxUnavailable: 1 };
+  return roll({ pools: createPools(6, 25), applications: [db, FREE] }, async (rollout) => {
+    await runUp(rollout);
+    db.maxUnavailable = 0;
+    for (const group of rollout.fleet.groups) rollout.fleet.scaleIn(group);
+    await sleep(60 * MINUTE);
+    expect([rollout.alarmAt !== undefined, (await runUp(rollout)).code]).toEqual([true, 0]);
+  });
+});
+
+test.each([true, false])(
+  "slow drains raise the alarm hours before AWS ends the hook (waits: %s)",
+  async (waitsForHook) => {
+    const applications = [{ name: "db", replicas: 96, maxUnavailable: 1, startSeconds: 1500 }];
+    let up: Awaited<ReturnType<typeof runUp>> | undefined;
+    const meanwhile = async (rollout: SimulatedRollout) => {
+      // Only to save time: a pass repeats its evictions less often.
+      const { setTimeout } = globalThis;
+      Object.assign(globalThis, {
+        setTimeout: (wake: () => void, delay: number) => setTimeout(wake, delay === 1000 ? 40_000 : delay),
+      });
+      up = await runUp(rollout);
+    };
+    const options = { seed: 1, pools: createPools(12, 25), applications, waitsForHook, isDisposable: true };
+    const { fleet, alarms, alarmAt = Infinity } = await SimulatedRollout.run({ ...options, meanwhile, minutes: 760 });
+    expect(up).toEqual({ code: 1, message: expect.stringMatching(/has not ended after 6 hours.*#a-blocked-drain$/) });
+    expect([alarms[0], listRefreshes(fleet)]).toEqual([
+      expect.stringContaining("has not ended after 6 hours"),
+      [waitsForHook ? "Cancelled" : "Successful"],
+    ]);
+    if (!waitsForHook) expect(fleet.kubernetes.firstKillAt).toBeDefined();
+    expect(alarmAt + 5 * 60 * MINUTE).toBeLessThan(fleet.kubernetes.firstKillAt ?? Infinity);
+  },
+);

@@ -1,0 +1,50 @@
+/** Runs the wait at the end of `up` against a simulated rollout, in place of Auto Scaling and Lambda. */
+import { AutoScalingClient } from "@aws-sdk/client-auto-scaling";
+import { LambdaClient } from "@aws-sdk/client-lambda";
+import { waitForWorkerRollout } from "../../cli/commands/up/workers";
+import type { Plan } from "../../model/plan";
+import { sleep } from "./simulated-clock";
+import type { SimulatedRollout } from "./simulated-rollout";
+
+/** Returns the exit code, and the last message on one line. */
+export async function runUp(rollout: SimulatedRollout): Promise<{ code: number; message: string }> {
+  const { fleet } = rollout;
+  const toTemplate = (version: number) => ({ LaunchTemplateId: "lt-1", Version: String(version) });
+  const answerForAutoScaling = async ({ input }: { input: { AutoScalingGroupName?: string } }) => ({
+    InstanceRefreshes: fleet.groups
+      .filter(({ name }) => name === input.AutoScalingGroupName)
+      .map(({ refresh, refreshedAt }) => ({ Status: refresh, StartTime: new Date(refreshedAt) })),
+    AutoScalingGroups: fleet.groups.map((group) => ({
+      AutoScalingGroupName: group.name,
+      MixedInstancesPolicy: { LaunchTemplate: { LaunchTemplateSpecification: toTemplate(group.version) } },
+      Instances: fleet.instances
+        .filter((instance) => instance.group === group)
+        .map(({ id, state, version }) => ({
+          InstanceId: id,
+          LifecycleState: state,
+          LaunchTemplate: toTemplate(version),
+        })),
+    })),
+  });
+  const answerForLambda = async () => {
+    const crash = sleep(30_000).then(() => Promise.reject(new Error("the function has crashed")));
+    const text = JSON.stringify(await Promise.race([rollout.report(), crash]));
+    return { Payload: { transformToString: () => text } };
+  };
+  let message = "";
+  const spies = [
+    jest.spyOn(AutoScalingClient.prototype, "send").mockImplementation(answerForAutoScaling as never),
+    jest.spyOn(LambdaClient.prototype, "send").mockImplementation(answerForLambda as never),
+    jest.spyOn(process.stderr, "write").mockImplementation((text) => {
+      message = String(text).replaceAll(/\s+/g, " ").trim();
+      return true;
+    }),
+  ];
+  const workers = fleet.groups.map(({ name, size }) => ({ name, key: name, max: size }));
+  const plan = { environment: "prod", account: { region: "eu-west-1" }, reconcile: { name: "reconcile" }, workers };
+  try {
+    return { code: await waitForWorkerRollout(plan as unknown as Plan, undefined, true, Date.now()), message };
+  } finally {
+    for (const spy of spies) spy.mockRestore();
+  }
+}
