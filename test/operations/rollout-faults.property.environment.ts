@@ -26,7 +26,9 @@ const FAULTS: Record<string, (scene: Scene) => Promise<void>> = {
     onJoin.add((name) => void sleep(lifetime).then(() => rollout.fleet.kubernetes.setCondition(name, "dead")));
   },
   "unready kubelets": async ({ rollout: { fleet }, pick, spread }) => {
+    const latest = Date.now() + 15 * MINUTE;
     await sleep(pick(60, 900) * 1000);
+    while (fleet.listGroups().every(({ leaving }) => leaving.length === 0) && Date.now() < latest) await sleep(1000);
     const end = spread("cut off", () => true);
     await sleep(pick(120, 2400) * 1000);
     end();
@@ -39,18 +41,22 @@ const FAULTS: Record<string, (scene: Scene) => Promise<void>> = {
     await sleep(pick(120, 2400) * 1000);
     lost.mockRestore();
   },
-  // A longer crash lets the hooks time out, which alert-reconcile announces.
   "a crashed function": async ({ rollout, pick }) => {
     await sleep(pick(60, 900) * 1000);
     rollout.isCrashing = true;
+    // alert-reconcile fires after three minutes without data.
+    void sleep(3 * MINUTE).then(() => {
+      if (rollout.isCrashing) rollout.alarmAt ??= Date.now();
+    });
     await sleep(pick(60, 1200) * 1000);
     rollout.isCrashing = false;
   },
   "a blocked budget": async ({ database, pick }) => {
     await sleep(pick(0, 900) * 1000);
+    const { maxUnavailable = 0 } = database;
     database.maxUnavailable = 0;
     await sleep(pick(5, 90) * MINUTE);
-    database.maxUnavailable = 2;
+    database.maxUnavailable = maxUnavailable;
   },
   "a lost zone": async ({ pick, spread }) => {
     await sleep(pick(60, 900) * 1000);
@@ -74,11 +80,14 @@ function createPicker(seed: number): Scene["pick"] {
 test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
   const pick = createPicker(seed);
   const size = pick(24, 36);
-  const database = { name: "db", replicas: 12, maxUnavailable: 2 };
+  // A tight budget would stop a rollout of failing successors by accident.
+  const database = { name: "db", replicas: 12, maxUnavailable: pick(0, 2) === 0 ? 2 : 12 };
   const options: RolloutOptions = {
     seed,
     pools: [{ name: "general", size, surge: [undefined, 10, 25, 25][pick(0, 3)] }],
     applications: [database, { name: "free", replicas: 2 * size }],
+    // With one zone, kubelets that lose the API look like a lost zone, which is a stated limit.
+    ...(!/zone|kubelets/.test(first + second) && pick(0, 1) === 1 && { zones: ["a"] }),
     waitsForHook: pick(0, 1) === 1,
     displacesAfterCancel: pick(0, 1) === 1,
     hasFaults: [first, second].includes("a crashed function"),
