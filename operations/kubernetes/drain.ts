@@ -34,6 +34,7 @@ export interface NodeDrainStatus {
   readonly name: string;
   /** The pods that still have to be evicted, as "namespace/name". */
   readonly pods: readonly string[];
+  readonly waitingSince: number | undefined;
   readonly drainingSince: number | undefined;
 }
 
@@ -54,6 +55,7 @@ export async function cordonAndReadDrainStatus(
     );
   return {
     ...node,
+    waitingSince,
     pods: (await listPodsToEvict(api, node.name, node.drainingSince)).map(({ metadata }) => formatPodName(metadata)),
   };
 }
@@ -94,7 +96,9 @@ function findNewestNode(nodes: readonly KubernetesNode[]): KubernetesNode | unde
   return nodes.toSorted((a, b) => b.metadata.creationTimestamp.localeCompare(a.metadata.creationTimestamp))[0];
 }
 
-function selectNewestNode(nodes: readonly KubernetesNode[]): Omit<NodeDrainStatus, "pods"> | undefined {
+function selectNewestNode(
+  nodes: readonly KubernetesNode[],
+): Pick<NodeDrainStatus, "name" | "drainingSince"> | undefined {
   const node = findNewestNode(nodes);
   if (node === undefined) return undefined;
   return {

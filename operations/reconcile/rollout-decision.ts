@@ -14,6 +14,8 @@ const FAILED_MINUTES = 1;
 const RECOVERY_MINUTES = 2;
 /** A Node that turns Ready later than this after its creation has recovered, instead of started. */
 const STARTUP_MINUTES = 5;
+/** How soon after its launch a worker must fail for its own configuration to be the likely cause. */
+const EARLY_FAILURE_HOURS = 6;
 
 /** An Auto Scaling group with its latest instance refresh. */
 export interface RolloutGroup extends WorkerGroup {
@@ -57,24 +59,27 @@ export function listRolloutWorkers(
 }
 
 /**
- * Returns the successors that have failed, if they are too many for chance in their pool or their group. A successor
- * counts only while most of its group's old workers are Ready, because an outage of a zone or of the control plane
- * takes both.
+ * Returns the successors that have failed. One counts only while most of its group's old workers are Ready, because an
+ * outage of a zone or of the control plane takes both.
  */
 export function listFailedSuccessors(workers: readonly RolloutWorker[]): readonly RolloutWorker[] {
-  const running = workers.filter(({ instance }) => instance.isStopped !== true && instance.isIsolated !== true);
-  const successors = running.filter((worker) => !isOutdated(worker) && isInService(worker));
-  const failed = successors.filter(({ instance, group, notReadySince }) => {
+  return workers.filter(isSuccessor).filter(({ instance, group, notReadySince }) => {
     if (!hasLasted(notReadySince, FAILED_MINUTES)) return false;
     const launched = instance.launched.getTime();
-    const old = running.filter(
-      (other) => other.group === group && isOutdated(other) && (other.notReadySince ?? Infinity) > launched,
+    const old = workers.filter(
+      (other) =>
+        other.group === group && isOutdated(other) && isRunning(other) && (other.notReadySince ?? Infinity) > launched,
     );
     return isMost(old, (other) => !isInOutage(other));
   });
+}
+
+/** Returns whether too many successors of a pool or group have failed for it to be chance. */
+export function isPatchFailing(failed: readonly RolloutWorker[], workers: readonly RolloutWorker[]): boolean {
+  const successors = workers.filter(isSuccessor);
   const isWideIn = (isInScope: (worker: RolloutWorker) => boolean): boolean =>
     isWideFailure(failed.filter(isInScope).length, successors.filter(isInScope).length);
-  return failed.filter(
+  return failed.some(
     ({ group }) => isWideIn((other) => other.group === group) || isWideIn((other) => other.group.pool === group.pool),
   );
 }
@@ -98,7 +103,7 @@ export function diagnoseWorkers(workers: readonly RolloutWorker[], stopped: read
     worker.notReadySince !== undefined &&
     (worker.instance.isStopped === true ||
       (stopped.includes(worker.group) && !isOutdated(worker)) ||
-      isBeingRepaired(worker, workers));
+      isBeingReverted(worker, workers));
   const others = workers.filter((worker) => !hasOwnCause(worker));
   const zones = [...new Set(others.map(({ group }) => group.zone))].filter((zone) =>
     isMost(
@@ -117,26 +122,29 @@ export function diagnoseWorkers(workers: readonly RolloutWorker[], stopped: read
 }
 
 /**
- * Returns whether a worker had failed before its group's latest refresh began, and that refresh has brought a Ready
- * worker. Without this rule, a revert could never replace a pool whose workers have all failed.
+ * Returns whether an old worker failed soon after its launch, and its group now has a Ready successor. Without this
+ * rule, a revert could never replace a pool that failed after its rollout had ended.
  */
-export function isBeingRepaired({ group, notReadySince }: RolloutWorker, workers: readonly RolloutWorker[]): boolean {
-  const startedAt = group.refresh?.startedAt ?? 0;
+function isBeingReverted(worker: RolloutWorker, workers: readonly RolloutWorker[]): boolean {
+  const { instance, group, notReadySince = Infinity } = worker;
   return (
-    (notReadySince ?? Infinity) < startedAt &&
-    workers.some(
-      (other) =>
-        other.group === group && other.notReadySince === undefined && other.instance.launched.getTime() >= startedAt,
-    )
+    isOutdated(worker) &&
+    notReadySince - instance.launched.getTime() < EARLY_FAILURE_HOURS * 60 * 60_000 &&
+    workers.some((other) => other.group === group && isSuccessor(other) && other.notReadySince === undefined)
   );
 }
 
-export function isOutdated({ instance, group }: RolloutWorker): boolean {
-  return group.outdated.includes(instance.id);
+/** Returns whether a worker is up to date, in service and running. */
+export function isSuccessor(worker: RolloutWorker): boolean {
+  return !isOutdated(worker) && worker.group.inService.includes(worker.instance.id) && isRunning(worker);
 }
 
-export function isInService({ instance, group }: RolloutWorker): boolean {
-  return group.inService.includes(instance.id);
+function isRunning({ instance }: RolloutWorker): boolean {
+  return instance.isStopped !== true && instance.isIsolated !== true;
+}
+
+function isOutdated({ instance, group }: RolloutWorker): boolean {
+  return group.outdated.includes(instance.id);
 }
 
 export function hasLasted(since: number | undefined, minutes: number): boolean {

@@ -9,7 +9,7 @@ import { z } from "zod";
 import { abbreviateList } from "../health-readings";
 import type { KubernetesApiConnection } from "../kubernetes/api";
 import { type Lease, readLease, writeLease } from "../kubernetes/leases";
-import { listFailedSuccessors, type RolloutGroup, type RolloutWorker } from "./rollout-decision";
+import { isPatchFailing, listFailedSuccessors, type RolloutGroup, type RolloutWorker } from "./rollout-decision";
 
 const LEASE_NAME = "palisade-rollout";
 const STOP_ANNOTATION = "palisade/stop";
@@ -25,7 +25,7 @@ const groupRecordSchema = z.object({
 const recordSchema = z.object({
   /** When the rollout was stopped, in milliseconds since the epoch. */
   at: z.number(),
-  /** The instance IDs of the successors that had failed by then. */
+  /** The instance IDs of the successors that have failed. */
   failed: z.array(z.string()),
   groups: z.record(z.string(), groupRecordSchema),
 });
@@ -38,6 +38,10 @@ export interface RolloutStop {
   readonly groups: readonly RolloutGroup[];
   /** Why they are stopped, if there are any. */
   readonly reason: string | undefined;
+  /** Whether an earlier run has stopped them. Otherwise the successors may still recover before the next run. */
+  readonly isRecorded: boolean;
+  /** The instance IDs of the successors that have failed. */
+  readonly failed: readonly string[];
   /** The instance IDs of the old workers that keep their pods. */
   readonly held: readonly string[];
   /** Writes the record if it has changed. */
@@ -54,12 +58,16 @@ export async function assessRolloutStop(
   const stored = parseRecord(lease);
   const record = updateRecord(stored, allGroups, workers);
   const groups = allGroups.filter((group) => isStopped(group, record));
+  const pools = [...new Set(groups.map(({ pool }) => pool))];
+  const failed = record?.failed ?? [];
   return {
     groups,
     reason:
-      record !== undefined && groups.length > 0
-        ? `the new workers ${abbreviateList(record.failed)} were Ready and then failed`
-        : undefined,
+      groups.length === 0
+        ? undefined
+        : `the new workers ${abbreviateList(failed)} were Ready and then failed, which has stopped the rollout of ${pools.join(", ")}`,
+    isRecorded: groups.some((group) => isStopped(group, stored)),
+    failed,
     held: groups.flatMap((group) => listHeldWorkers(group, record?.groups[group.name]?.departed ?? [])),
     save: async () => {
       const text = JSON.stringify(record);
@@ -79,15 +87,24 @@ function updateRecord(
   groups: readonly RolloutGroup[],
   workers: readonly RolloutWorker[],
 ): StopRecord | undefined {
-  const failed = listFailedSuccessors(workers.filter(({ group }) => !isStopped(group, stored)));
-  const latest = failed.length > 0 ? { at: Date.now(), failed: failed.map(({ instance }) => instance.id) } : stored;
-  if (latest === undefined) return undefined;
+  const failed = listFailedSuccessors(workers);
+  const isNew = isPatchFailing(
+    failed.filter(({ group }) => !isStopped(group, stored)),
+    workers,
+  );
+  const at = isNew ? Date.now() : stored?.at;
+  if (at === undefined) return undefined;
   // A stop applies to all pools, because they share the image and most of the configuration.
   const entries = groups.flatMap((group) => {
     const known = isStopped(group, stored) ? stored?.groups[group.name] : undefined;
-    return known === undefined && failed.length === 0 ? [] : [[group.name, updateGroupRecord(known, group)] as const];
+    return known === undefined && !isNew ? [] : [[group.name, updateGroupRecord(known, group)] as const];
   });
-  return { ...latest, groups: Object.fromEntries(entries) };
+  const unready = workers.filter(({ notReadySince }) => notReadySince !== undefined).map(({ instance }) => instance.id);
+  const current = failed.filter(({ group }) => isNew || isStopped(group, stored)).map(({ instance }) => instance.id);
+  const remaining = [...new Set([...(stored?.failed ?? []).filter((id) => unready.includes(id)), ...current])];
+  // The last names are kept for the message while a group is stopped.
+  const names = remaining.length === 0 && entries.length > 0 ? (stored?.failed ?? []) : remaining;
+  return { at, failed: names, groups: Object.fromEntries(entries) };
 }
 
 function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup): GroupRecord {

@@ -1,9 +1,8 @@
 /** Observes the workers' rollout, for the drains (worker-departure.ts) and for `up`, which waits for it. */
 import { z } from "zod";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { BLOCKED_DRAIN_THRESHOLD_MINUTES, OVERDUE_DRAIN_HOURS } from "../../model/monitoring/health";
+import { BLOCKED_DRAIN_THRESHOLD_MINUTES } from "../../model/monitoring/health";
 import { formatDocsPath } from "../../policy/spelling";
-import { abbreviateList } from "../health-readings";
 import { type KubernetesApiConnection, type KubernetesNode, listKubernetesObjectPages } from "../kubernetes/api";
 import { readWaitingSince } from "../kubernetes/drain";
 import { StepError } from "../step-error";
@@ -13,8 +12,7 @@ import {
   type Diagnosis,
   diagnoseWorkers,
   hasLasted,
-  isInService,
-  isOutdated,
+  isSuccessor,
   listRolloutWorkers,
   type RolloutGroup,
   type RolloutWorker,
@@ -33,6 +31,8 @@ export interface Rollout extends Diagnosis {
 export const rolloutReportSchema = z.object({
   /** The number of old workers that are terminating. Isolated ones don't count, because they are never drained. */
   departing: z.int(),
+  /** When the first of them entered the terminating lifecycle hook, in milliseconds since the epoch. */
+  waitingSince: z.number().optional(),
   /** Why the rollout was stopped. */
   stop: z.string().optional(),
   /** Why the old workers don't leave. */
@@ -78,30 +78,15 @@ export async function reportRollout(
     Math.max(waitingSince, await readLastDrainProgress(api)),
     BLOCKED_DRAIN_THRESHOLD_MINUTES,
   );
-  const blockage = isBlocked
-    ? `no pod has left the old workers for ${BLOCKED_DRAIN_THRESHOLD_MINUTES} minutes`
-    : describeOverdueWorkers(waiting);
-  const unready = workers.filter(
-    (worker) =>
-      worker.notReadySince !== undefined &&
-      isInService(worker) &&
-      !isOutdated(worker) &&
-      !isolated.includes(worker.instance.id),
-  );
+  const blockage = `no pod has left the old workers for ${BLOCKED_DRAIN_THRESHOLD_MINUTES} minutes`;
+  const unready = workers.filter((worker) => worker.notReadySince !== undefined && isSuccessor(worker));
   return {
     departing: departing.length,
-    stop: stop.reason,
-    blockage: outage ?? blockage,
+    waitingSince: Number.isFinite(waitingSince) ? waitingSince : undefined,
+    stop: stop.isRecorded ? stop.reason : undefined,
+    blockage: outage ?? (isBlocked ? blockage : undefined),
     unready: unready.map(({ instance: { id, group } }) => ({ id, group })),
   };
-}
-
-/** Describes the workers that have waited so long in the terminating lifecycle hook that AWS' limit may end them. */
-export function describeOverdueWorkers(waiting: readonly RolloutWorker[]): string | undefined {
-  const overdue = waiting.filter(({ nodes }) => hasLasted(readWaitingSince(nodes), OVERDUE_DRAIN_HOURS * 60));
-  if (overdue.length === 0) return undefined;
-  const names = abbreviateList(overdue.map(({ instance }) => instance.id));
-  return `the drain of ${names} has not ended after ${OVERDUE_DRAIN_HOURS} hours`;
 }
 
 export async function connectToKubernetes(

@@ -72,7 +72,7 @@ test.each([
   [["Cancelled"], 1, 0],
 ])("after the refresh states %j, up exits with %i", async (states, code, pauses) => {
   statuses = [...states];
-  expect(await waitForWorkerRollout(plan, undefined, true, Date.now())).toBe(code);
+  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date() })).toBe(code);
   expect(sleep).toHaveBeenCalledTimes(pauses);
   expect(/not fully deployed.*#(.*)/.exec(printed)?.[1]?.trim()).toBe(
     { Failed: "a-failed-instance-refresh", Cancelled: "a-blocked-drain" }[states.at(-1) ?? ""],
@@ -85,7 +85,7 @@ test.each([
   ["Failed", 1],
 ])("with --no-wait and a refresh that is %s, up exits with %i", async (status, code) => {
   statuses = [status];
-  expect(await waitForWorkerRollout(plan, undefined, false, Date.now())).toBe(code);
+  expect(await waitForWorkerRollout(plan, undefined, { waits: false, startedAt: new Date() })).toBe(code);
   expect(sleep).not.toHaveBeenCalled();
   expect(printed).toContain(status);
 });
@@ -98,7 +98,7 @@ test.each<[typeof instance, number]>([
   [["Terminating:Wait", "2", "m7i.large"], 0],
 ])("after an earlier refresh, with the instance %j, up waits %i times", async (given, pauses) => {
   [statuses, instance, reports] = [Array(3).fill("Successful"), given, [{ departing: 24 }, { departing: 1 }]];
-  expect(await waitForWorkerRollout(plan, undefined, true, Date.now())).toBe(0);
+  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date() })).toBe(0);
   expect(sleep).toHaveBeenCalledTimes(pauses);
   expect(/24 old workers are leaving.*1 old worker is leaving/.test(printed)).toBe(pauses > 0);
 });
@@ -110,7 +110,7 @@ test.each([
   [statuses, reports] = [Array(20).fill("InProgress"), Array(20).fill(report)];
   const start = Date.now();
   jest.spyOn(Date, "now").mockImplementation(() => start + 30 * 60_000 * jest.mocked(sleep).mock.calls.length);
-  expect(await waitForWorkerRollout(plan, undefined, true, start)).toBe(1);
+  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date(start) })).toBe(1);
   expect(sleep).toHaveBeenCalledTimes(pauses);
   expect(printed).toMatch(text);
 });
@@ -118,12 +118,14 @@ test.each([
 test("a group in an unavailable zone is not awaited", async () => {
   statuses = ["Failed"];
   const account = { ...config.account, unavailableZone: group?.zone ?? "" };
-  expect(await waitForWorkerRollout(buildPlan({ ...config, account }), undefined, true, Date.now())).toBe(0);
+  expect(
+    await waitForWorkerRollout(buildPlan({ ...config, account }), undefined, { waits: true, startedAt: new Date() }),
+  ).toBe(0);
 });
 
 test("a refresh that cannot be read is no success", async () => {
   statuses = ["denied"];
-  expect(await waitForWorkerRollout(plan, undefined, true, Date.now())).toBe(2);
+  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date() })).toBe(2);
   expect(printed).toMatch(/Pulumi has succeeded.*autoscaling:DescribeInstanceRefreshes/);
 });
 
@@ -134,6 +136,12 @@ test("the role's session is renewed before it ends", async () => {
     expiration: new Date(Date.now() + minutes * 60_000),
   });
   const renew = jest.fn().mockResolvedValueOnce(issue("SECOND", 1)).mockResolvedValue(issue("THIRD", 60));
-  expect(await waitForWorkerRollout(plan, { role: "", first: issue("FIRST", -1), renew }, true, Date.now())).toBe(0);
+  expect(
+    await waitForWorkerRollout(
+      plan,
+      { role: "", first: issue("FIRST", -1), renew },
+      { waits: true, startedAt: new Date() },
+    ),
+  ).toBe(0);
   expect([keys, renew.mock.calls.length]).toEqual([["SECOND", "THIRD", "THIRD"], 2]);
 });

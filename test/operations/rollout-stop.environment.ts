@@ -29,6 +29,14 @@ function failSuccessors(fleet: SimulatedFleet, minutes = 4): void {
   };
 }
 
+/** Only to save time: a pass repeats its evictions less often. */
+function slowDownEvictions(): void {
+  const { setTimeout } = globalThis;
+  Object.assign(globalThis, {
+    setTimeout: (wake: () => void, delay: number) => setTimeout(wake, delay === 1000 ? 40_000 : delay),
+  });
+}
+
 async function waitFor(isDone: () => boolean): Promise<void> {
   while (!isDone()) await sleep(5000);
 }
@@ -54,7 +62,9 @@ describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge
         failSuccessors(fleet);
         expect(await runUp(rollout)).toEqual({
           code: 1,
-          message: expect.stringMatching(/new workers general-.* then failed. Revert .*#new-workers-that-fail$/),
+          message: expect.stringMatching(
+            /new workers general-.* then failed, .* of general. Revert .*#new-workers-that-fail$/,
+          ),
         });
         await sleep(3 * MINUTE);
         const kept = listOriginal(fleet);
@@ -101,6 +111,28 @@ describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge
       expect(fleet.instances.filter(({ isOld }) => isOld)).toEqual([]);
     });
   });
+
+  test("the cure works after the six hours for which a drain may last", () => {
+    const db = { name: "db", replicas: 24, maxUnavailable: 0, startSeconds: 120 };
+    return roll({ pools: createPools(6, surge), applications: [db], waitsForHook }, async (rollout) => {
+      const { fleet } = rollout;
+      slowDownEvictions();
+      await sleep(380 * MINUTE);
+      db.maxUnavailable = 1;
+      fleet.startRefreshes(fleet.groups.filter(({ refresh }) => refresh === "Cancelled"));
+      expect(await runUp(rollout)).toEqual(PASSED);
+    });
+  });
+
+  test("a change that is deployed while all kubelets have lost the API kills no pod", () =>
+    roll({ pools: createPools(12, surge), waitsForHook }, async (rollout) => {
+      const { fleet } = rollout;
+      for (const name of fleet.kubernetes.nodes.keys()) fleet.kubernetes.setCondition(name, "cut off");
+      await sleep(MINUTE);
+      fleet.deploy();
+      await sleep(12 * MINUTE);
+      expect(fleet.instances.filter(({ version }) => version === 1)).toHaveLength(12);
+    }));
 
   test("up waits for the last drain of a pool of three", () =>
     roll({ pools: createPools(3, surge), waitsForHook }, async (rollout) => {
@@ -201,6 +233,17 @@ test.each([[["a"]], [["a", "b", "c"]]])(
     ),
 );
 
+test("a revert goes on if the workers fail only after it has begun", () =>
+  roll({ pools: createPools(12, 25) }, async (rollout) => {
+    const { fleet } = rollout;
+    await runUp(rollout);
+    fleet.deploy();
+    const up = runUp(rollout);
+    await sleep(MINUTE);
+    for (const { id, version } of fleet.instances) if (version === 2) fleet.kubernetes.setCondition(id, "dead");
+    expect(await up).toEqual(PASSED);
+  }));
+
 test("a blocked scale-in doesn't fail an up that changes no worker", () => {
   const db = { name: "db", replicas: 6, maxUnavailable: 1 };
   return roll({ pools: createPools(6, 25), applications: [db, FREE] }, async (rollout) => {
@@ -218,11 +261,7 @@ test.each([true, false])(
     const applications = [{ name: "db", replicas: 96, maxUnavailable: 1, startSeconds: 1500 }];
     let up: Awaited<ReturnType<typeof runUp>> | undefined;
     const meanwhile = async (rollout: SimulatedRollout) => {
-      // Only to save time: a pass repeats its evictions less often.
-      const { setTimeout } = globalThis;
-      Object.assign(globalThis, {
-        setTimeout: (wake: () => void, delay: number) => setTimeout(wake, delay === 1000 ? 40_000 : delay),
-      });
+      slowDownEvictions();
       up = await runUp(rollout);
     };
     const options = { seed: 1, pools: createPools(12, 25), applications, waitsForHook, isDisposable: true };

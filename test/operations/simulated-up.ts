@@ -43,7 +43,10 @@ export async function runUp(rollout: SimulatedRollout): Promise<{ code: number; 
   const workers = fleet.groups.map(({ name, size }) => ({ name, key: name, max: size }));
   const plan = { environment: "prod", account: { region: "eu-west-1" }, reconcile: { name: "reconcile" }, workers };
   try {
-    return { code: await waitForWorkerRollout(plan as unknown as Plan, undefined, true, Date.now()), message };
+    return {
+      code: await waitForWorkerRollout(plan as unknown as Plan, undefined, { waits: true, startedAt: new Date() }),
+      message,
+    };
   } finally {
     for (const spy of spies) spy.mockRestore();
   }

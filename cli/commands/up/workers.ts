@@ -17,13 +17,24 @@ import { hasLasted } from "../../../operations/reconcile/rollout-decision";
 import { listWorkerGroups } from "../../../operations/reconcile/worker-groups";
 import { buildInstanceRefreshStatusRow, listInstanceRefreshes } from "../../../operations/status";
 import { formatErrorMessage } from "../../../operations/step-error";
+import { formatDocsPath } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
 import { printNotice, withProgress } from "../../lib/terminal";
 import { createRenewingCredentialProvider, type DeployRoleSession } from "../../session/role-session";
 
+const UNHEALTHY_WORKERS_PAGE = formatDocsPath("docs/guides/monitoring.md#unhealthy-workers");
 const POLL_INTERVAL_MILLISECONDS = 30_000;
 /** How long a problem may last that can end by itself, or whose cause the user has just removed. */
 const PATIENCE_MINUTES = 15;
+
+export interface RolloutOptions {
+  /** When the deployment began. */
+  readonly startedAt: Date;
+  /** Whether to look more than once. */
+  readonly waits: boolean;
+  /** Whether another command checks the new workers itself, as `failover` does. */
+  readonly isStep?: boolean;
+}
 
 /** What one look at an unfinished rollout shows. */
 interface RolloutState {
@@ -35,17 +46,11 @@ interface RolloutState {
   readonly hasStopped?: boolean;
 }
 
-/**
- * Waits until the old workers have left and their successors are Ready, and returns the exit code. If `waits` is false,
- * it looks only once.
- *
- * @param startedAt When the deployment began, in milliseconds since the epoch.
- */
+/** Waits until the old workers have left and their successors are Ready, and returns the exit code. */
 export async function waitForWorkerRollout(
   plan: Plan,
   session: DeployRoleSession | undefined,
-  waits: boolean,
-  startedAt: number,
+  options: RolloutOptions,
 ): Promise<number> {
   // A replaced primary has no workers, so an instance refresh that failed in its outage no longer matters.
   if (plan.replacedBy !== undefined) return ExitCode.passed;
@@ -55,7 +60,7 @@ export async function waitForWorkerRollout(
   let [changedAt, healthyAt] = [Date.now(), Date.now()];
   try {
     for (; ; await withProgress(sleep(POLL_INTERVAL_MILLISECONDS))) {
-      const state = await readRolloutState(plan, await getCredentials?.(), startedAt, rolledGroups);
+      const state = await readRolloutState(plan, await getCredentials?.(), options, rolledGroups);
       if (state === undefined) return ExitCode.passed;
       if (state.outdated !== last?.outdated) changedAt = Date.now();
       if (state.problem === undefined) healthyAt = Date.now();
@@ -67,7 +72,7 @@ export async function waitForWorkerRollout(
       if (state.detail !== last?.detail)
         printNotice(`${state.detail}. AWS continues even if you stop this command.`, "Replacing workers: ");
       if (state.problem !== undefined && state.problem !== last?.problem) printNotice(state.problem, "Warning: ");
-      if (!waits) return ExitCode.passed;
+      if (!options.waits) return ExitCode.passed;
       last = state;
     }
   } catch (error) {
@@ -92,7 +97,7 @@ function findFailure({ problem, hasStopped }: RolloutState, changedAt: number, h
 async function readRolloutState(
   plan: Plan,
   credentials: TemporaryCredentials | undefined,
-  startedAt: number,
+  { startedAt, isStep }: RolloutOptions,
   rolledGroups: Set<string>,
 ): Promise<RolloutState | undefined> {
   const refreshes = await listInstanceRefreshes(plan, credentials);
@@ -104,17 +109,22 @@ async function readRolloutState(
     const refresh = refreshes.find(({ group }) => group === key);
     if (refresh === undefined) continue;
     const { departing = [], outdated = [] } = groups.find((group) => group.name === name) ?? {};
-    const isOwn = (refresh.startedAt?.getTime() ?? 0) >= startedAt;
+    const isOwn = (refresh.startedAt?.getTime() ?? 0) >= startedAt.getTime();
     if (isOwn || refresh.status !== "Successful" || departing.some((id) => outdated.includes(id)))
       rolledGroups.add(name);
   }
   if (rolledGroups.size === 0) return undefined;
 
   const outdated = groups.flatMap((group) => group.outdated).length;
-  const { departing, stop, blockage, unready, error } = await requestReport({ ...plan, account });
+  const report = await requestReport({ ...plan, account });
+  const { departing, waitingSince = Infinity, stop, unready, error } = report;
+  // A repeated command gets its own time, like a refresh that was started again.
+  const isOverdue = hasLasted(Math.max(waitingSince, startedAt.getTime()), OVERDUE_DRAIN_HOURS * 60);
+  const blockage =
+    report.blockage ?? (isOverdue ? `a drain has not ended after ${OVERDUE_DRAIN_HOURS} hours` : undefined);
   const { state, detail } = buildInstanceRefreshStatusRow(refreshes);
   if (stop !== undefined) {
-    const problem = `${stop}. Revert the change, and run up again; see ${FAILED_WORKERS_RUNBOOK}`;
+    const problem = `${stop}. Revert the change and run up again, or continue the rollout; see ${FAILED_WORKERS_RUNBOOK}`;
     return { detail, outdated, problem, hasStopped: true };
   }
   if (state === "failed") {
@@ -126,11 +136,13 @@ async function readRolloutState(
   if (departing > 0)
     return { detail: `${departing} old ${departing === 1 ? "worker is" : "workers are"} leaving`, outdated, problem };
   const failed = unready.filter(({ group }) => rolledGroups.has(group)).map(({ id }) => id);
-  if (failed.length === 0 && error === undefined) return undefined;
+  if ((failed.length === 0 && error === undefined) || isStep === true) return undefined;
   return {
     detail: "the instance refreshes have ended",
     outdated,
-    problem: problem ?? `these new workers are not Ready: ${abbreviateList(failed)}; see ${FAILED_WORKERS_RUNBOOK}`,
+    problem:
+      problem ??
+      `these new workers are not Ready: ${abbreviateList(failed)}. Revert the change if it is the cause; see ${UNHEALTHY_WORKERS_PAGE}`,
   };
 }
 

@@ -1,5 +1,7 @@
 /** Workers whose group is about to terminate them: real nodes, with real pods on them. Auto Scaling is a mock. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { DRAINING_SINCE_ANNOTATION, WAITING_SINCE_ANNOTATION } from "../../../operations/kubernetes/drain";
+import type { RolloutReport } from "../../../operations/reconcile/rollout";
 import { BUSYBOX } from "../../rigs/lab/images";
 import type { LabCluster } from "../../rigs/lab/lab-cluster";
 import { freeAddress, prefixOf } from "../../rigs/lab/planned-cluster";
@@ -180,14 +182,16 @@ describe("a batch of two workers, with a budget that allows one disruption acros
     called.rollout = { version: 2, successors };
     called.released.length = 0;
     for (const name of ["worker-first", "worker-second"]) await cluster.lab.stopKubelet(name);
-    const readReport = async () => (await called.run({ request: "rollout" })).answer as { readonly stop?: string };
-    expect(await until(async () => (await readReport()).stop !== undefined, 240, 10)).toBe(true);
+    const readReport = async () => (await called.run({ request: "rollout" })).answer as RolloutReport;
+    expect(await until(async () => (await readReport()).unready.length === 2, 240, 5)).toBe(true);
+    await sleep(60_000);
 
     expect(await pass()).toMatchObject({ errors: [expect.stringContaining(successors[0] ?? "")] });
+    expect(await readReport()).toMatchObject({ departing: 1, stop: expect.stringContaining(successors[1] ?? "") });
     expect(called.scaling.splice(0)).toContain("CancelInstanceRefresh");
     // The stop outlasts its evidence.
     called.rollout = { version: 2, successors: [] };
-    expect(await pass()).toMatchObject({ errors: [expect.stringContaining("the rollout is stopped")] });
+    expect(await pass()).toMatchObject({ errors: [expect.stringContaining("has stopped the rollout")] });
     expect([await countRunning("free"), called.released]).toEqual([2, []]);
 
     called.rollout = { version: 3, successors: [] };
