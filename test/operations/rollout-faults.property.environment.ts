@@ -21,9 +21,13 @@ interface Scene {
 
 /** Each fault begins in the first quarter of an hour, when the first batches are under way. */
 const FAULTS: Record<string, (scene: Scene) => Promise<void>> = {
-  "failing successors": async ({ rollout, pick, onJoin }) => {
-    const lifetime = pick(2, 5) * MINUTE;
-    onJoin.add((name) => void sleep(lifetime).then(() => rollout.fleet.kubernetes.setCondition(name, "dead")));
+  "failing successors": async ({ rollout: { fleet }, pick, onJoin }) => {
+    const lifetime = pick(30, 240) * 1000;
+    onJoin.add(async (name) => {
+      while (fleet.instances.some(({ id, state }) => id === name && state === "Pending:Wait")) await sleep(10_000);
+      await sleep(lifetime);
+      fleet.kubernetes.setCondition(name, "dead");
+    });
   },
   "unready kubelets": async ({ rollout: { fleet }, pick, spread }) => {
     const latest = Date.now() + 15 * MINUTE;

@@ -88,7 +88,7 @@ export class LabCluster implements CloudFacts {
           Name: name,
           "palisade:environment": environment,
           ...(identity === undefined
-            ? { "palisade:role": "worker", "aws:autoscaling:groupName": name }
+            ? { "palisade:role": "worker", "aws:autoscaling:groupName": "workers" }
             : { "palisade:role": "control-plane", "palisade:identity": identity }),
         },
       };
