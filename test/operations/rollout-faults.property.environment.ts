@@ -48,8 +48,8 @@ const FAULTS: Record<string, (scene: Scene) => Promise<void>> = {
   "a crashed function": async ({ rollout, pick }) => {
     await sleep(pick(60, 900) * 1000);
     rollout.isCrashing = true;
-    // alert-reconcile fires after three minutes without data.
-    void sleep(3 * MINUTE).then(() => {
+    // alert-reconcile fires after two minutes without data, to which CloudWatch adds a few.
+    void sleep(5 * MINUTE).then(() => {
       if (rollout.isCrashing) rollout.alarmAt ??= Date.now();
     });
     await sleep(pick(60, 1200) * 1000);

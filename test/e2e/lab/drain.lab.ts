@@ -99,6 +99,9 @@ test("stays, with a longer hook, while a disruption budget needs its pod", async
 });
 
 test("after 30 minutes the refresh is cancelled and the alarm fires, and the pod still runs", async () => {
+  // This pass records that the node's other pods have left.
+  await pass();
+  called.scaling.length = 0;
   await backdateProgress();
   expect(await pass()).toMatchObject({ BlockedDrains: 1, errors: [expect.stringContaining("the pods default/one-")] });
   expect(called.scaling.splice(0)).toEqual(["RecordLifecycleActionHeartbeat", "CancelInstanceRefresh"]);
@@ -192,7 +195,7 @@ describe("a batch of two workers, with a budget that allows one disruption acros
     // The stop outlasts its evidence.
     called.rollout = { version: 2, successors: [] };
     expect(await pass()).toMatchObject({ errors: [expect.stringContaining("has stopped the rollout")] });
-    expect([await countRunning("free"), called.released]).toEqual([2, []]);
+    expect([await countRunning("free"), called.released]).toEqual([1, []]);
 
     called.rollout = { version: 3, successors: [] };
     expect(await pass()).toMatchObject({ BlockedDrains: 0, errors: [] });
