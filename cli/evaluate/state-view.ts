@@ -3,10 +3,10 @@
 import { type StateResource as ExportedResource, type PropertyMap, readProviderUrn } from "../../model/state";
 import { isPalisadeResource } from "../../policy/acceptance/ownership";
 import { omitDeclaredEntries } from "../../policy/stack/additions";
-import { type ResourceView, toCanonicalType } from "../../policy/stack/stack";
+import { type ResourceView, STACK_TYPE, toCanonicalType } from "../../policy/stack/stack";
 import { mergeInputsAndOutputs } from "../../policy/stack/stated-values";
 import { type ResourceProperties, toResourceProperties } from "../../policy/stack/value";
-import { redactSecretProperties } from "../offline/secret-marks";
+import { listSecretPaths, redactSecretProperties } from "../offline/secret-marks";
 
 /** A resource of a state file. Its inputs and outputs are untyped, because policies accept any values. */
 export interface UntypedStateResource extends Omit<ExportedResource, "inputs" | "outputs"> {
@@ -32,7 +32,10 @@ export function toResourceViewWithOutputs(resource: UntypedStateResource): Resou
     toResourceProperties(resource.inputs),
     toResourceProperties(resource.outputs),
   );
-  return toResourceView(resource, resource.id === undefined ? props : { ...props, id: resource.id });
+  const view = toResourceView(resource, resource.id === undefined ? props : { ...props, id: resource.id });
+  if (resource.type !== STACK_TYPE && !resource.type.startsWith("kubernetes:")) return view;
+  const marked = resource.type === STACK_TYPE ? resource.outputs : resource.inputs;
+  return { ...view, secretPaths: listSecretPaths(marked as PropertyMap) };
 }
 
 /**

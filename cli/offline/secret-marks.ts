@@ -39,6 +39,14 @@ export function redactSecretProperties(properties: PropertyMap): PropertyMap {
   );
 }
 
+/** Returns the dotted paths of the outermost secrets in `properties`. */
+export function listSecretPaths(properties: PropertyMap | readonly PropertyValue[]): readonly string[] {
+  return Object.entries(properties).flatMap(([key, value]) => {
+    if (isSecret(value)) return key;
+    return typeof value === "object" && value !== null ? listSecretPaths(value).map((path) => `${key}.${path}`) : [];
+  });
+}
+
 type Secret = PropertyMap & { readonly [PULUMI_SIGNATURE_KEY]: typeof PULUMI_SECRET_SIGNATURE };
 
 function isSecret(value: PropertyValue): value is Secret {

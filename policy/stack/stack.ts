@@ -10,6 +10,9 @@ import {
   UNKNOWN,
 } from "./value";
 
+/** The type of the root resource, whose outputs are the stack's. */
+export const STACK_TYPE = "pulumi:pulumi:Stack";
+
 /** A resource as policies read it. */
 export interface ResourceView {
   readonly urn: string;
@@ -19,6 +22,11 @@ export interface ResourceView {
   readonly protect: boolean;
   /** The properties that keep their deployed values, whatever the program sets. */
   readonly ignoreChanges?: readonly string[] | undefined;
+  /**
+   * The dotted paths of the Pulumi secrets in a Kubernetes resource's inputs, or in the stack's outputs. It is undefined
+   * in the policy pack, because the policy SDK doesn't show which values are secrets.
+   */
+  readonly secretPaths?: readonly string[];
   /**
    * True if the resource uses Pulumi's default provider in Palisade's offline preview. Unlike the engine, the offline
    * preview doesn't list that provider among the resources, so its settings can't be looked up.

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { evaluatePoliciesOnState, type PulumiStateForPolicies } from "../../cli/evaluate/evaluator";
 import { POLICIES } from "../../policy/catalog";
 import type { PolicyDefinition } from "../../policy/definition";
+import { noSecretsInAuditLogPolicy } from "../../policy/keys/logged-secrets";
 import { noRulesAddedOutsidePulumiPolicy } from "../../policy/stack/additions";
 import { isProtectionPolicy } from "../../policy/stack/protections";
 import {
@@ -95,7 +96,8 @@ describe("the catalog", () => {
     ].map(({ rule }) => rule);
     // test/program/default-protections.environment.ts turns off each protection in a stack file.
     const others = POLICIES.map(({ name }) => name).filter((name) => !isProtectionPolicy(name));
-    expect(new Set(changed)).toEqual(new Set(others));
+    // keys/leaks.environment.ts has the changes for the policy that the policy pack can't evaluate.
+    expect(new Set([...changed, noSecretsInAuditLogPolicy.name])).toEqual(new Set(others));
   });
 
   test("has unique names in the same form", () => {

@@ -9,9 +9,21 @@ const API = "api-load-balancer-internal";
 const LIMITED = "kubernetes-api-load-balancer-must-be-internal-or-limited";
 const GUARDED = "load-balancer-must-not-lead-to-etcd-or-talos";
 const PROTECTED = "load-balancer-must-be-protected";
+const NO_ATTACHMENTS = "workers-must-have-no-own-attachments";
 const CURRENT_TLS = "listeners-must-use-current-tls";
 
 export const LOAD_BALANCER_MUTATIONS: readonly Mutation[] = [
+  {
+    rule: NO_ATTACHMENTS,
+    change: "an attachment to a group of the workers",
+    apply: (draft) => {
+      const { urn, inputs } = draft.first("aws:autoscaling/group:Group");
+      draft.add("aws:autoscaling/attachment:Attachment", "own", { autoscalingGroupName: inputs["name"] }, {});
+      return [
+        `${NO_ATTACHMENTS} own: attaches to Palisade's group ${urn.split("::").at(-1)}, so up --refresh would detach it and end its traffic`,
+      ];
+    },
+  },
   {
     rule: LIMITED,
     change: "the API on the internet, for everybody",

@@ -37,9 +37,11 @@ export function listInapplicablePolicies(environment: TestEnvironmentName): read
     "network-policies-must-not-cut-off-the-cluster",
     "permissions-must-not-change-trusted-resources",
     "pod-roles-must-name-their-resources",
+    "pulumi-secrets-must-not-reach-the-audit-log",
     "resources-must-be-in-a-form-that-rules-read",
     "routes-must-use-reserved-hostnames",
     "services-must-not-open-databases-to-the-internet",
+    "workers-must-have-no-own-attachments",
   ];
 }
 
