@@ -173,11 +173,11 @@ export function addHelmChartObjectsToReport<Report extends GateReportResourceDat
 }
 
 /**
- * Marks the effects of chart edits that `up` doesn't deploy, and adds a warning for each such Release. The Kubernetes
- * provider upgrades a release only if an input or the chart's version changes, and overwrites the input `version` with
- * the latter (`Check` and `Diff` in its helm_release.go). The effects stay, because the next upgrade deploys them.
+ * Rejects each Release with chart edits that `up` doesn't deploy. The Kubernetes provider upgrades a release only if an
+ * input or the chart's version changes, and overwrites the input `version` with the latter (`Check` and `Diff` in its
+ * helm_release.go). The effects on its objects stay, because the next upgrade deploys them.
  */
-export function markSkippedChartEdits(
+export function rejectSkippedChartEdits(
   comparison: BaselineResourceComparison,
   found: readonly ChangeEffectOnResource[],
 ): readonly ChangeEffectOnResource[] {
@@ -191,15 +191,11 @@ export function markSkippedChartEdits(
     if (mayBeNewVersion || inputs.join() !== LOCAL_FILES) return effects;
     if (predictReplacement(comparison, urn, new Map()).is === "certain") return effects;
     const text =
-      "up won't deploy the edits of its chart without a new version. Raise version in Chart.yaml, or they arrive with the release's next upgrade, whose review won't show them";
-    const isInRelease = (other: string): boolean =>
-      other.startsWith(`${urn.split("::", 3).join("::")}$`) &&
-      getResourceNameFromUrn(other).startsWith(`${getResourceNameFromUrn(urn)}:`);
+      "up won't deploy the edits of its chart, which would arrive unreviewed with the release's next upgrade";
+    const fix = "raise version in Chart.yaml";
     return [
-      { urn, kind: "in-place", text, causes: [], inputs: [], isWarning: true, skippedRelease: urn },
-      ...effects
-        .filter((effect) => effect.urn !== urn || effect.kind !== "in-place")
-        .map((effect) => (isInRelease(effect.urn) ? { ...effect, skippedRelease: urn } : effect)),
+      { urn, kind: "rejected", key: getResourceNameFromUrn(urn), text, fix, causes: [], inputs: [] },
+      ...effects.filter((effect) => effect.urn !== urn || effect.kind !== "in-place"),
     ];
   }, found);
 }

@@ -200,15 +200,12 @@ export function describeChangeEffects(effects: readonly ChangeEffect[], style: M
     ...effect,
     line: [describeEffect(effect, style), ...(effect.notes ?? []).map(style.text)].join("; "),
   }));
-  const groups = groupByKey(described, ({ line, follows, skippedRelease }) =>
-    JSON.stringify([line, follows, skippedRelease]),
-  );
+  const groups = groupByKey(described, ({ line, follows }) => JSON.stringify([line, follows]));
   return [...groups.values()].map((same) => {
-    const [{ urn: first, line, follows, skippedRelease = first }] = same;
-    const label = skippedRelease === first ? "" : "Not deployed without a new chart version: ";
+    const [{ line, follows }] = same;
     const names = new Map(same.map(({ urn, name }) => [urn, name]));
     const findName = (urn: string): string => names.get(urn) ?? getResourceNameFromUrn(urn);
-    const start = label + formatResourceNamesByType([...names.keys()], style, findName) + line;
+    const start = formatResourceNamesByType([...names.keys()], style, findName) + line;
     if (follows === undefined) return start;
     const sources = formatResourceNamesByType(follows, style);
     return `${start}, because ${names.size === 1 ? "it uses" : "they use"} an output of ${sources}`;

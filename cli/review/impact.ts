@@ -9,15 +9,17 @@ import { SECRET_CONFIG_KEY_DECLARATIONS, SECRET_CONFIG_KEYS } from "../../config
 import { compareConfigurations } from "../../model/change/compare";
 import type { ConfigSnapshot } from "../../model/change/config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "../../model/change/effect";
+import { rejectKeptImages } from "../../model/change/kept-images";
 import { omitUndefined } from "../../model/optional-properties";
 import { getResourceNameFromUrn, getResourceTypeFromUrn, parseStackAndProject } from "../../model/state";
 import { formatCliCommand } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { findAddOnInstallations, findAddOnRestarts } from "./add-on-restarts";
-import { markSkippedChartEdits } from "./charts";
+import { rejectSkippedChartEdits } from "./charts";
 import { formatTruncatedList } from "./effect-text";
 import { GATEWAY_PORTS_KEY } from "./lifecycle";
 import type { ProgramAndMockDigests } from "./mocks";
+import { rejectMovedNodePorts } from "./node-ports";
 import { findNewlyOpenedFlows } from "./opened-ports";
 import { addOwnershipEffects } from "./ownership-effects";
 import { findPlannedAccessChanges, isRbacOfNamespaceGroups, omitDefaultQuota } from "./planned-access";
@@ -150,7 +152,7 @@ export function assessChangeImpact(
   const mockCaveat = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
   const found = renamed.length > 0 ? [] : addOwnershipEffects(comparison, findChangeEffectsOnResources(comparison));
   const changedKeys = keyEffects?.flatMap(({ causes }) => causes) ?? [];
-  const resourceEffects = markSkippedChartEdits(comparison, found)
+  const resourceEffects = rejectSkippedChartEdits(comparison, found)
     .filter((effect) => isFromStackFile(effect.urn) || !isExplained(effect, changedKeys, before))
     .flatMap(omitDefaultQuota)
     .map((effect) => ({ ...addRouteNotes(comparison, effect), text: effect.text + mockCaveat }));
@@ -158,6 +160,7 @@ export function assessChangeImpact(
   const effects = [
     ...renamed,
     ...compareEncryption(now, before),
+    ...rejectIneffectiveChanges(now.configuration, before.configuration),
     ...(keyEffects === undefined || now.esc === before.esc ? [] : [ESC_CHANGE]),
     ...findGatewayNameChanges(changedKeys, now.configuration?.settings),
     ...namePatchedFields(keyEffects ?? [], comparison),
@@ -223,6 +226,11 @@ export function assessChangeImpact(
       ...(unpricedItems.length > 0 && { unpricedItems }),
     },
   };
+}
+
+/** Rejects the changes of the stack file that `up` deploys, although they don't do what they say. */
+function rejectIneffectiveChanges(now?: ConfigSnapshot, before?: ConfigSnapshot): readonly ChangeEffect[] {
+  return now && before ? [...rejectKeptImages(before, now), ...rejectMovedNodePorts(before, now)] : [];
 }
 
 /**

@@ -49,8 +49,6 @@ export interface ChangeEffectOnResource extends ChangeEffect {
   readonly isSecondOwner?: true;
   /** Set if a workload is or may be deleted before its replacement exists. The JSON report leaves this field out. */
   readonly outage?: "certain" | "possible";
-  /** The URN of a Helm Release, if the effect comes from edits of its chart that `up` skips without a new version. */
-  readonly skippedRelease?: string;
   /** The resource's name in the cluster, if it is a Kubernetes Namespace. */
   readonly name?: string;
   /**

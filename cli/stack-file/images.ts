@@ -96,7 +96,7 @@ export async function chooseAmiForRelease(
 ): Promise<readonly StackFileEdit[] | string> {
   const { key, path, pool, image, naming, amis } = family;
   const field = "id" in image ? "id" : "name";
-  const option = `--image ${pool === undefined ? "" : `${pool}=`}${field.toUpperCase()}`;
+  const option = `--image ${pool === undefined ? "" : `${pool}=`}${field.toUpperCase()} --talos ${release}`;
   const name = naming && `${naming.prefix}${release.slice(1)}${naming.suffix}`;
   const isOfficial = naming?.owner === TALOS_AMI_OWNER_ACCOUNT_ID;
   const pinned = getCustomAmiContents(image);

@@ -66,7 +66,7 @@ const targetSchema = z.strictObject({
 });
 
 /** Splits each target, such as "shop:30050 HTTP", into its namespace, port and protocol. */
-const splitTargets = (targets: SettingValue): readonly string[][] =>
+export const splitTargets = (targets: SettingValue): readonly string[][] =>
   toSettingList(targets).map((target) => String(target).split(/[: ]/));
 
 /** Returns the change of the targets without their settings, because a target that keeps its port is the same. */
@@ -95,14 +95,6 @@ function ifTargetChanges(label: string, differs: (old: string[], now: string[]) 
       ),
   };
 }
-
-const IF_PORT_CHANGES_NAMESPACE: ChangeCondition = {
-  label: "if a port gets another namespace",
-  isMet: ({ before, after }) =>
-    splitTargets(before).some(([namespace, port]) =>
-      splitTargets(after).some(([other, same]) => same === port && other !== namespace),
-    ),
-};
 
 const loadBalancerSchema = z.strictObject({
   name: defineStackFileKey(peerNameSchema, {
@@ -186,10 +178,7 @@ const loadBalancerSchema = z.strictObject({
         "interrupts traffic, because another protocol needs another target group",
         ifTargetChanges("if a target's protocol changes", ([old], [now]) => old !== now),
       ),
-      defineAccessChangeEffect(
-        "leaves the port's requests with the old namespace until its Service is deleted; use a new port instead",
-        IF_PORT_CHANGES_NAMESPACE,
-      ),
+      { kind: "rejected", summary: "fails the gate if a port gets another namespace" },
     ],
   }),
 });

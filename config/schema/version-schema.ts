@@ -80,7 +80,12 @@ export const talosSchema = z.strictObject({
     meaning: "Talos release of every node. Its minor version decides the layout of the machine configuration.",
     limits: `an exact release: ${supportedTalosVersions}`,
     example: NEW_CLUSTER_VERSIONS.talos,
-    onChange: [...MAY_REPLACE_ALL_NODES, REJECTS_MINOR_VERSION_JUMP, REJECTED_ON_SINGLE_NODE_CLUSTER],
+    onChange: [
+      ...MAY_REPLACE_ALL_NODES,
+      REJECTS_MINOR_VERSION_JUMP,
+      { kind: "rejected", summary: "fails the gate without a new AMI" },
+      REJECTED_ON_SINGLE_NODE_CLUSTER,
+    ],
   }),
   image: defineAmiStackFileKey("AMI of every node.", amiSelectorSchema, [
     ...REPLACES_ALL_NODES,

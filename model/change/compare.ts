@@ -11,7 +11,6 @@ import { type ConfigComparison, createConfigComparison } from "./comparison";
 import { type ConfigSnapshot, findStackFileKeyForDataStore } from "./config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
 import { compareBastions, compareControlPlane } from "./instance-effects";
-import { describeUnchangedAmis, listNodeImages } from "./kept-images";
 import { findConfigKeyChangeEffects } from "./key-effects";
 import { decideWhenToRunBootstrapCommand } from "./permissions";
 import { compareSubnets } from "./subnet-effects";
@@ -35,7 +34,6 @@ export function compareConfigurations(before: ConfigSnapshot, after: ConfigSnaps
   const effects = [
     ...compareControlPlane(comparison),
     ...compareWorkers(comparison),
-    ...noteKeptImages(comparison),
     ...compareBastions(comparison),
     ...compareLoadBalancers(comparison),
     ...compareStores(comparison),
@@ -176,11 +174,6 @@ function compareStores({ before, after, findChange }: ConfigComparison): readonl
     const fix = `first unprotect it in the state (${formatDocsPath("docs/guides/removal.md#remove-a-protected-resource")})`;
     return [{ kind: "rejected", key, causes: deletion.causes, text: `${text}, which Pulumi protects`, fix }, deletion];
   });
-}
-
-function noteKeptImages({ before, after, findChange }: ConfigComparison): readonly ChangeEffect[] {
-  const text = describeUnchangedAmis(listNodeImages(before), listNodeImages(after));
-  return text === undefined ? [] : [{ kind: "nodes", causes: findChange("talos.version"), text }];
 }
 
 /**

@@ -6,6 +6,7 @@
  */
 import { z } from "zod";
 import type { SettingValue } from "../../config/schema/change-conditions";
+import { getCustomAmiContents } from "../../config/schema/image-contents";
 import type { StackConfig } from "../../config/schema/schema";
 import { computeControlPlaneConfigDigests, computeMachineConfigDigest } from "../machine/digests";
 import { encodeControlPlaneUserData } from "../nodes";
@@ -20,6 +21,8 @@ const instanceSchema = z.object({
   /** The instance's location: the IP address of a control plane node, or the zone of a bastion. */
   place: z.string(),
   image: z.string().optional(),
+  /** The AMI's Talos release, if the stack file records its `contents`. */
+  imageVersion: z.string().optional(),
   instanceType: z.string().optional(),
   volumeGiB: z.number().optional(),
   /** The digest of the node's Talos machine configuration. */
@@ -39,6 +42,8 @@ const groupSchema = z.object({
   pool: z.string(),
   zone: z.string(),
   image: z.string(),
+  /** The AMI's Talos release, if the stack file records its `contents`. */
+  imageVersion: z.string().optional(),
   /** A digest of the launch template's image, instance type, volume and machine configuration. */
   template: z.string(),
   /** The digest of the group's instance types and its share of Spot Instances. */
@@ -171,6 +176,7 @@ export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolea
       name: `control-plane-${identity}`,
       place: address,
       image: formatImageName(controlPlane.image),
+      ...omitUndefined({ imageVersion: getCustomAmiContents(controlPlane.image)?.version }),
       instanceType: controlPlane.instanceType,
       volumeGiB: controlPlane.volume.sizeGiB,
       configuration: digests[identity],
@@ -231,6 +237,6 @@ function listGroups({ machines, workers }: Plan): WorkerGroupConfigSnapshot[] {
     min,
     size,
     max,
-    ...omitUndefined({ surge: otherKeys.surge }),
+    ...omitUndefined({ surge: otherKeys.surge, imageVersion: getCustomAmiContents(image)?.version }),
   }));
 }

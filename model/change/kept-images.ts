@@ -1,10 +1,7 @@
-/**
- * Finds the nodes whose AMI stays the same although `talos.version` changes. Users get a notice about them, because
- * Palisade can tell an AMI's Talos version only from the name of an official AMI.
- */
+/** Finds the nodes whose AMI stays the same although `talos.version` changes. */
 import { getMinorVersion } from "../control-plane/cluster-target";
 import type { ConfigSnapshot } from "./config-snapshot";
-import { joinWithAnd } from "./effect";
+import { type ChangeEffect, joinWithAnd } from "./effect";
 
 /** The Talos version of an environment, and the images that its nodes run. */
 export interface NodeImages {
@@ -16,15 +13,31 @@ export interface NodeImages {
   readonly nodes: readonly { readonly pool?: string | undefined; readonly image?: string | undefined }[];
 }
 
-export function listNodeImages({ settings, controlPlane = [], groups = [] }: ConfigSnapshot): NodeImages {
+/**
+ * Rejects a new Talos version for nodes that keep their AMI, unless the change also records that the AMI has it. `up`
+ * only warns, because it must be able to return to the version of the nodes after an upgrade that stopped halfway.
+ */
+export function rejectKeptImages(before: ConfigSnapshot, after: ConfigSnapshot): readonly ChangeEffect[] {
+  const [old, now] = [listNodeImages(before), listNodeImages(after)];
+  const isRecorded = ({ controlPlane = [], groups = [] }: ConfigSnapshot, image: string | undefined): boolean =>
+    [...controlPlane, ...groups].some((node) => node.image === image && node.imageVersion !== undefined);
+  // Validation ties a recorded release to `talos.version`, so an earlier record proves that the AMI has the old one.
+  const nodes = now.nodes.filter(({ image }) => !isRecorded(after, image) || isRecorded(before, image));
+  const text = describeUnchangedAmis(old, { ...now, nodes });
+  if (text === undefined) return [];
+  const key = "talos.version";
+  const causes = [{ key, before: old.talos ?? null, after: now.talos ?? null }];
+  return [{ kind: "rejected", key, causes, text, fix: `set an AMI of Talos ${now.talos} in the same change` }];
+}
+
+function listNodeImages({ settings, controlPlane = [], groups = [] }: ConfigSnapshot): NodeImages {
   const talos = settings["talos.version"];
   return { talos: typeof talos === "string" ? talos : undefined, nodes: [...controlPlane, ...groups] };
 }
 
 /**
  * Describes the nodes that keep their AMI although the Talos version changes, with a text such as "keeps the AMI of
- * pool general: ...". Returns undefined if there are none. This is a notice and not a rejection, because the AMI may
- * already have the new version.
+ * pool general: ...". Returns undefined if there are none.
  */
 export function describeUnchangedAmis(before: NodeImages, after: NodeImages): string | undefined {
   if (before.talos === undefined || after.talos === undefined || before.talos === after.talos) return undefined;

@@ -17,7 +17,11 @@ export function addUpgradeCommand(program: Command): void {
     .addOption(createDryRunOption("show the versions and the step, but write nothing"))
     .option("--talos <version>", "go to this release, or to the newest of a minor version", parseNonEmptyValue)
     .option("--kubernetes <version>", "the same for Kubernetes", parseNonEmptyValue)
-    .option("--image <[pool=]ami>", "new custom AMI for talos.image or a pool; repeatable", collectRepeatedOption)
+    .option(
+      "--image <[pool=]ami>",
+      "custom AMI of --talos, for talos.image or a pool; repeatable",
+      collectRepeatedOption,
+    )
     .option("--check-upstream", "ask dl.k8s.io for Kubernetes patches, and GitHub for those of add-ons")
     .option("--ignore-removed-apis", "write a minor version although it removes APIs that are in use")
     .option("--skip-cluster", "only look up AMIs, and do not read the cluster")

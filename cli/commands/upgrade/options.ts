@@ -75,10 +75,14 @@ export function parseUpgradeOptions(options: UpgradeOptions, uses: readonly Conf
     } else if (!("id" in use.image ? AMI_ID_PATTERN : AMI_NAME_PATTERN).test(ami)) {
       const form = "id" in use.image ? "ID" : "name";
       reject(`must be the ${form} of an AMI, because ${use.key} has one`, `give the ${form}`);
+    } else if (ami === ("id" in use.image ? use.image.id : use.image.name)) {
+      reject(`is already the AMI of ${use.key}, so its nodes would keep their Talos release`, "give the new AMI");
     } else {
       images.set(use.key, ami);
     }
   }
+  if (images.size > 0 && options.talos === undefined)
+    problems.push("--image: cannot tell which Talos release the AMI has; add --talos with that release");
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
   return { versions, images };
 }

@@ -25,17 +25,23 @@ it("opt-ins and a Service with a declared port pass the gate, and the comment na
 });
 
 it.each([
-  [30050, true],
-  [30051, false],
-])("warns of the old Service only if another namespace gets the same port (%d)", async (nodePort, isWarned) => {
-  const declare = (target: object) => ({
-    keys: { "network.loadBalancers": [{ ...LOAD_BALANCERS[0], targets: [{ ...target, protocol: "HTTP" }] }] },
+  ["shop", 30050, false],
+  ["blog", 30050, false],
+  ["shop", 30051, true],
+])("rejects only the same port for another namespace (entry %s, port %d)", async (name, nodePort, isPassed) => {
+  const declare = (entry: string, target: object) => ({
+    keys: {
+      "network.loadBalancers": [{ ...LOAD_BALANCERS[0], name: entry, targets: [{ ...target, protocol: "HTTP" }] }],
+    },
   });
-  const { shown } = await openPullRequest(
-    declare({ namespace: "blog", nodePort }),
-    declare({ namespace: "shop", nodePort: 30050 }),
+  const { passed, shown } = await openPullRequest(
+    declare(name, { namespace: "blog", nodePort }),
+    declare("shop", { namespace: "shop", nodePort: 30050 }),
   );
-  expect(shown.includes("until its Service is deleted")).toBe(isWarned);
+  expect(passed).toBe(isPassed);
+  expect(shown).toMatch(
+    isPassed ? /the added targets/ : /shop:30050.*blog:30050.* until its Service is deleted.* blog a new port/,
+  );
 });
 
 it("shows no saving if a pool moves to an instance type without a price, which another pool has", async () => {

@@ -13,7 +13,6 @@ import { CLUSTER_PROVIDER, createClusterResource, reportOf, splitComment } from 
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-chart-"));
 const chart = join(folder, "chart");
-const LABEL = "- Not deployed without a new chart version: ";
 const HELM = `#!/bin/sh
 cat >/dev/null
 for chart; do :; done
@@ -42,15 +41,12 @@ function reportChart(files: OwnChart, ...rest: Parameters<typeof report>): GateR
 
 const RAISED_CHART = { ...EDITED_CHART, version: "0.1.1" };
 
-it("says that up skips an edit under the same version, in the headline and before each object", () => {
+it("rejects an edit under the same version, and still lists the access that it would change", () => {
   const { shown } = splitComment(renderComment(reportChart(FIRST_CHART), reportChart(EDITED_CHART)));
-  const lines = shown.split("\n");
-  expect(lines.find((line) => line.includes("passed"))).toContain(SKIPPED_HEADLINE);
-  expect(shown).toMatch(/\*\*Warnings\*\*\n- Release `shop`: up won't deploy .* Raise version in Chart\.yaml/);
-  expect(lines.filter((line) => /RoleBinding|Deployment/.test(line))).toEqual([
-    expect.stringMatching(`^${LABEL}RoleBinding .*removed`),
-    expect.stringMatching(`^${LABEL}Deployment .*shop:2`),
-  ]);
+  expect(shown).toContain(SKIPPED_HEADLINE);
+  expect(shown).toMatch(/- Release `shop`: up won't deploy .* Raise version in Chart\.yaml/);
+  expect(shown).toContain('acceptedChanges: { "shop": REASON }');
+  expect(shown).toMatch(/^- RoleBinding .*removed/m);
   expect(shown).not.toMatch(/may fail|bootstrap|local files/);
 });
 
@@ -68,7 +64,7 @@ it.each<[string, () => readonly [object, GateReport]]>([
     "a chart that is not rendered",
     () => [reportChart(FIRST_CHART, { postrender: "a" }), reportChart(EDITED_CHART, { postrender: "a" })],
   ],
-])("still says so with %s", (_, create) => {
+])("still rejects it with %s", (_, create) => {
   expect(renderComment(...create())).toContain(SKIPPED_HEADLINE);
 });
 
@@ -89,7 +85,7 @@ it.each<[string, () => readonly [object, GateReport]]>([
 ])("announces the edit, in the release's namespace, with %s", (_, create) => {
   const comment = renderComment(...create());
   expect(comment).toMatch(/^- RoleBinding .*removed.*Group contractors gets view in shop/m);
-  expect(comment).not.toMatch(/won't deploy|Not deployed|in default/);
+  expect(comment).not.toMatch(/won't deploy|cannot be deployed|in default/);
 });
 
 it("sees no change in other line endings", () => {

@@ -13,7 +13,7 @@ export interface OwnChart {
 
 export const FIRST_CHART: OwnChart = { version: "0.1.0", image: "lab.invalid/shop:1", hasBinding: true };
 export const EDITED_CHART: OwnChart = { version: "0.1.0", image: "lab.invalid/shop:2", hasBinding: false };
-export const SKIPPED_HEADLINE = "up won't deploy 1 edited chart without a new version";
+export const SKIPPED_HEADLINE = "1 change that cannot be deployed";
 
 const BINDING = `apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -43,5 +43,6 @@ spec:
 export function renderComment(before: object, now: GateReport): string {
   const baseline = parseBaselineReport(JSON.stringify(before), "test");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
-  return renderPullRequestComment(now, compareWithBaseline(now, baseline), true);
+  const difference = compareWithBaseline(now, baseline);
+  return renderPullRequestComment(now, difference, difference.impact.rejected.length === 0);
 }

@@ -99,6 +99,16 @@ it("an upgrade names its versions, in 15 lines", async () => {
   expect(shown).toMatch(NO_DATA);
 });
 
+it("a new Talos version with the same AMI fails, unless it is accepted", async () => {
+  const base = { keys: { "talos.version": "v1.14.1", "talos.image": { id: "ami-0123456789abcdef0" } } };
+  const keys = { ...base.keys, "talos.version": "v1.14.8" };
+  const { passed, shown } = await openPullRequest({ keys }, base);
+  expect(passed).toBe(false);
+  expect(shown).toMatch(/v1.14.1 → v1.14.8.*keeps the AMI of the control plane, pool .* Set an AMI of Talos v1.14.8/);
+  const accepting = { ...keys, "protection.acceptedChanges": { "talos.version": "the AMI has it" } };
+  expect((await openPullRequest({ keys: accepting }, base)).passed).toBe(true);
+});
+
 describe("a change that cannot be deployed", () => {
   it.each<[string, Commit, Commit | undefined]>([
     ["`network.vpcCidr` 10.40.0.0/16 → 10.41.0.0/16", { keys: { "network.vpcCidr": "10.41.0.0/16" } }, undefined],

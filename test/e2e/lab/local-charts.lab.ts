@@ -118,11 +118,11 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it("up skips an edited folder and a replaced archive, even with a new input version, and the gate says so", async () => {
+it("up skips an edited folder and a replaced archive, even with a new input version, and the gate rejects both", async () => {
   const comment = renderComment(first, writeCharts(EDITED_CHART));
   up("--refresh --expect-no-changes", { VERSION: "0.1.1" });
   await expectDeployed(FIRST_CHART, "1");
-  expect(comment).toContain("up won't deploy 2 edited charts without a new version");
+  expect(comment).toContain("2 changes that cannot be deployed");
 });
 
 it("up deploys both with a new version in Chart.yaml, and the gate announces that", async () => {
@@ -130,7 +130,7 @@ it("up deploys both with a new version in Chart.yaml, and the gate announces tha
   up();
   await expectDeployed(EDITED_CHART, "2");
   expect(comment).toMatch(/^- RoleBinding .*removed.*gets view in kube-system/m);
-  expect(comment).not.toMatch(/won't deploy|Not deployed/);
+  expect(comment).not.toMatch(/won't deploy|cannot be deployed/);
 });
 
 it("a deleted workload escapes a refresh, and the advice of diagnose restores it without running hooks", async () => {

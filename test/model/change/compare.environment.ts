@@ -1,6 +1,7 @@
 import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../../../config/schema/schema";
 import { listDocumentedKeys } from "../../../dev/config-docs";
 import { buildConfigSnapshotFromPlan } from "../../../model/change/config-snapshot";
+import { rejectKeptImages } from "../../../model/change/kept-images";
 import { CHANGE_EFFECTS_BY_STACK_FILE_KEY, summarizeStackFileKeyEffects } from "../../../model/change/key-effects";
 import { listEffectsOfEdits, planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 
@@ -141,12 +142,6 @@ it.each<[string, string, RegExp, StackFileEdits, StackFileEdits?]>([
   ],
   ["capacity", "applications.pool", /fails every request/, { "applications.pool": "ingress" }, SERVING],
   ["in-place", "workers[general].size", /no existing group/, { "workers.0.size": 6 }],
-  [
-    "nodes",
-    "talos.version",
-    /keeps the AMI of the control plane and pool general: .* run the AMI/,
-    { "talos.version": "v1.14.2" },
-  ],
   ["access", "access.talos.admin", /gives os:admin/, { "access.talos.admin": ["arn:aws:iam::111122223333:role/*"] }],
   ["protection", "addOns.falco.enabled", /turns off/, { addOns: { falco: { enabled: false } } }],
   ["bootstrap", "account.backupRegions", /first/, { "account.backupRegions": ["eu-west-1"] }],
@@ -157,6 +152,9 @@ it.each<[string, string, RegExp, StackFileEdits, StackFileEdits?]>([
   );
 });
 
+const listKeptImages = (change: StackFileEdits, base: StackFileEdits) =>
+  rejectKeptImages(planEditedSample(base).configuration, planEditedSample({ ...base, ...change }).configuration);
+
 it.each<[string | undefined, StackFileEdits]>([
   ["the control plane and pool general", {}],
   ["pool general", { "talos.image": { id: "ami-0aaaaaaaaaaaaaaa1" } }],
@@ -164,9 +162,26 @@ it.each<[string | undefined, StackFileEdits]>([
   [undefined, { "talos.image": { id: "ami-0aaaaaaaaaaaaaaa1" }, "workers.0.image": { id: "ami-0aaaaaaaaaaaaaaa2" } }],
 ])("a new minor version of Talos keeps the AMI of: %s", (names, change) => {
   const base = { "talos.version": "v1.13.9", "talos.image": AMI, "workers.0.image": { id: "ami-0bbbbbbbbbbbbbbb1" } };
-  const effects = listEffectsOfEdits({ "talos.version": "v1.14.1", ...change }, base);
+  const effects = listKeptImages({ "talos.version": "v1.14.1", ...change }, base);
   expect(effects.flatMap(({ text }) => /^keeps the AMI of (.+): .* Talos 1.14/.exec(text)?.[1] ?? [])[0]).toBe(names);
-  expect(effects.filter(({ kind }) => kind === "rejected")).toEqual([]);
+});
+
+const recordContents = (version: string) => ({
+  "talos.image": {
+    ...AMI,
+    contents: { version, architecture: "amd64", extensions: ["siderolabs/ecr-credential-provider"] },
+  },
+});
+
+it.each<[string, number, StackFileEdits, StackFileEdits]>([
+  ["the same AMI", 1, {}, {}],
+  ["the same AMI, and edited contents", 1, recordContents("v1.14.8"), recordContents("v1.14.1")],
+  ["the same AMI, whose contents are now recorded", 0, recordContents("v1.14.8"), {}],
+  ["another AMI", 0, { "talos.image": { id: "ami-0aaaaaaaaaaaaaaa1" } }, {}],
+])("a patch release of Talos with %s has %d rejections", (_, count, change, base) => {
+  const old = { "talos.version": "v1.14.1", "talos.image": AMI, ...base };
+  const rejection = { kind: "rejected", key: "talos.version", text: expect.stringMatching(/run the AMI's release/) };
+  expect(listKeptImages({ "talos.version": "v1.14.8", ...change }, old)).toMatchObject(Array(count).fill(rejection));
 });
 
 it("gives each effect the key and both values", () => {
