@@ -54,9 +54,10 @@ export function addFailoverCommand(program: Command): void {
     .addOption(
       new Option(
         "--replace-primary",
-        "mark the primary as replaced: its up then stops its workers, and leaves the DNS records alone",
+        "mark the primary as replaced first: its up then stops its workers, and leaves the DNS records alone (default: just before its records are overwritten)",
       ).conflicts(["dns", "rehearse", "endRehearsal"]),
     )
+    .addOption(new Option("--keep-primary", "do not mark the primary as replaced").conflicts("replacePrimary"))
     .addOption(
       new Option("--rehearse", "try it without CronJobs and DNS records, while the primary serves").conflicts([
         "dns",

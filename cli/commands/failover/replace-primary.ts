@@ -2,9 +2,12 @@
 import { join } from "node:path";
 import { readProjectFile } from "../../../config/read/project-file";
 import { listEnvironmentsInFolder, parseStackFile, readStackFile } from "../../../config/read/stack-file";
+import { listGateways } from "../../../config/schema/gateways";
 import type { StackConfig } from "../../../config/schema/schema";
 import { REPLACED_PRIMARY_RUNBOOK } from "../../../model/replaced-primary";
-import type { IncidentProcedure } from "../../../operations/incidents/procedure";
+import type { IncidentProcedure, ProcedureStep } from "../../../operations/incidents/procedure";
+import { getErrorSummaryAndAdvice } from "../../../operations/step-error";
+import { tryOrUndefined } from "../../../pki/attempt";
 import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { readTextFile } from "../../lib/input-text";
@@ -14,54 +17,78 @@ import { applyStackFileEdits, readStackFileValue } from "../../stack-file/stack-
 
 export interface ReplacePrimaryOptions {
   readonly replacePrimary?: true;
+  readonly keepPrimary?: true;
 }
 
 const KEY_PATH = ["protection", "replacedBy"] as const;
 
 /**
- * Adds the step of `--replace-primary` to a failover, or else a warning that the primary is not replaced. The step
- * comes first, so that no failure can leave the standby active without that record.
+ * Adds the step that marks the primary as replaced, or else a warning that it isn't. Nothing about the primary's stack
+ * file stops the failover.
+ *
+ * The step comes just before the last one, which writes the DNS records, so that a failover that stops earlier leaves a
+ * serving primary alone. With `--replace-primary` it comes first, and doesn't depend on the records.
  */
 export function addPrimaryReplacement(
   procedure: IncidentProcedure,
-  { environment, standby }: Pick<StackConfig, "environment" | "standby">,
+  { environment, standby, applications }: Pick<StackConfig, "environment" | "standby" | "applications">,
   options: ReplacePrimaryOptions & { readonly dns?: boolean; readonly rehearse?: true },
   folder: string = PROJECT_FOLDER,
 ): IncidentProcedure {
   if (options.dns === false || options.rehearse) return procedure;
+  const warn = (warning: string): IncidentProcedure => ({
+    ...procedure,
+    situation: [...procedure.situation, warning],
+    afterwards: [...procedure.afterwards, warning],
+  });
   const primary = listEnvironmentsInFolder(folder).find((name) => name === standby?.of);
   if (primary === undefined) {
     if (!options.replacePrimary) return procedure;
-    throw new ExpectedError(
-      `--replace-primary: cannot mark the primary as replaced, because palisade:standby.of is not an environment of this project, got ${standby?.of ?? "none"}`,
-      {
-        next: "leave out --replace-primary, and stop the old cluster yourself",
-      },
+    return warn(
+      `--replace-primary: NO PRIMARY IS MARKED AS REPLACED, because palisade:standby.of is not an environment of this project, got ${standby?.of ?? "none"}. Stop the old cluster yourself.`,
     );
   }
   const name = `Pulumi.${primary}.yaml`;
-  const afterwards = [
-    ...procedure.afterwards,
+  const read = (path: readonly [string, ...string[]]): unknown => readStackFileValue(readStackFile(folder, primary), path);
+  const nextSteps = [
     `Commit ${name} too. As soon as its region answers, stop the workers of ${primary} (${REPLACED_PRIMARY_RUNBOOK}):`,
     `  ${formatCliCommand("up", primary, "--refresh")}`,
   ];
-  if (readStackFileValue(readStackFile(folder, primary), KEY_PATH) === environment) return { ...procedure, afterwards };
-  if (!options.replacePrimary) {
-    const warning = `${primary} IS NOT MARKED AS REPLACED: its up can start its workers and take the DNS records back. Unless both clusters should serve, run this command with --replace-primary.`;
-    return {
-      ...procedure,
-      situation: [...procedure.situation, warning],
-      afterwards: [...procedure.afterwards, warning],
-    };
-  }
-  // The edit is tried before the prompt, and repeated after it because the file may change meanwhile.
-  renderReplacedStackFile(folder, primary, environment);
-  const step = {
-    text: `Mark ${primary} as replaced in ${name}: its next up stops its workers`,
-    run: async () =>
-      writeOutputFile("stack file", join(folder, name), renderReplacedStackFile(folder, primary, environment)),
+  const afterwards = [...procedure.afterwards];
+  if (tryOrUndefined(() => read(KEY_PATH)) === environment)
+    return { ...procedure, afterwards: [...afterwards, ...nextSteps] };
+  const unmarked = `${primary} IS NOT MARKED AS REPLACED: its up can start its workers and take the DNS records back.`;
+  const isTakingOver = (): boolean =>
+    overwritesDnsRecords(applications, read(["applications"]) as StackConfig["applications"]);
+  if (!options.replacePrimary && (options.keepPrimary || !tryOrUndefined(isTakingOver)))
+    return warn(`${unmarked} Unless both clusters should serve, run this command with --replace-primary.`);
+  const step: ProcedureStep = {
+    text: `Mark ${primary} as replaced in ${name}: its next up stops its workers${options.replacePrimary ? "" : " (--keep-primary prevents this)"}`,
+    run: async () => {
+      try {
+        writeOutputFile("stack file", join(folder, name), renderReplacedStackFile(folder, primary, environment));
+        afterwards.push(...nextSteps);
+      } catch (error) {
+        afterwards.push(
+          `${unmarked} Set palisade:protection.replacedBy to ${environment} in ${name} yourself (${getErrorSummaryAndAdvice(error).summary}).`,
+          ...nextSteps,
+        );
+      }
+    },
   };
-  return { ...procedure, steps: [step, ...procedure.steps], afterwards };
+  return { ...procedure, steps: procedure.steps.toSpliced(options.replacePrimary ? 0 : -1, 0, step), afterwards };
+}
+
+/** Checks whether the standby writes a record that the primary owns. With a shared record, both clusters must serve. */
+function overwritesDnsRecords(standby: StackConfig["applications"], primary: StackConfig["applications"]): boolean {
+  const listOwned = (applications: StackConfig["applications"]): readonly string[] =>
+    listGateways(applications)
+      .flatMap(({ dnsRecord, names }) => (dnsRecord === "owned" ? names : []))
+      .flatMap(({ name, hostedZoneId }) => (hostedZoneId === undefined ? [] : `${hostedZoneId} ${name}`));
+  const isShared = [standby, primary]
+    .flatMap((one) => listGateways(one))
+    .some(({ dnsRecord }) => dnsRecord === "shared");
+  return !isShared && listOwned(standby).some((record) => listOwned(primary).includes(record));
 }
 
 /** Returns the primary's edited stack file. Its other settings aren't validated, because they must not stop a failover. */
@@ -72,7 +99,5 @@ function renderReplacedStackFile(folder: string, primary: string, standby: strin
   const original = readTextFile(join(folder, name));
   const { text } = applyStackFileEdits(original, [{ path: KEY_PATH, value: standby }], parse(original), project.name);
   if (readStackFileValue(parse(text), KEY_PATH) === standby) return text;
-  throw new ExpectedError(`${name}: palisade:protection is in a form that cannot be edited, such as JSON in a string`, {
-    next: `set replacedBy to ${standby} inside palisade:protection yourself, to record that ${standby} takes over from ${primary}`,
-  });
+  throw new ExpectedError("palisade:protection is in a form that cannot be edited, such as JSON in a string");
 }
