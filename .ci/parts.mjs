@@ -182,7 +182,7 @@ export const PARTS = {
     cilium: {
       needs: "privileges",
       prepare: [PACKAGE_LISTS],
-      commands: select("lab", "add-ons", "shop", "gateway", "load-balancers", "cut-off"),
+      commands: select("lab", "add-ons", "shop", "gateway", "load-balancers", "cut-off", "rehearsal-egress"),
     },
     "first-up": {
       needs: "privileges",

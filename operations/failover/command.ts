@@ -7,9 +7,14 @@ import { formatCliCommand } from "../../policy/spelling";
 import { abbreviateList } from "../health-readings";
 import type { IncidentProcedure } from "../incidents/procedure";
 import { planRehearsalEnd } from "../rehearsal/end";
-import { planRehearsal, type RehearsalOperations, requireSuitableStage } from "../rehearsal/start";
+import {
+  planRehearsal,
+  type RehearsalOperations,
+  type RehearsalOptions,
+  requireSuitableStage,
+} from "../rehearsal/start";
 import { requireSnapshotAddOns } from "../volumes/binding";
-import { type FailoverStepOptions, isFailoverUnfinished, planFailover } from "./failover";
+import { isFailoverUnfinished, planFailover } from "./failover";
 import { describeRestoredData, requireCurrentFailover, requireRepeatedChoices } from "./finished";
 import { type FailoverPreparationOptions, type OldResource, prepareFailover } from "./preparation";
 import { inferFailoverRecord } from "./record";
@@ -17,7 +22,7 @@ import type { PrimaryReader } from "./resumption";
 import { requireDeployedStage, requireUnreplacedStandby } from "./stage";
 import { inspectStandby } from "./standby-state";
 
-export interface FailoverCommandOptions extends FailoverPreparationOptions, FailoverStepOptions {
+export interface FailoverCommandOptions extends FailoverPreparationOptions, RehearsalOptions {
   readonly endRehearsal?: true;
 }
 

@@ -10,7 +10,7 @@ import { ExpectedError } from "../expected-error";
 import { abbreviateList } from "../health-readings";
 import { type IncidentProcedure, type ProcedureStep, waitFor } from "../incidents/procedure";
 import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubernetes/objects";
-import { resumeCronJobs } from "../rehearsal/cron-jobs";
+import { liftRestrictions } from "../rehearsal/restrictions";
 import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
 import { checkDeclaredTargetHealth } from "../target-health";
@@ -245,8 +245,8 @@ function planWorkloads(
     hasOwnOutput: true,
     run: async (reportFailure) => {
       await createEmptyPvcDenyPolicy(cluster, { ...guard, message });
-      // A rehearsal whose record was deleted by hand has left its admission policy.
-      if (record.kind === "failover") await resumeCronJobs(cluster);
+      // A rehearsal whose record was deleted by hand has left its policies.
+      if (record.kind === "failover") await liftRestrictions(cluster);
       await writeFailoverRecord(cluster, { ...record, hasDeployed: true });
       // Pulumi waits for the program's workloads, so `up` fails if a workload is not ready.
       const runUp = (): Promise<void> =>
@@ -360,7 +360,7 @@ function planDns({ cluster, deploy, config }: FailoverOperations): ProcedureStep
     // If `up` fails, the error tells the user to check whether the DNS records were written. They depend on no
     // workload, so Pulumi writes them even if a failing workload makes the run fail.
     run: async () => {
-      await resumeCronJobs(cluster);
+      await liftRestrictions(cluster);
       await deploy("active").catch((error: unknown) => {
         throw new ExpectedError(formatErrorMessage(error), {
           next: "the DNS records may have been written anyway, so check whether Pulumi's output lists them",

@@ -6,13 +6,14 @@ import { waitFor } from "../incidents/procedure";
 import type { RunningEnvironment } from "../running-environment";
 import { findKubernetesObject, type KubernetesApiConnection, sendKubernetesRequest } from "./api";
 
-/** The fields that identify a Kubernetes object, together with its annotations and owners. */
+/** The fields that identify a Kubernetes object, together with its labels, annotations and owners. */
 export interface KubernetesObjectIdentity {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: {
     readonly name: string;
     readonly namespace?: string;
+    readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
     readonly ownerReferences?: readonly OwnerReference[];
   };

@@ -7,10 +7,10 @@ import { deleteFailoverRecord, findFailoverRecord } from "../failover/record";
 import type { IncidentProcedure, ProcedureStep } from "../incidents/procedure";
 import { listObjects } from "../kubernetes/all-objects";
 import { deleteEmptyPvcDenyPolicy, PVC_GUARD_NAME } from "../volumes/pvc-guard";
-import { resumeCronJobs } from "./cron-jobs";
 import { deleteRemainingObjects, stopWorkloads } from "./objects";
 import { findRehearsal, type Rehearsal, writeRehearsal } from "./record";
 import { formatResource, groupResources, isInCluster, isOutsideCluster, listReleases } from "./resources";
+import { liftRestrictions } from "./restrictions";
 import { selectCreatedNamespaces } from "./selection";
 import type { RehearsalOperations } from "./start";
 import { deleteVolumes } from "./volumes";
@@ -54,7 +54,7 @@ export async function planRehearsalEnd(operations: RehearsalOperations): Promise
     run: async () => {
       await deleteEmptyPvcDenyPolicy(cluster, PVC_GUARD_NAME);
       await operations.deploy("waiting");
-      await resumeCronJobs(cluster);
+      await liftRestrictions(cluster);
       await deleteFailoverRecord(cluster);
     },
   };

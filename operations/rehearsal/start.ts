@@ -1,4 +1,4 @@
-/** Plans `failover --rehearse`: a failover without CronJobs and DNS records, which records what it creates. */
+/** Plans `failover --rehearse`: a restricted failover without DNS records, which records what it creates. */
 import type { StackConfig } from "../../config/schema/schema";
 import type { ExportedState } from "../../model/state";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
@@ -8,7 +8,7 @@ import type { FailoverRestoreData } from "../failover/preparation";
 import type { FailoverRecord } from "../failover/record";
 import { abbreviateList } from "../health-readings";
 import type { IncidentProcedure, ProcedureStep } from "../incidents/procedure";
-import { suspendCronJobs } from "./cron-jobs";
+import { describeReach, findRehearsalReach } from "./reach";
 import { findRehearsal, type Rehearsal, type RehearsalInventory, writeRehearsal } from "./record";
 import {
   formatResource,
@@ -17,7 +17,13 @@ import {
   listCreatedUrns,
   listPendingCreations,
 } from "./resources";
+import { restrictEgress, suspendCronJobs } from "./restrictions";
 import { listPvcVolumes } from "./volumes";
+
+export interface RehearsalOptions extends FailoverStepOptions {
+  /** The namespaces whose pods may connect out of the VPC. */
+  readonly allowEgress?: readonly string[];
+}
 
 export interface RehearsalOperations extends FailoverOperations {
   readState(): Promise<ExportedState["deployment"]>;
@@ -57,7 +63,7 @@ export function requireSuitableStage(
 export async function planRehearsal(
   operations: RehearsalOperations,
   restoration: FailoverRestoreData,
-  choices: FailoverStepOptions,
+  choices: RehearsalOptions,
 ): Promise<IncidentProcedure> {
   const { cluster, config } = operations;
   const { contents, standby } = restoration;
@@ -68,6 +74,7 @@ export async function planRehearsal(
       next: `run ${endCommand} first`,
     });
   if (resumed === undefined) await requireNoWorkloads(operations);
+  const reach = await findRehearsalReach(operations, choices.allowEgress ?? []);
 
   let inventory: RehearsalInventory = {
     namespaces: contents.namespaces.map(({ metadata }) => metadata.name),
@@ -89,12 +96,13 @@ export async function planRehearsal(
     });
   };
   const begin: ProcedureStep = {
-    text: "Suspend CronJobs, and record what the standby already has",
+    text: "Suspend CronJobs, deny connections out of the VPC, and record what the standby already has",
     run: async () => {
       await record(
         resumed ? {} : { earlierVolumes: (await listPvcVolumes(config)).flatMap(({ VolumeId }) => VolumeId ?? []) },
       );
       await suspendCronJobs(cluster);
+      await restrictEgress(cluster, reach);
     },
   };
   const deploy: FailoverOperations["deploy"] = async (stage, options) => {
@@ -107,7 +115,7 @@ export async function planRehearsal(
     `  ${endCommand}`,
   ];
   const procedure = planFailover({ ...operations, deploy }, restoration, choices, { begin, afterwards });
-  return { ...procedure, situation: [...procedure.situation, "", ...describeReach(config)] };
+  return { ...procedure, situation: [...procedure.situation, "", ...describeReach(config, reach, contents)] };
 }
 
 async function requireNoWorkloads({ config, readState }: RehearsalOperations): Promise<void> {
@@ -119,24 +127,4 @@ async function requireNoWorkloads({ config, readState }: RehearsalOperations): P
       next: `rehearse in another standby, or remove this one if it serves nobody (${formatDocsPath("docs/guides/removal.md")})`,
     },
   );
-}
-
-/** Returns the lines that name the most that the stack file lets workloads reach outside the cluster. */
-export function describeReach({ network, account }: StackConfig): readonly string[] {
-  const permissions = (account.podPermissions ?? []).map(
-    ({ actions, resources }) => `${actions.join(", ")} on ${resources.join(", ")}`,
-  );
-  const targets = [
-    ...(network.mode === "isolated" ? [] : ["the internet, such as your payment and mail providers"]),
-    ...(network.destinations ?? []).map(({ name, ports }) => `the destination ${name} (port ${ports.join(", ")})`),
-    ...network.workloadBuckets.map((name) => `the bucket ${name}`),
-    "AWS, with any access key in those Secrets",
-    ...(account.podBoundaryArn === undefined || account.podPermissions === undefined
-      ? ["AWS, with all that their PodRoles allow"]
-      : permissions.map((text) => `AWS, if a PodRole allows it: ${text}`)),
-  ];
-  return [
-    "This is a rehearsal: CronJobs start no Jobs, and no DNS record is written. ALL OTHER WORKLOADS RUN WITH THE PRIMARY'S SECRETS, including Jobs and Helm hooks. Where their network policies allow it, they can still reach:",
-    ...targets.map((target) => `- ${target}`),
-  ];
 }

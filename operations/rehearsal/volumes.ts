@@ -22,7 +22,7 @@ interface PersistentVolume {
 const DETACH_TIMEOUT_MINUTES = 10;
 
 /** Calls EC2 as the administrator, because in a protected environment the EBS driver may not delete volumes. */
-function callEc2<T>({ account }: StackConfig, call: (ec2: EC2) => Promise<T>): Promise<T> {
+export function callEc2<T>({ account }: StackConfig, call: (ec2: EC2) => Promise<T>): Promise<T> {
   return withCredentials(undefined, () => call(createVolumeEc2Client(account.region, undefined)));
 }
 

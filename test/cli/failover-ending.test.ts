@@ -37,6 +37,10 @@ test("stops before any step if a listed policy pack doesn't start", async () => 
   expect(confirmAndRunProcedure).not.toHaveBeenCalled();
 });
 
+test("rejects --allow-egress without --rehearse", async () => {
+  await expect(runFailoverCommand("standby", { allowEgress: ["shop"] })).rejects.toThrow("add --rehearse");
+});
+
 test("deploys with a warning in place of the stop for pending creations", async () => {
   jest.mocked(confirmAndRunProcedure).mockResolvedValueOnce(1);
   await runFailoverCommand("standby", {});

@@ -523,7 +523,7 @@ test("the check of an existing VPC", async () => {
 });
 
 test("the tests above sent every operation that the code names", () => {
-  // init, bootstrap, doctor, foreign restores and the end of a rehearsal run as an administrator. ami has a policy of
+  // init, bootstrap, doctor, foreign restores and the EC2 calls of a rehearsal run as an administrator. ami has a policy of
   // its own, which test/cli/ami.command.ts evaluates.
   const exclude = [
     "cli/commands/{ami,init,bootstrap,doctor,up}/**",
@@ -531,7 +531,7 @@ test("the tests above sent every operation that the code names", () => {
     "cli/session/role-session.ts",
     "cli/lib/revocation-list.ts",
     "cli/lib/aws/**",
-    "operations/rehearsal/volumes.ts",
+    "operations/rehearsal/{reach,volumes}.ts",
     "operations/volumes/{copies,new-volumes}.ts",
   ];
   const files = globSync("{operations,cli}/**/*.ts", { cwd: PALISADE_ROOT, exclude });

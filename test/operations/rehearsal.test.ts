@@ -2,8 +2,9 @@
 import { listOldResources } from "../../cli/commands/failover/old-resources";
 import { destroyRehearsalResources } from "../../cli/commands/failover/rehearsal";
 import { rejectDnsRecordInRehearsal } from "../../components/run/standby";
+import { gitOpsSchema } from "../../config/schema/git-ops-schema";
 import type { StandbyStage } from "../../config/schema/standby-schema";
-import type { Plan } from "../../model/plan";
+import { buildPlan, type Plan } from "../../model/plan";
 import { getResourceNameFromUrn, type StateResource } from "../../model/state";
 import { readFailoverObjectsFromBackup } from "../../operations/failover/contents";
 import { planFailover } from "../../operations/failover/failover";
@@ -11,18 +12,14 @@ import { type FailoverPreparationOptions, prepareFailover } from "../../operatio
 import { findFailoverRecord, writeFailoverRecord } from "../../operations/failover/record";
 import { type ListedObject, listAllObjects } from "../../operations/kubernetes/all-objects";
 import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
-import { resumeCronJobs, suspendCronJobs } from "../../operations/rehearsal/cron-jobs";
 import { planRehearsalEnd } from "../../operations/rehearsal/end";
 import { stopWorkloads } from "../../operations/rehearsal/objects";
+import { describeReach, findRehearsalReach } from "../../operations/rehearsal/reach";
 import { findRehearsal, type Rehearsal, writeRehearsal } from "../../operations/rehearsal/record";
 import { groupResources, releaseResources } from "../../operations/rehearsal/resources";
+import { liftRestrictions, restrictEgress, suspendCronJobs } from "../../operations/rehearsal/restrictions";
 import { selectCreatedNamespaces, selectObjects } from "../../operations/rehearsal/selection";
-import {
-  describeReach,
-  planRehearsal,
-  type RehearsalOperations,
-  requireSuitableStage,
-} from "../../operations/rehearsal/start";
+import { planRehearsal, type RehearsalOperations, requireSuitableStage } from "../../operations/rehearsal/start";
 import { prodConfig } from "../support/model/environments";
 import { MemoryCluster, storeObjects } from "./memory-cluster";
 
@@ -31,8 +28,19 @@ jest.mock("../../operations/kubernetes/all-objects", () => ({
   listAllObjects: jest.fn(),
 }));
 jest.mock("../../operations/kubernetes/api");
-jest.mock("../../operations/rehearsal/cron-jobs");
-jest.mock("../../operations/rehearsal/volumes", () => ({ listPvcVolumes: async () => [{ VolumeId: "vol-old" }] }));
+jest.mock("../../operations/rehearsal/restrictions");
+jest.mock("../../operations/rehearsal/volumes", () => ({
+  listPvcVolumes: async () => [{ VolumeId: "vol-old" }],
+  callEc2: (_: unknown, call: (ec2: object) => unknown) =>
+    call({
+      describePrefixLists: async () => ({ PrefixLists: [{ Cidrs: ["198.51.100.0/24"] }] }),
+      describeVpcs: async () => ({
+        Vpcs: ["associated", "disassociated"].map((State, index) => ({
+          CidrBlockAssociationSet: [{ CidrBlock: `100.${64 + index}.0.0/16`, CidrBlockState: { State } }],
+        })),
+      }),
+    }),
+}));
 jest.mock("../../operations/failover/readiness", () => ({ describeUnreadyObjects: async () => [] }));
 
 function buildResource(types: string, name: string, more: Partial<StateResource> = {}): StateResource {
@@ -84,9 +92,15 @@ describe("the commands", () => {
     const { deployed } = new MemoryCluster();
     [state, events, update] = [[...STANDBY], [], () => state.push(DATABASE, WORKLOAD)];
     jest.mocked(suspendCronJobs).mockImplementation(async () => void events.push("suspend"));
-    jest.mocked(resumeCronJobs).mockImplementation(async () => void events.push("resume"));
+    jest.mocked(restrictEgress).mockImplementation(async () => void events.push("restrict"));
+    jest.mocked(liftRestrictions).mockImplementation(async () => void events.push("lift"));
     operations = {
-      plan: { ...deployed.plan, account: { region: "eu-west-1" }, loadBalancers: [] } as unknown as Plan,
+      plan: {
+        ...deployed.plan,
+        account: { region: "eu-west-1" },
+        loadBalancers: [],
+        addOns: { parts: [] },
+      } as unknown as Plan,
       config: atStage("waiting"),
       cluster: new KubernetesObjectClient(deployed),
       report: () => {},
@@ -116,9 +130,9 @@ describe("the commands", () => {
     for (const step of (await planRehearsal(operations, restoration, {})).steps) await step.run(() => {});
   }
 
-  test("suspend CronJobs before any workload, and never activate the standby", async () => {
+  test("suspend CronJobs and restrict egress before any workload, and never activate the standby", async () => {
     await rehearse();
-    expect(events).toEqual(["waiting", "suspend", "rehearsal"]);
+    expect(events).toEqual(["waiting", "suspend", "restrict", "rehearsal"]);
     expect(await findRehearsal(operations.cluster)).toMatchObject({ earlierVolumes: ["vol-old"] });
   });
 
@@ -165,10 +179,10 @@ describe("the commands", () => {
     expect((await prepare({})).situation.join()).toMatch(/orders.*replica.*imported.*reader/);
   });
 
-  test("resume CronJobs in a real failover, also in one that restores nothing", async () => {
+  test("lift the restrictions in a real failover, also in one that restores nothing", async () => {
     for (const step of planFailover(operations, await prepare({}), { dns: false }).steps) await step.run(() => {});
     for (const step of planFailover(operations, undefined, {}).steps) await step.run(() => {});
-    expect(events).toEqual(["waiting", "resume", "workloads", "resume", "active"]);
+    expect(events).toEqual(["waiting", "lift", "workloads", "lift", "active"]);
   });
 
   test("start no rehearsal over unrecorded workloads, or over a partly deleted one", async () => {
@@ -204,13 +218,59 @@ describe("the commands", () => {
     expect(() => requireSuitableStage(atStage("active"), undefined, true)).toThrow("is active instead of waiting");
     expect(() => requireSuitableStage(atStage("rehearsal"), undefined, false)).toThrow("set it to waiting");
   });
+});
 
-  test("name what workloads can reach", () => {
-    const network = { ...prodConfig.network, workloadBuckets: ["uploads"] };
-    expect(describeReach({ ...prodConfig, network }).join()).toMatch(/the internet.*the bucket uploads/);
-    expect(describeReach({ ...prodConfig, network: { ...network, mode: "isolated" } }).join()).not.toContain(
-      "internet",
-    );
+describe("what a rehearsal's pods reach", () => {
+  const plan = buildPlan(prodConfig);
+  const buildGuard = (namespace: string, labels = {}) => ({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "guard", namespace, labels },
+  });
+  const guards = [
+    buildGuard("notes"),
+    ...["shop", "payments"].map((name) => buildGuard(name, { "palisade/aws-role": "true" })),
+  ];
+
+  async function inspect(network: object, changes: object = {}) {
+    const config = { ...prodConfig, network: { ...prodConfig.network, ...network } };
+    const reach = { ...(await findRehearsalReach({ config, plan }, ["payments"])), ...changes };
+    return { ...reach, prompt: describeReach(config, reach, { guards }).join("\n") };
+  }
+
+  test("is unrestricted in the namespaces of Flux and cert-manager only if they are add-ons", async () => {
+    expect((await inspect({})).addOnNamespaces).toEqual(["kube-system"]);
+    const gateway = { exposure: "internet", pool: "general", domain: "example.com", hostedZoneId: "Z1" } as const;
+    const repository = { namespace: "shop", url: "https://git.example.com/shop.git" };
+    const config = {
+      ...prodConfig,
+      applications: { ...prodConfig.applications, ...gateway },
+      gitOps: gitOpsSchema.parse({ repositories: [repository] }),
+    };
+    const { addOnNamespaces } = await findRehearsalReach({ config, plan: buildPlan(config) }, []);
+    expect(addOnNamespaces.toSorted()).toEqual(["cert-manager", "flux-system", "kube-system"]);
+  });
+
+  test("includes every block of an existing VPC, and its central endpoints", async () => {
+    const { vpcCidrs } = await inspect({ vpcId: "vpc-1", vpcCidr: "10.60.0.0/16", endpointCidrs: ["10.1.0.0/24"] });
+    expect(vpcCidrs).toEqual(["10.1.0.0/24", "10.60.0.0/16", "100.64.0.0/16", "169.254.0.0/16"]);
+  });
+
+  test("is named in the prompt", async () => {
+    const destinations = [
+      { name: "orders", subnets: "database", ports: [5432] },
+      { name: "office", cidrs: ["192.168.0.0/24"], ports: [443] },
+    ];
+    const { prompt } = await inspect({ workloadBuckets: ["uploads"], destinations });
+    expect(prompt).toMatch(/^- the destination orders.*\n- the bucket uploads/m);
+    expect(prompt).toMatch(/^- only from the host network and payments, kube-system: the internet.*\n- only.*office/m);
+    expect((await inspect({ mode: "isolated" })).prompt).not.toContain("internet");
+  });
+
+  test("lacks STS or S3 only with a prompt that names the namespaces that need them", async () => {
+    expect((await inspect({ endpoints: "all" })).prompt).not.toContain("CAN'T REACH");
+    expect((await inspect({ endpoints: "s3" })).prompt).toMatch(/CAN'T REACH STS.* add --allow-egress shop$/);
+    expect((await inspect({}, { s3Cidrs: [] })).prompt).toMatch(/CAN'T REACH S3.* add --allow-egress shop$/);
   });
 });
 

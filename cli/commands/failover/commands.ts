@@ -20,6 +20,11 @@ function collectSource(value: string, before: ReadonlyMap<string, string> = new 
   );
 }
 
+function collectNamespace(value: string, before: readonly string[] = []): readonly string[] {
+  if (/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(value)) return [...before, value];
+  throw new InvalidArgumentError("Must be the name of one namespace, such as shop. Repeat the option for several.");
+}
+
 export function addFailoverCommand(program: Command): void {
   addBackupSelectionOptions(program.command("failover"), false)
     .description("move the applications and their data to a standby")
@@ -59,12 +64,15 @@ export function addFailoverCommand(program: Command): void {
     )
     .addOption(new Option("--keep-primary", "do not mark the primary as replaced").conflicts("replacePrimary"))
     .addOption(
-      new Option("--rehearse", "try it without CronJobs and DNS records, while the primary serves").conflicts([
-        "dns",
-        "replacePvc",
-        "keepPvc",
-        "oldObjects",
-      ]),
+      new Option(
+        "--rehearse",
+        "try it without CronJobs, DNS records and connections out of the VPC, while the primary serves",
+      ).conflicts(["dns", "replacePvc", "keepPvc", "oldObjects"]),
+    )
+    .option(
+      "--allow-egress <namespace>",
+      "with --rehearse: let its pods connect out of the VPC; repeatable",
+      collectNamespace,
     )
     .addOption(
       new Option("--end-rehearsal", "delete what the rehearsal has created").conflicts([

@@ -67,7 +67,7 @@ export async function runFailoverCommand(environment: string, options: FailoverO
   requireStandby(config);
   const checksBackup = needsBackup(config, options);
   rejectProblems([
-    ...checkConfigOption(environment, options),
+    ...checkGeneralOptions(environment, options),
     ...(checksBackup ? checkBackupOptions(config, options) : []),
   ]);
   let primary = checksBackup ? findPrimaryCluster(config, options) : undefined;
@@ -179,8 +179,16 @@ function rejectProblems(problems: readonly string[]): void {
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
 }
 
-function checkConfigOption(environment: string, { config }: FailoverOptions): readonly string[] {
-  return config === undefined ? [] : [`--config: failover deploys and edits Pulumi.${environment}.yaml; leave it out`];
+function checkGeneralOptions(
+  environment: string,
+  { config, allowEgress, rehearse }: FailoverOptions,
+): readonly string[] {
+  return [
+    config !== undefined && `--config: failover deploys and edits Pulumi.${environment}.yaml; leave it out`,
+    allowEgress !== undefined &&
+      !rehearse &&
+      "--allow-egress: applies only to a rehearsal; add --rehearse, or leave it out",
+  ].filter((problem) => problem !== false);
 }
 
 /** Returns the problems of the options that select the backup. */

@@ -49,7 +49,8 @@ export function addPrimaryReplacement(
     );
   }
   const name = `Pulumi.${primary}.yaml`;
-  const read = (path: readonly [string, ...string[]]): unknown => readStackFileValue(readStackFile(folder, primary), path);
+  const read = (path: readonly [string, ...string[]]): unknown =>
+    readStackFileValue(readStackFile(folder, primary), path);
   const nextSteps = [
     `Commit ${name} too. As soon as its region answers, stop the workers of ${primary} (${REPLACED_PRIMARY_RUNBOOK}):`,
     `  ${formatCliCommand("up", primary, "--refresh")}`,

@@ -14,9 +14,9 @@ import { findFailoverRecord, writeFailoverRecord } from "../../../operations/fai
 import { waitFor } from "../../../operations/incidents/procedure";
 import { listAllObjects } from "../../../operations/kubernetes/all-objects";
 import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
-import { suspendCronJobs } from "../../../operations/rehearsal/cron-jobs";
 import { planRehearsalEnd } from "../../../operations/rehearsal/end";
 import { writeRehearsal } from "../../../operations/rehearsal/record";
+import { suspendCronJobs } from "../../../operations/rehearsal/restrictions";
 import { formatObject } from "../../../operations/rehearsal/selection";
 import type { RehearsalOperations } from "../../../operations/rehearsal/start";
 import { createVolumeEc2Client } from "../../../operations/volumes/sources";

@@ -61,6 +61,7 @@ export class SimulatedEbs {
   /** The calls of the EC2 and KMS clients. */
   readonly client = {
     describeKey: async () => ({ KeyMetadata: { Arn: "key", KeyState: "Enabled" } }),
+    describePrefixLists: async () => ({ PrefixLists: [{ Cidrs: ["198.51.100.0/24"] }] }),
     describeVolumes: async (query: Query) => ({
       Volumes: this.list("vol", query).map(({ id, tags, created, isAttached }) => ({
         VolumeId: id,

@@ -24,7 +24,9 @@ export async function createStandby(drill: Drill): Promise<void> {
 
 export async function rehearse(drill: Drill, saved: Saved): Promise<void> {
   const { application, project, site } = drill;
-  await drill.follow("rehearsal", "--rehearse", { show: PROGRESS });
+  // The client in `shop` reports its attempts to a server on the lab's internet.
+  await drill.follow("rehearsal", "--allow-egress shop", { show: PROGRESS });
+  assert.match(await getObjects(site, "ciliumclusterwidenetworkpolicies"), /^palisade-rehearsal /m);
   await application.waitUntilServing();
   assert.deepEqual(await application.readVolumes(), saved.volumes);
   assert.deepEqual(await application.findLostRows(0, saved.snapshotTime), []);
@@ -48,6 +50,7 @@ export async function endRehearsal(drill: Drill): Promise<void> {
   assert.match(objects, /^kube-system /m);
   assert.doesNotMatch(objects, /^(shop|office|notes) /m);
   assert.equal(await getObjects(site, "persistentvolumes"), "");
+  assert.doesNotMatch(await getObjects(site, "ciliumclusterwidenetworkpolicies"), /palisade-rehearsal/);
   assert.deepEqual(await listDataVolumes(site), []);
   assert.equal(await countSnapshots(), snapshots);
   drill.say("check", "the rehearsal's workloads, Secrets and volumes are gone, and the primary's snapshots are not");
