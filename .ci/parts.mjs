@@ -43,7 +43,7 @@ export const PARTS = {
     talos: { commands: ["npm run test:talos --silent"] },
     install: { commands: select("package", "install.package") },
     parity: { commands: select("engine", "parity-staging changes.engine standby.engine") },
-    accidents: { commands: select("engine", "interruption-quick") },
+    accidents: { commands: select("engine", "interruption-quick key-guard.engine") },
     "first-failure": { commands: select("package", "first-failure-quick") },
     "first-preview": { commands: select("providers", "preview.providers test/iam") },
   },
@@ -87,7 +87,7 @@ export const PARTS = {
     providers: {
       commands: select(
         "providers",
-        "samples.providers tls.providers rotation.providers domain-move additions.providers",
+        "samples.providers tls.providers rotation.providers key-guard.providers domain-move additions.providers",
         "create existing-vpc.providers dns-firewall issuer-upgrade member-guard shop.providers charts.providers instance-sizes",
         "diagnose.providers change-tables replacing-inputs doctor-network",
         "optional-parts load-balancer.providers refresh.providers",

@@ -100,7 +100,7 @@ export function parseExportedState(text: string, name: string): ExportedState {
 /**
  * The environment variable that lists stack file keys, separated by commas, whose changes the run accepts although it
  * would normally reject them. It is for cases where the Pulumi state no longer matches AWS, such as after a manual
- * repair. It can also list `ACCIDENTS`.
+ * repair. It can also list `ACCIDENTS`, `state` and `policies`.
  */
 export const FORCE_ACCEPT_CHANGES_ENV_VAR = "PALISADE_ACCEPT_CHANGES";
 

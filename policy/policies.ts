@@ -61,6 +61,7 @@ export * from "./network/user-access";
 export * from "./network/worker-attachments";
 export * from "./network/worker-egress";
 export * from "./stack/every-resource";
+export * from "./stack/ignored-changes";
 export * from "./stack/instances";
 export * from "./stack/node-images";
 export * from "./stack/optional-parts";

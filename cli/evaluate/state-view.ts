@@ -74,6 +74,7 @@ function toResourceView(resource: UntypedStateResource, props: ResourcePropertie
     props,
     protect: resource.protect === true,
     ignoreChanges: resource.ignoreChanges,
+    ...(resource.created === undefined ? {} : { isDeployed: true }),
     isComponent: resource.custom !== true && resource.id === undefined,
     parent: resource.parent,
     ...(resource.provider ? { provider: readProviderUrn(resource.provider) } : {}),

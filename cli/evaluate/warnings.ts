@@ -1,8 +1,6 @@
 /** Collects a stack's warnings, which are part of every evaluation but never fail it. */
 import { escapeControlCharacters } from "../../config/read/visible-text";
-import { isPalisadeResource } from "../../policy/acceptance/ownership";
 import { listEarlierChartWarnings } from "../../policy/kubernetes/reviewed-charts";
-import { formatDocsPath } from "../../policy/spelling";
 import type { StackView } from "../../policy/stack/stack";
 import { toListKeepingUnknownAsElement } from "../../policy/stack/value";
 import { listSuppressionWarnings } from "../../policy/suppression-matching";
@@ -36,7 +34,7 @@ export function splitStandbyFromOtherWarnings(
   };
 }
 
-/** Returns the distinct warnings of Palisade's keys, components, charts and suppressions, as printable text. */
+/** Returns the distinct warnings of Palisade's components, charts and suppressions, as printable text. */
 export function collectStackWarnings(
   stack: StackView,
   suppressions: Suppressions,
@@ -47,28 +45,10 @@ export function collectStackWarnings(
     .flatMap(({ props }) => toListKeepingUnknownAsElement(props["warnings"]))
     .filter((warning) => typeof warning === "string");
   const all = [
-    ...warnOfReplacedKeys(stack),
     ...componentWarnings,
     ...listEarlierChartWarnings(stack),
     ...listSuppressionWarnings(suppressions, stack, findings),
     ...(suppressions.expiryWarnings ?? []),
   ];
   return [...new Set(all.map(escapeControlCharacters))];
-}
-
-/**
- * Warns if the markers of `createRandomKey` have lost the option that keeps a deployed key. It is no finding, because
- * an offline run can't tell whether the keys are old enough to depend on it. A length other than 1 is from a state.
- */
-function warnOfReplacedKeys(stack: StackView): readonly string[] {
-  const exposed = stack
-    .ofType("random:index/randomBytes:RandomBytes")
-    .filter(({ urn, props }) => isPalisadeResource(urn) && props["length"] === 1)
-    .filter(({ ignoreChanges = [] }) => !ignoreChanges.includes("length") && !ignoreChanges.includes("*"));
-  const [first] = exposed;
-  if (first === undefined) return [];
-  const got = JSON.stringify(first.ignoreChanges ?? []);
-  return [
-    `A transform removes "length" from ignoreChanges of ${exposed.length} RandomBytes, such as ${first.name}, which has ${got}. If Palisade 0.7.0 or older created them, up replaces the cluster's keys. Return pulumi.mergeOptions(opts, { ignoreChanges: [...] }) as the transform's opts (${formatDocsPath("docs/guides/pulumi.md#transforms")}).`,
-  ];
 }

@@ -5,7 +5,7 @@ import type { HostFirewallDocument } from "../../model/network/host-firewall";
 import { type ControlPlaneNodePlan, type ControlPlanePlan, encodeControlPlaneUserData } from "../../model/nodes";
 import { omitUndefined } from "../../model/optional-properties";
 import { Component, planned, tagged } from "../component";
-import { describeDeferredPropertyChanges, pairDeployedAndPlannedEbsSettings } from "./held-changes";
+import { describeDeferredPropertyChanges, holdInputs, pairDeployedAndPlannedEbsSettings } from "./held-changes";
 import { getSubnetId, INSTANCE_METADATA_OPTIONS, resolveAmiId, type SubnetIdsByTierAndZone } from "./instance";
 
 export interface ControlPlaneArgs {
@@ -165,7 +165,7 @@ export class ControlPlane extends Component {
       this.child({
         deleteBeforeReplace: true,
         dependsOn: [...before],
-        ...(isHeld(node, args) ? { ignoreChanges: ["privateIps", "subnetId"] } : {}),
+        ...holdInputs(isHeld(node, args) ? ["privateIps", "subnetId"] : []),
       }),
     );
   }
@@ -249,11 +249,11 @@ function selectChangeOptions(
   const disruptive = inputs.filter((name) => !CHANGED_IN_PLACE.includes(name));
   if (args.turns?.inPlace === true) {
     const replacing = disruptive.filter((name) => name !== "instanceType" && name !== "rootBlockDevice");
-    return { ignoreChanges: [...replacing, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"] };
+    return holdInputs([...replacing, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"]);
   }
   const running = args.turns?.running?.(node.identity);
   return {
-    ...(isHeld(node, args) ? { ignoreChanges: [...disruptive, DIGEST_TAG_PATH] } : {}),
+    ...holdInputs(isHeld(node, args) ? [...disruptive, DIGEST_TAG_PATH] : []),
     // The instance has a tag with the digest of its machine configuration, and a change of that tag replaces the
     // instance. This is a fallback for `replacementTrigger`, which can be missing: a run that gets no answer from the
     // `reconcile` Lambda function removes the trigger from the Pulumi state, but keeps the tag.

@@ -1,6 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
 import { joinWithAnd } from "../../model/change/effect";
 import type { ControlPlanePlan } from "../../model/nodes";
+import type { HoldMarker } from "../../policy/stack/ignored-changes";
+
+const HOLD_MARKER: HoldMarker = "palisadeHoldMarker";
+
+/**
+ * Returns the `ignoreChanges` option of a resource that a run may hold back. It always has the marker by which a policy
+ * notices a transform that overwrites the option.
+ */
+export function holdInputs(inputs: readonly string[]): { readonly ignoreChanges: string[] } {
+  return { ignoreChanges: [...inputs, HOLD_MARKER] };
+}
 
 type Value = pulumi.Input<string | number | undefined>;
 

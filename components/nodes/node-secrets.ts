@@ -5,6 +5,7 @@ import type { SecretPlan, SecretsPlan } from "../../model/secrets";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { Component, planned, tagged } from "../component";
+import { holdInputs } from "./held-changes";
 
 export interface NodeSecretsArgs {
   /** The plan of the Secrets Manager secrets, from `plan.secrets`. */
@@ -96,7 +97,7 @@ export class NodeSecrets extends Component {
           { secretId: secret.id, secretString },
           // The secret's value waits for its resource policy, so that nothing is stored before the policy restricts who
           // may read it.
-          this.child({ dependsOn: [policy, ...after], ignoreChanges: isHeld ? ["secretString"] : [] }),
+          this.child({ dependsOn: [policy, ...after], ...holdInputs(isHeld ? ["secretString"] : []) }),
         ),
     };
   }

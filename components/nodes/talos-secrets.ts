@@ -9,6 +9,7 @@ import {
 } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { Component } from "../component";
+import { guardKey } from "../key-guard";
 import { createRandomKey } from "./random-key";
 
 export interface TalosSecretsArgs {
@@ -24,7 +25,7 @@ export interface TalosSecretsArgs {
    */
   readonly generation?: number;
   /**
-   * If true, the CA certificates don't get Pulumi's `protect` option. This is for clusters whose CAs are renewed or
+   * If true, the CA certificates may be replaced, and don't get `protect`. This is for clusters whose CAs are renewed or
    * rotated, so that these certificates may go out of use and expire. The TLS provider replaces an expired certificate
    * even if it is no longer used, and `protect` would block that replacement.
    */
@@ -34,7 +35,7 @@ export interface TalosSecretsArgs {
 /**
  * Generates a Talos secrets bundle, for a new cluster or for a key rotation. Keys, certificates and tokens are modeled
  * on those of `talosctl gen secrets`, with the same kinds, usages and lifetimes. Every secret value is a secret output,
- * which the stack's own secrets provider encrypts in the state.
+ * which the stack's own secrets provider encrypts in the state. A run that would generate a deployed key again fails.
  */
 export class TalosSecrets extends Component {
   /** The cluster's Talos secrets bundle, as a secret output. */
@@ -45,7 +46,7 @@ export class TalosSecrets extends Component {
   constructor(name: string, args: TalosSecretsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:talos:Secrets", name, opts);
     this.args = args;
-    this.options = this.child({ protect: args.protect });
+    this.options = this.child({ protect: args.protect, ...guardKey() });
     this.bundle = pulumi.secret(
       pulumi
         .output({
@@ -97,7 +98,7 @@ export class TalosSecrets extends Component {
         setSubjectKeyId: true,
       },
       // Changes of the subject are ignored, because a new subject would replace the CA of an existing cluster.
-      { ...this.options, ...(mayExpire && { protect: false }), ignoreChanges: ["subject"] },
+      { ...(mayExpire ? this.child({ protect: false }) : this.options), ignoreChanges: ["subject"] },
     );
     return pulumi.output({ crt: certificate.certPem, key: key.privateKeyPem });
   }

@@ -13,47 +13,70 @@ import {
   type ConfigSnapshot,
   withResolvedControlPlaneAmi,
 } from "../../model/change/config-snapshot";
-import { type DeployedEnvironment, readDeployedEnvironment } from "../../model/change/deployed";
+import { type DeployedEnvironment, type DeployedResource, readDeployedEnvironment } from "../../model/change/deployed";
 import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import type { Plan } from "../../model/plan";
-import { LOST_STATE_RUNBOOK } from "../../model/state";
+import { type ExportedState, LOST_STATE_RUNBOOK } from "../../model/state";
 import {
   exportPulumiStackState,
   FORCE_ACCEPT_CHANGES_ENV_VAR,
   readAcceptedKeys,
   StateExportError,
 } from "../../operations/state";
+import { formatCliCommand } from "../../policy/spelling";
 
 /**
- * Exports the stack's state and returns what it records as deployed. Secrets stay encrypted. Returns undefined, with a
- * warning, if the Pulumi CLI is not on PATH, as with the Automation API. Any other failure stops the run, unless
- * `PALISADE_ACCEPT_CHANGES` lists `state`.
+ * Returns what the stack's state records as deployed. If the state can't be read, the run stops, unless
+ * `PALISADE_ACCEPT_CHANGES` lists `state`. Then this returns undefined, with a warning.
  */
 export async function readDeployedState(): Promise<DeployedEnvironment | undefined> {
+  // An accepted stop gets a warning only if the run meets it.
+  const keys = readAcceptedKeys().filter((key) => !["", "state", "policies", ...ACCIDENTS].includes(key));
+  if (keys.length > 0)
+    await pulumi.log.warn(
+      `${FORCE_ACCEPT_CHANGES_ENV_VAR} is set: this run allows destructive changes to ${keys.join(", ")}`,
+    );
+  return await readState("destructive changes", "nothing was changed", ({ resources = [], pending_operations }) =>
+    readDeployedEnvironment(resources, pending_operations),
+  );
+}
+
+/**
+ * Returns the keys, certificates and tokens of every `TalosSecrets` in the stack's state.
+ *
+ * @param isRequired Whether a state that can't be read stops the run, as in `readDeployedState`, or only warns.
+ */
+export async function readDeployedKeys(isRequired: boolean): Promise<readonly DeployedResource[]> {
+  const keys = await readState("replaced keys", isRequired ? "no key was changed" : undefined, ({ resources = [] }) =>
+    resources.filter((resource) => resource.urn.includes("palisade:talos:Secrets$") && resource.delete !== true),
+  );
+  return keys ?? [];
+}
+
+/**
+ * Exports the stack's state, whose secrets stay encrypted, for the check that `subject` names.
+ *
+ * @param outcome What the error says about the run if the state can't be read. Without it, that only warns.
+ */
+async function readState<T>(
+  subject: string,
+  outcome: string | undefined,
+  read: (deployment: ExportedState["deployment"]) => T,
+): Promise<T | undefined> {
   const root = pulumi.getRootDirectory();
-  const name = qualifyStackName(pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack());
-  // An accepted accident gets a warning only if it has happened.
-  const keys = readAcceptedKeys().filter((key) => !["", "state", ...ACCIDENTS].includes(key));
-  const effects = [
-    ...(keys.length > 0 ? [`allows destructive changes to ${keys.join(", ")}`] : []),
-    ...(readAcceptedKeys().includes("state") ? ["continues even if the stack's state cannot be read"] : []),
-  ];
-  if (effects.length > 0)
-    await pulumi.log.warn(`${FORCE_ACCEPT_CHANGES_ENV_VAR} is set: this run ${effects.join(", and ")}`);
+  const stack = qualifyStackName(pulumi.getOrganization(), pulumi.getProject(), pulumi.getStack());
   try {
-    const { deployment } = await exportPulumiStackState({ stack: name, cwd: isAbsolute(root) ? root : undefined });
-    return readDeployedEnvironment(deployment.resources ?? [], deployment.pending_operations);
+    return read((await exportPulumiStackState({ stack, cwd: isAbsolute(root) ? root : undefined })).deployment);
   } catch (error) {
     const { message, reason } =
       error instanceof StateExportError ? error : new StateExportError("its output could not be processed");
-    if (reason !== undefined && !readAcceptedKeys().includes("state")) {
+    if (outcome !== undefined && !readAcceptedKeys().includes("state")) {
+      const cure = reason === undefined ? "add the Pulumi CLI's folder to PATH" : "fix that";
       throw new pulumi.RunError(
-        `nothing was changed: Palisade reads the stack's state to reject destructive changes, but ${message}; run up again, or set ${FORCE_ACCEPT_CHANGES_ENV_VAR}=state to deploy without that check`,
+        `${outcome}: Palisade reads the stack's state to reject ${subject}, but ${message}; ${cure}, and run ${formatCliCommand("up", pulumi.getStack())}, or set ${FORCE_ACCEPT_CHANGES_ENV_VAR}=state to deploy without that check`,
       );
     }
-    await pulumi.log.warn(
-      `This run continues without the check for destructive changes: the stack file is not compared with what is deployed, because ${message}`,
-    );
+    await pulumi.log.warn(`This run continues without the check for ${subject}, because ${message}`);
     return undefined;
   }
 }

@@ -34,7 +34,7 @@ import { listSettingsFromEsc } from "./esc-settings";
 import { checkExistingVpc } from "./existing-vpc";
 import { checkControlPlaneCanLaunch } from "./launch-check";
 import { rejectPlaceholderIssuer } from "./placeholder-issuer";
-import { warnWithoutPolicyPack } from "./policy-pack-warning";
+import { listMissingPolicyPackErrors } from "./policy-pack-check";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
 import { SKIP_BACKUP_ENV_VAR, SoleControlPlaneNodeUpdater } from "./single-node";
 import { warnIfTalosChangesWithoutNewAmis } from "./unchanged-amis";
@@ -66,7 +66,7 @@ export async function prepareDeployment(
     throwIfDeploymentRejected(listStepBackErrors(deployed?.standby, plan));
   if (hasEngine) rejectSampleBackupRecipients(plan);
   if (hasEngine && !pulumi.runtime.isDryRun()) rejectPlaceholderIssuer(plan);
-  if (hasEngine) await warnWithoutPolicyPack(plan.environment);
+  if (hasEngine) throwIfDeploymentRejected(await listMissingPolicyPackErrors(plan.environment));
   if (hasEngine && plan.network.vpcId !== undefined) {
     // The configuration is loaded again, because the messages of the VPC check name stack file keys, which the plan
     // doesn't contain. The callback `() => []` takes the place of the plan's validation, which has already run and need

@@ -22,6 +22,8 @@ export interface ResourceView {
   readonly protect: boolean;
   /** The properties that keep their deployed values, whatever the program sets. */
   readonly ignoreChanges?: readonly string[] | undefined;
+  /** True if the resource is read from an exported state, instead of being registered by a program. */
+  readonly isDeployed?: boolean;
   /**
    * The dotted paths of the Pulumi secrets in a Kubernetes resource's inputs, or in the stack's outputs. It is undefined
    * in the policy pack, because the policy SDK doesn't show which values are secrets.

@@ -201,7 +201,7 @@ describe("Workers", () => {
       });
       for (const key of KEYS) {
         expect(seen[`${GROUP} workers-${key}`]).toEqual(["desiredCapacity"]);
-        expect(seen[`${TEMPLATE} workers-${key}`]).toEqual(["tagSpecifications"]);
+        expect(seen[`${TEMPLATE} workers-${key}`]).toEqual(["tagSpecifications", "palisadeHoldMarker"]);
       }
     });
 
@@ -331,7 +331,7 @@ describe("Workers", () => {
         },
       ];
       const second = await build(retagged, { transformations }, {}, readDeployedEnvironment(state).workerGroups);
-      expect(ignored).toEqual([]);
+      expect(ignored).toEqual(["palisadeHoldMarker"]);
       return { before: state[0]?.inputs, after: second.inputs(TEMPLATE, NAME) };
     }
 

@@ -1,10 +1,9 @@
-/** A program whose transform sets `ignoreChanges` on every resource, Palisade's keys included. */
+/** A program whose transform sets `ignoreChanges` on Palisade's resources. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
 
-const WARNING = /A transform removes "length" from ignoreChanges of 4 RandomBytes.*mergeOptions/;
 const REPLACING = "({ props, opts }) => ({ props, opts: { ...opts, ignoreChanges: ['tags.cmdb'] } })";
 const MERGING = "({ props, opts }) => ({ props, opts: pulumi.mergeOptions(opts, { ignoreChanges: ['tags.cmdb'] }) })";
 
@@ -34,23 +33,22 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(project, { recursive: true }));
 
-test.each(["registerStackTransformation", "registerResourceTransform"])(
-  "the preview warns and passes with %s",
-  (register) => {
-    writeProgram(`${register}(${REPLACING})`);
-    expect(run("preview", "dev")).toEqual({ code: 0, text: expect.stringMatching(WARNING) });
-  },
-);
+test.each(["registerStackTransformation", "registerResourceTransform"])("the gate fails with %s", (register) => {
+  writeProgram(`${register}(${REPLACING})`);
+  const { code, text } = run("gate", "dev", "--format=json");
+  expect(code).toBe(1);
+  expect(text).toMatch(/transforms-must-keep-ignored-changes.*mergeOptions/);
+  for (const entry of ["length", "subject", "desiredCapacity", "palisadeHoldMarker"])
+    expect(text).toContain(`drops \\"${entry}\\"`);
+});
 
-test("the comment warns of a transform that doesn't merge, and no level makes that a finding", () => {
-  const baseline = join(project, "base.json");
-  mkdirSync(join(project, "policy", "config"), { recursive: true });
-  writeFileSync(join(project, "policy", "config", "dev.json"), '{ "all": "mandatory" }');
+test("the preview fails for a transform of the instances, although it holds no node back", () => {
+  writeProgram(`registerStackTransformation(({ type, props, opts }) =>
+    type === "aws:ec2/instance:Instance" ? { props, opts: { ...opts, ignoreChanges: [] } } : undefined)`);
+  expect(run("preview", "dev")).toEqual({ code: 1, text: expect.stringContaining('drops "palisadeHoldMarker"') });
+});
+
+test("the preview passes with a transform that merges", () => {
   writeProgram(`registerStackTransformation(${MERGING})`);
-  run("gate", "dev", "--format=json", `--out=${baseline}`);
-  expect(readFileSync(baseline, "utf8")).not.toContain("A transform");
-
-  writeProgram(`registerStackTransformation(${REPLACING})`);
-  const { code, text } = run("gate", "dev", `--baseline=${baseline}`, "--format=markdown");
-  expect([code, text.split("<details")[0]?.replaceAll("\\", "")]).toEqual([0, expect.stringMatching(WARNING)]);
+  expect(run("preview", "dev").code).toBe(0);
 });

@@ -15,7 +15,11 @@ const PROGRAM = `
   require(${locate("cli/loader.cjs")});
   const pulumi = require("@pulumi/pulumi");
   pulumi.log.info("config=" + JSON.stringify(pulumi.runtime.allConfig()));
-  module.exports = () => require(${locate("components/run/policy-pack-warning.ts")}).warnWithoutPolicyPack("dev");`;
+  const { listMissingPolicyPackErrors } = require(${locate("components/run/policy-pack-check.ts")});
+  module.exports = async () => {
+    const errors = await listMissingPolicyPackErrors("dev");
+    if (errors.length > 0) throw new pulumi.RunError(errors.join(" "));
+  };`;
 const PACK = `new (require("@pulumi/policy").PolicyPack)("empty", {
   policies: [{ name: "nothing", description: "Passes", validateResource() {} }] });`;
 const RUNTIME = "runtime: {name: nodejs, options: {typescript: false}}\n";
@@ -141,15 +145,16 @@ it.each([
   expect(() => readStackFile(project, "dev")).toThrow(`${name}: makes Pulumi read`);
 });
 
-it("warns of a deployment without a policy pack, and of no other run", () => {
+it("stops a deployment without a policy pack, and no other run", () => {
   createProject({
     "Pulumi.yaml": HEAD,
     "pack/PulumiPolicy.yaml": RUNTIME,
     "pack/package.json": '{"name": "empty", "version": "1.0.0"}',
     "pack/index.js": PACK,
   });
-  const warning = /warning: No policy is evaluated.*npx palisade up dev/;
-  expect(runPulumi("up --yes", { PULUMI_STACK: "dev" })).toMatch(warning);
+  const warning = /No policy is evaluated.*npx palisade up dev/s;
+  expect(() => runPulumi("up --yes", { PULUMI_STACK: "dev" })).toThrow(warning);
+  expect(runPulumi("up -s dev --yes", { PALISADE_ACCEPT_CHANGES: "policies" })).toMatch(warning);
   for (const printed of [
     runPulumi("up --stack dev --policy-pack pack --yes"),
     runPulumi("up -s dev --yes", { PULUMI_OPTION_POLICY_PACK: "pack" }),

@@ -1,5 +1,5 @@
 /** The real Pulumi CLI in a team's project, with mock providers and a file backend. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { ADD_ON_CHARTS } from "../../../model/add-ons/catalog";
@@ -22,6 +22,8 @@ export function prepareEngine(project: string, engine: string): () => Ran {
   for (const name of ["home", "backend", "cloud"]) mkdirSync(join(engine, name), { recursive: true });
   writeFileSync(join(engine, "passphrase"), "package-test");
   writeMockPlugins(join(engine, "bin"), CLI);
+  // The program calls the CLI for the stack's state.
+  symlinkSync(CLI, join(engine, "bin", "pulumi"));
   const NODE_OPTIONS = `--require ${JSON.stringify(join(__dirname, "stand-in-charts.cjs"))}`;
   const variables = { ...engineVariables(engine), NODE_OPTIONS, PULUMI_HOME: join(engine, "home") };
   done(run(project, [CLI, "stack", "init", "dev"], variables));

@@ -130,7 +130,9 @@ it("the role is also checked for a program that creates Environment itself", asy
 
 it("plain pulumi up stops for an administrator", async () => {
   const backend = `PULUMI_BACKEND_URL=s3://palisade-state-dev-${ID}?region=${REGION}`;
-  const ended = await enter(`env ${backend} pulumi up --stack dev --yes --skip-preview`);
+  const ended = await enter(
+    `env ${backend} PALISADE_ACCEPT_CHANGES=policies pulumi up --stack dev --yes --skip-preview`,
+  );
   expectStop(ended, "nothing was changed", "is not the deploy role", "deploy with npx palisade up dev");
 });
 

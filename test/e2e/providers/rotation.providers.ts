@@ -5,7 +5,7 @@ import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
 afterAll(removeStacks);
 
-test("the stages store the next keys, and no run returns to the dropped ones", async () => {
+test("the stages store the next keys, also after a reverted accept, and no run returns to the dropped ones", async () => {
   const { stack, loaded } = await onEngine("staging", { real: ["tls", "random"] });
   const setStage = (rotation: string) =>
     stack.configure({
@@ -25,6 +25,10 @@ test("the stages store the next keys, and no run returns to the dropped ones", a
   await setStage("1-accept");
   // The policies meet keys that are still unknown.
   succeeded(await stack.preview());
+  expect(await deploy()).toEqual(["O=etcd", "O=etcd-1"]);
+  await stack.configure(loaded.stackFile);
+  expect(await deploy()).toEqual(["O=etcd"]);
+  await setStage("1-accept");
   expect(await deploy()).toEqual(["O=etcd", "O=etcd-1"]);
   await setStage("1-issue");
   expect(await deploy()).toEqual(["O=etcd-1", "O=etcd"]);

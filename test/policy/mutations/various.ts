@@ -144,6 +144,17 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     },
   },
   {
+    rule: "transforms-must-keep-ignored-changes",
+    change: "a worker group whose size the next run resets",
+    apply: (draft) => {
+      const target = draft.first("aws:autoscaling/group:Group");
+      draft.change(target, {}, { ignoreChanges: ["tags"] });
+      return [
+        `transforms-must-keep-ignored-changes ${getLogicalResourceName(target)}: a transform drops "desiredCapacity" from ignoreChanges, got ["tags"]`,
+      ];
+    },
+  },
+  {
     rule: "stateful-resources-must-be-protected-from-deletion",
     change: "a bucket that a destroy empties",
     apply: (draft) => {

@@ -20,6 +20,7 @@ import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
 import type { StackFile } from "../../../config/read/stack-file";
 import { omitUndefined } from "../../../model/optional-properties";
 import type { ExportedState } from "../../../model/state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/state";
 import { Cloud } from "../mock-cloud/cloud";
 import { FAILED_CALL } from "../mock-cloud/failed-call";
 import { INTERRUPTION, type Interruption } from "../mock-cloud/interruption";
@@ -45,7 +46,7 @@ export interface RunOptions {
   readonly interruption?: Interruption;
   /** The URN of a resource whose creation or update fails halfway. */
   readonly failedCall?: string;
-  /** `false` runs no policies. */
+  /** `false` runs no policies, and tells the program to accept that. */
   readonly policies?: boolean;
   /** Folder of the project whose `policy/` is used in place of the checkout's. */
   readonly policiesOf?: string;
@@ -266,6 +267,9 @@ export class EngineStack {
     const policed = { ...shared, ...(options.policies === false ? {} : this.policies(options.policiesOf)) };
     const ofThisRun = {
       ...options.variables,
+      ...(options.policies === false && {
+        [FORCE_ACCEPT_CHANGES_ENV_VAR]: `policies,${options.variables?.[FORCE_ACCEPT_CHANGES_ENV_VAR] ?? ""}`,
+      }),
       ...omitUndefined({ [FAILED_CALL]: options.failedCall }),
       ...(options.interruption === undefined
         ? { PULUMI_SKIP_CHECKPOINTS: "true" }

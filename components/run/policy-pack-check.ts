@@ -1,5 +1,5 @@
 /**
- * Warns about a deployment that evaluates no CrossGuard policy. The engine gives a program no information about policy
+ * Finds a deployment that evaluates no CrossGuard policy. The engine gives a program no information about policy
  * packs (see `RunRequest` and `DeploymentInfo` of Pulumi 3.259), so this module reads the command line of the Pulumi
  * CLI that started the program.
  */
@@ -9,6 +9,7 @@ import { promisify } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { SELF_MANAGED_ORGANIZATION } from "../../model/backend";
 import { formatCliCommand } from "../../policy/spelling";
+import { rejectUnlessAccepted } from "./accidents";
 
 /**
  * The number of ancestor processes to search for the Pulumi CLI. Between the CLI and the program are the language host,
@@ -23,14 +24,16 @@ const PULUMI_CLI_PATTERN = /^(?:\S*\/)?pulumi /;
  */
 const DEPLOY_COMMAND_PATTERN = /^\S+(?: -\S+(?: (?!preview|refresh|destroy)[^-\s]\S*)?)* (?:up|update|watch)(?: |$)/;
 
-export async function warnWithoutPolicyPack(environment: string): Promise<void> {
+/** Returns the reasons to reject the run if it is certain to deploy without a policy pack. */
+export async function listMissingPolicyPackErrors(environment: string): Promise<readonly string[]> {
   // Pulumi Cloud can enforce policy packs that don't appear on the command line.
-  if (pulumi.getOrganization() !== SELF_MANAGED_ORGANIZATION) return;
+  if (pulumi.getOrganization() !== SELF_MANAGED_ORGANIZATION) return [];
   const commandLine = await findCommandLine();
-  if (commandLine === undefined || !isDeployingWithoutPolicyPack(commandLine, process.env)) return;
-  await pulumi.log.warn(
-    `No policy is evaluated, because Pulumi was started without --policy-pack. Deploy with ${formatCliCommand("up", environment)}`,
-  );
+  if (commandLine === undefined || !isDeployingWithoutPolicyPack(commandLine, process.env)) return [];
+  return await rejectUnlessAccepted("policies", [
+    "No policy is evaluated, because Pulumi was started without --policy-pack. Deploy with:",
+    `  ${formatCliCommand("up", environment)}`,
+  ]);
 }
 
 export function isDeployingWithoutPolicyPack(commandLine: string, variables: NodeJS.ProcessEnv): boolean {

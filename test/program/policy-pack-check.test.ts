@@ -1,4 +1,4 @@
-import { isDeployingWithoutPolicyPack } from "../../components/run/policy-pack-warning";
+import { isDeployingWithoutPolicyPack } from "../../components/run/policy-pack-check";
 
 it.each([
   "pulumi up",

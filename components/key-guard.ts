@@ -1,0 +1,46 @@
+/**
+ * Stops a run that would generate a deployed key again. A replacement and a move to another parent both begin with a
+ * creation, so a hook on the creation stops them whatever their cause is. It has no override, because the nodes of a
+ * running cluster can't use the new key.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { formatResourceLabel } from "../model/change/accidents";
+import type { DeployedResource } from "../model/change/deployed";
+import { formatDocsPath } from "../policy/spelling";
+import { readDeployedKeys } from "./run/deployed-state";
+
+/** The hook of each run, by the run's resource monitor. The engine accepts a hook's name only once in a run. */
+const hooks = new WeakMap<object, pulumi.ResourceHook>();
+
+/** Returns the resource options that guard a key. Offline runs and tests with mocks have no state, and get none. */
+export function guardKey(): pulumi.CustomResourceOptions {
+  const monitor = pulumi.runtime.getMonitor();
+  if (monitor === undefined || pulumi.runtime.getEngine() === undefined) return {};
+  const hook = hooks.get(monitor) ?? createHook();
+  hooks.set(monitor, hook);
+  return { hooks: { beforeCreate: [hook] } };
+}
+
+/** The hook reads the state before the run's first key is created, so most runs don't read it at all. */
+function createHook(): pulumi.ResourceHook {
+  let keys: Promise<readonly DeployedResource[]> | undefined;
+  const rejectDeployedKey = async ({ urn }: pulumi.ResourceHookArgs): Promise<void> => {
+    keys ??= readDeployedKeys(urn.includes("palisade:index:Environment$"));
+    const deployed = (await keys).find((key) => formatResourceLabel(key.urn) === formatResourceLabel(urn));
+    if (deployed === undefined) return;
+    throw new Error(
+      `${formatResourceLabel(urn)} is deployed, and this run would generate it again, so it was not changed. ${adviseUndoing(deployed, urn)} To get new keys, see ${formatDocsPath("docs/guides/state.md#deployed-keys")}`,
+    );
+  };
+  return new pulumi.ResourceHook("keep-deployed-keys", rejectDeployedKey, { onDryRun: true });
+}
+
+function adviseUndoing(deployed: DeployedResource, urn: string): string {
+  // The engine ignores an alias once the state has the component under its new parent, as after a failed update.
+  if (deployed.urn !== urn)
+    return `Restore its parent, and deploy that: it was ${deployed.urn}. Then move the component with an alias.`;
+  // With `deleteBeforeReplace`, the engine marks a key before the hook runs. The key's value stays in the state.
+  if (deployed.pendingReplacement)
+    return "Remove deleteBeforeReplace from your transform, and the key's pendingReplacement from the state, with pulumi stack export and import.";
+  return "Leave it out of --replace, run pulumi state untaint if it is tainted, or undo the transform or provider version that changes it.";
+}
