@@ -269,7 +269,8 @@ function findRevertRejections(
   return effects.flatMap(({ fix: _, ...effect }) => {
     const causes = effect.causes.map((cause) => ({ ...cause, before: cause.after, after: cause.before }));
     const text = `a revert is rejected (${"urn" in effect ? "" : "it "}${effect.text})`;
-    return effect.kind === "rejected" ? [{ ...effect, causes, text }] : [];
+    // Protecting an environment can be undone, with `protection.confirmRemoval`.
+    return effect.kind === "rejected" && effect.key !== "protection.disposable" ? [{ ...effect, causes, text }] : [];
   });
 }
 

@@ -20,7 +20,6 @@ import {
   type KubernetesObject,
 } from "../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../policy/stack/origin";
-import { isInProductionStack } from "../../policy/stack/production";
 import type { ResourceView } from "../../policy/stack/stack";
 import { getAtPath, isNonEmptyValue } from "../../policy/stack/value";
 import type { StackEvaluation } from "../evaluate/evaluation";
@@ -166,9 +165,9 @@ function checkPrimaryRegions(standby: StandbyContext): readonly string[] {
   ]);
 }
 
-/** Warns of what BCK-04 rejects in any other production environment. */
-function checkOwnBackups({ config: { account, backups, environment } }: StandbyContext): readonly string[] {
-  if (backups === undefined || account.backupRegions.length > 0 || !isInProductionStack(`::${environment}`)) return [];
+/** Warns of what BCK-04 rejects in any other environment that isn't disposable. */
+function checkOwnBackups({ config: { account, backups, protection } }: StandbyContext): readonly string[] {
+  if (backups === undefined || account.backupRegions.length > 0 || protection.disposable) return [];
   return [
     "Its own backups are copied to no other region. If no third region is allowed, add the primary's to account.backupRegions after a failover, once that region works again.",
   ];

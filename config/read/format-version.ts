@@ -162,7 +162,7 @@ function renderSetting(key: DefaultProtectionKey, value: boolean | number | stri
 function renderSuppressions(
   keys: readonly DefaultProtectionKey[],
   { environment, now = new Date() }: VersionedStack,
-  { tags }: ValidConfigSections,
+  { tags, protection }: ValidConfigSections,
 ): readonly string[] {
   const formatDay = (days: number): string => new Date(now.getTime() + days * 86_400_000).toISOString().slice(0, 10);
   const renderEntry = (id: string, policy: string, type: string): readonly string[] => [
@@ -178,9 +178,10 @@ function renderSuppressions(
     renderEntry("CRT-06", "admin-kubeconfigs-must-be-short-lived", type),
   );
   const ofBoundary = renderEntry("ACC-15", "production-deploy-role-must-be-bounded", "palisade:index:Environment");
+  const isProtected = protection?.disposable !== true || isInProductionStack(`::${environment}`);
   const entries = [
     ...(keys.includes("kubernetes.adminKubeconfigHours") ? ofKubeconfig : []),
-    ...(keys.includes("account.permissionsBoundaryArn") && isInProductionStack(`::${environment}`) ? ofBoundary : []),
+    ...(keys.includes("account.permissionsBoundaryArn") && isProtected ? ofBoundary : []),
   ];
   const advice = "# Omit what is already suppressed, also for a standby's primary, or lowered.";
   return entries.length === 0 ? [] : ["", "# policy/suppressions.yaml", advice, "suppressions:", ...entries];

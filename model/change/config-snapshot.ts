@@ -169,6 +169,8 @@ export function buildConfigSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolea
       "controlPlane.volume.sizeGiB": controlPlane.volume.sizeGiB,
       "encryption.diskKey": machines.cluster.diskKey,
       "applications.pool": plan.applications?.pool ?? null,
+      "protection.disposable": plan.facts.disposable,
+      "protection.confirmRemoval": plan.facts.confirmRemoval ?? null,
       backups: plan.backups !== undefined || null,
       secretsBundle: hasSecretsBundle ? "secret" : null,
     },

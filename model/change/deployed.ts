@@ -143,6 +143,7 @@ export function readDeployedEnvironment(
   const bundleSetting = generatedKeys.length === 0 ? "secret" : null;
   const [first] = nodes;
   const machineConfig = readString(documents, "control-plane-a") ?? "";
+  const disposable = getOwnProperty(select("palisade:index:Environment")[0]?.outputs, "disposable");
   const settings = omitUndefined({
     ...vpcSettings,
     "network.dnsZone":
@@ -153,6 +154,7 @@ export function readDeployedEnvironment(
     "talos.architecture": first?.instanceType && getInstanceArchitecture(first.instanceType),
     "controlPlane.volume.sizeGiB": first && Math.max(...nodes.map(({ volumeGiB = 0 }) => volumeGiB)),
     "applications.pool": findGatewayPool(select),
+    "protection.disposable": typeof disposable === "boolean" ? disposable : undefined,
     secretsBundle: documents === undefined ? undefined : bundleSetting,
   });
   const stores = listDeployedStores(select, generatedKeys);

@@ -69,10 +69,11 @@ describe("a stack file of 0.9.0 that omits protections", () => {
     expect(readRefusal(edit(omitting))).not.toContain("signInAlarms");
   });
 
-  test("gets a suppression of the missing boundary only in production", () => {
+  test("gets a suppression of the missing boundary unless it is disposable", () => {
     const listPolicies = (text: string) => new Set(text.match(/(?<=policy: )\S+/g));
-    expect(listPolicies(message)).toEqual(new Set(["admin-kubeconfigs-must-be-short-lived"]));
-    expect(listPolicies(readRefusal(atVersion("0.9.0", "prod")))).toContain("production-deploy-role-must-be-bounded");
+    const disposable = changeStackFileSection(omitting, "protection", { disposable: true });
+    expect(listPolicies(readRefusal(disposable))).toEqual(new Set(["admin-kubeconfigs-must-be-short-lived"]));
+    expect(listPolicies(message)).toContain("production-deploy-role-must-be-bounded");
   });
 
   describe("with sections in Pulumi.yaml", () => {

@@ -5,8 +5,9 @@ import { loadTestEnvironment, readTestStackFile } from "../support/stack/test-en
 
 const KEY = "arn:aws:kms:eu-north-1:777788889999:key/1234abcd-12ab-34cd-56ef-1234567890ab";
 const { account } = loadTestEnvironment("staging").config;
+const STACK_FILE = changeStackFileSection(readTestStackFile("staging"), "account", { backupRegions: [] });
 const load = (settings: Readonly<Record<string, unknown>>) =>
-  validateAndPlanEnvironment(changeStackFileSection(readTestStackFile("staging"), "backups", settings));
+  validateAndPlanEnvironment(changeStackFileSection(STACK_FILE, "backups", settings));
 
 it("a second account gets a replication role and an alarm, also without backup regions", () => {
   const { plan } = load({ secondAccount: { keyArn: KEY } });

@@ -45,7 +45,8 @@ function isRejectedByPolicy(environment: string, { access, account, logs, protec
     !protection.disposable && logs.retentionDays >= 365 && account.backupRegions.length > 0 && account.zones.length > 1;
   // A group needs a sign-on: the schema sees to that.
   const asksWho = access.clientVpn === undefined || access.clientVpn.accessGroupId !== undefined;
-  return !asksWho || (isInProductionStack(`urn:pulumi:${environment}`) && !isLasting);
+  const lacksCopy = !protection.disposable && account.backupRegions.length === 0;
+  return !asksWho || lacksCopy || (isInProductionStack(`urn:pulumi:${environment}`) && !isLasting);
 }
 
 /** The schema takes releases that get no fixes any more, and a TPM key with any AMI. */

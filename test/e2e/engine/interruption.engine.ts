@@ -120,7 +120,11 @@ it.each(["before", "after"] as const)(
 it("destroys the environment even if it is killed meanwhile", async () => {
   const { stack, loaded } = environment;
   await stack.configure(
-    changeStackFileSection(loaded.stackFile, "protection", { deletionProtection: false, disposable: true }),
+    changeStackFileSection(loaded.stackFile, "protection", {
+      confirmRemoval: loaded.plan.environment,
+      deletionProtection: false,
+      disposable: true,
+    }),
   );
   succeeded(await stack.up({ policies: false }));
   await killedInTurn("destroy", 2);

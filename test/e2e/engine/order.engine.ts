@@ -90,7 +90,11 @@ it("rejects a destroy of protected resources before it deletes anything, and oth
   expect(stack.cloud().resources).toHaveLength(before);
 
   await stack.configure(
-    changeStackFileSection(loaded.stackFile, "protection", { deletionProtection: false, disposable: true }),
+    changeStackFileSection(loaded.stackFile, "protection", {
+      confirmRemoval: loaded.plan.environment,
+      deletionProtection: false,
+      disposable: true,
+    }),
   );
   succeeded(await stack.up({ policies: false }));
   const destroyed = succeeded(await stack.destroy());

@@ -64,7 +64,6 @@ test("the stack can be updated, refreshed and destroyed", async () => {
   const second = reviseStackFile(loaded.stackFile);
   const runs: EngineRun[] = [];
   const record = async (operation: "up" | "refresh" | "destroy"): Promise<typeof observed> => {
-    // The pack rejects a disposable production environment.
     runs.push(await stack[operation]({ policies: false }));
     if (operation === "refresh") refreshed = selectResourcesForPolicies(stack.exported());
     return observed.splice(0);

@@ -92,13 +92,14 @@ beforeAll(async () => {
   };
   created = await record(() => stack.up());
   const during = await readVpc();
-  const disposable = changeSections(stackFile, { protection: { disposable: true, deletionProtection: false } });
+  const disposable = changeSections(stackFile, {
+    protection: { confirmRemoval: stackFile.environment, disposable: true, deletionProtection: false },
+  });
   deployment = {
     plan: loaded.plan,
     documents: await buildDeployIamPolicies(validateAndPlanEnvironment(disposable), TEST_STATE_BACKEND),
   };
   await stack.configure(disposable);
-  // The pack rejects a disposable production environment.
   await record(() => stack.up({ policies: false }));
   await record(() => stack.destroy({ policies: false }));
   states = { before, during, after: await readVpc() };

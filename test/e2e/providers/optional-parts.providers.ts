@@ -137,6 +137,7 @@ test("the nodes are complete if the optional Helm releases fail", async () => {
 
 test("several parts fail at once in a protected environment", async () => {
   project.set(["palisade:protection", "disposable"], false);
+  project.set(["palisade:account", "backupRegions"], ["eu-west-1"]);
   project.set(["palisade:account", "zones"], ["eu-central-1a", "eu-central-1b"]);
   project.set(["palisade:controlPlane", "count"], 3);
   project.set(["palisade:controlPlane", "instanceType"], "m7i.large");

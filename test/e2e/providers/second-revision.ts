@@ -13,7 +13,7 @@ export function reviseStackFile(first: StackFile): StackFile {
       applications: { pool: "general" },
       backups: { everyHours: 2, keepDays: 60 },
       logs: { retentionDays: 731, trail: undefined },
-      protection: { deletionProtection: false, disposable: true },
+      protection: { confirmRemoval: first.environment, deletionProtection: false, disposable: true },
       tags: { owner: undefined, team: "platform" },
     },
   );

@@ -1,5 +1,7 @@
 import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../../../config/schema/schema";
 import { listDocumentedKeys } from "../../../dev/config-docs";
+import { listRejectedChanges } from "../../../model/change/compare";
+import { readDeployedEnvironment } from "../../../model/change/deployed";
 import { buildConfigSnapshotFromPlan } from "../../../model/change/config-snapshot";
 import { rejectKeptImages } from "../../../model/change/kept-images";
 import { CHANGE_EFFECTS_BY_STACK_FILE_KEY, summarizeStackFileKeyEffects } from "../../../model/change/key-effects";
@@ -75,6 +77,7 @@ it.each<[string, StackFileEdits, StackFileEdits?]>([
   ["secretsBundle", { secretsBundle: undefined }, { secretsBundle: "a" }],
   ["talosAuthority", { talosAuthority: undefined }, { talosAuthority: "a" }],
   ["protection.deletionProtection", { "talos.image": AMI }, { "protection.disposable": true }],
+  ["protection.disposable", { "protection.disposable": true }],
   ["talos.image", { "talos.image": AMI }, SINGLE],
   ["talos.image", { "talos.image": AMI, "controlPlane.count": 1 }, { ...SINGLE, "controlPlane.count": 3 }],
   ["encryption.diskKey", { "encryption.diskKey": "tpm" }, SINGLE],
@@ -90,8 +93,24 @@ it.each<[StackFileEdits, StackFileEdits?]>([
   [{ "account.zones": ZONES.slice(0, 2) }, UNPROTECTED],
   [{ backups: undefined }, { ...BACKUPS, ...UNPROTECTED, "protection.disposable": true }],
   [{ "kubernetes.version": "1.36.3" }, SINGLE],
+  [{ "protection.disposable": true, "protection.confirmRemoval": "prod" }],
+  [{ "protection.disposable": false }, { "protection.disposable": true }],
 ])("accepts %j", (...[change, base]) => {
   expect(listRejected(change, base)).toEqual([]);
+});
+
+it.each([
+  [false, {}, [/protection.disposable: the change from false to true .* also set protection.confirmRemoval/]],
+  [false, { "protection.confirmRemoval": "prod" }, []],
+  [true, {}, []],
+  [undefined, {}, []],
+])("up compares a state whose output disposable is %s with a disposable plan and %j", (disposable, edits, expected) => {
+  const urn = "urn:pulumi:prod::palisade::palisade:index:Environment::environment";
+  const { settings } = readDeployedEnvironment([{ urn, outputs: { disposable } }]).configuration;
+  const { plan } = planEditedSample({ "protection.disposable": true, ...edits });
+  expect(listRejectedChanges({ settings }, buildConfigSnapshotFromPlan(plan, false))).toEqual(
+    expected.map((pattern) => expect.stringMatching(pattern)),
+  );
 });
 
 const CONTROL_PLANE = ["a", "b", "c"].map((identity) => `control-plane-${identity}`);

@@ -39,7 +39,7 @@ describe("of backups", () => {
     expect(saysOf(there)).toEqual(PASSED_REPORT);
   });
 
-  test("are required in production only", () => {
+  test("are required unless the environment is disposable, and in an own stack by its name", () => {
     const none = "has no copy of its backups in another region";
     const live = (...resources: readonly UntypedStateResource[]) =>
       getPolicyReport(
@@ -52,9 +52,12 @@ describe("of backups", () => {
     expect(live(createEnvironmentResource(), ...home, replication(there, "Disabled"))).toEqual(
       toFailedReport(`environment: ${none}`),
     );
-    expect(getPolicyReport(backupsReplicatedPolicy, createEnvironmentResource(), ...home)).toEqual(
-      NOT_APPLICABLE_REPORT,
-    );
+    const report = (...resources: readonly UntypedStateResource[]) =>
+      getPolicyReport(backupsReplicatedPolicy, ...resources);
+    expect(report(createEnvironmentResource(), ...home)).toEqual(toFailedReport(`environment: ${none}`));
+    expect(report(createEnvironmentResource({ standbyStage: "waiting" }), ...home)).toEqual(PASSED_REPORT);
+    expect(report(createEnvironmentResource({ disposable: true }), ...home)).toEqual(NOT_APPLICABLE_REPORT);
+    expect(report(...home)).toEqual(NOT_APPLICABLE_REPORT);
   });
 
   test("fail in the same region, and without a key", () => {

@@ -15,12 +15,12 @@ import { DEPLOY_BOUNDARY_MUTATION } from "../mutations/deploy-role";
 const IAM = "arn:aws:iam::111122223333";
 const BOUNDARY = `${IAM}:policy/boundary`;
 
-function createEnvironment(stack: string, account: Partial<StackConfig["account"]>) {
+function createEnvironment(stack: string, account: Partial<StackConfig["account"]>, disposable = false) {
   const deployRole = describeDeployRoleForPolicyPack({
     ...prodConfig,
     account: { ...prodConfig.account, permissionsBoundaryArn: undefined, ...account },
   });
-  const resource = createEnvironmentResource({ deployRole });
+  const resource = createEnvironmentResource({ deployRole, disposable });
   return { ...resource, urn: resource.urn.replace(":test:", `:${stack}:`) };
 }
 
@@ -28,9 +28,16 @@ it.each([
   ["prod", {}, "fail"],
   ["eu-live", { deployBoundaryArn: BOUNDARY }, "fail"],
   ["prod", { permissionsBoundaryArn: BOUNDARY }, "pass"],
-  ["staging", {}, "not-applicable"],
+  ["shop", {}, "fail"],
 ])("the boundary of %s with %j: %s", (stack, account, outcome) => {
   expect(getPolicyReport(deployRoleHasBoundaryPolicy, createEnvironment(stack, account)).outcome).toBe(outcome);
+});
+
+it.each([
+  ["dev", "not-applicable"],
+  ["prod", "fail"],
+])("the missing boundary of a disposable %s: %s", (stack, outcome) => {
+  expect(getPolicyReport(deployRoleHasBoundaryPolicy, createEnvironment(stack, {}, true)).outcome).toBe(outcome);
 });
 
 it("a removed boundary fails", () => {

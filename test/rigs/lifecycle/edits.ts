@@ -284,7 +284,11 @@ export const EDITS: readonly Edit[] = [
 export const liftProtection: Edit = {
   name: "protection lifted",
   prepare: ({ stackFile }) => ({
-    stackFile: withSettings(stackFile, "protection", { deletionProtection: false, disposable: true }),
+    stackFile: withSettings(stackFile, "protection", {
+      confirmRemoval: stackFile.environment,
+      deletionProtection: false,
+      disposable: true,
+    }),
   }),
   expected: protectionLifted,
 };

@@ -18,20 +18,19 @@ export async function getRecordedState(
 
 /**
  * Returns the names of the policies that apply to no resource of the environment. For example, Talos 1.13 has no
- * workload isolation, staging is lost with its region, no client certificate is in the stack, the add-ons are in
+ * workload isolation, no client certificate is in the stack, the add-ons are in
  * Kubernetes' own namespace, both environments reach the internet, and all that they create is in a form that policies
  * read.
  */
 export function listInapplicablePolicies(environment: TestEnvironmentName): readonly string[] {
   return [
-    environment === "prod" ? "workloads-must-be-isolated-from-the-host" : "backups-must-be-copied-to-another-region",
+    ...(environment === "prod" ? ["workloads-must-be-isolated-from-the-host"] : []),
     "allowed-traffic-must-not-be-blocked",
     "certificates-must-be-short-lived",
     "component-metrics-must-admit-the-scraper-only",
     "destinations-must-be-opened-only-by-their-allow",
     "existing-vpc-must-not-be-changed",
     "isolated-nodes-must-pull-from-mirrors",
-    ...(environment === "prod" ? [] : ["production-deploy-role-must-be-bounded"]),
     "namespaces-must-have-a-quota",
     "namespaces-must-have-pod-security-labels",
     "network-policies-must-not-cut-off-the-cluster",

@@ -5,6 +5,7 @@ config:
     region: eu-central-1
     # Two zones: enough to see what crossing a zone does. Production has three, so that etcd survives the loss of one.
     zones: [eu-central-1a, eu-central-1b]
+    backupRegions: [eu-north-1]
   palisade:requirements:
     version: "0.10.0"
   palisade:network:
