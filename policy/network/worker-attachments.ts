@@ -11,6 +11,7 @@ export const noOwnWorkerAttachmentsPolicy = defineStackPolicyPerResource({
   statement: "No attachment of the program adds a load balancer to an Auto Scaling group of Palisade's workers",
   severity: "medium",
   remediation: `Remove the attachment, and declare the target in network.loadBalancers of the stack file (${formatDocsPath("docs/guides/load-balancers.md")}).`,
+  stackFileKeys: ["network.loadBalancers"],
   types: ["aws:autoscaling/attachment:Attachment", "aws:autoscaling/trafficSourceAttachment:TrafficSourceAttachment"],
   check: (attachment, stack) =>
     stack

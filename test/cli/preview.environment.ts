@@ -115,6 +115,7 @@ describe("the longest allowed names", () => {
         id: "111122223333",
         region: "ap-southeast-1",
         zones: ["ap-southeast-1a", "ap-southeast-1b"],
+        backupRegions: ["ap-southeast-2"],
       };
       config["palisade:talos"] = {
         version: "v1.14.1",

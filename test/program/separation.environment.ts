@@ -96,6 +96,7 @@ it("every ARN of an account's resource in a policy belongs to the same environme
   const both = [...(shared[0] ?? [])].filter((arn) => shared[1]?.has(arn));
   // What is the account's (keys by wildcard are bound to an alias and a bucket by condition; listing log groups has no narrower form) or AWS's own.
   expect(both.sort()).toEqual([
+    "arn:aws:events:eu-central-1:111122223333:event-bus/default",
     "arn:aws:iam::111122223333:root",
     "arn:aws:kms:eu-central-1:111122223333:key/*",
     "arn:aws:logs:eu-central-1:111122223333:log-group:*",

@@ -110,8 +110,6 @@ describe.each(TEST_ENVIRONMENT_NAMES)("%s", (name) => {
       "s3:DeleteObjectVersion",
       "s3:GetObjectLegalHold",
       "s3:PutObjectLegalHold",
-      // Only a rule that forwards events passes a role, as those in the backup regions do.
-      ...(name === "prod" ? [] : ["iam:PassRole"]),
     ]);
   });
 
