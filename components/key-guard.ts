@@ -38,7 +38,7 @@ function createHook(): pulumi.ResourceHook {
 function adviseUndoing(deployed: DeployedResource, urn: string): string {
   // The engine ignores an alias once the state has the component under its new parent, as after a failed update.
   if (deployed.urn !== urn)
-    return `Restore its parent, and deploy that: it was ${deployed.urn}. Then move the component with an alias.`;
+    return `Restore its parent, and deploy that: it was ${deployed.urn}. Then move the component with an alias. If this is another cluster's, give it another name.`;
   // With `deleteBeforeReplace`, the engine marks a key before the hook runs. The key's value stays in the state.
   if (deployed.pendingReplacement)
     return "Remove deleteBeforeReplace from your transform, and the key's pendingReplacement from the state, with pulumi stack export and import.";

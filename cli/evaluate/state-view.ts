@@ -1,5 +1,6 @@
 /** Converts the resources of a Pulumi state file to the `ResourceView` objects that policies evaluate. */
 
+import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
 import { type StateResource as ExportedResource, type PropertyMap, readProviderUrn } from "../../model/state";
 import { isPalisadeResource } from "../../policy/acceptance/ownership";
 import { omitDeclaredEntries } from "../../policy/stack/additions";
@@ -33,9 +34,10 @@ export function toResourceViewWithOutputs(resource: UntypedStateResource): Resou
     toResourceProperties(resource.outputs),
   );
   const view = toResourceView(resource, resource.id === undefined ? props : { ...props, id: resource.id });
-  if (resource.type !== STACK_TYPE && !resource.type.startsWith("kubernetes:")) return view;
-  const marked = resource.type === STACK_TYPE ? resource.outputs : resource.inputs;
-  return { ...view, secretPaths: listSecretPaths(marked as PropertyMap) };
+  if (resource.type === STACK_TYPE) return { ...view, secretPaths: listSecretPaths(resource.outputs as PropertyMap) };
+  if (!resource.type.startsWith("kubernetes:")) return view;
+  // An encrypted key that the program reads as a plain value has no mark, but is a secret all the same.
+  return { ...view, secretPaths: listSecretPaths(resource.inputs as PropertyMap, SECRET_PLACEHOLDER) };
 }
 
 /**

@@ -39,11 +39,16 @@ export function redactSecretProperties(properties: PropertyMap): PropertyMap {
   );
 }
 
-/** Returns the dotted paths of the outermost secrets in `properties`. */
-export function listSecretPaths(properties: PropertyMap | readonly PropertyValue[]): readonly string[] {
+/** Returns the dotted paths of the outermost secrets in `properties`, and of the texts that contain `placeholder`. */
+export function listSecretPaths(
+  properties: PropertyMap | readonly PropertyValue[],
+  placeholder?: string,
+): readonly string[] {
   return Object.entries(properties).flatMap(([key, value]) => {
     if (isSecret(value)) return key;
-    return typeof value === "object" && value !== null ? listSecretPaths(value).map((path) => `${key}.${path}`) : [];
+    if (typeof value === "string") return placeholder !== undefined && value.includes(placeholder) ? key : [];
+    if (typeof value !== "object" || value === null) return [];
+    return listSecretPaths(value, placeholder).map((path) => `${key}.${path}`);
   });
 }
 

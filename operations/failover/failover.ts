@@ -237,7 +237,7 @@ function planWorkloads(
   const outcome = stage === "active" ? "the failover is still unfinished" : "no DNS record was changed";
   const createStopError = (reason: string): ExpectedError =>
     new ExpectedError(`${outcome}, because ${reason}`, {
-      next: `see ${RUNBOOK}#the-failover-stops, or add --ignore-unready`,
+      next: `see ${RUNBOOK}#the-failover-stops, or add --ignore-unready. In a rehearsal, a pod may need --allow-egress`,
     });
   let isComplete = true;
   const deploy: ProcedureStep = {

@@ -10,7 +10,7 @@ export const noOwnWorkerAttachmentsPolicy = defineStackPolicyPerResource({
   name: "workers-must-have-no-own-attachments",
   statement: "No attachment of the program adds a load balancer to an Auto Scaling group of Palisade's workers",
   severity: "medium",
-  remediation: `Remove the attachment, and declare the target in network.loadBalancers of the stack file (${formatDocsPath("docs/guides/load-balancers.md")}).`,
+  remediation: `Declare the target in network.loadBalancers of the stack file, point your listener to its target group, and then remove the attachment (${formatDocsPath("docs/guides/load-balancers.md")}). Suppress the finding until then.`,
   stackFileKeys: ["network.loadBalancers"],
   types: ["aws:autoscaling/attachment:Attachment", "aws:autoscaling/trafficSourceAttachment:TrafficSourceAttachment"],
   check: (attachment, stack) =>

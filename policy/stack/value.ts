@@ -52,7 +52,7 @@ const UNKNOWN_SENTINELS: ReadonlySet<string> = new Set([
 const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
 const SECRET_SIGNATURE = "1b47061264138c4ac30d75fd1eb44270";
 /** The text that Pulumi's CLI writes in place of a secret that it cannot decrypt. */
-const UNDECRYPTED_PLACEHOLDER = "[secret]";
+export const UNDECRYPTED_PLACEHOLDER = "[secret]";
 
 export function isObjectValue(value: ResourceValue | undefined): value is ResourceProperties {
   return typeof value === "object" && value !== null && !Array.isArray(value);

@@ -22,18 +22,26 @@ const PROCEDURE = {
 };
 const FIRST = { replacePrimary: true } as const;
 
-function plan(options: object, changes: object = {}): IncidentProcedure {
+function plan(options: object, changes: object = {}, network: object = {}): IncidentProcedure {
   const applications = { ...GATEWAY, ...changes } as StackConfig["applications"];
-  const config = { environment: "prod2", standby: { of: "prod", stage: "waiting" }, applications } as const;
+  const config = { environment: "prod2", standby: { of: "prod", stage: "waiting" }, applications, network } as const;
   return addPrimaryReplacement(PROCEDURE, config, options, folder);
 }
 
 const listVerbs = ({ steps }: IncidentProcedure): string => steps.map(({ text }) => text.split(" ")[0]).join(" ");
 
+let printed: string;
+
 beforeEach(() => {
+  printed = "";
+  jest.spyOn(process.stderr, "write").mockImplementation((text) => {
+    printed += String(text);
+    return true;
+  });
   writeFileSync(join(folder, "Pulumi.yaml"), "name: shop\nruntime: nodejs\n");
   writeFileSync(PRIMARY_FILE, PRIMARY);
 });
+afterEach(() => jest.restoreAllMocks());
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it.each(["", "  palisade:protection:\n    deletionProtection: true\n"])(
@@ -45,6 +53,7 @@ it.each(["", "  palisade:protection:\n    deletionProtection: true\n"])(
     for (const step of steps) await step.run(jest.fn());
     const text = readFileSync(PRIMARY_FILE, "utf8");
     expect(text).toContain(PRIMARY + section);
+    expect(printed).toContain("Commit Pulumi.prod.yaml");
     expect(parse(text).config["palisade:protection"].replacedBy).toBe("prod2");
     expect(afterwards).toEqual([expect.stringContaining("Commit"), expect.stringContaining("up prod --refresh")]);
     expect([plan(FIRST), plan({})]).toEqual(Array(2).fill({ ...PROCEDURE, afterwards }));
@@ -53,6 +62,7 @@ it.each(["", "  palisade:protection:\n    deletionProtection: true\n"])(
 
 it("marks the primary just before the DNS records, or first with --replace-primary", () => {
   expect(listVerbs(plan({}))).toBe("Deploy Mark Write");
+  expect(listVerbs(plan({}, { hostedZoneId: undefined }, { loadBalancers: [{}] }))).toBe("Deploy Mark Write");
   expect(listVerbs(plan(FIRST))).toBe("Mark Deploy Write");
   expect(listVerbs(plan(FIRST, { hostedZoneId: undefined }))).toBe("Mark Deploy Write");
 });

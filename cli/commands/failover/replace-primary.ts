@@ -13,12 +13,17 @@ import { ExpectedError } from "../../lib/exit";
 import { readTextFile } from "../../lib/input-text";
 import { writeOutputFile } from "../../lib/output-files";
 import { PROJECT_FOLDER } from "../../lib/root";
+import { printNotice } from "../../lib/terminal";
 import { applyStackFileEdits, readStackFileValue } from "../../stack-file/stack-edits";
 
 export interface ReplacePrimaryOptions {
   readonly replacePrimary?: true;
   readonly keepPrimary?: true;
 }
+
+type StandbyConfig = Pick<StackConfig, "environment" | "standby" | "applications"> & {
+  readonly network: Pick<StackConfig["network"], "loadBalancers">;
+};
 
 const KEY_PATH = ["protection", "replacedBy"] as const;
 
@@ -31,10 +36,11 @@ const KEY_PATH = ["protection", "replacedBy"] as const;
  */
 export function addPrimaryReplacement(
   procedure: IncidentProcedure,
-  { environment, standby, applications }: Pick<StackConfig, "environment" | "standby" | "applications">,
+  config: StandbyConfig,
   options: ReplacePrimaryOptions & { readonly dns?: boolean; readonly rehearse?: true },
   folder: string = PROJECT_FOLDER,
 ): IncidentProcedure {
+  const { environment, standby } = config;
   if (options.dns === false || options.rehearse) return procedure;
   const warn = (warning: string): IncidentProcedure => ({
     ...procedure,
@@ -55,33 +61,38 @@ export function addPrimaryReplacement(
     `Commit ${name} too. As soon as its region answers, stop the workers of ${primary} (${REPLACED_PRIMARY_RUNBOOK}):`,
     `  ${formatCliCommand("up", primary, "--refresh")}`,
   ];
-  const afterwards = [...procedure.afterwards];
-  if (tryOrUndefined(() => read(KEY_PATH)) === environment)
-    return { ...procedure, afterwards: [...afterwards, ...nextSteps] };
+  const afterwards = [...procedure.afterwards, ...nextSteps];
+  if (tryOrUndefined(() => read(KEY_PATH)) === environment) return { ...procedure, afterwards };
   const unmarked = `${primary} IS NOT MARKED AS REPLACED: its up can start its workers and take the DNS records back.`;
   const isTakingOver = (): boolean =>
-    overwritesDnsRecords(applications, read(["applications"]) as StackConfig["applications"]);
+    overwritesDnsRecords(config, read(["applications"]) as StackConfig["applications"]);
   if (!options.replacePrimary && (options.keepPrimary || !tryOrUndefined(isTakingOver)))
     return warn(`${unmarked} Unless both clusters should serve, run this command with --replace-primary.`);
   const step: ProcedureStep = {
     text: `Mark ${primary} as replaced in ${name}: its next up stops its workers${options.replacePrimary ? "" : " (--keep-primary prevents this)"}`,
     run: async () => {
+      // The result is printed at once, because the DNS step can move the records and still fail.
       try {
         writeOutputFile("stack file", join(folder, name), renderReplacedStackFile(folder, primary, environment));
-        afterwards.push(...nextSteps);
+        printNotice(`Commit ${name}, even if the next step fails.`);
       } catch (error) {
-        afterwards.push(
-          `${unmarked} Set palisade:protection.replacedBy to ${environment} in ${name} yourself (${getErrorSummaryAndAdvice(error).summary}).`,
-          ...nextSteps,
-        );
+        const warning = `${unmarked} Set palisade:protection.replacedBy to ${environment} in ${name} yourself (${getErrorSummaryAndAdvice(error).summary}).`;
+        printNotice(warning, "Warning: ");
+        afterwards.unshift(warning);
       }
     },
   };
   return { ...procedure, steps: procedure.steps.toSpliced(options.replacePrimary ? 0 : -1, 0, step), afterwards };
 }
 
-/** Checks whether the standby writes a record that the primary owns. With a shared record, both clusters must serve. */
-function overwritesDnsRecords(standby: StackConfig["applications"], primary: StackConfig["applications"]): boolean {
+/**
+ * Checks whether the standby writes a record that the primary owns, as the program does for a load balancer of its own.
+ * With a shared record, both clusters must serve.
+ */
+function overwritesDnsRecords(
+  { applications: standby, network }: StandbyConfig,
+  primary: StackConfig["applications"],
+): boolean {
   const listOwned = (applications: StackConfig["applications"]): readonly string[] =>
     listGateways(applications)
       .flatMap(({ dnsRecord, names }) => (dnsRecord === "owned" ? names : []))
@@ -89,7 +100,8 @@ function overwritesDnsRecords(standby: StackConfig["applications"], primary: Sta
   const isShared = [standby, primary]
     .flatMap((one) => listGateways(one))
     .some(({ dnsRecord }) => dnsRecord === "shared");
-  return !isShared && listOwned(standby).some((record) => listOwned(primary).includes(record));
+  const hasOwnRecords = (network.loadBalancers ?? []).length > 0;
+  return !isShared && (hasOwnRecords || listOwned(standby).some((record) => listOwned(primary).includes(record)));
 }
 
 /** Returns the primary's edited stack file. Its other settings aren't validated, because they must not stop a failover. */

@@ -70,7 +70,7 @@ export function deriveStandbySettings(draft: StandbySettingsDraft): readonly str
   for (const [key, value] of target.given) draft.set(key, value);
   if (isInProductionStack(`::${primary.environment}`) && !isInProductionStack(`::${target.environment}`)) {
     draft.notes.push(
-      `Warning: the policies recognize production by its name, so they are less strict with ${target.environment} than with ${primary.environment}. Prefer a name such as prod2.`,
+      `Warning: some policies, such as the one for a year of logs, apply only to a name like production, which ${target.environment} is not. Prefer a name such as prod2.`,
     );
   }
   return commands;

@@ -61,12 +61,13 @@ export = async () => {
   new aws.autoscaling.Attachment("harmless", { autoscalingGroupName: own.name, lbTargetGroupArn: arn }, opts);
 
   const config = new pulumi.Config("shop");
+  createDeployment("unmarked", { args: [\`--word=\${config.require("dbPassword")}\`] });
   const toUrl = (password) => \`postgres://shop:\${password}@db.example.com/shop\`;
   return {
     ...cluster.outputs,
     databaseUrl: toUrl(config.require("dbPassword")),
     other: toUrl("made-up-word"),
-    database: { password: config.require("dbPassword") },
+    database: { word: config.require("dbPassword") },
     harmless: {
       url: config.requireSecret("dbPassword").apply(toUrl),
       nested: pulumi.secret({ password: "made-up-word" }),
@@ -100,6 +101,7 @@ test("a secret fails only in an object whose content is logged, and its value is
     "generated: spec.template.spec.containers.0.args.0 is a Pulumi secret",
     "objects: objs.1.spec.template.spec.containers.0.args.0 is a Pulumi secret",
     "text: yaml is a Pulumi secret with a Job",
+    "unmarked: spec.template.spec.containers.0.args.0 is a Pulumi secret",
     "web: spec.template.spec.containers.0.args.0 is a Pulumi secret",
     "web: spec.template.spec.containers.0.env.0.value is a Pulumi secret",
   ]);
@@ -112,8 +114,8 @@ test("without logs.auditWrites, a secret in an object passes", async () => {
 
 test("a password fails only in an output that is no secret", () => {
   expect(listMessages(noPlainTextCredentialsPolicy).map((text) => text.replace(/^\S+ /, ""))).toEqual([
-    "the output database.password holds a password",
-    "the output databaseUrl holds a password",
+    "the output database.word holds an encrypted key's value",
+    "the output databaseUrl holds an encrypted key's value",
     "the output other holds a password",
   ]);
 });
