@@ -1,8 +1,8 @@
 import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../../../config/schema/schema";
 import { listDocumentedKeys } from "../../../dev/config-docs";
 import { listRejectedChanges } from "../../../model/change/compare";
-import { readDeployedEnvironment } from "../../../model/change/deployed";
 import { buildConfigSnapshotFromPlan } from "../../../model/change/config-snapshot";
+import { readDeployedEnvironment } from "../../../model/change/deployed";
 import { rejectKeptImages } from "../../../model/change/kept-images";
 import { CHANGE_EFFECTS_BY_STACK_FILE_KEY, summarizeStackFileKeyEffects } from "../../../model/change/key-effects";
 import { listEffectsOfEdits, planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
