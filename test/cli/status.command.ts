@@ -145,24 +145,26 @@ test("a healthy environment fits one screen", async () => {
   expect(stdout.replace(/; Talos support.*?(?=\nnodes)/s, "")).toMatchInlineSnapshot(`
 "staging: ok
 
-CHECK          STATE    DETAIL
-control plane  ok       a voting, b voting, c voting
-api            ok       3 of 3 servers ready
-versions       ok       Talos v1.14.1, Kubernetes v1.36.2
-nodes          ok       5 of 5 Ready
-controllers    ok       controller manager and scheduler have leaders
-etcd           ok       12% of its quota
-etcd alarms    ok       none
-disks          ok       a 9%, b 8%, c 8% used
-agents         ok       none missing
-add-ons        ok       none down
-certificates   ok       next, the Talos CA expires on 2036-01-01
-csrs           ok       no kubelet waits for a certificate
-backup         ok       20 min old
-volumes        ok       no PVC has a volume
-restore test   ok       passed 3 d ago
-rollouts       ok       none running
-alarms         ok       none firing
+CHECK               STATE    DETAIL
+control plane       ok       a voting, b voting, c voting
+api                 ok       3 of 3 servers ready
+versions            ok       Talos v1.14.1, Kubernetes v1.36.2
+nodes               ok       5 of 5 Ready
+controllers         ok       controller manager and scheduler have leaders
+etcd                ok       12% of its quota
+etcd alarms         ok       none
+disks               ok       a 9%, b 8%, c 8% used
+agents              ok       none missing
+add-ons             ok       none down
+certificates        ok       next, the Talos CA expires on 2036-01-01
+csrs                ok       no kubelet waits for a certificate
+backup              ok       20 min old
+backup eu-north-1   ok       80 min old
+volumes             ok       no PVC has a volume
+volumes eu-north-1  ok       no PVC has a volume
+restore test        ok       passed 3 d ago
+rollouts            ok       none running
+alarms              ok       none firing
 "
 `);
 });
