@@ -1,7 +1,7 @@
 /** The command with the real SDK, against an AWS mock on loopback. */
 
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadEnvironment } from "../../cli/lib/environment";
@@ -17,7 +17,13 @@ import { runCliCommand } from "../support/cli/command";
 import { stopClock } from "../support/setup/clock";
 import { FIXED_SUPPORT_DATE, LATER_DAYS, SUPPORT_DATE_WARNING } from "../support/setup/support-date";
 
-const config = join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml");
+const FILES = join(PALISADE_ROOT, "test/support/stack/files");
+const stacks = mkdtempSync(join(tmpdir(), "palisade-status-stacks-"));
+/** Staging has no backup region here, so that the tests show environments with one and without. */
+const config = join(stacks, "Pulumi.staging.yaml");
+writeFileSync(config, readFileSync(join(FILES, "Pulumi.staging.yaml"), "utf8").replace(/^ *backupRegions:.*\n/m, ""));
+copyFileSync(join(FILES, "Pulumi.prod.yaml"), join(stacks, "Pulumi.prod.yaml"));
+afterAll(() => rmSync(stacks, { recursive: true }));
 const controlPlanes = [..."abc"].map((identity) => ({ identity, state: "voting" }));
 /** The answer of a release without readings. */
 const EARLIER = {
@@ -145,26 +151,24 @@ test("a healthy environment fits one screen", async () => {
   expect(stdout.replace(/; Talos support.*?(?=\nnodes)/s, "")).toMatchInlineSnapshot(`
 "staging: ok
 
-CHECK               STATE    DETAIL
-control plane       ok       a voting, b voting, c voting
-api                 ok       3 of 3 servers ready
-versions            ok       Talos v1.14.1, Kubernetes v1.36.2
-nodes               ok       5 of 5 Ready
-controllers         ok       controller manager and scheduler have leaders
-etcd                ok       12% of its quota
-etcd alarms         ok       none
-disks               ok       a 9%, b 8%, c 8% used
-agents              ok       none missing
-add-ons             ok       none down
-certificates        ok       next, the Talos CA expires on 2036-01-01
-csrs                ok       no kubelet waits for a certificate
-backup              ok       20 min old
-backup eu-north-1   ok       80 min old
-volumes             ok       no PVC has a volume
-volumes eu-north-1  ok       no PVC has a volume
-restore test        ok       passed 3 d ago
-rollouts            ok       none running
-alarms              ok       none firing
+CHECK          STATE    DETAIL
+control plane  ok       a voting, b voting, c voting
+api            ok       3 of 3 servers ready
+versions       ok       Talos v1.14.1, Kubernetes v1.36.2
+nodes          ok       5 of 5 Ready
+controllers    ok       controller manager and scheduler have leaders
+etcd           ok       12% of its quota
+etcd alarms    ok       none
+disks          ok       a 9%, b 8%, c 8% used
+agents         ok       none missing
+add-ons        ok       none down
+certificates   ok       next, the Talos CA expires on 2036-01-01
+csrs           ok       no kubelet waits for a certificate
+backup         ok       20 min old
+volumes        ok       no PVC has a volume
+restore test   ok       passed 3 d ago
+rollouts       ok       none running
+alarms         ok       none firing
 "
 `);
 });
