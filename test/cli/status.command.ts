@@ -332,9 +332,7 @@ test("nodes with other versions than the control plane are counted", async () =>
 
 test.each(["staging", "prod"])("it reads as many alarms as %s has", (name) => {
   const urns = readFileSync(join(PALISADE_ROOT, `test/golden/urns/${name}.txt`), "utf8");
-  const { plan } = loadEnvironment(
-    toEnvironmentSelection(name, { config: config.replace("Pulumi.staging", `Pulumi.${name}`) }),
-  );
+  const { plan } = loadEnvironment(toEnvironmentSelection(name, { config: join(FILES, `Pulumi.${name}.yaml`) }));
   expect(listAlarmNames(plan).length).toBe(urns.match(/:MetricAlarm::/g)?.length);
 });
 
