@@ -3,6 +3,7 @@
  * creation, so a hook on the creation stops them whatever their cause is. It has no override, because the nodes of a
  * running cluster can't use the new key.
  */
+import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import { formatResourceLabel } from "../model/change/accidents";
 import type { DeployedResource } from "../model/change/deployed";
@@ -32,7 +33,8 @@ function createHook(): pulumi.ResourceHook {
       `${formatResourceLabel(urn)} is deployed, and this run would generate it again, so it was not changed. ${adviseUndoing(deployed, urn)} To get new keys, see ${formatDocsPath("docs/guides/state.md#deployed-keys")}`,
     );
   };
-  return new pulumi.ResourceHook("keep-deployed-keys", rejectDeployedKey, { onDryRun: true });
+  // The SDK calls a hook outside the run's context, in which an inline program has its stack and its organization.
+  return new pulumi.ResourceHook("keep-deployed-keys", AsyncResource.bind(rejectDeployedKey), { onDryRun: true });
 }
 
 function adviseUndoing(deployed: DeployedResource, urn: string): string {
