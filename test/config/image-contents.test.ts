@@ -1,5 +1,6 @@
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { ECR_CREDENTIAL_EXTENSION_NAME } from "../../config/schema/image-contents";
+import { compareConfigurations } from "../../model/change/compare";
 import { buildConfigSnapshot } from "../../model/change/config-snapshot";
 import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 import { changeStackFileSection } from "../support/stack/changed-settings";
@@ -44,5 +45,12 @@ test("a record changes no node, and replaces the warning about ECR", () => {
     },
   );
   expect([before?.isWarned, after?.isWarned]).toEqual([true, false]);
-  expect({ ...after?.described, warnings: [] }).toEqual({ ...before?.described, warnings: [] });
+  // The record only adds the Talos version of the nodes' AMI, with which the gate compares `talos.version`.
+  const [unrecorded, recorded] = [before, after].map((one) =>
+    JSON.parse(
+      JSON.stringify({ ...one?.described, warnings: [] }, (key, value) => (key === "imageVersion" ? undefined : value)),
+    ),
+  );
+  expect(recorded).toEqual(unrecorded);
+  expect(before && after && compareConfigurations(before.described, after.described)).toEqual([]);
 });

@@ -44,6 +44,7 @@ test("weakened values fail although the provider hides or defaults them", async 
   expect(listViolations(run)).toEqual([
     "authority-must-be-watched-before-its-end talos-access-monitor: WARNING_DAYS must be 30 or more",
     "backups-must-be-locked-and-kept-by-generation storage-backups: lifecycle rules for all objects must keep them for 365 days or more",
+    "backups-must-be-locked-and-kept-by-generation storage-replica-eu-north-1: lifecycle rules for all objects must keep them for 365 days or more",
     "talosconfig-of-backups-must-be-for-backups-alone backups-etcd: the etcd backup must use only the Talos role os:etcd:backup",
   ]);
   expect(run.succeeded).toBe(false);
