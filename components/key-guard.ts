@@ -3,12 +3,11 @@
  * creation, so a hook on the creation stops them whatever their cause is. It has no override, because the nodes of a
  * running cluster can't use the new key.
  */
-import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import { formatResourceLabel } from "../model/change/accidents";
 import type { DeployedResource } from "../model/change/deployed";
 import { formatDocsPath } from "../policy/spelling";
-import { readDeployedKeys } from "./run/deployed-state";
+import { bindDeployedKeysReader } from "./run/deployed-state";
 
 /** The hook of each run, by the run's resource monitor. The engine accepts a hook's name only once in a run. */
 const hooks = new WeakMap<object, pulumi.ResourceHook>();
@@ -24,6 +23,7 @@ export function guardKey(): pulumi.CustomResourceOptions {
 
 /** The hook reads the state before the run's first key is created, so most runs don't read it at all. */
 function createHook(): pulumi.ResourceHook {
+  const readDeployedKeys = bindDeployedKeysReader();
   let keys: Promise<readonly DeployedResource[]> | undefined;
   const rejectDeployedKey = async ({ urn }: pulumi.ResourceHookArgs): Promise<void> => {
     keys ??= readDeployedKeys(urn.includes("palisade:index:Environment$"));
@@ -33,8 +33,7 @@ function createHook(): pulumi.ResourceHook {
       `${formatResourceLabel(urn)} is deployed, and this run would generate it again, so it was not changed. ${adviseUndoing(deployed, urn)} To get new keys, see ${formatDocsPath("docs/guides/state.md#deployed-keys")}`,
     );
   };
-  // The SDK calls a hook outside the run's context, in which an inline program has its stack and its organization.
-  return new pulumi.ResourceHook("keep-deployed-keys", AsyncResource.bind(rejectDeployedKey), { onDryRun: true });
+  return new pulumi.ResourceHook("keep-deployed-keys", rejectDeployedKey, { onDryRun: true });
 }
 
 function adviseUndoing(deployed: DeployedResource, urn: string): string {

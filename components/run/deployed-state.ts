@@ -3,6 +3,7 @@
  * it with the Pulumi CLI.
  */
 
+import { AsyncResource } from "node:async_hooks";
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { BACKEND_KEYS, qualifyStackName } from "../../model/backend";
@@ -42,11 +43,19 @@ export async function readDeployedState(): Promise<DeployedEnvironment | undefin
 }
 
 /**
+ * Returns `readDeployedKeys`, bound to the current run. The SDK calls a hook outside the run's context, in which an
+ * inline program has its stack and its organization.
+ */
+export function bindDeployedKeysReader(): typeof readDeployedKeys {
+  return AsyncResource.bind(readDeployedKeys);
+}
+
+/**
  * Returns the keys, certificates and tokens of every `TalosSecrets` in the stack's state.
  *
  * @param isRequired Whether a state that can't be read stops the run, as in `readDeployedState`, or only warns.
  */
-export async function readDeployedKeys(isRequired: boolean): Promise<readonly DeployedResource[]> {
+async function readDeployedKeys(isRequired: boolean): Promise<readonly DeployedResource[]> {
   const keys = await readState("replaced keys", isRequired ? "no key was changed" : undefined, ({ resources = [] }) =>
     resources.filter((resource) => resource.urn.includes("palisade:talos:Secrets$") && resource.delete !== true),
   );
