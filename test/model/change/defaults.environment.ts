@@ -104,3 +104,37 @@ test.each([
   expect(listEffectsOfEdits({ [key]: value })).toContainEqual(expect.objectContaining({ kind: "nodes" }));
   expect(KEYS.find(({ path }) => path === key)?.doc?.meaning).toContain("also for the default");
 });
+
+describe("a value that follows another key", () => {
+  const OTHER_ZONE = "Z9876543210ABCDEFGHIJ";
+  const listChangedKeys = (change: StackFileEdits, base: StackFileEdits) => [
+    ...new Set(listEffectsOfEdits(change, base).flatMap(({ causes }) => causes.map(({ key }) => key))),
+  ];
+  const NAMED = {
+    ...BASE,
+    "applications.additionalNames": [{ name: "example.com", hostedZoneId: ZONE }, { name: "www.example.com" }],
+  };
+
+  test("an entry of additionalNames doesn't change with the gateway's zone", () => {
+    const moved = { "applications.hostedZoneId": OTHER_ZONE };
+    expect(listChangedKeys(moved, NAMED)).toEqual(["applications.hostedZoneId"]);
+    expect(listChangedKeys({ "applications.hostedZoneId": ZONE }, { ...NAMED, ...moved })).toEqual([
+      "applications.hostedZoneId",
+    ]);
+  });
+
+  test("a pool's own image doesn't change with talos.image", () => {
+    const change = { "talos.image": { ...IMAGE, id: "ami-0123456789abcdef0" } };
+    expect(listChangedKeys(change, { ...BASE, "workers.0.image": IMAGE })).toEqual(["talos.image"]);
+  });
+
+  test.each([
+    [[{ name: "example.com", hostedZoneId: OTHER_ZONE }, { name: "www.example.com" }], /^moves the DNS record/],
+    [[{ name: "www.example.com" }], /^stops serving a removed name/],
+  ])("additionalNames %j is a change", (names, text) => {
+    const effects = listEffectsOfEdits({ "applications.additionalNames": names }, NAMED);
+    expect(effects.filter(({ kind }) => kind !== "bootstrap").map((effect) => effect.text)).toEqual([
+      expect.stringMatching(text),
+    ]);
+  });
+});
