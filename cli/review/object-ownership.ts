@@ -4,6 +4,7 @@
  * object. Even `pulumi preview` doesn't report that.
  */
 import { groupByKey } from "../../model/grouping";
+import { APPLICATION_NAMESPACE_TYPE } from "../../model/kubernetes/namespace";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { isInstalledByChart } from "../../policy/kubernetes/chart-objects";
 import { HELM_RELEASE_TYPE } from "../../policy/kubernetes/helm-render";
@@ -59,10 +60,22 @@ export function findOwnershipProblems(now: ObjectOwners, before = NO_OWNERS): re
     // Retaining an object and then adopting it is the way to hand it over.
     ({ claim, other, isMoved }) => !(isMoved && (other.isRetained || other.isImplied) && claim.adoptsWith),
   );
-  const groups = groupByKey(described, (conflict) =>
-    JSON.stringify([conflict.claim.urn, conflict.other.urn, conflict.isMoved, findDoubt(conflict)]),
-  );
+  const groups = groupByKey(described, (conflict) => {
+    const { claim, other, isMoved } = conflict;
+    const owners = isAboutTeamNamespace(conflict)
+      ? [claim.object.namespace ?? claim.object.name]
+      : [claim.urn, other.urn];
+    return JSON.stringify([owners, isMoved, findDoubt(conflict)]);
+  });
   return [...groups.values()].map(describeConflicts);
+}
+
+/** Returns whether a conflict is between a repository and an ApplicationNamespace, which share most of their objects. */
+function isAboutTeamNamespace({ claim, other }: Conflict): boolean {
+  const urns = [claim.urn, other.urn];
+  return [`${APPLICATION_NAMESPACE_TYPE}$`, "::add-ons-repository-"].every((part) =>
+    urns.some((urn) => urn.includes(part)),
+  );
 }
 
 function hasKnownName({ object }: ObjectClaim): boolean {
@@ -148,7 +161,8 @@ function describeConflicts(conflicts: readonly [Conflict, ...Conflict[]]): Owner
   const all = conflicts.map(({ claim: { object } }) => object);
   const release = all.find(({ group }) => group === HELM_RELEASE_KIND.group);
   const objects = formatTruncatedList((release === undefined ? all : [release]).map(formatObjectIdentity), 3);
-  const { situation, fix } = isMoved ? describeMove(conflict, objects) : describeSecondOwner(conflict, objects);
+  const describe = isMoved ? describeMove : describeSecondOwner;
+  const { situation, fix } = (isAboutTeamNamespace(conflict) ? describeTeamNamespace : describe)(conflict, objects);
   return {
     urn: claim.urn,
     owner: claim.owner,
@@ -162,6 +176,16 @@ function describeConflicts(conflicts: readonly [Conflict, ...Conflict[]]): Owner
 interface Description {
   readonly situation: string;
   readonly fix: string;
+}
+
+function describeTeamNamespace({ claim, isMoved }: Conflict, objects: string): Description {
+  const guide = formatDocsPath("docs/guides/gitops.md#move-a-namespace-to-flux");
+  const situation = `creates ${objects}, which ${isFromStackFile(claim.urn) ? "an ApplicationNamespace" : "a repository"}`;
+  if (!isMoved) return { situation: `${situation} also owns`, fix: `remove the ApplicationNamespace (${guide})` };
+  const fix = isFromStackFile(claim.urn)
+    ? "first deploy the ApplicationNamespace without a parent, and with an alias for its former parent"
+    : "keep the repository, or remove it in an earlier deployment, which deletes the namespace's data";
+  return { situation: `${situation} has deployed`, fix: `${fix} (${guide})` };
 }
 
 function describeSecondOwner({ claim, other }: Conflict, objects: string): Description {

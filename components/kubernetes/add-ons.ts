@@ -5,6 +5,7 @@ import { Release } from "@pulumi/kubernetes/helm/v3/release";
 import * as pulumi from "@pulumi/pulumi";
 import { type AddOnsPlan, isHelmRelease } from "../../model/add-ons/plan";
 import { type ChartValues, getLocalChartPath, type HelmReleasePlan } from "../../model/add-ons/release";
+import { APPLICATION_NAMESPACE_TYPE } from "../../model/kubernetes/namespace";
 import { getPulumiResourceKind, type KubernetesObject } from "../../model/kubernetes/object";
 import { Component, planned } from "../component";
 import type { NodeComponents } from "../nodes/nodes";
@@ -67,7 +68,10 @@ export class AddOns extends Component {
         resourcesByAddOn.set(part.name, [installHelmChart(resourceName, part, opts)]);
       } else {
         const objectOpts = { ...opts, ...(part.retainOnDelete && { retainOnDelete: true }) };
-        resourcesByAddOn.set(part.name, createKubernetesObjects(resourceName, part.objects, objectOpts));
+        resourcesByAddOn.set(
+          part.name,
+          createKubernetesObjects(resourceName, part.objects, objectOpts, part.adoptedNamespace),
+        );
       }
     }
     this.prerequisites = WORKLOAD_PREREQUISITES.flatMap((part) => resourcesByAddOn.get(part) ?? []);
@@ -78,11 +82,14 @@ export class AddOns extends Component {
 /**
  * Creates a Pulumi resource for each Kubernetes object. An object depends on its Namespace, and a DaemonSet or a
  * Kustomization on the ConfigMaps, if those come earlier in the list.
+ *
+ * @param adoptedNamespace The name of an `ApplicationNamespace`. Each object gets an alias for that component's child.
  */
 export function createKubernetesObjects(
   prefix: string,
   objects: readonly KubernetesObject[],
   opts: pulumi.CustomResourceOptions,
+  adoptedNamespace?: string,
 ): readonly pulumi.Resource[] {
   const after = [opts.dependsOn ?? []].flat() as readonly pulumi.Resource[];
   const namespaces = new Map<string, pulumi.Resource>();
@@ -90,8 +97,11 @@ export function createKubernetesObjects(
   return objects.map((object) => {
     const { name, namespace = "" } = object.metadata;
     const namespaceResource = namespaces.get(namespace);
-    const resource = new ClusterObject(object, `${prefix}-${name.replaceAll(":", "-")}`, {
+    const suffix = name.replaceAll(":", "-");
+    const parent = adoptedNamespace && pulumi.createUrn(adoptedNamespace, APPLICATION_NAMESPACE_TYPE);
+    const resource = new ClusterObject(object, `${prefix}-${suffix}`, {
       ...opts,
+      ...(parent && { aliases: [{ name: `${adoptedNamespace}-${suffix}`, parent }] }),
       dependsOn: [
         ...after,
         ...(namespaceResource === undefined ? [] : [namespaceResource]),

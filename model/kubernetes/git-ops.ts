@@ -32,6 +32,7 @@ export function planRepositoryNamespaces(
   return gitOps.repositories.map((repository) => ({
     name: `repository-${repository.namespace}`,
     after: ["flux", "admission", "pod-isolation", "team-isolation"],
+    adoptedNamespace: repository.namespace,
     objects: [
       ...buildNamespaceObjects({ ...repository, name: repository.namespace }, context),
       ...planFluxPermissions(repository, gitOps.helmController),

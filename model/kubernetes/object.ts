@@ -31,6 +31,8 @@ export interface KubernetesObjectGroup {
   readonly objects: readonly KubernetesObject[];
   /** Whether Pulumi leaves the objects in the cluster when the group is no longer planned. */
   readonly retainOnDelete?: true;
+  /** The name of an `ApplicationNamespace` at the top of the program whose deployed objects the group takes over. */
+  readonly adoptedNamespace?: string;
 }
 
 /**

@@ -49,3 +49,34 @@ it("an alias makes the rename deployable, and a PodRole keeps its deployed accou
     expect.stringMatching(/^- ServiceAccount `uploads-web`: would be deleted.*retainServiceAccount/),
   ]);
 });
+
+describe("a namespace that moves", () => {
+  const settings = { groups: { edit: ["cards-team"] }, allow: { aws: { to: "aws" } } } as const;
+  const IN_FLUX: Commit = {
+    keys: { gitOps: { repositories: [{ namespace: "cards", url: "https://git.example.com/cards", ...settings }] } },
+    program: () => {},
+  };
+  const inProgram = (parent?: string): Commit => ({
+    keys: { gitOps: undefined },
+    program: ({ cluster, palisade, aws }) => {
+      const options = parent === undefined ? {} : { parent: new aws.Provider(parent, { region: "eu-central-1" }) };
+      new palisade.ApplicationNamespace("cards", { cluster, ...settings }, options);
+    },
+  });
+
+  it("to Flux keeps its objects", async () => {
+    const { passed, shown } = await openPullRequest(IN_FLUX, inProgram());
+    expect(passed).toBe(true);
+    expect(shown).not.toMatch(/delete data|\*\*Data|drops `/);
+  });
+
+  it.each([
+    ["to Flux from below a parent", IN_FLUX, inProgram("team")],
+    ["from Flux", inProgram(), IN_FLUX],
+  ])("%s cannot be deployed, with one message", async (_, change, base) => {
+    const { section } = await openPullRequest(change, base);
+    expect(section("Cannot be deployed").split("\n").slice(1, -1)).toEqual([
+      expect.stringMatching(/creates Namespace cards.*gitops\.md\\#move-a-namespace-to-flux/),
+    ]);
+  });
+});

@@ -6,6 +6,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { buildSync } from "esbuild";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { IMMUTABLE_FIELDS, listImmutableFields } from "../../../cli/review/immutable-fields";
 import { toPluralResourceName } from "../../../policy/admission/requests";
@@ -113,6 +114,24 @@ const k8s = require("@pulumi/kubernetes");
 const provider = new k8s.Provider("cluster", { kubeconfig: process.env.KUBECONFIG });
 new k8s.core.v1.ServiceAccountPatch("default", { metadata: { name: "default" }, automountServiceAccountToken: false }, { provider });
 new k8s.core.v1.ServiceAccount(process.env.NAME, { metadata: { name: "renamed" } }, { provider });`;
+
+/** The steps of "Move a namespace to Flux" in docs/guides/gitops.md. The server has no CRDs of Flux or Cilium. */
+const MOVE_PROGRAM = `
+import * as k8s from "@pulumi/kubernetes";
+import { createKubernetesObjects } from "./components/kubernetes/add-ons";
+import { ApplicationNamespace } from "./components/kubernetes/application-namespace";
+import { planRepositoryNamespaces } from "./model/kubernetes/git-ops";
+const step = Number(process.env.STEP);
+const provider = new k8s.Provider("cluster", { kubeconfig: process.env.KUBECONFIG });
+const repositories = [{ namespace: "cards", url: "https://git.example.com/cards", path: "./" }];
+const [{ objects, adoptedNamespace }] = planRepositoryNamespaces({ gitOps: { repositories } }, {});
+const cluster = { kubernetes: { provider }, applications: { surroundings: {} } };
+const dependsOn = step === 0
+  ? [new ApplicationNamespace("cards", { cluster })]
+  : createKubernetesObjects("repository", objects.filter(({ apiVersion }) => !apiVersion.includes("fluxcd")), { provider }, adoptedNamespace);
+const metadata = { name: "data", namespace: "cards", annotations: { "pulumi.com/skipAwait": "true" } };
+const spec = ${JSON.stringify(claimOf("1Gi"))};
+if (step < 2) new k8s.core.v1.PersistentVolumeClaim("data", { metadata, spec }, { provider, dependsOn, retainOnDelete: step === 1 });`;
 
 const server = new BareApiServer();
 const folder = mkdtempSync(join(tmpdir(), "palisade-existing-"));
@@ -225,4 +244,29 @@ it("the provider rejects a rename without an alias, and with the upsert variable
   expect(await exists(`${ACCOUNTS}/renamed`)).toBe(true);
   expect(up({ NAME: "b", PULUMI_K8S_UPSERT_EXISTING_OBJECTS: "true" })).toBe("");
   expect(await exists(`${ACCOUNTS}/renamed`)).toBe(false);
+});
+
+it("a namespace that moves from the program to Flux keeps its objects and its PVC", async () => {
+  const stdin = { contents: MOVE_PROGRAM, resolveDir: PALISADE_ROOT };
+  buildSync({ stdin, bundle: true, platform: "node", packages: "external", outfile: join(folder, "index.js") });
+  const up = (step: number): string => readFailure("pulumi", "up --yes --skip-preview", { STEP: String(step) });
+  const paths = ["", "/resourcequotas/quota", "/persistentvolumeclaims/data"];
+  const readIdentities = () =>
+    Promise.all(
+      paths.map(async (path) => {
+        const { metadata } = JSON.parse((await server.send("GET", `/api/v1/namespaces/cards${path}`)).text);
+        return { uid: metadata.uid, deletionTimestamp: metadata.deletionTimestamp };
+      }),
+    );
+  expect(readFailure("pulumi", "stack init move")).toBe("");
+  expect(up(0)).toBe("");
+  const identities = await readIdentities();
+  expect(identities).toEqual(paths.map(() => ({ uid: expect.any(String) })));
+  expect([up(1), up(2)]).toEqual(["", ""]);
+  expect(await exists("/api/v1/namespaces/cards/serviceaccounts/flux")).toBe(true);
+  // Flux applies on the server side, with force.
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data" }, spec: claimOf("1Gi") };
+  const apply = "apply --namespace=cards --server-side --force-conflicts --field-manager=kustomize-controller -f -";
+  expect(readFailure("kubectl", apply, {}, JSON.stringify(claim))).toBe("");
+  expect(await readIdentities()).toEqual(identities);
 });
