@@ -164,7 +164,7 @@ export function assessChangeImpact(
     ...(keyEffects === undefined || now.esc === before.esc ? [] : [ESC_CHANGE]),
     ...findGatewayNameChanges(changedKeys, now.configuration?.settings),
     ...namePatchedFields(keyEffects ?? [], comparison),
-    ...(renamed.length > 0 ? [] : findPlannedAccessChanges(comparison)),
+    ...(renamed.length > 0 ? [] : findPlannedAccessChanges(comparison, changedKeys)),
     ...compareReleases(now, before),
     ...findAddOnInstallations(comparison),
     ...findAddOnRestarts(comparison),

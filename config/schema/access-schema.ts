@@ -3,6 +3,7 @@
  */
 
 import { z } from "zod";
+import { getOwnProperty } from "../read/schema-walk";
 import { IF_LOWERED, IF_RAISED, IF_REMOVED, IF_SET_AFTER_CHANGE } from "./change-conditions";
 import { parseCidr, parsedCidrsOverlap } from "./cidr";
 import {
@@ -385,11 +386,13 @@ export const accessSchema = z.strictObject({
   singleSignOn: defineStackFileKey(reachableSignOnSchema.optional(), {
     meaning: "Single sign-on (OIDC) for the Kubernetes API.",
     absent: "only client certificates",
-    onChange: defineSignOnEffects(
-      describeSetOrRemoved(
-        "lets the identity provider's users sign in to Kubernetes, with the roles of their groups",
-        "rejects all tokens of the identity provider, also those of administrators",
-      ),
-    ),
+    onChange: defineSignOnEffects(({ after }) => {
+      if (after === null) return "rejects all tokens of the identity provider, also those of administrators";
+      const text = "lets the identity provider's users sign in to Kubernetes, with the roles of their groups";
+      const hasAdministrators = getOwnProperty(after, "groups.administrators") !== undefined;
+      return hasAdministrators && getOwnProperty(after, "requiredClaim") === undefined
+        ? `${text}. Without requiredClaim, administrators need no MFA, and adding it later replaces the control plane nodes again`
+        : text;
+    }),
   }),
 });

@@ -22,6 +22,8 @@ export interface ChangeEffect extends EffectDescription {
    */
   readonly causes: readonly SettingChange[];
   readonly steps?: readonly ResourceAction[];
+  /** A clause for the gate's headline, if the reviewer must not miss an effect that neither fails nor deletes data. */
+  readonly headline?: string;
   /**
    * The stack file key whose change is rejected, if the effect is a rejection. A user who wants the change anyway names
    * this key in PALISADE_ACCEPT_CHANGES.

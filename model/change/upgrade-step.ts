@@ -4,7 +4,7 @@ import { findTalosVersion } from "../../config/schema/talos-versions";
 import { formatCliCommand } from "../../policy/spelling";
 import { type ClusterStatus, compareReleaseVersions, getMinorVersion } from "../control-plane/cluster-target";
 
-const PRODUCTS = ["talos", "kubernetes"] as const;
+export const PRODUCTS = ["talos", "kubernetes"] as const;
 
 /** A Talos and a Kubernetes version, written as in the stack file: "v1.14.1" and "1.36.2". */
 export type TalosAndKubernetesVersions = Readonly<Record<TalosOrKubernetes, string>>;

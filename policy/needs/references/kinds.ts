@@ -1,5 +1,6 @@
 /** Finds objects whose kind nothing installs, or whose API version the cluster doesn't serve. */
 import { getApiGroup, type KubernetesObject } from "../../kubernetes/kubernetes-objects";
+import { REVIEWED_CHARTS } from "../../kubernetes/reviewed-charts";
 import { formatDocsPath } from "../../spelling";
 import type { NeedFinder, NeedFix, UnmetNeed } from "../need";
 import { isFromChart, isName } from "./object-fixes";
@@ -8,6 +9,16 @@ import { listDefinedKinds, type Provisions } from "./provisions";
 /** Matches the API groups of Kubernetes itself (k8s.io/api, and the two that extend the API server). */
 const BUILT_IN_GROUPS =
   /^(?:|apps|autoscaling|batch|extensions|policy|(?:admissionregistration|apiextensions|apiregistration|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|lifecycle|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io)$/;
+
+/** Returns whether Kubernetes or one of Palisade's add-ons serves an API group. Cilium creates its CRDs when it starts. */
+export function isGroupOfKubernetesOrAddOn(group: string): boolean {
+  const addOns = [
+    "cilium.io",
+    "gateway.networking.k8s.io",
+    ...Object.values(REVIEWED_CHARTS).flatMap(({ crdGroups }) => crdGroups),
+  ];
+  return BUILT_IN_GROUPS.test(group) || addOns.includes(group);
+}
 
 type Removal = readonly [pattern: RegExp, minor: number, successor?: string];
 

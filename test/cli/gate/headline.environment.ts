@@ -84,3 +84,73 @@ it("a team's launch template and secret are no machine configurations", async ()
       .sort(),
   ).toEqual(["worker-general", "worker-ingress"]);
 });
+
+describe("an upgrade", () => {
+  const useKubernetes = (version: string): Commit => ({
+    keys: { "talos.version": "v1.14.1", "talos.image": { id: "ami-0123456789abcdef0" }, "kubernetes.version": version },
+  });
+
+  it.each([
+    ["1.36.2", "1.36.8", ""],
+    ["1.35.4", "1.36.8", "; up cannot be undone"],
+    ["1.36.8", "1.37.4", "; up cannot be undone; up installs Kubernetes 1.37, which is untested"],
+  ])("of Kubernetes from %s to %s has the headline 'passed%s'", async (from, to, remarks) => {
+    const { shown } = await openPullRequest(useKubernetes(to), useKubernetes(from));
+    expect(readHeadline(shown)).toBe(`### Palisade: prod passed${remarks}`);
+    expect(shown.includes("removed APIs")).toBe(remarks !== "");
+  });
+
+  it("to an untested Talos says so", async () => {
+    const keys = { "talos.version": "v1.15.0", "talos.image": { id: "ami-0123456789abcdef1" } };
+    const { shown } = await openPullRequest({ keys }, useKubernetes("1.36.8"));
+    expect(readHeadline(shown)).toMatch(/; up cannot be undone; up installs Talos 1\.15, which is untested$/);
+  });
+});
+
+describe("single sign-on", () => {
+  const SIGN_ON = { issuerUrl: "https://login.example.com", clientId: "palisade" };
+  const TEAMS: Commit = {
+    keys: { "access.singleSignOn": undefined },
+    program: ({ cluster, palisade, k8s }) => {
+      new palisade.ApplicationNamespace("shop", { cluster, groups: { edit: ["shop-team"] } });
+      const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
+      const binding = { metadata: { namespace: "shop" }, roleRef, subjects: [{ kind: "User", name: "sso:ann" }] };
+      new k8s.rbac.v1.RoleBinding("ann", binding, cluster.kubernetes);
+    },
+  };
+  const signOn = (more: object): Commit => ({ keys: { "access.singleSignOn": { ...SIGN_ON, ...more } } });
+
+  it("lists the grants that it turns on, and says that administrators need no MFA", async () => {
+    const { shown, section } = await openPullRequest(signOn({ groups: { administrators: ["platform"] } }), TEAMS);
+    expect(readHeadline(shown)).toBe("### Palisade: prod passed; up gives 3 users and groups access by single sign-on");
+    expect(section("Access")).toMatch(/sso:shop-team gets .*edit \(reads Secrets\).* in shop/);
+    expect(section("Access")).toContain("User sso:ann gets view in shop");
+    expect(section("Access")).toContain("Without requiredClaim, administrators need no MFA");
+  });
+
+  it("that is already on repeats no grant", async () => {
+    const more = { groups: { administrators: ["platform"] }, requiredClaim: { name: "amr", values: ["mfa"] } };
+    expect((await openPullRequest(signOn(more), TEAMS)).shown).not.toContain("need no MFA");
+    const { shown } = await openPullRequest(signOn({ ...more, groupsClaim: "teams" }), { ...TEAMS, ...signOn(more) });
+    expect([readHeadline(shown), shown.includes("Role bindings")]).toEqual(["### Palisade: prod passed", false]);
+  });
+});
+
+it("an operator's new custom resource gets one line on what wasn't checked", async () => {
+  const addObjects = (...objects: readonly (readonly [apiVersion: string, kind: string])[]): Commit =>
+    addToProgram(({ cluster, k8s }) => {
+      for (const [apiVersion, kind] of objects) {
+        const args = { apiVersion, kind, metadata: { namespace: "shop" }, spec: {} };
+        new k8s.apiextensions.CustomResource(kind.toLowerCase(), args, cluster.kubernetes);
+      }
+    });
+  const known = [
+    ["cert-manager.io/v1", "Issuer"],
+    ["policy/v1", "PodDisruptionBudget"],
+  ] as const;
+  const all = addObjects(...known, ["postgresql.cnpg.io/v1", "Cluster"], ["postgresql.cnpg.io/v1", "Pooler"]);
+  expect((await openPullRequest(all, BASE)).section("Not evaluated").split("\n").slice(1)).toEqual([
+    expect.stringMatching(/^- Cluster `cluster`, Pooler `pooler`: pods that an operator creates .* quota/),
+  ]);
+  expect((await openPullRequest(addObjects(...known), BASE)).section("Not evaluated")).toBe("");
+});
