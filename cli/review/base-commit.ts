@@ -1,4 +1,5 @@
 /** Finds the Git commit with which `--against` compares the working tree. */
+import { join } from "node:path";
 import { formatRedactedValue } from "../../config/read/redacted-text";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import { formatCliCommand } from "../../policy/spelling";
@@ -54,11 +55,16 @@ async function rejectRevision(root: string, revision: string, problem: string, f
 }
 
 /** Returns whether the working tree differs from the commit, and only by edits of stack files or Markdown files. */
-export async function editsOnlyStackFiles({ root, id }: BaseCommit): Promise<boolean> {
-  const lists = await Promise.all([
+export async function editsOnlyStackFiles(commit: BaseCommit): Promise<boolean> {
+  return (await listEditsIfAllMatch(commit, /(?:^|\/)Pulumi\.[^/]+\.yaml$|\.md$/)).length > 0;
+}
+
+/** Returns the absolute paths of the edited files, or none if anything else differs, or if one doesn't match. */
+export async function listEditsIfAllMatch({ root, id }: BaseCommit, pattern: RegExp): Promise<readonly string[]> {
+  const [diff = "", untracked] = await Promise.all([
     runGit(root, ["--no-optional-locks", "diff", "--name-status", "--no-renames", id, "--"]),
     runGit(root, ["ls-files", "--others", "--exclude-standard"]),
   ]).catch(() => []);
-  const changes = lists.flatMap((list) => list.split("\n")).filter(Boolean);
-  return changes.length > 0 && changes.every((line) => /^M\t(?:.*\/)?(?:Pulumi\.[^/]+\.yaml|[^/]+\.md)$/.test(line));
+  const paths = diff.split("\n").map((line) => /^M\t(.*)/.exec(line)?.[1] ?? "");
+  return untracked === "" && paths.every((path) => pattern.test(path)) ? paths.map((path) => join(root, path)) : [];
 }

@@ -8,7 +8,12 @@ import { availableParallelism } from "node:os";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { EnvironmentSelection } from "../lib/environment";
 import { clearProgressLine, withProgress } from "../lib/terminal";
-import { BaseCheckout, listEnvironmentsInCommit, UnsupportedInstallerError } from "./base-checkout";
+import {
+  BaseCheckout,
+  findUntouchedEnvironments,
+  listEnvironmentsInCommit,
+  UnsupportedInstallerError,
+} from "./base-checkout";
 import type { BaseCommit } from "./base-commit";
 import { waitForProcess } from "./child-process";
 import { type EnvironmentOutcome, PROGRAM_FAILED_MESSAGE } from "./outcome";
@@ -38,16 +43,28 @@ export async function evaluateEnvironments(
     }
   };
   const types = checksTypes ? checkTypes() : Promise.resolve({});
+  // Types are checked unless only stack files and Markdown files were edited.
+  const change = base === undefined || checksTypes ? undefined : await findUntouchedEnvironments(base, inBase);
+  const untouched = selections.filter(({ environment, file }) => !file && change?.untouched.includes(environment));
+  const touched = selections.filter((selection) => !untouched.includes(selection));
   const outcomes: EnvironmentOutcome[] = [];
-  const queue = selections.entries();
-  const work = async (): Promise<void> => {
-    for (const [index, selection] of queue) {
-      const baseline = evaluateBase(selection.environment);
-      outcomes[index] = await runWorker(selection, { types, baseline });
+  const work = async (queue: Iterable<EnvironmentSelection>): Promise<void> => {
+    for (const selection of queue) {
+      const files = untouched.includes(selection) ? change?.edited : undefined;
+      const baseline = files === undefined ? evaluateBase(selection.environment) : undefined;
+      outcomes[selections.indexOf(selection)] = await runWorker(selection, {
+        types: () => types,
+        edits: async () => ({ files }),
+        baseline: () => baseline ?? evaluateBase(selection.environment),
+      });
       await baseline;
     }
   };
-  await withProgress(Promise.all([types, ...Array.from({ length: CONCURRENCY }, work)]));
+  const share = (queue: Iterable<EnvironmentSelection>, length: number): Promise<unknown> =>
+    Promise.all(Array.from({ length }, () => work(queue)));
+  // An untouched environment needs only one core.
+  const evaluated = share(touched.values(), CONCURRENCY).then(() => share(untouched.values(), 2 * CONCURRENCY));
+  await withProgress(Promise.all([types, evaluated]));
   return outcomes;
 }
 
@@ -58,7 +75,7 @@ function checkTypes(): Promise<WorkerInputs["types"]> {
 
 async function runWorker(
   { environment, file }: EnvironmentSelection,
-  inputs: { readonly [Name in keyof WorkerInputs]: Promise<WorkerInputs[Name]> },
+  inputs: { readonly [Name in keyof WorkerInputs]: () => Promise<WorkerInputs[Name]> },
 ): Promise<EnvironmentOutcome> {
   const args = ["gate", "--worker", ...(file === undefined ? [] : [`--config=${file}`]), "--", environment];
   // The advanced serialization keeps the identity of a finding that is in several lists of the result.
@@ -74,7 +91,7 @@ async function runWorker(
     }
     // The report formats are loaded while the worker waits, because a core is free then.
     if (message.needs === "baseline") setImmediate(() => require("./combined-formats"));
-    child.send(await inputs[message.needs]);
+    child.send(await inputs[message.needs]());
   });
   printLog(environment, (await waitForProcess(child, () => child.kill())).output);
   return outcome;

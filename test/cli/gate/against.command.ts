@@ -131,6 +131,42 @@ it("gives the base the packs that no commit has, and fails for a pack's violatio
   expect(code).toBe(1);
 });
 
+it("evaluates an untouched environment once, unless it fails or reads the edit, and reports the same", async () => {
+  const program = `import * as fs from "node:fs";
+import * as aws from "@pulumi/aws";
+import * as pulumi from "@pulumi/pulumi";
+import { deploy } from "palisade";
+export = async () => {
+  const cluster = await deploy();
+  const stack = pulumi.getStack();
+  fs.appendFileSync(${JSON.stringify(at("tmp/runs"))}, stack + " ");
+  const delaySeconds = stack === "reads" ? fs.readFileSync("Pulumi.staging.yaml").length % 900 : 0;
+  const key = stack === "fails" ? { sqsManagedSseEnabled: false } : { kmsMasterKeyId: "alias/aws/sqs" };
+  new aws.sqs.Queue("orders", { ...key, delaySeconds }, { provider: cluster.aws });
+  return cluster.outputs;
+};
+`;
+  writeFileSync(at("index.ts"), program);
+  writeFileSync(at("README.md"), "");
+  for (const name of ["fails", "reads", "same"]) {
+    cpSync(at("Pulumi.staging.yaml"), at(`Pulumi.${name}.yaml`));
+    cpSync(at("policy/config/staging.json"), at(`policy/config/${name}.json`));
+  }
+  commitAll(root);
+  const runGate = async () => {
+    writeFileSync(at("tmp/runs"), "");
+    const { code, stdout } = await start("gate --all --against main --reports tmp/out").ended;
+    const reports = readdirSync(at("tmp/out")).map((name) => readFileSync(at(`tmp/out/${name}`), "utf8"));
+    return { runs: readFileSync(at("tmp/runs"), "utf8").match(/\w+/g)?.sort().join(" "), code, stdout, reports };
+  };
+  appendFileSync(at("Pulumi.staging.yaml"), "# Edited\n");
+  const once = await runGate();
+  expect(once).toMatchObject({ code: 0, runs: "fails fails reads reads same staging staging" });
+  expect(once.stdout).toContain("1 changed");
+  appendFileSync(at("README.md"), "Edited\n");
+  expect(await runGate()).toEqual({ ...once, runs: "fails fails reads reads same same staging staging" });
+});
+
 it("does not pass a program that exits with 0 before it is evaluated", async () => {
   writeFileSync(at("index.ts"), "process.exit(0);\n");
   expect((await start("gate --all").ended).code).toBe(2);
