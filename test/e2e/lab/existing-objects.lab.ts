@@ -123,8 +123,8 @@ import { ApplicationNamespace } from "./components/kubernetes/application-namesp
 import { planRepositoryNamespaces } from "./model/kubernetes/git-ops";
 const step = Number(process.env.STEP);
 const provider = new k8s.Provider("cluster", { kubeconfig: process.env.KUBECONFIG });
-const repositories = [{ namespace: "cards", url: "https://git.example.com/cards", path: "./" }];
-const [{ objects, adoptedNamespace }] = planRepositoryNamespaces({ gitOps: { repositories } }, {});
+const repositories = [{ namespace: "cards", url: "https://git.example.com/cards", path: "./", groups: { view: [], edit: [] } }];
+const [{ objects, adoptedNamespace }] = planRepositoryNamespaces({ gitOps: { repositories }, kubernetes: { version: "1.35.4" } }, {});
 const cluster = { kubernetes: { provider }, applications: { surroundings: {} } };
 const dependsOn = step === 0
   ? [new ApplicationNamespace("cards", { cluster })]
