@@ -4,8 +4,10 @@
  * The Ready condition alone doesn't show a failure: the kustomize and Helm controllers set it to Unknown for each
  * retry, which also resets its time. With an unhealthy workload, a Kustomization is Unknown for five of six minutes.
  */
+
 import { groupByKey } from "../../model/grouping";
 import { isManagedByPalisade } from "../../model/kubernetes/object";
+import { parseGoDurationSeconds } from "../../model/machine/go-values";
 import type { KubernetesCondition, KubernetesMetadata } from "./api";
 
 /** The collection of each kind. Sources come first, because their failure explains that of the others. */
@@ -87,7 +89,6 @@ const MAX_MESSAGE_LENGTH = 600;
 const PATIENCE_MINUTES = 10;
 /** The default timeout of a HelmRelease, which is longer than that of the sources. */
 const DEFAULT_TIMEOUT = "5m";
-const MILLISECONDS_BY_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 /** The reasons with which Ready is False in a normal rollout, while an object waits for another. */
 const WAITING_REASONS = ["DependencyNotReady", "SourceNotReady", "NoSourceArtifact", "HealthCheckCanceled"];
 /** A Kustomization that waits for its source has the same reason as one with a wrong path. */
@@ -167,7 +168,9 @@ function assessFluxObject(kind: FluxKind, object: FluxObject, now: Date): FluxPr
     const { message } = quote(findCondition("Reconciling") ?? ready);
     return { state: "stuck", reason: history.failure, message: `retrying: ${message}`, since: history.since };
   }
-  const timeouts = [spec.timeout ?? DEFAULT_TIMEOUT, spec.install?.timeout, spec.upgrade?.timeout].map(parseDuration);
+  const timeouts = [spec.timeout ?? DEFAULT_TIMEOUT, spec.install?.timeout, spec.upgrade?.timeout].map(
+    (text = "0") => (parseGoDurationSeconds(text) ?? 0) * 1000,
+  );
   const waiting = quote(ready);
   const isLate = now.getTime() - Date.parse(waiting.since) > Math.max(...timeouts) + PATIENCE_MINUTES * 60_000;
   return { state: isLate ? "stuck" : "progressing", ...waiting };
@@ -186,14 +189,6 @@ function summarizeHistory({ metadata, status }: FluxObject): { readonly failure?
   // Flux reuses the entry of an earlier failure of the same manifests, which may predate the last success.
   const since = Date.parse(firstFailure) > Date.parse(lastSuccess) ? firstFailure : lastSuccess;
   return { ...(failures[0] && { failure: failures[0].lastReconciledStatus }), since };
-}
-
-/** Converts a Go duration, such as "1h30m", to milliseconds. */
-function parseDuration(text = ""): number {
-  return [...text.matchAll(/([\d.]+)(ms|s|m|h)/g)].reduce(
-    (sum, [, count, unit = ""]) => sum + Number(count) * (MILLISECONDS_BY_UNIT[unit] ?? 0),
-    0,
-  );
 }
 
 /**

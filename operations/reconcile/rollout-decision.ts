@@ -1,7 +1,8 @@
 /**
  * Tells why workers are NotReady during a rollout: because they are dead, because the new configuration fails, or
- * because the kubelets have lost the control plane. The functions are pure.
+ * because the kubelets have lost the control plane. The functions read nothing but the clock.
  */
+import { groupByKey } from "../../model/grouping";
 import { getNodeInternalIp, hasReadyCondition, type KubernetesNode } from "../kubernetes/api";
 import { DEAD_NODE_MINUTES } from "../kubernetes/drain";
 import type { WorkerInstance } from "./cloud";
@@ -37,11 +38,7 @@ export function listRolloutWorkers(
   instances: readonly WorkerInstance[],
   allNodes: readonly KubernetesNode[],
 ): readonly RolloutWorker[] {
-  const byAddress = new Map<string | undefined, readonly KubernetesNode[]>();
-  for (const node of allNodes) {
-    const address = getNodeInternalIp(node);
-    byAddress.set(address, [...(byAddress.get(address) ?? []), node]);
-  }
+  const byAddress = groupByKey(allNodes, getNodeInternalIp);
   return instances.flatMap((instance) => {
     const group = groups.find(({ name }) => name === instance.group);
     const nodes = byAddress.get(instance.address);

@@ -6,6 +6,7 @@
  * starts another instance refresh.
  */
 import { z } from "zod";
+import { tryOrUndefined } from "../../pki/attempt";
 import { abbreviateList } from "../health-readings";
 import type { KubernetesApiConnection } from "../kubernetes/api";
 import { type Lease, readLease, writeLease } from "../kubernetes/leases";
@@ -79,7 +80,10 @@ export async function assessRolloutStop(
 
 function parseRecord(lease: Lease | undefined): StopRecord | undefined {
   const text = lease?.metadata.annotations?.[STOP_ANNOTATION];
-  return text === undefined ? undefined : recordSchema.parse(JSON.parse(text));
+  const record = tryOrUndefined(() => recordSchema.parse(JSON.parse(text ?? "")));
+  if (text === undefined || record !== undefined) return record;
+  const fix = `if the new workers are healthy, run kubectl -n kube-system delete lease ${LEASE_NAME}`;
+  throw new Error(`the annotation ${STOP_ANNOTATION} of the Lease ${LEASE_NAME} is damaged; ${fix}`);
 }
 
 function updateRecord(
