@@ -91,7 +91,7 @@ export const PARTS = {
         "create existing-vpc.providers dns-firewall issuer-upgrade member-guard shop.providers charts.providers instance-sizes",
         "diagnose.providers change-tables replacing-inputs doctor-network",
         "optional-parts load-balancer.providers refresh.providers",
-        "event-patterns",
+        "event-patterns renamed-settings",
       ),
     },
     package: {
@@ -137,7 +137,7 @@ export const PARTS = {
       ),
     },
     "lab-recovery": {
-      prepare: [PACKAGE_LISTS, build("helm pulumi pulumi-resource-kubernetes")],
+      prepare: [PACKAGE_LISTS, build("helm kubectl pulumi pulumi-resource-kubernetes")],
       commands: select(
         "lab",
         "backups",

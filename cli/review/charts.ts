@@ -11,13 +11,13 @@ import { computeDigest, hashChartFiles } from "../../policy/kubernetes/helm-dige
 import { HELM_RELEASE_TYPE, readChartMetadata } from "../../policy/kubernetes/helm-render";
 import { collectKubernetesObjects, type KubernetesObject } from "../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../policy/stack/origin";
-import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../../policy/stack/value";
+import { getAtPath, isUnknownOrSecret, type ResourceValue, toResourceProperties } from "../../policy/stack/value";
 import { getStackViewForPolicies, type PulumiStateForPolicies } from "../evaluate/evaluator";
 import type { UntypedStateResource } from "../evaluate/state-view";
 import { PROJECT_FOLDER } from "../lib/root";
 import { PULUMI_SECRET_SIGNATURE, UNKNOWN_VALUE_MARKER } from "../offline/deployment";
 import { listGrants } from "./grants";
-import { type ChartDigestsByUrn, collectResourceDataForChangeImpact } from "./lifecycle";
+import { type ChartDigestsByUrn, collectResourceDataForChangeImpact, resourceMayHoldData } from "./lifecycle";
 import { createNameMask } from "./object-claims";
 import {
   type BaselineResourceComparison,
@@ -33,7 +33,8 @@ import {
 } from "./resource-changes";
 import type { ChangeEffectOnResource } from "./resource-effects";
 import { normalizeInputsForDigest } from "./stable-inputs";
-import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
+import { isCheckedInput } from "./value-changes";
+import { HIDDEN_VALUE_PLACEHOLDER, type InputValuesByPath } from "./values";
 
 type ChartEntry = ChartDigestsByUrn[string];
 type RenderedObjectEntry = NonNullable<ChartEntry["objects"]>[string];
@@ -87,37 +88,79 @@ function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: Pul
   const entry = { files, ...omitUndefined({ version: metadata?.version }) };
 
   const { objects, sources } = collectKubernetesObjects(getStackViewForPolicies(state));
-  const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
-  if (!isRendered || !type.includes("helm")) return entry;
+  const source = sources.find(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
+  if (source === undefined || !type.includes("helm")) return entry;
 
-  // If a chart has a secret input, the gate's report hides the values of the chart's objects, because a template can
-  // copy the secret into any field.
-  const hasSecret = JSON.stringify(inputs).includes(PULUMI_SECRET_SIGNATURE);
+  const secrets = JSON.stringify(inputs).includes(PULUMI_SECRET_SIGNATURE) ? listSecretTexts(inputs) : undefined;
   const mask = createNameMask(inputs);
   const rendered = objects.flatMap((object) => {
     const { resource, kind, name, namespace } = object;
     // Skip Helm hooks, and the Namespace that Helm creates because of `createNamespace`. Helm doesn't update or delete
     // these objects when it upgrades or uninstalls the release.
     if (inputs["createNamespace"] && kind === "Namespace" && name === inputs["namespace"]) return [];
-    if (resource.parent !== urn || readHelmAnnotation(object, "hook")) return [];
+    if (resource.parent !== urn || readHelmAnnotation(object.body, "hook")) return [];
     const parts = [namespace, name].filter((part) => typeof part === "string");
     // The object's key in the report always has the API version v1, so that an object which moves to another API
     // version still counts as the same object.
     const key = `${getResourceTypeFromUrn(resource.urn).replace(/\/v\w+:/, "/v1:")}::${parts.map(mask).join("/")}`;
-    return [[key, buildRenderedObjectEntry(object, hasSecret)] as const];
+    return [[key, buildRenderedObjectEntry(object, secrets)] as const];
   });
-  return { ...entry, objects: Object.fromEntries(rendered) };
+  const crds = source.crds.flatMap(({ kind, metadata = null, isTemplate }) => {
+    // Helm installs the folder `crds` once, and never deletes it. A Chart resource treats it like the templates.
+    if ((!isTemplate && type === HELM_RELEASE_TYPE) || readHelmAnnotation({ metadata }, "hook")) return [];
+    const name = mask(String(getAtPath(metadata, "name") ?? kind));
+    return [[name, { kind: mask(kind), isKept: isKeptByHelm({ metadata }) }] as const];
+  });
+  return { ...entry, objects: Object.fromEntries(rendered), crds: Object.fromEntries(crds) };
 }
 
-function readHelmAnnotation({ body }: KubernetesObject, key: string): ResourceValue | undefined {
+function readHelmAnnotation(body: ResourceValue, key: string): ResourceValue | undefined {
   return getAtPath(body, "metadata", "annotations", `helm.sh/${key}`);
+}
+
+const isKeptByHelm = (body: ResourceValue): boolean => readHelmAnnotation(body, "resource-policy") === "keep";
+
+/** Returns the strings and numbers in the Pulumi secrets of a value. */
+function listSecretTexts(value: unknown): readonly string[] {
+  if (typeof value !== "object" || value === null) return [];
+  if (!Object.values(value).includes(PULUMI_SECRET_SIGNATURE)) return Object.values(value).flatMap(listSecretTexts);
+  const listTexts = (part: unknown): readonly string[] =>
+    typeof part === "object" ? Object.values(part ?? {}).flatMap(listTexts) : [String(part)];
+  return listTexts(toResourceProperties({ value })).filter((text) => text !== "");
+}
+
+/** Matches the paths that say what replacing or updating an object does, besides those of `isCheckedInput`. */
+const LIFECYCLE_PATHS = /^(?:metadata\.name(?:space)?|spec\.(?:paused|updateStrategy\.type))$/;
+/** Matches counts, sizes and durations. */
+const SHORT_NUMBERS = /^[\d.]{1,6}[a-z]{0,3}$/i;
+const FIXED_WORDS = /^(?:true|false|Delete|Retain|OnDelete|RollingUpdate)$/;
+
+/**
+ * Returns the few values that the gate's checks need of an object whose chart has secrets. The others are left out,
+ * because a template can copy a secret into any field, also in another encoding.
+ */
+function selectCheckedValues(type: string, values: InputValuesByPath, secrets: readonly string[]): InputValuesByPath {
+  const isSafe = (path: string, text: string): boolean => {
+    const hasSecret = secrets.some((secret) => text.includes(secret));
+    // The object's key in the report has its name and namespace too.
+    return path.startsWith("metadata.") || SHORT_NUMBERS.test(text) ? !hasSecret : FIXED_WORDS.test(text);
+  };
+  return Object.fromEntries(
+    Object.entries(values)
+      // The chart chooses the keys below `spec.hard` and outside `spec`, so they may be secrets.
+      .filter(([path]) => LIFECYCLE_PATHS.test(path) || (/^spec\.(?!hard\.)/.test(path) && isCheckedInput(type, path)))
+      .map(([path, value]) => [path, isSafe(path, String(value)) ? value : HIDDEN_VALUE_PLACEHOLDER]),
+  );
 }
 
 /**
  * Returns the gate report's entry for a Kubernetes object that a Helm chart renders: digests of its fields, and the
- * data that predicts its replacement. If `hasSecret` is true, the entry shows none of the object's values.
+ * data that predicts its replacement. `secrets` is undefined if the chart has no secret input.
  */
-function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean): RenderedObjectEntry {
+function buildRenderedObjectEntry(
+  object: KubernetesObject,
+  secrets: readonly string[] | undefined,
+): RenderedObjectEntry {
   const { urn, type } = object.resource;
   const inputs = normalizeInputsForDigest(JSON.parse(JSON.stringify(object.body, normalizeJsonValue)));
   // The labels `helm.sh/chart` and `app.kubernetes.io/version` are removed from the object's `metadata.labels`, because
@@ -130,16 +173,31 @@ function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean):
   const { fields, guards, immutable, nested, mayHoldData } = lifecycles[urn] ?? {};
   // Helm puts an object that names no namespace into the release's.
   const grants = listGrants(asResource, fields ?? {}, undefined, object.namespace);
-  const options = readHelmAnnotation(object, "resource-policy") === "keep" ? { [RETAIN_ON_DELETE_KEY]: true } : {};
-  const hidden = Object.fromEntries(Object.keys(inputs).map((input) => [input, HIDDEN_VALUE_PLACEHOLDER]));
-  const lifecycle = {
-    immutable,
-    nested,
-    mayHoldData,
-    guards: hasSecret ? hidden : guards,
-    ...(!hasSecret && { fields, grants }),
-  };
+  const options = isKeptByHelm(object.body) ? { [RETAIN_ON_DELETE_KEY]: true } : {};
+  const values = secrets ? { guards: selectCheckedValues(type, guards ?? {}, secrets) } : { guards, fields, grants };
+  const lifecycle = { immutable, nested, mayHoldData, ...values };
   return { properties: digestEachInput({ ...inputs, ...options }), lifecycle };
+}
+
+/**
+ * Checks whether the objects of a chart that may hold data differ, although the digests of its inputs don't. Those
+ * leave out the strings of an input that has a generated password.
+ */
+function hasHiddenEdit(urn: string, ...sides: readonly GateReportResourceData[]): boolean {
+  const [one, other] = sides.map(({ charts, lifecycles }) => {
+    const { objects = {}, crds } = charts?.[urn] ?? {};
+    if (crds === undefined || lifecycles?.[urn]?.secretInputs === undefined) return undefined;
+    const stores = Object.entries(objects).filter(([key, { lifecycle }]) =>
+      resourceMayHoldData(toObjectUrn(urn, key), lifecycle),
+    );
+    return JSON.stringify(stores.map(([key, { lifecycle }]) => [key, lifecycle.guards]));
+  });
+  return one !== undefined && other !== undefined && one !== other;
+}
+
+/** Returns the URN under which an object of the chart `urn` is compared. `key` is its key in the chart's entry. */
+function toObjectUrn(urn: string, key: string): string {
+  return `${urn.split("::", 3).join("::")}$${key.replace("::", () => `::${getResourceNameFromUrn(urn)}:`)}`;
 }
 
 /**
@@ -154,16 +212,18 @@ export function addHelmChartObjectsToReport<Report extends GateReportResourceDat
   const resources = { ...side.resources };
   const properties = { ...side.properties };
   const lifecycles = { ...side.lifecycles };
-  for (const [urn, { files, objects = {} }] of Object.entries(side.charts ?? {})) {
+  for (const [urn, chart] of Object.entries(side.charts ?? {})) {
+    const { files, objects = {} } = chart;
     const otherChart = other.charts?.[urn];
     if (urn in other.resources && otherChart === undefined) continue;
     properties[urn] = { ...properties[urn], [LOCAL_FILES]: files };
     const secrets = listKeysWithDifferentValues(lifecycles[urn]?.secretInputs, other.lifecycles?.[urn]?.secretInputs);
     const isSame = files === otherChart?.files && resources[urn] === other.resources[urn] && secrets.length === 0;
-    if (isSame || (urn in other.resources && otherChart?.objects === undefined)) continue;
+    if ((isSame && !hasHiddenEdit(urn, side, other)) || (urn in other.resources && otherChart?.objects === undefined))
+      continue;
     if (!(urn in other.resources) && RETAIN_ON_DELETE_KEY in properties[urn]) continue;
     for (const [key, object] of Object.entries(objects)) {
-      const child = `${urn.split("::", 3).join("::")}$${key.replace("::", () => `::${getResourceNameFromUrn(urn)}:`)}`;
+      const child = toObjectUrn(urn, key);
       resources[child] = computeShortDigest(object.properties, 8);
       properties[child] = object.properties;
       lifecycles[child] = object.lifecycle;

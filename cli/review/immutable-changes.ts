@@ -13,7 +13,7 @@ import {
   type ReplacementPrediction,
 } from "./replacements";
 import { digestEachInput } from "./resource-changes";
-import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
+import { HIDDEN_VALUE_PLACEHOLDER, readSafeValue } from "./values";
 
 const PVC_TEMPLATES = "spec.volumeClaimTemplates";
 const { unset: UNSET, headless: HEADLESS } = digestEachInput({ unset: null, headless: "None" });
@@ -22,7 +22,7 @@ const { unset: UNSET, headless: HEADLESS } = digestEachInput({ unset: null, head
 const JOB_OF_REVISION = /Release\$.*:Job::.*[^\d/]1(?:-[^/]*)?$/;
 
 /** The effect of changing the fields `inputs` of an object. */
-interface FieldEffect extends ChangeEffect {
+export interface FieldEffect extends ChangeEffect {
   readonly urn: string;
   readonly inputs: readonly string[];
   readonly isWarning?: true;
@@ -111,11 +111,12 @@ function adviseOnImmutableFields(urn: string, paths: readonly string[], isInRele
   return `restore the value, give the object a new name, or delete it just before you deploy. ${accept}`;
 }
 
-/** Rejects a smaller PVC in a chart with a secret input. The report hides the values that show it for other PVCs. */
+/** Rejects a smaller PVC in a chart with a secret input, if a report hides the value that shows it for other PVCs. */
 function describeHiddenShrinking({ before, now }: BaselineResourceComparison, urn: string): readonly FieldEffect[] {
   const sides = [before, now].map(({ lifecycles }) => lifecycles?.[urn]);
   const [old = 0, current = Infinity] = sides.map((side) => parseQuantity(side?.immutable?.[PVC_SIZE]));
-  if (current >= old || sides.every((side) => side?.guards?.["spec"] !== HIDDEN_VALUE_PLACEHOLDER)) return [];
+  if (current >= old || sides.every((side) => readSafeValue(side?.guards, PVC_SIZE) !== HIDDEN_VALUE_PLACEHOLDER))
+    return [];
   const fix = adviseOnImmutableFields(urn, [], true);
   const key = getResourceNameFromUrn(urn);
   return [{ urn, kind: "rejected", key, causes: [], inputs: [PVC_SIZE], text: "storage can only grow", fix }];

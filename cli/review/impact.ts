@@ -16,6 +16,7 @@ import { formatCliCommand } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { findAddOnInstallations, findAddOnRestarts } from "./add-on-restarts";
 import { rejectSkippedChartEdits } from "./charts";
+import { listChartsWithUnknownCrds } from "./dependent-data";
 import { formatTruncatedList } from "./effect-text";
 import { GATEWAY_PORTS_KEY } from "./lifecycle";
 import type { ProgramAndMockDigests } from "./mocks";
@@ -183,7 +184,12 @@ export function assessChangeImpact(
   );
   const areMocksUnaffected =
     isSameProgram && changedMocks.length === 0 && [...added, ...changed, ...removed].every(isFromStackFile);
-  const unknown = [...listUnknownReads(now, before, areMocksUnaffected), ...listUncomparedChartFiles(now, before)];
+  const unlistedCrds = listChartsWithUnknownCrds(comparison).map((urn) => `CRDs of ${getResourceNameFromUrn(urn)}`);
+  const unknown = [
+    ...listUnknownReads(now, before, areMocksUnaffected),
+    ...listUncomparedChartFiles(now, before),
+    ...unlistedCrds,
+  ];
   // A resource can be affected although its inputs look the same: a changed secret of the stack file can be in any
   // input, and a provider's `defaultTags` decide what lifecycle and backup rules select.
   const hasNewTags = changed.some((urn) => properties[urn]?.includes("defaultTags"));
@@ -212,7 +218,7 @@ export function assessChangeImpact(
     unexplained: changesNoKey ? [...added, ...changedBeyondTags, ...removed].filter(isFromStackFile) : [],
     rejected: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [effect] : [])),
     accepted: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [] : [{ effect, reason }])),
-    isComplete: neededParts.every((part) => Object.keys(part ?? {}).length > 0),
+    isComplete: unlistedCrds.length === 0 && neededParts.every((part) => Object.keys(part ?? {}).length > 0),
     ...omitUndefined({ opened: changes.flows && findNewlyOpenedFlows(changes.flows.added, before.flows ?? []) }),
     gatewaysWithSamePorts: changed.filter((urn) => {
       const [old, current] = [before, now].map(({ lifecycles }) => lifecycles?.[urn]?.nested?.[GATEWAY_PORTS_KEY]);

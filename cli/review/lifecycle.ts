@@ -89,13 +89,15 @@ const renderedObjectSchema = z.object({
 /**
  * The schema of a chart's entry in a gate report. `files` is a digest of the chart's local files. If the chart was
  * rendered for the policy evaluation, `objects` has its Kubernetes objects by "TYPE::NAMESPACE/NAME". `version` is that
- * of a Release's local chart.
+ * of a Release's local chart. `crds` has the CRDs that are installed and deleted with the chart's other objects, by
+ * name. An older baseline lacks it.
  */
 export const chartDigestsSchema = z.object({
   files: z.string(),
   version: z.string().optional(),
   isPartial: z.boolean().optional(),
   objects: z.record(z.string(), renderedObjectSchema).optional(),
+  crds: z.record(z.string(), z.object({ kind: z.string(), isKept: z.boolean() })).optional(),
 });
 export type ChartDigestsByUrn = Readonly<Record<string, z.infer<typeof chartDigestsSchema>>>;
 

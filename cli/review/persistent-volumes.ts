@@ -2,32 +2,31 @@
 import { getAtDottedPath, isObject } from "../../config/read/schema-walk";
 import { SCRATCH_STORAGE_CLASS_NAME, STORAGE_CLASS_NAME } from "../../model/kubernetes/volume-classes";
 import { isFromStackFile } from "../../policy/stack/origin";
+import { mayLoseNamespace } from "./dependent-data";
 import type { BaselineResourceComparison, GateReportResourceData, ReplacementPrediction } from "./replacements";
 import { listResourcesOfType } from "./resource-changes";
-import { NAMESPACE_TYPE } from "./resource-types";
+import { isInChart } from "./resource-types";
+import { readSafeValue } from "./values";
 
 /** Returns the fate of the PVCs, and whether they are sure to stay. Without `replacement`, the StatefulSet is deleted. */
 export function findFateOfPvcs(
-  { before, now, resources }: BaselineResourceComparison,
+  comparison: BaselineResourceComparison,
   urn: string,
   replacement?: ReplacementPrediction,
 ): { readonly text: string; readonly stay: boolean } {
+  const { before, now } = comparison;
   const read = (path: string, side: GateReportResourceData = before): unknown =>
     getAtDottedPath(side.lifecycles?.[urn]?.fields, path);
-  const losesNamespace = [resources.removed, resources.changed]
-    .flatMap((urns) => listResourcesOfType(urns, NAMESPACE_TYPE))
-    .some((namespace) => {
-      const [old, current] = [before, now].map((side) => side.lifecycles?.[namespace]?.guards?.["metadata.name"]);
-      // The report has no name of a namespace that Palisade plans.
-      return old === undefined ? !(namespace in now.resources) : old !== current && old === read("metadata.namespace");
-    });
-  if (losesNamespace) return { text: "its PVCs stay only if their namespace does", stay: false };
-  const policy = read("spec.persistentVolumeClaimRetentionPolicy") ?? {};
-  const whenDeleted = isObject(read("spec")) && isObject(policy) ? (policy["whenDeleted"] ?? "Retain") : undefined;
+  if (mayLoseNamespace(comparison, urn))
+    return { text: "its PVCs are lost if their namespace is deleted", stay: false };
+  const { fields, guards } = before.lifecycles?.[urn] ?? {};
+  const policy = readSafeValue(guards, "spec.persistentVolumeClaimRetentionPolicy.whenDeleted") ?? "Retain";
+  // An outdated baseline has no fields, and may lack the policy.
+  const whenDeleted = fields !== undefined || isInChart(urn) ? policy : undefined;
   if (whenDeleted === "Delete") return { text: "its retention policy deletes its PVCs", stay: false };
   if (whenDeleted !== "Retain") return { text: "its PVCs stay unless its retention policy deletes them", stay: false };
   if (replacement === undefined) return { text: "its PVCs and their volumes stay, and still cost money", stay: true };
-  if (replacement.is !== "certain") return { text: "its PVCs stay", stay: true };
+  if (replacement.is !== "certain" || !isObject(read("spec"))) return { text: "its PVCs stay", stay: true };
   // A PVC's name consists of those of its template and its StatefulSet.
   const listTemplateNames = (side: GateReportResourceData): readonly unknown[] =>
     [read("spec.volumeClaimTemplates", side) ?? []].flat().map((claim) => getAtDottedPath(claim, "metadata.name"));

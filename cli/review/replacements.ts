@@ -21,9 +21,15 @@ import {
   type ResourceDifference,
   type ResourceInputDigests,
 } from "./resource-changes";
-import { findInputsThatForceReplacement } from "./resource-types";
-import { doesInputChangeForceReplacement } from "./value-changes";
-import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow, isRedacted, UNKNOWN_VALUE_PLACEHOLDER } from "./values";
+import { findInputsThatForceReplacement, isInChart } from "./resource-types";
+import { doesInputChangeForceReplacement, listEffectsOfInputChange } from "./value-changes";
+import {
+  HIDDEN_VALUE_PLACEHOLDER,
+  isInputPathAtOrBelow,
+  isRedacted,
+  readSafeValue,
+  UNKNOWN_VALUE_PLACEHOLDER,
+} from "./values";
 
 /** The resource data of one of the two compared reports. An older baseline lacks some of the fields. */
 export interface GateReportResourceData extends ResourceInputDigests {
@@ -99,10 +105,7 @@ function isIgnored(side: GateReportResourceData, urn: string, path: string): boo
  * parents, because the value is a secret, an asset or unknown.
  */
 function isHidden({ before, now }: BaselineResourceComparison, urn: string, path: string): boolean {
-  const paths = path.split(".").map((_, index, parts) => parts.slice(0, index + 1).join("."));
-  return [before, now].some((side) =>
-    paths.some((outerPath) => side.lifecycles?.[urn]?.guards?.[outerPath] === HIDDEN_VALUE_PLACEHOLDER),
-  );
+  return [before, now].some((side) => readSafeValue(side.lifecycles?.[urn]?.guards, path) === HIDDEN_VALUE_PLACEHOLDER);
 }
 
 /**
@@ -115,14 +118,27 @@ export function listChangedFields(comparison: BaselineResourceComparison, urn: s
   if (!(urn in before.resources && urn in now.resources)) return compareInputs(old ?? {}, current ?? {});
   const inputs = listChangedInputs(comparison, urn);
   if (inputs.length === 0) return [];
-  const changes = old === undefined || current === undefined ? [] : compareInputs(old, current);
-  const unexplained = inputs.filter((input) => !changes.some(({ key }) => isInputPathAtOrBelow(key, input)));
+  const hasFields = old !== undefined && current !== undefined;
+  const changes = hasFields ? compareInputs(old, current) : listRiskyChangesInChart(comparison, urn);
+  const unexplained = inputs.filter(
+    (input) => !hasFields || !changes.some(({ key }) => isInputPathAtOrBelow(key, input)),
+  );
   return [
     ...changes.filter(
       ({ key }) => inputs.some((input) => isInputPathAtOrBelow(key, input)) && !isIgnored(now, urn, key),
     ),
     ...unexplained.map((key) => ({ key, before: HIDDEN_VALUE_PLACEHOLDER, after: HIDDEN_VALUE_PLACEHOLDER })),
   ];
+}
+
+/** Returns the changes that have an effect, for an object of a chart with a secret. Its report has only a few values. */
+function listRiskyChangesInChart({ before, now }: BaselineResourceComparison, urn: string): readonly SettingChange[] {
+  if (!isInChart(urn)) return [];
+  const [old, current] = [before, now].map(({ lifecycles }) => lifecycles?.[urn]?.guards);
+  return Object.keys({ ...old, ...current })
+    .map((key) => ({ key, before: readSafeValue(old, key), after: readSafeValue(current, key) }))
+    .filter((change) => change.before !== change.after || change.after === HIDDEN_VALUE_PLACEHOLDER)
+    .filter((change) => listEffectsOfInputChange(getResourceTypeFromUrn(urn), change, current).length > 0);
 }
 
 /**

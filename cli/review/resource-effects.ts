@@ -12,16 +12,19 @@ import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/stat
 import { APPLICATION_NAMESPACE_TYPE } from "../../policy/needs/read-facts";
 import { formatDocsPath } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
+import { findLostDependency, listDroppedKinds } from "./dependent-data";
 import { findOwningApplicationNamespace, isShownInGrants } from "./grants";
 import { describeImmutableChanges } from "./immutable-changes";
 import { resourceMayHoldData } from "./lifecycle";
 import { describeFateOfVolume, findFateOfPvcs } from "./persistent-volumes";
+import { findRenamedSettings } from "./renamed-settings";
 import type { BaselineResourceComparison, GateReportResourceData, ReplacementPrediction } from "./replacements";
 import { compareResourceInputWithBaseline, listChangedFields, predictReplacement } from "./replacements";
 import { addResourceOptionPrefix, listResourcesOfType, toShortTypeName } from "./resource-changes";
 import {
   DATA_RETENTION_CONFIG_TYPE_PATTERN,
   isDataStore,
+  isInChart,
   MANIFEST_GROUP_TYPES,
   NAMESPACE_TYPE,
   NODE_DISRUPTING_TYPES,
@@ -33,6 +36,7 @@ import {
   EASIER_TO_DELETE,
   findDeletionProtectionInput,
   listEffectsOfInputChange,
+  mayExpireImportedData,
   mayExpireObjects,
 } from "./value-changes";
 import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow } from "./values";
@@ -82,10 +86,15 @@ export function findChangeEffectsOnResources(
   const namespaces = Object.keys({ ...before.resources, ...now.resources }).filter(
     (urn) => getResourceTypeFromUrn(urn) === APPLICATION_NAMESPACE_TYPE,
   );
+  const renamed = findRenamedSettings(comparison);
   // Resources are visited in the order of registration, so that those which a resource depends on come first.
-  return [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) =>
+  const effects = [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) =>
     findEffectsOnResource(comparison, urn, namespaces, replacements),
   );
+  // Unless the rename is certain, the old resource keeps the lines about its data and its protection.
+  const isExplained = ({ urn, kind }: ChangeEffectOnResource): boolean =>
+    renamed.get(urn)?.kind === "rejected" || (renamed.has(urn) && kind !== "rejected" && kind !== "data");
+  return [...renamed.values(), ...effects.filter((effect) => !isExplained(effect)), ...describeDeletedCrds(comparison)];
 }
 
 /**
@@ -259,14 +268,27 @@ function describeRemoval(comparison: BaselineResourceComparison, urn: string): r
   // An alias doesn't keep a Kubernetes object whose own name changes.
   const hasSameName = (other: string): boolean =>
     now.lifecycles?.[other]?.guards?.["metadata.name"] === before.lifecycles?.[urn]?.guards?.["metadata.name"];
-  const mayBeRenamed = !/helm\.sh\/v\d:\w+\$/.test(urn) && listResourcesOfType(resources.added, type).some(hasSameName);
+  const mayBeRenamed = !isInChart(urn) && listResourcesOfType(resources.added, type).some(hasSameName);
   const hint = mayBeRenamed ? "If it is renamed, add an alias" : "";
   const rejections = blocker === undefined ? [] : [createRejection(urn, "deleted", blocker, [], hint && `${hint}; `)];
   if (!holdsData(before, urn)) return rejections;
-  if (isRetained) return [...rejections, createEffect(urn, "protection", "no longer managed; the data stays")];
+  if (isRetained) {
+    const text = `no longer managed; ${findLostDependency(comparison, urn) ?? "the data stays"}`;
+    return [...rejections, createEffect(urn, "protection", text)];
+  }
   const text = describeDeletedData(comparison, urn) + (hint && `. ${hint}`);
   const keepsData = type.endsWith(":StatefulSet") && findFateOfPvcs(comparison, urn).stay;
   return [...rejections, createEffect(urn, "data", text, { action: "deleted", keepsData })];
+}
+
+/** Returns an effect for each chart that deletes CRDs. */
+function describeDeletedCrds(comparison: BaselineResourceComparison): readonly ChangeEffectOnResource[] {
+  return Object.keys(comparison.before.charts ?? {}).flatMap((urn) => {
+    const kinds = listDroppedKinds(comparison, urn);
+    const text = `deletes CRDs, and with them every object of these kinds: ${kinds.join(", ")}`;
+    const fix = "to keep them, first deploy the CRDs with the annotation helm.sh/resource-policy: keep";
+    return kinds.length === 0 ? [] : createEffect(urn, "data", text, { action: "deleted", fix });
+  });
 }
 
 function describeDeletedData(comparison: BaselineResourceComparison, urn: string): string {
@@ -398,7 +420,9 @@ function describeDataLoss(
   }
   const loss = isDataStore(urn) ? "replaced, without the data" : "replaced; may hold data";
   const isRetained = hasOption(comparison.before, urn, "retainOnDelete");
-  const text = isRetained ? "replaced by an empty one; the old one stays, no longer managed" : loss;
+  const fate = isRetained ? findLostDependency(comparison, urn) : undefined;
+  const old = fate === undefined ? "stays, no longer managed" : `is no longer managed, and ${fate}`;
+  const text = isRetained ? `replaced by an empty one; the old one ${old}` : loss;
   return createEffect(urn, "data", text, { inputs, action: "replaced" });
 }
 
@@ -490,15 +514,18 @@ function describeRemainingChange(
       : describeExpiry(now.lifecycles?.[urn]?.fields?.["rules"], fields);
     return toEffects("data", risk, { action: "unknown", keepsData });
   }
+  const { isImported, guards } = now.lifecycles?.[urn] ?? {};
+  if (verb === "added" && isImported && fields.some((field) => mayExpireImportedData(type, field, guards))) {
+    return toEffects("data", "it is imported, and may expire existing data", { action: "unknown" });
+  }
   const isRendered = before.charts?.[urn]?.objects && now.charts?.[urn]?.objects;
   if (verb === "changed" && MANIFEST_GROUP_TYPES.test(type) && !isRendered) {
     return toEffects("data", "its objects are not compared, and may hold data", { action: "unknown", isRemark: true });
   }
   if (toEffectKind(type) === "access" || inputs.includes("policy")) return toEffects("access", verb);
   if (verb !== "changed") {
-    const isListed =
-      /helm\.sh\/v\d:\w+\$/.test(urn) && !TELLING_OBJECT_TYPES.test(type) && !isInKeptChart(comparison, urn);
-    const text = now.lifecycles?.[urn]?.isImported ? "imported" : verb;
+    const isListed = isInChart(urn) && !TELLING_OBJECT_TYPES.test(type) && !isInKeptChart(comparison, urn);
+    const text = isImported ? "imported" : verb;
     return toEffects(verb === "removed" ? toEffectKind(type) : "in-place", text, {
       verb,
       ...(isListed && { causes: [] }),
@@ -532,15 +559,28 @@ function describeHarmlessRetention(
   const { before, now } = comparison;
   const current = now.lifecycles?.[urn];
   const verb = classifyChange(comparison, urn);
-  // A store that the same change creates has no data that the rule could delete.
-  if (current?.sources?.some((source) => source in before.resources) === false) return verb;
+  if (appliesToEmptyStore(comparison, urn)) return verb;
   const isMoved = verb === "changed" && fields.some(({ key }) => key === "bucket");
   if (current?.guards?.["versioningConfiguration.status"] === "Enabled" && !isMoved) return verb;
   const rules = fields.filter(({ key }) => key.startsWith("rules"));
   if (urn.includes(":BucketLifecycle") && !isMoved && rules.length > 0 && !rules.some(mayExpireObjects)) return verb;
-  const values = fields.filter(({ after }) => typeof after === "number");
-  const isLonger = values.length > 0 && values.every(({ before, after }) => Number(after) > Number(before));
+  const isLonger = fields.length > 0 && fields.every(({ before, after }) => Number(after) > Number(before));
   return before.lifecycles?.[urn]?.scope === current?.scope && isLonger ? "keeps more data" : undefined;
+}
+
+/**
+ * Checks whether a rule's target is a store that the change creates. The rule may take the store's name from another of
+ * its rules. Any other source, such as a parameter, may name a store that exists.
+ */
+function appliesToEmptyStore(comparison: BaselineResourceComparison, urn: string): boolean {
+  const { before, now } = comparison;
+  const service = `${getResourceTypeFromUrn(urn).split("/")[0]}/`;
+  const { sources = [] } = now.lifecycles?.[urn] ?? {};
+  const isNew = (source: string): boolean => !(source in before.resources || now.lifecycles?.[source]?.isImported);
+  const isEmpty = (source: string): boolean =>
+    getResourceTypeFromUrn(source).startsWith(service) &&
+    (isDataStore(source) || appliesToEmptyStore(comparison, source));
+  return sources.every(isNew) && sources.some(isEmpty);
 }
 
 /** Checks whether a resource is a workload that replaces its pods when its pod template changes. */

@@ -21,6 +21,9 @@ export const MANIFEST_GROUP_TYPES = /^kubernetes:(?:helm\.sh|yaml|kustomize)[/:]
 /** Matches the workloads that replace their pods when their pod template changes. */
 export const ROLLING_WORKLOAD_TYPES = /^kubernetes:apps\/\w+:(?:Deployment|DaemonSet|StatefulSet)(?:Patch)?$/;
 
+/** Checks whether a resource is an object that a Helm chart renders. */
+export const isInChart = (urn: string): boolean => /helm\.sh\/v\d:\w+\$/.test(urn);
+
 /** Shortens a type token to its module and name, such as "rds:Instance" or "apps:StatefulSet". */
 export function toModuleAndTypeName(type: string): string {
   return type.replace(/^(?:aws|kubernetes):([^/]+)\/[^:]+/, "$1");

@@ -29,9 +29,12 @@ interface ValueChangeCheck {
   readonly needsNoValues?: true;
 }
 
+const isShown = (value: SettingValue): boolean =>
+  value !== HIDDEN_VALUE_PLACEHOLDER && value !== UNKNOWN_VALUE_PLACEHOLDER;
+
 /** Checks whether both values of a change are shown, so that they can be compared. */
 export function isComparable({ before, after }: SettingChange): boolean {
-  return [before, after].every((value) => value !== HIDDEN_VALUE_PLACEHOLDER && value !== UNKNOWN_VALUE_PLACEHOLDER);
+  return isShown(before) && isShown(after);
 }
 
 const DELETION_PROTECTION_INPUT = /^(?:(?:enable)?deletionProtection(?:Enabled)?|disableApiTermination)$/i;
@@ -108,8 +111,10 @@ const isOn = (value: unknown): boolean => value === true || value === "ACTIVE";
 
 /** Checks whether a changed field of an S3 lifecycle rule may delete objects, rather than move them or add a rule. */
 export function mayExpireObjects({ key, before, after }: SettingChange): boolean {
-  if (/transition|abortIncomplete/i.test(key)) return false;
-  return before !== null || /expiration/i.test(key) || !key.includes("[") || after === UNKNOWN_VALUE_PLACEHOLDER;
+  // The brackets have the rule's ID. The field is "" for a list or a rule that is hidden as a whole.
+  const field = key.replace(/^\w+(?:\[.*?\]\.?)?(?:noncurrentVersion)?/, "");
+  if (/^(?:transition|abortIncomplete)/i.test(field)) return false;
+  return before !== null || /^(?:expiration|$)/i.test(field) || after === UNKNOWN_VALUE_PLACEHOLDER;
 }
 
 /** Says what changed rules that expire data may do. It is more exact for an S3 lifecycle rule without a filter. */
@@ -248,20 +253,56 @@ export function findDeletionProtectionInput(values: InputValuesByPath = {}): str
   return Object.keys(values).find((path) => isOn(values[path]) && DELETION_PROTECTION_INPUT.test(path));
 }
 
+function listChecks(type: string, path: string): readonly ValueChangeCheck[] {
+  return VALUE_CHANGE_CHECKS.filter((check) => check.path.test(path) && check.type?.test(type) !== false);
+}
+
+/** Checks whether the effect of changing an input depends on its value. */
+export function isCheckedInput(type: string, path: string): boolean {
+  return listChecks(type, path).length > 0;
+}
+
+/** New values of which at least one makes each check of the kind "data" report a loss. */
+const WORST_VALUES = [0, 1, "Delete"];
+
+/** Says that a change may delete data, if it does so for some values in place of those that are not shown. */
+function describeWorstCase(
+  check: ValueChangeCheck,
+  { key, before, after }: SettingChange,
+  type: string,
+  now: InputValuesByPath,
+): string | undefined {
+  // Free text, such as the data of a ConfigMap, is hidden too, but is neither a secret nor unknown.
+  const isFreeText = after === HIDDEN_VALUE_PLACEHOLDER && now[key] !== HIDDEN_VALUE_PLACEHOLDER;
+  if (check.kind !== "data" || isFreeText) return undefined;
+  const mayDelete = (isShown(after) ? [after] : WORST_VALUES).some((value) => {
+    const worst = /^\d/.test(String(value)) ? Number.MAX_SAFE_INTEGER : null;
+    return check.describe({ key, before: isShown(before) ? before : worst, after: value }, type, now) !== undefined;
+  });
+  return mayDelete ? "may delete data, depending on a value that can't be compared" : undefined;
+}
+
+/** Checks whether an imported resource's field may expire data. The import overwrites whatever value AWS has. */
+export function mayExpireImportedData(type: string, field: SettingChange, now?: InputValuesByPath): boolean {
+  const before = typeof field.after === "number" ? UNKNOWN_VALUE_PLACEHOLDER : null;
+  return listEffectsOfInputChange(type, { ...field, before }, now).some(({ kind }) => kind === "data");
+}
+
 /** Returns the effects of one input's changed value. `now` holds the resource's values after the change. */
 export function listEffectsOfInputChange(
   type: string,
   change: SettingChange,
   now: InputValuesByPath = {},
 ): readonly ChangeEffect[] {
-  return VALUE_CHANGE_CHECKS.filter((check) => check.path.test(change.key) && check.type?.test(type) !== false).flatMap(
-    (check) => {
-      const text = isComparable(change) || check.needsNoValues ? check.describe(change, type, now) : undefined;
-      return text === undefined
-        ? []
-        : [{ kind: check.kind, causes: [change], text, ...(check.fix && { fix: check.fix }) }];
-    },
-  );
+  return listChecks(type, change.key).flatMap((check) => {
+    const text =
+      isComparable(change) || check.needsNoValues
+        ? check.describe(change, type, now)
+        : describeWorstCase(check, change, type, now);
+    return text === undefined
+      ? []
+      : [{ kind: check.kind, causes: [change], text, ...(check.fix && { fix: check.fix }) }];
+  });
 }
 
 /**

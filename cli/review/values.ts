@@ -94,6 +94,14 @@ export function listSafeValues(inputs: RedactedInputs): InputValuesByPath {
   return Object.fromEntries(values);
 }
 
+/** Returns the value at `path`, which is null if it is unset, and a placeholder if it or one of its parents is hidden. */
+export function readSafeValue(values: InputValuesByPath = {}, path: string): SettingValue {
+  const paths = path.split(".").map((_, index, parts) => parts.slice(0, index + 1).join("."));
+  return paths.some((outer) => values[outer] === HIDDEN_VALUE_PLACEHOLDER)
+    ? HIDDEN_VALUE_PLACEHOLDER
+    : (values[path] ?? null);
+}
+
 /** Checks whether an input path equals `outer` or lies below it. "*" contains every path. */
 export function isInputPathAtOrBelow(path: string, outer: string): boolean {
   return outer === "*" || `${path}.`.startsWith(`${outer}.`) || path.startsWith(`${outer}[`);

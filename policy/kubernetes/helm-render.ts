@@ -31,8 +31,15 @@ export const HELM_CHART_TYPE = "kubernetes:helm.sh/v4:Chart";
 export interface RenderedManifest {
   /** All documents but the CRDs. */
   readonly documents: readonly ResourceValue[];
-  /** The kinds that the CRDs define, as "group/Kind". A part that can't be read is "*". */
-  readonly definedKinds?: readonly string[];
+  readonly crds?: readonly RenderedCrd[];
+}
+
+export interface RenderedCrd {
+  /** The kind that it defines, as "group/Kind". A part that can't be read is "*". */
+  readonly kind: string;
+  readonly metadata: ResourceValue | undefined;
+  /** False if it comes from a chart's folder `crds`. */
+  readonly isTemplate: boolean;
 }
 
 /** The documents that a Helm chart renders, or the reason why it was not rendered. */
@@ -249,8 +256,8 @@ export function renderChart(template: TemplateInputs): RenderedManifest | string
 }
 
 /**
- * Parses the output of `helm template` into documents, or returns the problem. CRDs are not parsed, because their
- * schemas can have megabytes and no policy reads them.
+ * Parses the output of `helm template` into documents, or returns the problem. Of a CRD only the metadata is
+ * parsed, because its schema can have megabytes and no policy reads it.
  */
 function parseManifest(manifest: string): RenderedManifest | string {
   const isCrd = (text: string): boolean => text.match(/^kind:.*/gm)?.join() === "kind: CustomResourceDefinition";
@@ -261,10 +268,17 @@ function parseManifest(manifest: string): RenderedManifest | string {
   const documents = parts.flatMap((part) =>
     ("documents" in part ? part.documents : []).filter(isObjectValue).map(toResourceProperties),
   );
-  const definedKinds = texts
-    .filter(isCrd)
-    .map((text) => `${readCrdField(text, "group")}/${readCrdField(text, "kind")}`);
-  return { documents, definedKinds };
+  let isTemplate = true;
+  const crds = texts.flatMap((text): readonly RenderedCrd[] => {
+    // Helm names a file of the folder `crds` only before its first document.
+    const [, source] = /^---\s+# Source: (.*)/.exec(text) ?? [];
+    if (source !== undefined) isTemplate = /^[^/]+\/(?:charts\/[^/]+\/)*templates\//.test(source);
+    if (!isCrd(text)) return [];
+    const kind = `${readCrdField(text, "group")}/${readCrdField(text, "kind")}`;
+    const head = parseYamlDocuments(/^metadata:.*(?:\r?\n(?:[ #}].*)?)*/m.exec(text)?.[0] ?? "");
+    return [{ kind, metadata: "documents" in head ? getAtPath(head.documents[0], "metadata") : undefined, isTemplate }];
+  });
+  return { documents, crds };
 }
 
 /** Reads `spec.group` or `spec.names.kind` from a CRD's text: the least indented of the nested keys with that name. */

@@ -20,7 +20,7 @@ import {
   UNKNOWN,
 } from "../stack/value";
 import { parseYamlDocuments } from "../stack/yaml-documents";
-import { HELM_CHART_TYPE, HELM_RELEASE_TYPE, renderLocalChart } from "./helm-render";
+import { HELM_CHART_TYPE, HELM_RELEASE_TYPE, type RenderedCrd, renderLocalChart } from "./helm-render";
 import { findReviewedChart } from "./reviewed-charts";
 
 export { HELM_RELEASE_TYPE };
@@ -266,8 +266,8 @@ export interface CollectedKubernetesObjects {
   readonly sources: readonly {
     readonly resource: ResourceView;
     readonly unseen: readonly CheckResult[];
-    /** The kinds that the CRDs of a rendered chart define, as "group/Kind". Those CRDs are not among `objects`. */
-    readonly definedKinds: readonly string[];
+    /** The CRDs of a rendered chart. They are not among `objects`. */
+    readonly crds: readonly RenderedCrd[];
   }[];
 }
 
@@ -290,14 +290,14 @@ export const collectKubernetesObjects = memoizePerStack((stack): CollectedKubern
     sources: read.map(({ resource, found }) => ({
       resource,
       unseen: found.filter((item) => "outcome" in item),
-      definedKinds: found.flatMap((item) => ("definedKinds" in item ? item.definedKinds : [])),
+      crds: found.flatMap((item) => ("crds" in item ? item.crds : [])),
     })),
   };
 });
 
 /** A Kubernetes object, or the undecided result for one that could not be read. */
 type ObjectOrUndecided = KubernetesObject | CheckResult;
-type ResourceContent = ObjectOrUndecided | { readonly definedKinds: readonly string[] };
+type ResourceContent = ObjectOrUndecided | { readonly crds: readonly RenderedCrd[] };
 
 function readResource(stack: StackView, resource: ResourceView, hasChildren: boolean): readonly ResourceContent[] {
   if (resource.type === HELM_RELEASE_TYPE) return findReviewedChart(resource) ? [] : readChart(stack, resource);
@@ -324,7 +324,7 @@ function readChart(stack: StackView, resource: ResourceView): readonly ResourceC
     const advice = `Fix that cause, so that the preview can render the chart. ${suppression} (${formatDocsPath("docs/guides/add-ons.md#your-own-charts")}).`;
     return [{ ...undecided(`the chart was not checked: ${problem} (digest: ${digest})`, advice), digest }];
   }
-  const { documents, definedKinds = [], namespace } = rendered;
+  const { documents, crds = [], namespace } = rendered;
   // With `createNamespace`, Helm creates a missing namespace without labels, a quota or a network policy. That
   // namespace is added to the objects, so that the policies check it too.
   const createsNamespace =
@@ -336,7 +336,7 @@ function readChart(stack: StackView, resource: ResourceView): readonly ResourceC
     .map((item) =>
       typeof item === "string" ? toObjectOrUndecided("a document", item) : adoptObject(stack, item, namespace),
     );
-  return [...objects, { definedKinds }];
+  return [...objects, { crds }];
 }
 
 /**

@@ -70,7 +70,7 @@ export function readProvisions(stack: StackView, objects: readonly KubernetesObj
     .flatMap(([kind, names]) => (kind.endsWith("Class") ? names.map((name) => ({ kind, name })) : []));
   const kinds = [
     ...listAddOnGroups(stack).map((group) => `${group}/*`),
-    ...sources.flatMap(({ definedKinds }) => definedKinds),
+    ...sources.flatMap(({ crds }) => crds.map(({ kind }) => kind)),
     ...own.flatMap(listDefinedKinds),
   ];
   return {

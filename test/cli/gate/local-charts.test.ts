@@ -5,6 +5,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../../../cli/offline/deployment";
 import type { GateReport } from "../../../cli/review/report";
 import { HELM_CHART_TYPE, HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
 import type { FixtureProperties } from "../../support/policy/fixture";
@@ -101,4 +103,145 @@ it("sees no change if only the baseline lacks the chart's version", () => {
   const older = JSON.stringify(now).replace('"version":"0.1.0",', "");
   expect(older).not.toContain("0.1.0");
   expect(renderComment(JSON.parse(older), now)).toContain("0 added, 0 changed, 0 removed");
+});
+
+const LOSS = "; up may delete data";
+const toSecret = (value: unknown): FixtureProperties => ({ [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE, value });
+const WITH_SECRET = { values: { license: toSecret("hunter22") } };
+const readHeadline = (before: object, now: GateReport): string => renderComment(before, now).split("\n")[0] ?? "";
+
+/** Returns the report on a chart that renders `manifest`, and that has a version of its own. */
+function reportManifest(manifest: string, ...rest: Parameters<typeof report>): GateReport {
+  writeOwnChart(chart, { ...FIRST_CHART, version: `1.0.${crc32(manifest)}` });
+  writeFileSync(join(chart, "templates", "all.yaml"), manifest);
+  return report(...rest);
+}
+
+/** Removes what release 0.9.0 didn't store from a report: the CRDs, and the values of a chart with a secret. */
+function toReportOfRelease9(current: GateReport): object {
+  const guards = { apiVersion: "(hidden)", kind: "(hidden)", metadata: "(hidden)", spec: "(hidden)" };
+  const omit = (key: string, value: object): unknown => {
+    if (key === "crds") return undefined;
+    return key === "lifecycle" && !("fields" in value) ? { ...value, guards } : value;
+  };
+  return JSON.parse(JSON.stringify(current, omit));
+}
+
+describe("a chart with a secret", () => {
+  const toObject = (type: string, spec: object): string => {
+    const [apiVersion, kind] = type.split(" ");
+    return JSON.stringify({ apiVersion, kind, metadata: { name: "db" }, spec });
+  };
+  const toStatefulSet = (replicas: number, policy: object = {}, image = "db:1"): string =>
+    toObject("apps/v1 StatefulSet", {
+      replicas,
+      persistentVolumeClaimRetentionPolicy: policy,
+      template: { spec: { containers: [{ name: "db", image }] } },
+      volumeClaimTemplates: [{ metadata: { name: "data" } }],
+    });
+  const toPrometheus = (retention: string): string => toObject("monitoring.coreos.com/v1 Prometheus", { retention });
+  const toDeployment = (app: string): string => toObject("apps/v1 Deployment", { selector: { matchLabels: { app } } });
+  const DELETING = { whenScaled: "Delete", whenDeleted: "Delete" };
+
+  describe.each([HELM_RELEASE_TYPE, HELM_CHART_TYPE])("as a %s", (type) => {
+    it.each([
+      ["fewer replicas whose PVCs are deleted", toStatefulSet(3, DELETING), toStatefulSet(0, DELETING), true],
+      ["more replicas", toStatefulSet(3, DELETING), toStatefulSet(4, DELETING), false],
+      ["fewer replicas whose PVCs stay", toStatefulSet(3), toStatefulSet(1), false],
+      ["a new image", toStatefulSet(3, DELETING), toStatefulSet(3, DELETING, "db:2"), false],
+      ["a policy that deletes PVCs", toStatefulSet(3), toStatefulSet(3, DELETING), true],
+      ["a removed StatefulSet whose PVCs are deleted", toStatefulSet(3, DELETING), "", true],
+      ["a removed StatefulSet whose PVCs stay", toStatefulSet(3), "", false],
+      ["a shorter retention", toPrometheus("30d"), toPrometheus("7d"), true],
+      ["a longer retention", toPrometheus("30d"), toPrometheus("90d"), false],
+      ["a new selector", toDeployment("a"), toDeployment("b"), false],
+    ])("has the same headline as without it for %s", (_, before, after, losesData) => {
+      const compare = (old: FixtureProperties, current: FixtureProperties): string =>
+        readHeadline(reportManifest(before, old, {}, type), reportManifest(after, current, {}, type));
+      const plain = compare({}, {});
+      expect(plain.includes(LOSS)).toBe(losesData);
+      expect([compare(WITH_SECRET, WITH_SECRET), compare({}, WITH_SECRET)]).toEqual([plain, plain]);
+    });
+  });
+
+  it.each([
+    ["a string", { pin: toSecret("4711") }],
+    ["a number", { pin: toSecret(4711) }],
+    ["all values", toSecret({ db: { pin: 4711 } })],
+  ])("stores no checked value that is the secret in %s, and assumes the worst", (_, values) => {
+    const now = reportManifest(toStatefulSet(4711, DELETING, "db:NDcxMQ"), { values });
+    expect(JSON.stringify(now)).not.toMatch(/\b4711\b|NDcxMQ/);
+    expect(readHeadline(reportManifest(toStatefulSet(3, DELETING), { values }), now)).toContain(LOSS);
+  });
+
+  it("is compared if only its objects show an edit, as when its values have a generated password", () => {
+    const before = reportManifest(toPrometheus("30d"), WITH_SECRET);
+    const digested = { ...before, lifecycles: { [Object.keys(before.charts ?? {}).join()]: { secretInputs: {} } } };
+    const rendering = (retention: string): GateReport => {
+      const { charts = {} } = reportManifest(toPrometheus(retention), WITH_SECRET);
+      const entries = Object.entries(charts).map(([urn, { objects }]) => [urn, { ...before.charts?.[urn], objects }]);
+      return { ...digested, charts: Object.fromEntries(entries) };
+    };
+    expect(readHeadline(digested, rendering("7d"))).toContain(LOSS);
+    expect(renderComment(digested, rendering("30d"))).toContain("0 added, 0 changed, 0 removed");
+  });
+
+  it("gets no false change and no false all-clear from a baseline of 0.9.0", () => {
+    const compare = (before: string, after: string): string =>
+      renderComment(toReportOfRelease9(reportManifest(before, WITH_SECRET)), reportManifest(after, WITH_SECRET));
+    expect(compare(toStatefulSet(3, DELETING), toStatefulSet(0, DELETING))).toContain(LOSS);
+    expect(compare(toStatefulSet(3, DELETING), toStatefulSet(3, DELETING))).toContain("0 added, 0 changed, 0 removed");
+    const retaining = { whenScaled: "Retain" };
+    expect(compare(toStatefulSet(3, retaining), toStatefulSet(3, retaining, "db:2"))).not.toMatch(/delete|replicas/);
+  });
+});
+
+describe("a chart's CRD", () => {
+  const toCrd = (source: string, annotations = "{}"): string => `---
+# Source: shop/${source}
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations: ${annotations}
+  name: databases.example.com
+spec:
+  group: example.com
+  names:
+    kind: Database
+`;
+  const TEMPLATE = toCrd("templates/crds/database.yaml");
+  const IN_FOLDER = toCrd("charts/operator/crds/database.yaml");
+  const KEPT = toCrd("templates/crd.yaml", "{ helm.sh/resource-policy: keep }");
+  const DELETED = "every object of these kinds: example.com/Database";
+
+  it.each([
+    ["is no longer rendered", HELM_RELEASE_TYPE, TEMPLATE, "", true],
+    ["moves to the folder crds", HELM_RELEASE_TYPE, TEMPLATE, IN_FOLDER, true],
+    ["leaves the folder crds of a Chart", HELM_CHART_TYPE, IN_FOLDER, "", true],
+    ["leaves the folder crds of a Release", HELM_RELEASE_TYPE, IN_FOLDER, "", false],
+    ["is kept", HELM_RELEASE_TYPE, KEPT, "", false],
+    ["gets the annotation that keeps it", HELM_RELEASE_TYPE, TEMPLATE, KEPT, false],
+    ["was a hook", HELM_RELEASE_TYPE, toCrd("templates/crd.yaml", "{ helm.sh/hook: pre-install }"), "", false],
+    ["is new", HELM_RELEASE_TYPE, "", TEMPLATE, false],
+  ])("that %s in a %s", (_, type, before, after, isDeleted) => {
+    const comment = renderComment(reportManifest(before, {}, {}, type), reportManifest(after, {}, {}, type));
+    expect([comment.includes(LOSS), comment.includes(DELETED)]).toEqual([isDeleted, isDeleted]);
+  });
+
+  it("goes with its release, unless that is retained or renamed with an alias", () => {
+    const before = reportManifest(TEMPLATE, { name: "shop" });
+    const rename = (options: object): GateReport => {
+      const inputs = { chart, name: "shop", namespace: "shop" };
+      return reportOf([CLUSTER_PROVIDER, createClusterResource(HELM_RELEASE_TYPE, "store", inputs, options)]);
+    };
+    expect(renderComment(before, rename({}))).toContain(DELETED);
+    expect(renderComment(before, rename({ aliases: Object.keys(before.charts ?? {}) }))).not.toContain(LOSS);
+    expect(renderComment(report({}, { retainOnDelete: true }), reportOf([CLUSTER_PROVIDER]))).not.toContain(LOSS);
+  });
+
+  it("is unknown in a baseline of 0.9.0, which matters only if the chart changes", () => {
+    const before = toReportOfRelease9(reportManifest(TEMPLATE));
+    expect(renderComment(before, reportManifest(TEMPLATE))).not.toContain("CRDs");
+    expect(renderComment(before, reportManifest(""))).toMatch(/Not evaluated.*\n.*CRDs of shop/);
+  });
 });

@@ -3,7 +3,7 @@
  * with Pulumi's engine and Kubernetes provider. There are no nodes, so no pod runs. The tests build on each other.
  */
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
@@ -159,4 +159,44 @@ it("after those rollbacks, a refresh and up change nothing, and the next version
   writeCharts({ ...FIRST_CHART, version: "0.1.2" });
   up();
   expect(await readDeployed("kube-system")).toEqual({ image: FIRST_CHART.image, hasBinding: true, hook: "5" });
+});
+
+it("an upgrade deletes the objects of a CRD that the gate names, but not those of a kept CRD or of the folder crds", async () => {
+  const toCrd = (kind: string, annotations = "{}"): string => `---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: ${kind.toLowerCase()}s.example.com, annotations: ${annotations} }
+spec:
+  group: example.com
+  scope: Cluster
+  names:
+    kind: ${kind}
+    plural: ${kind.toLowerCase()}s
+  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]
+`;
+  const chart = join(folder, "operator");
+  const deploy = (version: string, templates: string, crds: string): GateReport => {
+    writeOwnChart(chart, { ...FIRST_CHART, version, hasBinding: false }, "operator");
+    writeFileSync(join(chart, "templates", "crds.yaml"), templates);
+    mkdirSync(join(chart, "crds"));
+    if (crds !== "") writeFileSync(join(chart, "crds", "all.yaml"), crds);
+    run("helm upgrade --install operator ./operator --namespace default");
+    return reportOf([CLUSTER_PROVIDER, createClusterResource(HELM_RELEASE_TYPE, "operator", { chart })]);
+  };
+  const kinds = ["Database", "Cache", "Queue", "Topic"];
+  const toPath = (kind: string): string => `/apis/example.com/v1/${kind.toLowerCase()}s`;
+  const readStatuses = (): Promise<number[]> =>
+    Promise.all(kinds.map(async (kind) => (await server.send("GET", `${toPath(kind)}/a`)).status));
+  const templates = toCrd("Database") + toCrd("Cache", "{ helm.sh/resource-policy: keep }");
+  const before = deploy("1.0.0", templates, toCrd("Queue") + toCrd("Topic"));
+  run("kubectl wait --for=condition=Established crd --all");
+  for (const kind of kinds) {
+    await server.send("POST", toPath(kind), { apiVersion: "example.com/v1", kind, metadata: { name: "a" } });
+  }
+  expect(await readStatuses()).toEqual([200, 200, 200, 200]);
+
+  const comment = renderComment(before, deploy("2.0.0", "", ""));
+  run("kubectl wait --for=delete crd/databases.example.com");
+  expect(await readStatuses()).toEqual([404, 200, 200, 200]);
+  expect(comment).toMatch(/up may delete data[\s\S]*these kinds: example.com\/Database\. /);
 });

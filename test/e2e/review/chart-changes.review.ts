@@ -46,6 +46,13 @@ it("a renamed PVC is deleted, unless Helm keeps it", () => {
   expect(comment(kept, now)).toContain("the data stays");
 });
 
+it("fewer replicas delete PVCs, also in a chart with a secret", () => {
+  const template = `${WEB.replace("Deployment", "StatefulSet").slice(0, -1)}, persistentVolumeClaimRetentionPolicy: { whenScaled: Delete } }`;
+  const scale = (n: number) => render(template, { values: { ...SECRET_VALUES.values, n } });
+  expect(comment(scale(3), scale(0))).toMatch(/up may delete data[\s\S]*the PVCs of the removed pods are deleted/);
+  expect(comment(scale(3), scale(4))).not.toContain("delete");
+});
+
 it("an immutable field fails the upgrade", () => {
   const using = (name: string) => render(createPvcYaml("name: a", `storageClassName: ${name}`));
   expect(comment(using("a"), using("b"))).toContain("a → b): immutable, and Helm doesn't replace objects, so up fails");

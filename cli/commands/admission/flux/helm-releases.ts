@@ -81,7 +81,7 @@ export function renderHelmRelease(document: ManifestDocument, context: HelmRelea
     if (typeof changed === "string") return unrendered(`for its postRenderers, ${changed}`);
     objects = [...changed];
   }
-  const crds = (rendered.definedKinds ?? []).map(describeCrd);
+  const crds = (rendered.crds ?? []).map(({ kind }) => describeCrd(kind));
   return {
     objects: [
       ...crds,
