@@ -13,7 +13,7 @@ import { listReleasedSampleArguments, locateReleasedSample } from "../test/suppo
 import { benchmarkAmiUpload } from "./bench/ami";
 import { benchmarkApplicationPreviews } from "./bench/applications";
 import { benchmarkBackups } from "./bench/backups";
-import { measureEngineTimes, renderEngineBenchmarkReport } from "./bench/engine";
+import { benchmarkEngine } from "./bench/engine";
 import { benchmarkGate } from "./bench/gate";
 import { benchmarkLargeInputs } from "./bench/large-inputs";
 import { buildLargeStackFile } from "./bench/large-stack";
@@ -58,7 +58,7 @@ export async function runBenchmarks(options: { readonly runs: string; readonly o
     gate: () => benchmarkGate(runs),
     reachability: async () => benchmarkReachability(runs),
     backups: benchmarkBackups,
-    engine: async () => renderEngineBenchmarkReport(await measureEngineTimes(runs)),
+    engine: () => benchmarkEngine(runs),
     state: benchmarkStateUploads,
     ami: benchmarkAmiUpload,
     rollout: benchmarkRollout,

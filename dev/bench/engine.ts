@@ -1,108 +1,86 @@
-/** Times previews on Pulumi's real engine and offline previews in turn, with the same program and policy pack. */
-import { existsSync, mkdtempSync, readFileSync } from "node:fs";
+/** Times previews of the project that `init` writes, with the installed package, on Pulumi's real engine and offline. */
+import { execFileSync } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, showProgressLine } from "../../cli/lib/terminal";
-import { type EngineRun, EngineStack, engineFailure } from "../../test/rigs/engine/engine-stack";
+import { readStackFile } from "../../config/read/stack-file";
+import { EngineStack, engineFailure } from "../../test/rigs/engine/engine-stack";
+import { COMMANDS } from "../../test/rigs/engine/project";
 import { findPulumi } from "../../test/rigs/engine/pulumi-command";
-import { listReleasedSampleArguments, readReleasedSample } from "../../test/support/stack/released-samples";
-import { computeMinMedianMax, timeNodeProcess } from "./process-run";
+import { installPackage, START } from "./installed-package";
+import { timeNodeProcess } from "./process-run";
 import { renderTimingTable } from "./timing-table";
 
-const ENVIRONMENTS = ["staging", "prod"] as const;
+const INIT = "init dev --account 111122223333 --region eu-central-1 --offline --yes".split(" ");
 const USAGE_HOOK = join(PALISADE_ROOT, "dev", "bench", "program-usage.cjs");
+/** The variables of each kind of preview. Pulumi's ts-node checks types only in files that its cache lacks. */
+const PREVIEWS = {
+  "pulumi preview": {},
+  "pulumi preview, first run": { TS_NODE_CACHE: "false" },
+  "pulumi preview, PALISADE_DEBUG": { PALISADE_DEBUG: "1" },
+} as const;
 
-/** The measured times of the engine benchmark, in milliseconds. */
-export interface EngineBenchmarkTimes {
-  readonly version: string;
-  readonly previews: readonly {
-    readonly environment: string;
-    /** The times of the offline preview's whole process, from start to exit. */
-    readonly offline: readonly number[];
-    /** The times of the engine's preview alone, without Palisade's code around it. */
-    readonly engine: readonly number[];
-    /** The Pulumi program's share of each engine preview, without the time that it waits for the engine or a plugin. */
-    readonly own: readonly number[];
-    readonly processor: readonly number[];
-  }[];
-  /** The times of the first `up` of staging, and of the preview after it. */
-  readonly lifecycle: readonly number[];
+export async function benchmarkEngine(runs: number): Promise<string> {
+  if (!existsSync(join(PALISADE_ROOT, ".palisade", "tools", "pulumi")))
+    return "\nEngine: the Pulumi CLI is not built; npm run test:engine builds it.\n";
+  const pulumi = await findPulumi("tools");
+  const folder = mkdtempSync(join(tmpdir(), "palisade-bench-engine-"));
+  try {
+    const project = installPackage(folder);
+    execFileSync(process.execPath, [START, ...INIT], { cwd: project, stdio: "pipe" });
+    const stack = await EngineStack.create(mkdtempSync(join(folder, "stack-")), pulumi, readStackFile(project, "dev"));
+    const rows = await measurePreviews(stack, project, runs).finally(() => stack.remove());
+    const title = `Pulumi ${pulumi.version}, with the policy pack and simulated providers (ms)`;
+    return `${formatHeading(title)}\n${renderTimingTable([...rows])}\nCPU: the CPU time of the program's process.\n`;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
 }
 
-/** Runs the engine benchmark. Returns undefined if the Pulumi CLI isn't built (`npm run test:engine` builds it). */
-export async function measureEngineTimes(runs: number): Promise<EngineBenchmarkTimes | undefined> {
-  if (!existsSync(join(PALISADE_ROOT, ".palisade", "tools", "pulumi"))) return undefined;
-  const pulumi = await findPulumi("tools");
-  const previews: EngineBenchmarkTimes["previews"][number][] = [];
-  let lifecycle: readonly number[] = [];
-  for (const environment of ENVIRONMENTS) {
-    const folder = mkdtempSync(join(tmpdir(), "palisade-bench-engine-"));
-    const stack = await EngineStack.create(folder, pulumi, readReleasedSample(environment));
-    try {
-      const usage = join(folder, "usage.jsonl");
-      const variables = { NODE_OPTIONS: `--require ${USAGE_HOOK}`, PALISADE_BENCH_USAGE: usage };
-      const offline: number[] = [];
-      const engine: number[] = [];
-      for (let round = 0; round <= runs; round++) {
-        showProgressLine(`${environment} on the engine, round ${round} of ${runs} ...`);
-        const ours = await timeNodeProcess([
-          join(PALISADE_ROOT, "cli", "start.mjs"),
-          "preview",
-          ...listReleasedSampleArguments(environment),
-          "--json",
-        ]);
-        const theirs = requireDuration(await stack.preview({ variables }));
-        // The first round only fills caches, and isn't counted.
-        if (round === 0) continue;
-        offline.push(ours.milliseconds);
-        engine.push(theirs);
-      }
-      const used = readFileSync(usage, "utf8").trim().split("\n").slice(1).map(parseUsage);
-      previews.push({
-        environment,
-        offline,
-        engine,
-        own: used.map(({ own }) => own),
-        processor: used.map(({ processor }) => processor),
-      });
-      if (environment === "staging") {
-        showProgressLine("lifecycle test of staging: up, no change ...");
-        lifecycle = [requireDuration(await stack.up()), requireDuration(await stack.preview())];
-      }
-    } finally {
-      stack.remove();
+async function measurePreviews(stack: EngineStack, project: string, runs: number): Promise<Map<string, number[]>> {
+  const rows = new Map<string, number[]>();
+  const add = (title: string, value: number): unknown => rows.set(title, [...(rows.get(title) ?? []), value]);
+  // The first run of each kind only fills caches, and isn't counted.
+  for (let round = 0; round <= runs; round++) {
+    const { milliseconds } = await timeNodeProcess([START, "preview", "dev", "--json"], {}, project);
+    if (round > 0) add("palisade preview, offline", milliseconds);
+  }
+  replaceProgram(stack, project);
+  const usage = join(stack.folder, "usage");
+  const preview = async (own: Readonly<Record<string, string>>): Promise<number> => {
+    const variables = { ...own, NODE_OPTIONS: `--require ${USAGE_HOOK}`, PALISADE_BENCH_USAGE: usage };
+    const run = await stack.preview({ policiesOf: project, variables });
+    if (!run.succeeded) throw engineFailure(run);
+    return run.milliseconds;
+  };
+  await preview({});
+  for (let round = 1; round <= runs; round++) {
+    for (const [title, variables] of Object.entries(PREVIEWS)) {
+      showProgressLine(`round ${round} of ${runs}: ${title} ...`);
+      add(title, await preview(variables));
+      add(`${title}: CPU`, Number(readFileSync(usage, "utf8")));
     }
   }
-  return { version: pulumi.version, previews, lifecycle };
+  return rows;
 }
 
-function requireDuration(run: EngineRun): number {
-  if (!run.succeeded) throw engineFailure(run);
-  return run.milliseconds;
-}
-
-function parseUsage(line: string): { readonly own: number; readonly processor: number } {
-  return JSON.parse(line) as { own: number; processor: number };
-}
-
-export function renderEngineBenchmarkReport(times: EngineBenchmarkTimes | undefined): string {
-  if (times === undefined) return "\nEngine: the Pulumi CLI is not built; npm run test:engine builds it.\n";
-  const rows = times.previews.flatMap(({ environment, offline, engine, own, processor }) => [
-    [`${environment}, offline, whole process`, offline] as const,
-    [`${environment}, the engine's preview`, engine] as const,
-    ["  of that, the program itself", own] as const,
-    ["  and its processor time", processor] as const,
-  ]);
-  const ratios = times.previews.map(({ environment, offline, engine }) => {
-    const ratio = computeMinMedianMax(engine).median / computeMinMedianMax(offline).median;
-    return `${environment}: offline ${ratio.toFixed(1)} times faster, by the medians.`;
-  });
-  const [up = 0, again = 0] = times.lifecycle;
-  return `${[
-    formatHeading(`Pulumi ${times.version}, with the policy pack and simulated providers (ms)`),
-    renderTimingTable(rows),
-    ...ratios,
-    `Rehearsal of staging: up ${(up / 1000).toFixed(1)} s, no change ${(again / 1000).toFixed(1)} s.`,
-  ].join("\n")}\n`;
+/** Replaces the rig's copy of the checkout, and its faster runtime. The package's commands no longer work afterwards. */
+function replaceProgram(stack: EngineStack, project: string): void {
+  const target = join(stack.folder, "project");
+  for (const name of readdirSync(target).filter((entry) => !["Pulumi.dev.yaml", ".palisade"].includes(entry)))
+    rmSync(join(target, name), { recursive: true });
+  for (const name of ["Pulumi.yaml", "index.ts", "package.json"]) cpSync(join(project, name), join(target, name));
+  symlinkSync(join(project, "node_modules"), join(target, "node_modules"));
+  writeFileSync(join(project, START), COMMANDS);
 }

@@ -4,18 +4,18 @@
  */
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, showProgressLine } from "../../cli/lib/terminal";
 import { locateReleasedSample } from "../../test/support/stack/released-samples";
 import { ensureCheckovInstalled, runCheckov, timeFirstCheckovRun, writeCheckovInput } from "./checkov";
+import { installPackage, START } from "./installed-package";
 import { computeMinMedianMax, timeNodeProcess } from "./process-run";
 import { recordStagingState } from "./recorded-staging";
 import { renderTimingTable } from "./timing-table";
 
-const START = join("node_modules", "palisade", "dist", "cli", "start.mjs");
 /** The goal for the gate's time with a baseline, divided by a preview's. */
 const MAX_OVERHEAD = 1.2;
 
@@ -57,18 +57,11 @@ export async function benchmarkGate(runs: number): Promise<string> {
  * because a pull request's workflow runs the package, not a checkout.
  */
 function installProject(folder: string): string {
-  showProgressLine("packing and installing the package, about a minute ...");
-  const project = join(folder, "project");
-  const npm = (cwd: string, ...args: readonly string[]): string =>
-    execFileSync("npm", [...args, "--silent"], { cwd, encoding: "utf8" }).trim();
-  mkdirSync(project);
-  writeFileSync(join(project, "package.json"), "{}");
-  writeFileSync(join(project, ".npmrc"), "yes=false\n");
+  const project = installPackage(folder);
   for (const file of ["index.ts", "Pulumi.yaml"])
     cpSync(join(PALISADE_ROOT, "examples", "minimal", file), join(project, file));
   cpSync(locateReleasedSample("staging"), join(project, "Pulumi.staging.yaml"));
   cpSync(join(PALISADE_ROOT, "policy/config"), join(project, "policy/config"), { recursive: true });
-  npm(project, "install", "--ignore-scripts", join(folder, npm(PALISADE_ROOT, "pack", "--pack-destination", folder)));
   writeFileSync(join(project, ".gitignore"), "node_modules\n.palisade\n");
   const settings = ["user.name=bench", "user.email=bench@example.com", "commit.gpgSign=false"];
   for (const args of [["init"], ["add", "."], ["commit", "--no-verify", "--message", "Base"]])

@@ -24,7 +24,8 @@ const PROGRAM = [
 
 /**
  * A rehearsal runs the program dozens of times. Our loader compiles a file once, and Pulumi's own compiler at every run.
- * The SDK takes a stack trace for each promise, which is half of the program's time. PALISADE_DEBUG=1 keeps them.
+ * The SDK takes a stack trace for each promise, which no test needs. PALISADE_DEBUG=1 keeps them. The benchmark has the
+ * runtime that `init` writes.
  */
 const TRACES = process.env["PALISADE_DEBUG"] === "1" ? "" : "--stack-trace-limit=0 ";
 export const RUNTIME = {
@@ -33,7 +34,7 @@ export const RUNTIME = {
 };
 
 /** Replaces the commands that the program runs. There is no Kubernetes API to reach, and the simulated Kubernetes provider needs none. */
-const COMMANDS = 'if (!["cluster-access", "charts"].includes(process.argv[2])) process.exit(2);\n';
+export const COMMANDS = 'if (!["cluster-access", "charts"].includes(process.argv[2])) process.exit(2);\n';
 
 /** A change of one source file. `find` must occur exactly once. */
 export interface SourceEdit {
