@@ -4,18 +4,7 @@ import { GATEWAY_TARGET_GROUP_SETTINGS } from "../../model/applications";
 import type { LoadBalancerPlan, TargetGroupPlan } from "../../model/network/load-balancers";
 import { Component, tagged } from "../component";
 import type { BaseInfrastructure } from "../foundation";
-
-/** What a program needs to create the load balancer of an entry of `network.loadBalancers`. */
-export interface DeclaredLoadBalancer {
-  /** ID of the security group. The nodes admit only a load balancer that has it. */
-  readonly securityGroupId: pulumi.Output<string>;
-  /** IDs of the entry's subnets, one in each zone. */
-  readonly subnetIds: pulumi.Output<string>[];
-  /** Whether the load balancer must be internal, because the entry has `subnets: endpoints`. */
-  readonly internal: boolean;
-  /** ARNs of the target groups, by node port. The nodes of the entry's pool register in them. */
-  readonly targetGroupArns: Readonly<Record<number, pulumi.Output<string>>>;
-}
+import type { DeclaredLoadBalancer } from "./load-balancer-outputs";
 
 /**
  * The target groups of all entries of `network.loadBalancers`. A group's Pulumi name leaves out its entry's name, so

@@ -1,4 +1,7 @@
 /** A team's database on the real engine: the pack stops a public one, and names what it did not evaluate. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { renderProjectFiles } from "../../../cli/commands/init/template";
 import { computeDigest } from "../../../policy/kubernetes/helm-digest";
 import { onEngine, removeStacks } from "./engine-run";
 
@@ -41,4 +44,34 @@ test("a chart's digest has its plain strings only, and an add-on's object can't 
   ]);
   expect(printed).toContain(`(digest: ${digest})`);
   expect(printed).toContain("must not change ConfigMap kube-system/cilium-config");
+});
+
+/** Pulumi's compiler gets only this file, and the checkout's loader the rest. Each line with a comment throws. */
+const THROWING = `import * as pulumi from "@pulumi/pulumi";
+
+require("./cli/loader.cjs");
+const { ApplicationNamespace, deploy } = require("./program/deploy");
+
+function addResourceToVpc({ type }: pulumi.ResourceTransformationArgs): undefined {
+  if (type === "aws:ec2/vpc:Vpc") new pulumi.ComponentResource("shop:index:Site", ""); // In a transformation
+  return undefined;
+}
+
+export = async () => {
+  pulumi.runtime.registerStackTransformation(addResourceToVpc);
+  await deploy().catch((error: unknown) => void Promise.reject(error));
+  void (async () => JSON.parse("null").key)(); // In the program
+  void (async () => new (require("@pulumi/aws/sqs/queue").Queue)(""))(); // In Pulumi
+  void (async () => new ApplicationNamespace("shop", {}))(); // In Palisade
+};
+`;
+
+test("with the runtime of init, an exception names the program's line, wherever it is thrown", async () => {
+  const { stack } = await onEngine("staging");
+  const files = { "Pulumi.yaml": renderProjectFiles("")["Pulumi.yaml"] ?? "", "index.ts": THROWING };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(stack.folder, "project", name), text);
+  const { printed } = await stack.preview({ policies: false, variables: { PULUMI_NODEJS_TRANSPILE_ONLY: "true" } });
+  const lines = THROWING.split("\n").flatMap((line, index) => (line.includes("// In") ? [index + 1] : []));
+  expect(lines).toHaveLength(4);
+  for (const line of lines) expect(printed).toContain(`project/index.ts:${line}:`);
 });

@@ -33,8 +33,8 @@ describe.each([
     writeProgram(stack, DEPLOY);
     stack.edit({
       file: "program/deploy.ts",
-      find: "{ providers: { aws: provider },",
-      replace: '{ parent: new pulumi.ComponentResource("shop:index:Cluster", "shop"), providers: { aws: provider },',
+      find: "providers: { aws: provider },",
+      replace: 'parent: new pulumi.ComponentResource("shop:index:Cluster", "shop"), providers: { aws: provider },',
     });
     await expectKeptKeys(stack, STOP);
   });
