@@ -33,6 +33,7 @@ import {
 import { hasResourceOptionPrefix, listKeysWithDifferentValues } from "./resource-changes";
 import { type ChangeEffectOnResource, findChangeEffectsOnResources } from "./resource-effects";
 import { addRouteNotes, findGatewayNameChanges } from "./route-clients";
+import { findUpFailureEffects, type ReportedUpFailures } from "./up-failures";
 
 /** Describes what deploying a change would do to a running environment. */
 export interface ChangeImpact {
@@ -103,7 +104,7 @@ export interface ChangeImpact {
 }
 
 /** The fields of a gate report, current or baseline, that are needed to assess the impact of a change. */
-export interface GateReportForComparison extends GateReportResourceData {
+export interface GateReportForComparison extends GateReportResourceData, ReportedUpFailures {
   readonly configuration?: ConfigSnapshot | undefined;
   readonly encryption?: Readonly<Record<string, string>> | undefined;
   readonly esc?: string | undefined;
@@ -166,6 +167,7 @@ export function assessChangeImpact(
     ...findGatewayNameChanges(changedKeys, now.configuration?.settings),
     ...namePatchedFields(keyEffects ?? [], comparison),
     ...(renamed.length > 0 ? [] : findPlannedAccessChanges(comparison, changedKeys)),
+    ...(renamed.length > 0 ? [] : findUpFailureEffects(comparison)),
     ...compareReleases(now, before),
     ...findAddOnInstallations(comparison),
     ...findAddOnRestarts(comparison),

@@ -40,7 +40,8 @@ export async function createDeployPolicyBuilder({
   const { deployment } = await previewProgramWithUnknownIds(stackFile);
   const resources = deployment.deployment.resources.filter(({ custom }) => custom);
   const types = resources.map(({ type }) => type).filter((type) => type in IAM_ACTIONS_BY_RESOURCE_TYPE);
-  for (const warning of describeMissingDeployPermissions(config, deployment)) printNotice(`Warning: ${warning}`);
+  const warnings = describeMissingDeployPermissions(config, deployment).map(({ warning }) => warning);
+  for (const warning of new Set(warnings)) printNotice(`Warning: ${warning}`);
   if (deployment.reads !== undefined) {
     printNotice(
       `Not evaluated: whether the deploy role may read ${deployment.reads.join(", ")} (${formatDocsPath("docs/guides/pulumi.md")}).`,

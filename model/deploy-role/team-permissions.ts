@@ -12,7 +12,7 @@ import type { NamedIamPolicy } from "./boundary";
 
 const LOAD_BALANCER_TYPE = "aws:lb/loadBalancer:LoadBalancer";
 
-type Permissions = NonNullable<StackConfig["account"]["deployPermissions"]>;
+export type Permissions = NonNullable<StackConfig["account"]["deployPermissions"]>;
 
 /** Converts permission entries of the stack file to IAM Allow statements. */
 export function toAllowStatements(permissions: Permissions): readonly Omit<IamPolicyStatement, "Sid">[] {
@@ -75,6 +75,27 @@ const IAM_PREFIXES_BY_MODULE: Readonly<Record<string, readonly string[]>> = {
   vpc: ["ec2"],
 };
 
+/** The other modules whose names aren't IAM service prefixes, even apart from hyphens. */
+const MODULES_WITH_UNKNOWN_PREFIX = `
+  appautoscaling applicationloadbalancing bcmdata bedrockfoundation bedrockmodel cfg chimesdkmediapipelines cloudcontrol
+  cloudhsmv2 costexplorer customerprofiles directoryservice ec2clientvpn elasticsearch elb emr keyspaces
+  kinesisanalyticsv2 lambdamicrovms location macie mailmanager mskconnect mwaa opensearchingest pinpoint
+  resourcegroupstaggingapi route53recoverycontrol s3control serverlessrepository ssoadmin timestreamquery timestreamwrite
+  vpn`.split(/\s+/);
+
+/** Lists the IAM service prefixes that an AWS type may have, without hyphens. The list is empty if they aren't known. */
+export function listServicePrefixes(type: string): readonly string[] {
+  const [, module = ""] = /^aws:([^/:]+)/.exec(type) ?? [];
+  if (MODULES_WITH_UNKNOWN_PREFIX.includes(module)) return [];
+  const known = AWS_SERVICES.find(({ types }) => type in types);
+  return (known ? [known.prefix] : (IAM_PREFIXES_BY_MODULE[module] ?? [module])).map(toServicePrefix);
+}
+
+/** Returns an action's service prefix without hyphens, which the names of Pulumi's modules lack. */
+export function toServicePrefix(action: string): string {
+  return action.replace(/:.*|-/g, "");
+}
+
 /** Returns whether a resource is part of the cluster, or of another component of Palisade such as a `PodRole`. */
 export function isInPalisadeComponent(urn: string): boolean {
   return listTypesInUrn(urn).some((type) => type.startsWith("palisade:"));
@@ -102,16 +123,14 @@ export function findTypesWithoutDeployPermission(
         inputs?.["loadBalancerType"] === "network" && String(inputs["name"]).startsWith(getPhysicalName(config, "")),
     );
   const services = new Set(
-    (config.account.deployPermissions ?? []).flatMap(({ actions }) => actions.map((action) => action.split(":")[0])),
+    (config.account.deployPermissions ?? []).flatMap(({ actions }) => actions.map(toServicePrefix)),
   );
   const uncovered = resources.filter(({ type, urn }) => {
-    const [, module] = /^aws:([^/:]+)/.exec(type) ?? [];
     const known = AWS_SERVICES.find(({ types }) => type in types);
-    if (module === undefined || (known !== undefined && isInPalisadeComponent(urn))) return false;
+    if (!type.startsWith("aws:") || (known !== undefined && isInPalisadeComponent(urn))) return false;
     if (known?.prefix === "ec2" || type === "aws:kms/key:Key") return false;
     if (hasOnlyCoveredBalancers && [LOAD_BALANCER_TYPE, "aws:lb/listener:Listener"].includes(type)) return false;
-    const iamPrefixes = known ? [known.prefix] : (IAM_PREFIXES_BY_MODULE[module] ?? [module]);
-    return !iamPrefixes.some((prefix) => services.has(prefix));
+    return !listServicePrefixes(type).some((prefix) => services.has(prefix));
   });
   return [...new Set(uncovered.map(({ type }) => type))].sort();
 }

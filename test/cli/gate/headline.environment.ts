@@ -1,7 +1,9 @@
 /** The headline says that `up` will or may fail, whatever the source of the warning, and routine edits stay quiet. */
+import { parse } from "yaml";
 import { extractMachineConfigs } from "../../../cli/evaluate/program";
 import { renderCombinedReport } from "../../../cli/review/combined-formats";
-import { type Commit, openPullRequest, record } from "./pull-request";
+import { combineExitCodes, type GateResult } from "../../../cli/review/outcome";
+import { type Commit, openPullRequest, type Program, record, writeBaseline } from "./pull-request";
 
 const QUEUES = [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:444455556666:tickets-*"] }];
 const BASE: Commit = {
@@ -19,20 +21,98 @@ const addToProgram = (more: NonNullable<Commit["program"]>): Commit => ({
 });
 const readHeadline = (comment: string): string | undefined => comment.split("\n")[0];
 
-it("a queue whose name the deploy role doesn't cover passes, but every format says that up would fail", async () => {
-  const change = addToProgram(({ aws, cluster }) => {
-    for (const name of ["billing-jobs", "tickets-jobs"]) {
-      new aws.sqs.Queue(name, { name, sqsManagedSseEnabled: true }, { provider: cluster.aws });
-    }
+const addQueues = (...names: readonly string[]): Commit =>
+  addToProgram(({ aws, cluster }) => {
+    for (const name of names) new aws.sqs.Queue(name, { name, sqsManagedSseEnabled: true }, { provider: cluster.aws });
   });
-  const { judged, passed, shown, section } = await openPullRequest(change, BASE);
-  expect([passed, readHeadline(shown)]).toEqual([true, "### Palisade: prod passed; up would fail"]);
-  expect(section("Warnings").split("\n").slice(1)).toEqual([expect.stringContaining("for the name billing-jobs")]);
-  expect(shown).not.toMatch(/no node/i);
-  const outcomes = [{ stack: "prod", status: "evaluated", result: judged }] as const;
-  const combined = { project: ".", commit: undefined, outcomes };
-  expect(readHeadline(renderCombinedReport("markdown", combined))).toBe(readHeadline(shown));
-  expect(renderCombinedReport("text", combined)).toMatch(/PASSED prod \(up would fail\).*prod passed; up would fail/s);
+const FAILED = "### Palisade: prod **failed** with 1 change that cannot be deployed";
+
+/** Returns the stack file's keys with the entries that the gate prints. */
+function pasteEntries({ difference }: GateResult): NonNullable<Commit["keys"]> {
+  const printed = new Set(difference?.impact.rejected.flatMap(({ fix = "" }) => fix.match(/\{ actions.*? \}/g) ?? []));
+  return { "account.deployPermissions": [...QUEUES, ...[...printed].map((entry) => parse(entry))] };
+}
+
+describe("a new resource that the deploy role may not create", () => {
+  const change = addQueues("billing-jobs", "tickets-jobs");
+
+  it("fails in every format, and only waits for bootstrap with the printed entry", async () => {
+    const { judged, passed, shown, section } = await openPullRequest(change, BASE);
+    expect([passed, readHeadline(shown), section("Warnings")]).toEqual([false, FAILED, ""]);
+    expect(section("Cannot be deployed")).toContain("for the name billing-jobs");
+    expect(shown).not.toMatch(/no node/i);
+    const outcomes = [{ stack: "prod", status: "evaluated", result: judged }] as const;
+    const combined = { project: ".", commit: undefined, outcomes };
+    expect(combineExitCodes(outcomes)).toBe(1);
+    expect(readHeadline(renderCombinedReport("markdown", combined))).toBe(FAILED);
+    expect(renderCombinedReport("text", combined)).toContain("FAILED prod");
+    const fixed = await openPullRequest({ ...change, keys: pasteEntries(judged) }, BASE);
+    expect(readHeadline(fixed.shown)).toBe("### Palisade: prod passed; up needs bootstrap first");
+  });
+
+  it("can be accepted by a team with its own role, and is then no news in any release's words", async () => {
+    const keys = { "protection.acceptedChanges": { "billing-jobs": "our role allows all queues" } };
+    const accepted = await openPullRequest({ ...change, keys }, BASE);
+    expect(readHeadline(accepted.shown)).toBe("### Palisade: prod passed with 1 new suppression");
+    const reword = (json: string) =>
+      JSON.stringify({ ...JSON.parse(json), release: "0.9.1", warnings: ["other words"] });
+    const later = await openPullRequest({}, { ...BASE, ...change }, reword);
+    expect([later.passed, later.shown.includes("billing-jobs")]).toEqual([true, false]);
+  });
+
+  it("fails if it is a deployed one under a new name, but not if only its entry goes", async () => {
+    const deployed = { ...BASE, ...addQueues("tickets-jobs") };
+    const renamed = addToProgram(({ aws, cluster }) => {
+      new aws.sqs.Queue("tickets-jobs", { name: "jobs", sqsManagedSseEnabled: true }, { provider: cluster.aws });
+    });
+    expect(readHeadline((await openPullRequest(renamed, deployed)).shown)).toBe(FAILED);
+    const { shown } = await openPullRequest({ keys: { "account.deployPermissions": [] } }, deployed);
+    expect(readHeadline(shown)).toBe("### Palisade: prod passed; up may fail");
+  });
+
+  it("gets all entries for a database, and for the manual's subscription filters", async () => {
+    const both = addToProgram(({ aws, cluster }) => {
+      const options = { provider: cluster.aws };
+      createDatabase({ aws, cluster });
+      for (const key of ["nodes", "trail"] as const) {
+        const destinationArn = "arn:aws:logs:eu-central-1:999988887777:destination:central";
+        const filter = { logGroup: cluster.logGroups[key]?.name ?? "", filterPattern: "", destinationArn };
+        new aws.cloudwatch.LogSubscriptionFilter(key, filter, options);
+      }
+    });
+    const { judged, passed } = await openPullRequest(both, BASE);
+    expect([passed, judged.difference?.impact.rejected.map(({ key }) => key).sort()]).toEqual([
+      false,
+      ["nodes", "payments", "payments", "trail"],
+    ]);
+    const fixed = await openPullRequest({ ...both, keys: pasteEntries(judged) }, BASE);
+    expect(readHeadline(fixed.shown)).toBe("### Palisade: prod passed; up needs bootstrap first");
+  });
+});
+
+function createDatabase({ aws, cluster }: Pick<Program, "aws" | "cluster">) {
+  const options = { provider: cluster.aws };
+  const subnets = new aws.rds.SubnetGroup("payments", { name: "payments", subnetIds: ["subnet-0a1b2c3d"] }, options);
+  const storage = { allocatedStorage: 200, storageEncrypted: true, dbSubnetGroupName: subnets.name };
+  const login = { username: "payments", manageMasterUserPassword: true };
+  const args = { identifier: "payments", engine: "postgres", instanceClass: "db.m7g.large", ...storage, ...login };
+  return new aws.rds.Instance("payments", args, options);
+}
+
+it("a resource that the deploy role may be allowed to create only warns", async () => {
+  const change = addToProgram(({ aws, cluster }) => {
+    new aws.ec2.Tag("owner", { resourceId: "vpc-0a1b2c3d", key: "owner", value: "shop" }, { provider: cluster.aws });
+  });
+  const { shown, section } = await openPullRequest(change, BASE);
+  expect(readHeadline(shown)).toBe("### Palisade: prod passed; up may fail");
+  expect(section("Warnings").split("\n").slice(1)).toEqual([expect.stringContaining("no IAM permissions for your")]);
+});
+
+it("a new setting that selects another backend fails", async () => {
+  await writeBaseline(BASE);
+  const variables = jest.replaceProperty(process, "env", { ...process.env, PULUMI_BACKEND_URL: "s3://other" });
+  const { shown, section } = await openPullRequest({}, BASE).finally(() => variables.restore());
+  expect([readHeadline(shown), section("Cannot be deployed")]).toEqual([FAILED, expect.stringContaining("other")]);
 });
 
 it("an unmet need that Pulumi waits for is in the headline", async () => {

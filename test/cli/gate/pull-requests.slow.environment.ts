@@ -81,7 +81,8 @@ it("a subscription filter passes, and is created after the log group that deploy
     const inputs = { logGroup: cluster.logGroups["kubernetes-audit"].name, filterPattern: "", destinationArn };
     new aws.cloudwatch.LogSubscriptionFilter("to-central", inputs, { provider: cluster.aws });
   };
-  expect((await openPullRequest({ program })).passed).toBe(true);
+  const keys = { "account.deployPermissions": [{ actions: ["logs:*SubscriptionFilter*"], resources: ["*"] }] };
+  expect((await openPullRequest({ keys, program })).passed).toBe(true);
   const { resources } = (await record({ program })).reported.deployment;
   expect(resources.find(({ urn }) => urn.endsWith("::to-central"))).toMatchObject({
     inputs: { logGroup: "/palisade/prod/kubernetes-audit" },

@@ -36,10 +36,10 @@ interface Team {
   readonly allow?: object;
   readonly reachable?: boolean;
   readonly flag?: string;
-  readonly queue?: true;
+  readonly tag?: true;
 }
 
-function createTeam({ role = "view", allow = {}, reachable = false, flag = "off", queue }: Team): Commit {
+function createTeam({ role = "view", allow = {}, reachable = false, flag = "off", tag }: Team): Commit {
   const program = ({ cluster, palisade, k8s, aws }: Program): void => {
     new palisade.ApplicationNamespace("shop", { cluster, reachable, allow: { ...allow } });
     const metadata = { name: "web", namespace: "shop" };
@@ -54,7 +54,7 @@ function createTeam({ role = "view", allow = {}, reachable = false, flag = "off"
       spec: { containers: [{ name: "web", envFrom: [{ configMapRef: { name: settings.metadata.name } }] }] },
     };
     new k8s.apps.v1.Deployment("web", { metadata, spec: { selector: {}, template } }, cluster.kubernetes);
-    if (queue) new aws.sqs.Queue("jobs", { sqsManagedSseEnabled: true }, { provider: cluster.aws });
+    if (tag) new aws.ec2.Tag("owner", { resourceId: "vpc-0a1b2c3d", key: "a", value: "b" }, { provider: cluster.aws });
   };
   return { ...PUBLIC, program };
 }
@@ -67,7 +67,7 @@ it("a team's change shows who gets what, what is deleted first, and what the dep
     allow: { aws: { to: "internet" } },
     reachable: true,
     flag: "on",
-    queue: true,
+    tag: true,
   });
   const { section, shown } = await openPullRequest(change, TEAM);
   expect(section("Access").split("\n").slice(1)).toEqual([
@@ -79,7 +79,7 @@ it("a team's change shows who gets what, what is deleted first, and what the dep
     "Deployment `web`: may be deleted and created again, with an outage, because it uses an output of ConfigMap `web`",
   );
   expect(shown).toMatch(/^### .*; up may take 1 workload down\n/);
-  expect(section("Warnings")).toContain("no IAM permissions for your aws:sqs/queue:Queue");
+  expect(section("Warnings")).toContain("no IAM permissions for your aws:ec2/tag:Tag");
 });
 
 it("a pod role that can read the CA keys through a function fails, if no boundary limits it", async () => {
