@@ -9,6 +9,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isObject } from "../../config/read/schema-walk";
+import { AWS_RESOURCE_TYPES } from "../../model/aws/services";
 import { getResourceNameFromUrn, type PropertyMap } from "../../model/state";
 
 /** The data from which the mock outputs of a resource are derived. */
@@ -97,6 +98,18 @@ export function mockOutputsOfUnknownResourceType(type: string, resource: MockRes
     ...(hasName && inputs["name"] === undefined ? { name } : {}),
     ...REALISTIC_OUTPUTS[`${service}/${kind}`]?.(resource, name),
   };
+}
+
+/** Splits an ARN that has the form which `mockOutputsOfUnknownResourceType` guesses for a type. */
+export function parseGuessedArn(
+  type: string,
+  arn: unknown,
+): Readonly<Record<"service" | "path" | "name", string>> | undefined {
+  const [, service = "", path = "", kind, name = ""] =
+    /^arn:[^:]+:(\w+):[^:]*:\d+:((\w+)\/(.+))$/.exec(String(arn)) ?? [];
+  return type.startsWith(`aws:${service}/${kind}:`) && !(type in AWS_RESOURCE_TYPES)
+    ? { service, path, name }
+    : undefined;
 }
 
 /**

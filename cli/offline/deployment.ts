@@ -17,6 +17,8 @@ export interface StackExport {
    * offline preview can only mock or leave unknown. This field isn't part of Pulumi's format.
    */
   readonly reads?: readonly string[];
+  /** The values that the preview made up without a digest, with their sources. It isn't part of that format either. */
+  readonly madeUp?: Readonly<Record<string, string>>;
   readonly deployment: {
     readonly manifest: { readonly time: string; readonly magic: string; readonly version: string };
     readonly resources: readonly RecordedResource[];

@@ -29,6 +29,8 @@ export class StackReferenceAndLookupMocks {
    * Palisade's own components aren't listed.
    */
   readonly lookups = new Set<string>();
+  /** The IDs and ARNs that the built-in mocks made up for the team's lookups, each with its source. */
+  readonly madeUp: Record<string, string> = {};
   readonly #mocks: readonly OfflineMock[];
 
   constructor(mocks: readonly OfflineMock[] = []) {
@@ -73,6 +75,10 @@ export class StackReferenceAndLookupMocks {
    * undefined fields, and policies would mistake them for inputs that aren't set.
    */
   call(token: string, args: PropertyMap, builtIn?: PropertyMap): PropertyMap {
+    const { arn, id } = builtIn ?? {};
+    const invented = this.lookups.has(token) ? id : arn;
+    if (typeof invented === "string" && !Object.values(args).includes(invented))
+      this.madeUp[invented] = `the result of ${token.replace(/.*:/, "")}`;
     if (builtIn !== undefined) return { ...builtIn, ...this.find(token, args, !this.lookups.has(token)) };
     const fields = ["result", ...listProviderInvokeResultFields(token)].map((field) => [field, UNKNOWN_VALUE_MARKER]);
     return this.find(token, args) ?? { ...Object.fromEntries(fields), __pulumiUnknown: true };

@@ -14,11 +14,13 @@
 
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isNativeError } from "node:util/types";
 import * as pulumi from "@pulumi/pulumi";
 import type { Callback as Transform } from "@pulumi/pulumi/proto/callback_pb";
 import * as resourceProto from "@pulumi/pulumi/proto/resource_pb";
 import type { OfflineMock } from "../../config/read/mock-file";
 import { SELF_MANAGED_ORGANIZATION } from "../../model/backend";
+import { isInPalisadeComponent } from "../../model/deploy-role/team-permissions";
 import { type PropertyMap, type PropertyValue, readProviderUrn } from "../../model/state";
 import {
   type AccountAndRegion,
@@ -30,6 +32,7 @@ import {
 import { type RecordedResource, type StackExport, UNKNOWN_VALUE_MARKER } from "./deployment";
 import { ESC_READ } from "./esc-values";
 import { getRandomResourceId, mockTlsOrRandomResourceOutputs } from "./key-resource-model";
+import { createGeneralizer, type ListedMadeUpValues, listMadeUpOutputs } from "./made-up-values";
 import { StackReferenceAndLookupMocks } from "./reads";
 import { runWithPatchedPulumiSdk } from "./sdk-bookkeeping";
 import { markSecretOutputs, redactSecretProperties, unwrapSecrets } from "./secret-marks";
@@ -115,7 +118,7 @@ export async function recordResources(options: RecordingOptions, program: () => 
     );
     if (captured.thrown !== undefined) throw captured.thrown.error;
   } catch (error) {
-    throw monitor.failure ?? monitor.reads.explain(error, options.stack);
+    throw monitor.failure ?? monitor.reads.explain(monitor.generalize(error), options.stack);
   }
   if (monitor.failure) throw monitor.failure;
   return monitor.recorded();
@@ -216,12 +219,29 @@ class RecordingMonitor {
   recorded(): RecordedStack {
     const resources = this.resources.map(redactResource);
     const stack = resources.find((resource) => resource.type === "pulumi:pulumi:Stack");
+    const madeUp = this.listMadeUpValues(resources);
     return {
-      deployment: toStackExport(resources, this.reads.list()),
-      withSecrets: toStackExport(this.resources, this.reads.list()),
+      deployment: toStackExport(resources, this.reads.list(), madeUp),
+      withSecrets: toStackExport(this.resources, this.reads.list(), madeUp),
       outputs: stack?.outputs ?? {},
       registrations: resources.length,
     };
+  }
+
+  /** Replaces the made-up values in the program's error, whose message may propose entries. Returns the same error. */
+  generalize(error: unknown): unknown {
+    if (!isNativeError(error)) return error;
+    const { message, stack } = error;
+    const { text, notes } = createGeneralizer([...this.byUrn.keys()], this.listMadeUpValues(this.resources))(message);
+    if (notes.length === 0) return error;
+    const general = [text, ...notes].join("\n");
+    return Object.assign(error, { message: general, stack: stack?.replace(message, () => general) });
+  }
+
+  private listMadeUpValues(resources: readonly RecordedResource[]): ListedMadeUpValues {
+    const ofTeam = resources.filter(({ urn }) => !isInPalisadeComponent(urn));
+    const used = new Set(ofTeam.flatMap(({ urn, dependencies }) => [urn, ...dependencies]));
+    return Object.assign({}, this.reads.madeUp, ...resources.filter(({ urn }) => used.has(urn)).map(listMadeUpOutputs));
   }
 
   async registerResource(request: resourceProto.RegisterResourceRequest, callback: Callback<RegisterResponse>) {
@@ -493,10 +513,15 @@ interface Registration {
   readonly later: Promise<PropertyMap> | undefined;
 }
 
-function toStackExport(resources: readonly RecordedResource[], reads: readonly string[]): StackExport {
+function toStackExport(
+  resources: readonly RecordedResource[],
+  reads: readonly string[],
+  madeUp: ListedMadeUpValues,
+): StackExport {
   return {
     version: 3,
     ...(reads.length > 0 && { reads }),
+    ...(Object.keys(madeUp).length > 0 && { madeUp }),
     deployment: { manifest: { time: "1970-01-01T00:00:00Z", magic: "", version: "" }, resources },
   };
 }

@@ -1,8 +1,10 @@
 /** The headline says that `up` will or may fail, whatever the source of the warning, and routine edits stay quiet. */
+import { createHash } from "node:crypto";
 import { parse } from "yaml";
 import { extractMachineConfigs } from "../../../cli/evaluate/program";
 import { renderCombinedReport } from "../../../cli/review/combined-formats";
 import { combineExitCodes, type GateResult } from "../../../cli/review/outcome";
+import { renderGateReport } from "../../../cli/review/report-formats";
 import { type Commit, openPullRequest, type Program, record, writeBaseline } from "./pull-request";
 
 const QUEUES = [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:444455556666:tickets-*"] }];
@@ -86,18 +88,60 @@ describe("a new resource that the deploy role may not create", () => {
       ["nodes", "payments", "payments", "trail"],
     ]);
     const fixed = await openPullRequest({ ...both, keys: pasteEntries(judged) }, BASE);
+    expect(fixed.section("Findings")).toBe("");
     expect(readHeadline(fixed.shown)).toBe("### Palisade: prod passed; up needs bootstrap first");
   });
 });
 
 function createDatabase({ aws, cluster }: Pick<Program, "aws" | "cluster">) {
   const options = { provider: cluster.aws };
-  const subnets = new aws.rds.SubnetGroup("payments", { name: "payments", subnetIds: ["subnet-0a1b2c3d"] }, options);
+  const subnetIds = ["worker-a", "worker-b"].flatMap((name) => cluster.network.subnetIds[name] ?? []);
+  const subnets = new aws.rds.SubnetGroup("payments", { name: "payments", subnetIds }, options);
   const storage = { allocatedStorage: 200, storageEncrypted: true, dbSubnetGroupName: subnets.name };
   const login = { username: "payments", manageMasterUserPassword: true };
   const args = { identifier: "payments", engine: "postgres", instanceClass: "db.m7g.large", ...storage, ...login };
   return new aws.rds.Instance("payments", args, options);
 }
+
+describe("a pod role for the secret that RDS generates", () => {
+  const SECRETS = "arn:aws:secretsmanager:eu-central-1:444455556666:secret:rds!db-";
+  const program = (context: Program): void => {
+    BASE.program?.(context);
+    const Resource = createDatabase(context).masterUserSecrets.apply(([secret]) => secret?.secretArn);
+    const policy = { Version: "2012-10-17", Statement: [{ Effect: "Allow", Action: READ_SECRET, Resource }] };
+    new context.palisade.PodRole("api", { cluster: context.cluster, namespace: "shop", serviceAccount: "api", policy });
+  };
+  const READ_SECRET = "secretsmanager:GetSecretValue";
+  const allow = (arn: string): Commit => ({
+    program,
+    keys: {
+      "account.podPermissions": [{ actions: [READ_SECRET], resources: [arn] }],
+      "account.deployPermissions": [
+        { actions: ["rds:*", "kms:DescribeKey"], resources: ["*"] },
+        { actions: ["secretsmanager:CreateSecret", "secretsmanager:TagResource"], resources: [`${SECRETS}*`] },
+      ],
+    },
+  });
+  const madeUp = createHash("sha256")
+    .update("urn:pulumi:prod::palisade::aws:rds/instance:Instance::payments")
+    .digest("hex");
+
+  it("is told a pattern, with which the comment names the secret's source", async () => {
+    const { message, stack } = await record(allow(`${SECRETS}other`)).catch((error) => error);
+    expect(message).toContain(`resources: ["${SECRETS}*"]`);
+    expect(message + stack).not.toContain(madeUp.slice(0, 7));
+    const { judged, section } = await openPullRequest(allow(`${SECRETS}*`), BASE);
+    expect([judged.passed, section("Access")]).toEqual([true, expect.stringContaining("db-<generated for payments>")]);
+    expect(renderGateReport("markdown", judged)).not.toContain(madeUp.slice(0, 7));
+  });
+
+  it("fails with the made-up ARN in the stack file", async () => {
+    const { judged, section } = await openPullRequest(allow(SECRETS + madeUp.slice(0, 32)), BASE);
+    expect([judged.passed, judged.report.passed]).toEqual([false, false]);
+    expect(section("Findings")).toMatch(/palisade:account has .* made up.*db-\\\* matches the real value/);
+    expect(renderGateReport("markdown", judged)).not.toContain(madeUp.slice(0, 7));
+  });
+});
 
 it("a resource that the deploy role may be allowed to create only warns", async () => {
   const change = addToProgram(({ aws, cluster }) => {

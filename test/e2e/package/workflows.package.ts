@@ -8,6 +8,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
@@ -58,6 +59,7 @@ function edit(file: string, from: string | RegExp, to: string): void {
   writeFileSync(join(project, file), text.replace(from, to));
 }
 
+const ALLOW_QUEUES = '    deployPermissions: [{ actions: ["sqs:*"], resources: ["*"] }]\n';
 const OWN_RESOURCES = `import * as aws from "@pulumi/aws";
 import { deploy } from "palisade";
 
@@ -98,6 +100,7 @@ beforeAll(async () => {
   init("dev");
   init("prod");
   writeFileSync(join(project, "index.ts"), OWN_RESOURCES);
+  for (const environment of ["dev", "prod"]) edit(`Pulumi.${environment}.yaml`, "    region:", `${ALLOW_QUEUES}$&`);
   writeFileSync(join(project, "policy/packs.yaml"), "packs: [{ path: ../company }]\n");
   commitAll(project);
   const answers = `case "$1 $2" in "version ") echo v3.259.0;; "issue list" | "api repos/"*) echo "$OPEN";;
@@ -278,6 +281,8 @@ describe("gate", () => {
     done(run(infra, ["npm", "exec", "--yes", "--", "pnpm@12.31.0", "install"]));
     done(run(infra, INIT));
     write("infra/index.ts", OWN_RESOURCES.replace('name: "orders"', 'name: require("queues")'));
+    for (const file of readdirSync(infra).filter((name) => /^Pulumi\.\w+\.yaml$/.test(name)))
+      write(`infra/${file}`, read("pnpm/infra", file).replace("    region:", `${ALLOW_QUEUES}$&`));
     commitAll(infra);
     write("names/index.js", 'module.exports = "sales";');
     for (const addition of ["", "\n"]) {
