@@ -231,11 +231,14 @@ class RecordingMonitor {
   /** Replaces the made-up values in the program's error, whose message may propose entries. Returns the same error. */
   generalize(error: unknown): unknown {
     if (!isNativeError(error)) return error;
-    const { message, stack } = error;
-    const { text, notes } = createGeneralizer([...this.byUrn.keys()], this.listMadeUpValues(this.resources))(message);
-    if (notes.length === 0) return error;
-    const general = [text, ...notes].join("\n");
-    return Object.assign(error, { message: general, stack: stack?.replace(message, () => general) });
+    const generalize = createGeneralizer([...this.byUrn.keys()], this.listMadeUpValues(this.resources));
+    // The message of Palisade's errors ignores assignments, and other fields repeat it.
+    for (const field of Object.getOwnPropertyNames(error)) {
+      const original: unknown = Reflect.get(error, field);
+      const { text, notes } = generalize(typeof original === "string" ? original : "");
+      if (notes.length > 0) Object.defineProperty(error, field, { value: [text, ...notes].join("\n"), writable: true });
+    }
+    return error;
   }
 
   private listMadeUpValues(resources: readonly RecordedResource[]): ListedMadeUpValues {

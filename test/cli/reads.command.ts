@@ -116,3 +116,18 @@ it("shows changed ESC environments in the comment", () => {
   writeFileSync(file, readFileSync(file, "utf8").replace("[shop/staging]", "[shop/prod]"));
   expect(comment()).toContain("ESC environments change");
 });
+
+it("proposes a pattern for the ARN of a secret that RDS generates, and not the one that it made up", () => {
+  const role = `
+  const { masterUserSecrets } = new aws.rds.Instance("db", { instanceClass: "db.m7g.large", manageMasterUserPassword: true }, options);
+  const Statement = [{ Effect: "Allow", Action: "secretsmanager:GetSecretValue", Resource: masterUserSecrets[0].secretArn }];
+  new PodRole("api", { cluster, namespace: "shop", serviceAccount: "api", policy: { Statement } });
+`;
+  writeFileSync(
+    join(cwd, "index.ts"),
+    PROGRAM.replace("{ deploy }", "{ deploy, PodRole }").replace("  return {", `${role}$&`),
+  );
+  const { stdout, stderr } = run("gate staging", 2);
+  expect(stderr).toMatch(/resources: \["arn:aws:secretsmanager:\S+:secret:rds!db-\*"]/);
+  expect(stdout + stderr).not.toMatch(/rds!db-\w/);
+});

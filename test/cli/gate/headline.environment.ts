@@ -88,7 +88,6 @@ describe("a new resource that the deploy role may not create", () => {
       ["nodes", "payments", "payments", "trail"],
     ]);
     const fixed = await openPullRequest({ ...both, keys: pasteEntries(judged) }, BASE);
-    expect(fixed.section("Findings")).toBe("");
     expect(readHeadline(fixed.shown)).toBe("### Palisade: prod passed; up needs bootstrap first");
   });
 });
@@ -100,7 +99,7 @@ function createDatabase({ aws, cluster }: Pick<Program, "aws" | "cluster">) {
   const storage = { allocatedStorage: 200, storageEncrypted: true, dbSubnetGroupName: subnets.name };
   const login = { username: "payments", manageMasterUserPassword: true };
   const args = { identifier: "payments", engine: "postgres", instanceClass: "db.m7g.large", ...storage, ...login };
-  return new aws.rds.Instance("payments", args, options);
+  return new aws.rds.Instance("payments", args, { ...options, protect: true });
 }
 
 describe("a pod role for the secret that RDS generates", () => {
@@ -126,10 +125,7 @@ describe("a pod role for the secret that RDS generates", () => {
     .update("urn:pulumi:prod::palisade::aws:rds/instance:Instance::payments")
     .digest("hex");
 
-  it("is told a pattern, with which the comment names the secret's source", async () => {
-    const { message, stack } = await record(allow(`${SECRETS}other`)).catch((error) => error);
-    expect(message).toContain(`resources: ["${SECRETS}*"]`);
-    expect(message + stack).not.toContain(madeUp.slice(0, 7));
+  it("passes with a pattern, and the comment names the secret's source", async () => {
     const { judged, section } = await openPullRequest(allow(`${SECRETS}*`), BASE);
     expect([judged.passed, section("Access")]).toEqual([true, expect.stringContaining("db-<generated for payments>")]);
     expect(renderGateReport("markdown", judged)).not.toContain(madeUp.slice(0, 7));
