@@ -65,6 +65,19 @@ describe("Pod Security labels", () => {
     expect(labelled("kube-system-apps", privileged).outcome).toBe("fail");
   });
 
+  test("asks for no version of the level privileged", () => {
+    const report = (warn: string) => {
+      const labels = { [`${PREFIX}enforce`]: "privileged", [`${PREFIX}audit`]: "privileged", [`${PREFIX}warn`]: warn };
+      return getPolicyReport(
+        podSecurityLabelsSetPolicy,
+        createObjectResource("v1", "Namespace", "disks", {}, { labels }),
+      );
+    };
+    const level = `${FIELD}enforce must be restricted or baseline, got privileged`;
+    expect(report("privileged")).toEqual(findings("disks", [level]));
+    expect(report("baseline")).toEqual(findings("disks", [level, `${FIELD}warn-version must be ${VERSION}`]));
+  });
+
   test("evaluates only the fields in a patch", () => {
     const patch = (labels: FixtureProperties) =>
       createResource("kubernetes:core/v1:NamespacePatch", "patch", { metadata: { name: "apps", labels } });

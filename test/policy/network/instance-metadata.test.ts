@@ -1,6 +1,8 @@
+import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { imdsV2RequiredPolicy } from "../../../policy/stack/instances";
 import {
   createResource,
+  createState,
   type FixtureProperties,
   getPolicyReport,
   NOT_APPLICABLE_REPORT,
@@ -70,4 +72,15 @@ test("instance-metadata ignores other types", () => {
   expect(getPolicyReport(imdsV2RequiredPolicy, createResource("aws:autoscaling/group:Group", "group", {}))).toEqual(
     NOT_APPLICABLE_REPORT,
   );
+});
+
+test("an instance is told why the region's defaults don't count", () => {
+  const inputs = { httpTokens: "required", httpPutResponseHopLimit: 1 };
+  const defaults = createResource("aws:ec2/instanceMetadataDefaults:InstanceMetadataDefaults", "region", inputs);
+  const state = createState(defaults, createResource("aws:ec2/instance:Instance", "node", {}));
+  const { passed, findings } = evaluatePoliciesOnState(state, [imdsV2RequiredPolicy]);
+  expect([passed, findings.map(({ remediation }) => remediation.includes("only to later launches"))]).toEqual([
+    false,
+    [true, true],
+  ]);
 });

@@ -81,3 +81,26 @@ test("the rules between workers fail too", () => {
   const findings = evaluate([createGroup("main", []), createGroup("workers", OWN_RULES)], "workers");
   expect(findings.map(({ level }) => level)).toEqual(["mandatory", "mandatory"]);
 });
+
+describe("nodes without roles", () => {
+  const listFailing = (servers: readonly FixtureProperties[], agents: readonly FixtureProperties[]) => {
+    const resources = Object.entries({ servers, agents }).flatMap(([name, ingress]) => [
+      createGroup(name, ingress),
+      createResource("aws:ec2/instance:Instance", `${name}-1`, { vpcSecurityGroupIds: [toResourceId(name)] }),
+    ]);
+    const { findings } = evaluatePoliciesOnState(createState(...resources), POLICIES);
+    return findings.map(({ policy, urn }) => [policy, urn.replace(/.*::/, "")]);
+  };
+
+  test("may reach the Kubernetes API and be reached by the control plane, but not each other's kubelets", () => {
+    expect(listFailing([allow(6443, "agents")], [allow(10250, "servers")])).toEqual([]);
+    expect(listFailing([allow(6443, "agents")], [allow(10250, "servers"), allow(10250)])).toEqual([
+      [KUBELET, "agents"],
+    ]);
+  });
+
+  test("get no role unless exactly one group serves the Kubernetes API", () => {
+    expect(listFailing([allow(10250)], [])).toEqual([]);
+    expect(listFailing([allow(6443), allow(2379, "agents")], [allow(6443)])).toEqual([[ETCD, "servers"]]);
+  });
+});
