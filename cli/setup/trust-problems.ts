@@ -6,7 +6,7 @@ import {
   parseIdentityPolicy,
 } from "../../model/iam/policy-statements";
 import { formatCliCommand, formatDocsPath, quoteShellWord } from "../../policy/spelling";
-import { matchesIamWildcard } from "../../policy/stack/wildcard";
+import { matchesIamAction } from "../../policy/stack/wildcard";
 import type { IamStatementJson } from "./iam-documents";
 import {
   areSubjectsOf,
@@ -61,7 +61,7 @@ export function listPipelineTrustProblems(policy: readonly IamStatementJson[]): 
     )
     .filter(
       ({ actions, allBut }) =>
-        allBut !== actions.some((action) => matchesIamWildcard(action, "sts:AssumeRoleWithWebIdentity")),
+        allBut !== actions.some((action) => matchesIamAction(action, "sts:AssumeRoleWithWebIdentity")),
     );
   return statements
     .filter(({ effect }) => effect === "Allow")

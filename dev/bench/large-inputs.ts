@@ -16,7 +16,7 @@ import { parseStackFile } from "../../config/read/stack-file";
 import { planProblems } from "../../model/plan";
 import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { detectSecretsInText } from "../../policy/keys/plain-secrets";
-import { matchesIamWildcard } from "../../policy/stack/wildcard";
+import { matchesIamResource } from "../../policy/stack/wildcard";
 import { locateReleasedSample } from "../../test/support/stack/released-samples";
 import { computeMinMedianMax, measureCpuMilliseconds } from "./process-run";
 
@@ -67,7 +67,7 @@ const INPUT_CASES: readonly InputCase[] = [
     2_000_000,
     (size) => detectSecretsInText(gzipSync("A".repeat(size)).toString("base64")),
   ],
-  ["IAM pattern, wildcards", 2_000_000, (size) => matchesIamWildcard(`${"*a".repeat(size)}b`, "a".repeat(2 * size))],
+  ["IAM pattern, wildcards", 2_000_000, (size) => matchesIamResource(`${"*a".repeat(size)}b`, "a".repeat(2 * size))],
 ];
 
 export function benchmarkLargeInputs(runs: number): string {

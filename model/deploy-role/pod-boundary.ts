@@ -4,6 +4,7 @@
  * break them.
  */
 import type { StackConfig } from "../../config/schema/schema";
+import { matchesIamAction, matchesIamResource } from "../../policy/stack/wildcard";
 import { buildPolicyDocument, countPolicyCharacters, IAM_LIMITS } from "../iam/iam-document";
 import { planRoles } from "../iam/roles";
 import { getPhysicalName } from "../names";
@@ -19,7 +20,9 @@ export function buildPodPermissionsBoundary(config: StackConfig): NamedIamPolicy
   const entries = [{ actions: ["sts:GetCallerIdentity"], resources: ["*"] }, ...(config.account.podPermissions ?? [])];
   const allowed = toAllowStatements(entries);
   const actions = entries.flatMap((entry) => entry.actions);
-  const reachesSnapshots = SNAPSHOT_REMOVAL_ACTIONS.some((action) => matchesIamPattern(actions, action, "i"));
+  const reachesSnapshots = SNAPSHOT_REMOVAL_ACTIONS.some((action) =>
+    actions.some((pattern) => matchesIamAction(pattern, action)),
+  );
   const guarded = buildPolicyDocument(...allowed, ...denySnapshotRemoval(config));
   // A list that fills the policy stays valid, without the Deny statements.
   const isGuarded = reachesSnapshots && countPolicyCharacters(guarded) <= IAM_LIMITS.managed;
@@ -78,7 +81,9 @@ export function findPermissionsOutsideBoundary(
   const covers = (action: string, resource: string): boolean =>
     document.Statement.some(
       ({ Effect, Action, Resource }) =>
-        Effect === "Allow" && matchesIamPattern(Action, action, "i") && matchesIamPattern(Resource, resource, ""),
+        Effect === "Allow" &&
+        [Action].flat().some((pattern) => matchesIamAction(pattern, action)) &&
+        [Resource].flat().some((pattern) => matchesIamResource(pattern, resource)),
     );
   return readIamPolicyElementAsList(iamPolicy, "Statement").flatMap((statement) => {
     if (!readIamPolicyElementAsList(statement, "Effect").includes("Allow")) return [];
@@ -96,18 +101,4 @@ export function findPermissionsOutsideBoundary(
 /** Reads a property of an IAM policy or statement as a list, whether it is missing, a single value or an array. */
 export function readIamPolicyElementAsList(element: unknown, name: string): readonly unknown[] {
   return [(element as Readonly<Record<string, unknown>> | null)?.[name] ?? []].flat();
-}
-
-/**
- * Returns whether `text` matches one of the IAM patterns, in which "*" and "?" are wildcards. `flags` are regular
- * expression flags.
- */
-export function matchesIamPattern(patterns: string | readonly string[], text: string, flags: string): boolean {
-  return [patterns].flat().some((pattern) => {
-    const source = pattern
-      .replace(/[.+^${}()|[\]\\]/g, "\\$&")
-      .replace(/\*+/g, ".*")
-      .replaceAll("?", ".");
-    return new RegExp(`^${source}$`, flags).test(text);
-  });
 }

@@ -16,6 +16,7 @@ import { type CertificateSigner, createCaSigner, issueCertificateForPublicKey } 
 import type { ClusterCaPublicData } from "../../pki/issuer";
 import { deriveControlPlaneJoinToken, digestControlPlaneToken } from "../../pki/join-tokens";
 import { formatCliCommand } from "../../policy/spelling";
+import { matchesIamResource } from "../../policy/stack/wildcard";
 import type { OperationLogger } from "../log";
 import { formatErrorMessage, StepError } from "../step-error";
 import { type IdentityProof, identityProofSchema } from "./identity-proof";
@@ -143,10 +144,7 @@ export async function issueClientCertificate(
 function matchesAnyPrincipal(arn: string, patterns: readonly string[]): boolean {
   const resource = arn.split(":").slice(5).join(":");
   const principal = resource.replace(/^assumed-(role\/[^/]+)\/.*/, "$1");
-  return patterns.some((pattern) => {
-    const parts = pattern.split("*").map((part) => part.replaceAll(/\W/g, "\\$&"));
-    return new RegExp(`^${parts.join(".*")}$`).test(principal);
-  });
+  return patterns.some((pattern) => matchesIamResource(pattern, principal));
 }
 
 async function signForTalos(

@@ -13,7 +13,7 @@ import {
   toListKeepingUnknownAsElement,
   tryParseJson,
 } from "../stack/value";
-import { matchesIamWildcard } from "../stack/wildcard";
+import { matchesIamAction, matchesIamResource } from "../stack/wildcard";
 
 /**
  * One statement of an IAM policy document, normalized so that actions, resources, principals and conditions are lists.
@@ -151,7 +151,7 @@ export function parseAwsManagedPolicyName(arn: ResourceValue): string | undefine
 
 /** Returns whether the Action or NotAction element of a statement includes an IAM action, whatever the effect is. */
 export function statementCoversAction({ actions, allBut }: ParsedIamStatement, action: string): boolean {
-  return actions.some((pattern) => matchesIamWildcard(pattern, action)) !== allBut;
+  return actions.some((pattern) => matchesIamAction(pattern, action)) !== allBut;
 }
 
 /**
@@ -285,10 +285,10 @@ export function statementAppliesToSecret(
   const name = getAtPath(props, "name") ?? getAtPath(props, "namePrefix");
   const isOwn = (pattern: string) => {
     if (matchesEveryResource(pattern)) return true;
-    if (typeof arn === "string") return matchesIamWildcard(pattern, arn);
+    if (typeof arn === "string") return matchesIamResource(pattern, arn);
     return (
       typeof name !== "string" ||
-      matchesIamWildcard(pattern.split(":").slice(6).join(":"), `${name}${SAMPLE_SECRET_SUFFIX}`)
+      matchesIamResource(pattern.split(":").slice(6).join(":"), `${name}${SAMPLE_SECRET_SUFFIX}`)
     );
   };
   return !allResourcesBut && resources.some(isOwn);

@@ -3,7 +3,7 @@
  * their resources. The selection is Palisade's. test/policy/identity/sensitive-actions.test.ts compares the names and
  * ARN formats with AWS's Service Authorization Reference. Actions that only accept `Resource: "*"` are not listed.
  */
-import { matchesIamWildcard } from "../stack/wildcard";
+import { matchesIamResource } from "../stack/wildcard";
 
 /** The sensitive IAM actions of one service that apply to the same kind of resource. */
 export interface SensitiveActionGroup {
@@ -319,14 +319,14 @@ export function arnPatternMatchesName(pattern: string, format: string, name: str
   // The missing parts of a shortened ARN count as wildcards, as they do in IAM.
   const [, , service = "*", , , ...rest] = pattern.split(":");
   const [ownService = "", ...parts] = format.split(":");
-  if (!matchesIamWildcard(service, ownService)) return false;
+  if (!matchesIamResource(service, ownService)) return false;
   const resourceName = parts.join(":").replace("NAME", name).replaceAll("NAME", NAME_MATCHED_ONLY_BY_WILDCARD);
   const resourcePattern = rest.length === 0 ? "*" : rest.join(":");
-  if (matchesIamWildcard(resourcePattern, resourceName)) return true;
+  if (matchesIamResource(resourcePattern, resourceName)) return true;
   // For S3 objects, only the bucket part of the pattern is compared, because a pattern for one folder in every bucket
   // still gives access to every bucket.
   if (format === "s3:NAME/NAME")
-    return resourcePattern.includes("/") && matchesIamWildcard(resourcePattern.replace(/\/.*/s, ""), name);
+    return resourcePattern.includes("/") && matchesIamResource(resourcePattern.replace(/\/.*/s, ""), name);
   // A log group's ARN is also tried with a trailing colon, because the console and the SDKs end it with ":*".
-  return ownService === "logs" && matchesIamWildcard(resourcePattern, `${resourceName}:`);
+  return ownService === "logs" && matchesIamResource(resourcePattern, `${resourceName}:`);
 }

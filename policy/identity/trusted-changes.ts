@@ -3,7 +3,7 @@
  * environments aren't known, so it derives likely ARNs from the statement, and evaluates a request for each.
  */
 import type { EnvironmentSettingsForPolicies } from "../stack/environment";
-import { matchesIamWildcard } from "../stack/wildcard";
+import { matchesIamResource } from "../stack/wildcard";
 import {
   isLimitedByResourceCondition,
   isRestrictedByConditionKey,
@@ -51,7 +51,7 @@ export function listTrustedChanges(
     if (requests.length === 0) return [];
     const resources = statement.resources.filter(
       (pattern) =>
-        statement.allResourcesBut || requests.some(({ arn }) => matchesIamWildcard(widenVariables(pattern), arn)),
+        statement.allResourcesBut || requests.some(({ arn }) => matchesIamResource(widenVariables(pattern), arn)),
     );
     return [{ target, actions: covered.filter((action) => requests.some((one) => one.action === action)), resources }];
   });
@@ -101,7 +101,7 @@ function completePattern(pattern: string, example: string): readonly string[] {
 function hasForm(arn: string, form: string): boolean {
   const [parts, formParts] = [arn.split(/[:/]/), form.split(/[:/]/)];
   const hasLength = form.includes("/") ? parts.length >= formParts.length : parts.length === formParts.length;
-  return hasLength && formParts.every((part, index) => matchesIamWildcard(part, parts[index] ?? ""));
+  return hasLength && formParts.every((part, index) => matchesIamResource(part, parts[index] ?? ""));
 }
 
 interface IamRequest {
@@ -136,7 +136,7 @@ function coversRequest(statement: ParsedIamStatement, { action, arn }: IamReques
   const patterns = statement.effect === "Allow" && !allResourcesBut ? listAllowedPatterns(statement) : resources;
   return (
     statementCoversAction(statement, action) &&
-    patterns.some((pattern) => matchesIamWildcard(pattern, arn)) !== allResourcesBut
+    patterns.some((pattern) => matchesIamResource(pattern, arn)) !== allResourcesBut
   );
 }
 
@@ -155,7 +155,10 @@ function isLimitedToOtherTags({ tags }: TrustedTargets, statement: ParsedIamStat
     const name = key.replace(/^[^/]*\//, "");
     return (
       name.startsWith("palisade:") ||
-      values.some((value) => tags.some((tag) => matchesIamWildcard(`${name}=${widenVariables(value)}`, tag)))
+      // The operator may ignore the case.
+      values.some((value) =>
+        tags.some((tag) => matchesIamResource(`${name}=${widenVariables(value)}`.toLowerCase(), tag.toLowerCase())),
+      )
     );
   };
   const conditions = statement.conditions.filter((condition) => !selectsPalisade(condition));

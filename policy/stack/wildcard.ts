@@ -5,11 +5,14 @@ export function matchesStarPattern(pattern: string, text: string): boolean {
   return matches(pattern, text, undefined);
 }
 
-/**
- * Returns whether a pattern matches a text as in IAM: case is ignored, "*" matches any characters, and "?" matches one.
- */
-export function matchesIamWildcard(pattern: string, text: string): boolean {
-  return matches(pattern.toLowerCase(), text.toLowerCase(), "?");
+/** Returns whether an IAM pattern matches an ARN or a part of one: "*" matches any characters, and "?" matches one. */
+export function matchesIamResource(pattern: string, arn: string): boolean {
+  return matches(pattern, arn, "?");
+}
+
+/** Returns whether an IAM pattern matches an action. Unlike in a resource, the case doesn't count. */
+export function matchesIamAction(pattern: string, action: string): boolean {
+  return matchesIamResource(pattern.toLowerCase(), action.toLowerCase());
 }
 
 /**

@@ -69,6 +69,14 @@ describe("secrets with the CA's key", () => {
     expect(getReport(secret({ policy: createIamPolicyJson(denial(more)) }))).toEqual(UNDENIED);
   });
 
+  test.each([
+    ["talos-secrets", PASSED_REPORT],
+    ["Talos-Secrets", UNDENIED],
+  ])("count a Deny on %s only in the secret's own case", (name, expected) => {
+    const Resource = `arn:aws:secretsmanager:eu-central-1:${TEST_ACCOUNT_ID}:secret:${name}-*`;
+    expect(getReport(secret({ policy: createIamPolicyJson(denial({ Resource })) }))).toEqual(expected);
+  });
+
   test("fail without a policy", () => {
     expect(getReport(secret({ policy: undefined }))).toEqual(UNDENIED);
   });

@@ -1,4 +1,5 @@
-import { matchesIamWildcard } from "../../../policy/stack/wildcard";
+import { matchesIamAction, matchesIamResource } from "../../../policy/stack/wildcard";
+import { simulateSinglePolicy } from "../../support/model/iam-evaluator";
 
 const READ = "secretsmanager:GetSecretValue";
 
@@ -10,7 +11,7 @@ it.each([
   "*:Get??????Value",
   READ,
 ])("matches the action with %s", (pattern) => {
-  expect(matchesIamWildcard(pattern, READ)).toBe(true);
+  expect(matchesIamAction(pattern, READ)).toBe(true);
 });
 
 it.each([
@@ -22,10 +23,20 @@ it.each([
   `${READ}?`,
   "GetSecretValue",
 ])("doesn't match it with %j", (pattern) => {
-  expect(matchesIamWildcard(pattern, READ)).toBe(false);
+  expect(matchesIamAction(pattern, READ)).toBe(false);
 });
 
 // A matcher that backtracks over every star would never finish.
 it("finishes for many stars", () => {
-  expect(matchesIamWildcard(`${"*a".repeat(2000)}b`, "a".repeat(4000))).toBe(false);
+  expect(matchesIamAction(`${"*a".repeat(2000)}b`, "a".repeat(4000))).toBe(false);
 });
+
+it.each(["*", "shop-*", "Shop-*", "shop-?rders", "shop-?", "shop.orders", "shop-(orders)", "*ORDERS", "s*p*s"])(
+  "agrees with the IAM evaluator on the resource %s",
+  (name) => {
+    const [pattern, resource] = [`arn:aws:s3:::${name}`, "arn:aws:s3:::shop-orders"];
+    const document = { Statement: [{ Effect: "Allow", Action: "s3:ListBucket", Resource: pattern }] };
+    const decision = simulateSinglePolicy(document, { action: "s3:ListBucket", resource });
+    expect(matchesIamResource(pattern, resource)).toBe(decision === "allowed");
+  },
+);
