@@ -1,6 +1,7 @@
 /** Finds a team's resources that the deploy role lacks permissions for, and the entries that would give them. */
 import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
+import { allowActions } from "../iam/iam-document";
 import { evaluatePermissionAgainstPolicy } from "../iam/policy-coverage";
 import { type ParsedIamStatement, parseIdentityPolicy } from "../iam/policy-statements";
 import { getLogGroupOrSecretName } from "../names";
@@ -152,9 +153,8 @@ function listOwnStatements(config: StackConfig): Policy {
     ...buildIncidentGrants(config),
     ...buildStateBackendGrants(config, {}),
   ].filter(({ effect }) => effect !== "Deny");
-  return parseIdentityPolicy({
-    Statement: toAllowStatements(grants.map((grant) => ({ ...grant, resources: [grant.resources].flat() }))),
-  });
+  const Statement = grants.map(({ actions, resources, condition }) => allowActions("", actions, resources, condition));
+  return parseIdentityPolicy({ Statement });
 }
 
 /** Describes the request that creates a resource of a type in `CREATION_BY_TYPE`. `name` is set if it is fixed. */

@@ -35,7 +35,7 @@ it.each(["*", "shop-*", "Shop-*", "shop-?rders", "shop-?", "shop.orders", "shop-
   "agrees with the IAM evaluator on the resource %s",
   (name) => {
     const [pattern, resource] = [`arn:aws:s3:::${name}`, "arn:aws:s3:::shop-orders"];
-    const document = { Statement: [{ Effect: "Allow", Action: "s3:ListBucket", Resource: pattern }] };
+    const document = { Statement: [{ Effect: "Allow", Action: "s3:ListBucket", Resource: pattern }] } as const;
     const decision = simulateSinglePolicy(document, { action: "s3:ListBucket", resource });
     expect(matchesIamResource(pattern, resource)).toBe(decision === "allowed");
   },
