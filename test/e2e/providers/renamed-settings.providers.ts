@@ -17,12 +17,11 @@ const assumeRolePolicy = toPolicy({ Effect: "Allow", Action: "sts:AssumeRole", P
 const deny = { Effect: "Deny", Action: "s3:DeleteObjectVersion", Resource: "arn:aws:s3:::invoices/*" };
 const { bucket } = new aws.s3.Bucket("invoices", { bucket: "invoices" }, { provider });
 const role = new aws.iam.Role("worker", { name: "worker", assumeRolePolicy }, { provider }).name;
-const policyArn = new aws.iam.Policy("deny", { policy: toPolicy(deny) }, { provider }).arn;
 const options = { provider, aliases: ${aliases} };
 new aws.s3.BucketPolicy("${name}", { bucket, policy: toPolicy({ ...deny, Principal: "*" }) }, options);
 new aws.s3.BucketVersioning("${name}", { bucket, versioningConfiguration: { status: "Enabled" } }, options);
-new aws.iam.RolePolicyAttachment("${name}", { role, policyArn }, options);
-new aws.iam.RolePolicy("${name}", { role, policy: toPolicy(deny) }, options);`;
+new aws.iam.RolePolicy("${name}", { role, name: "fixed", policy: toPolicy(deny) }, options);
+new aws.iam.RolePolicy("${name}-generated", { role, policy: toPolicy(deny) }, { provider });`;
 
 afterAll(removeStacks);
 
@@ -30,7 +29,9 @@ test("a rename keeps a setting with an alias, and otherwise writes and then dele
   const moto = await startAwsEmulator({ id: "111122223333", region: "us-east-1" });
   try {
     const { stack } = await onEngine("staging", { real: ["aws"], awsEndpoint: moto.address });
-    const [s3, iam] = [new S3({ ...moto.settings, forcePathStyle: true }), new IAM(moto.settings)];
+    // The mock in front of moto keeps the policies of buckets.
+    const s3 = new S3({ ...moto.settings, endpoint: moto.address, forcePathStyle: true });
+    const iam = new IAM(moto.settings);
     const deploy = async (name: string, aliases = "[]"): Promise<GateReport> => {
       writeFileSync(join(stack.folder, "project", "index.ts"), toProgram(name, aliases));
       succeeded(await stack.up({ policies: false }));
@@ -42,15 +43,20 @@ test("a rename keeps a setting with an alias, and otherwise writes and then dele
         (error: Error) => error.name,
       ),
       versioning: (await s3.getBucketVersioning({ Bucket: "invoices" })).Status,
-      attached: (await iam.listAttachedRolePolicies({ RoleName: "worker" })).AttachedPolicies?.length,
-      inline: (await iam.listRolePolicies({ RoleName: "worker" })).PolicyNames?.length,
+      inline: (await iam.listRolePolicies({ RoleName: "worker" })).PolicyNames?.map((name) =>
+        name === "fixed" ? name : "generated",
+      ).sort(),
     });
     await deploy("first");
     const aliased = await deploy("second", '[{ name: "first" }]');
-    expect(await readSettings()).toEqual({ policy: "set", versioning: "Enabled", attached: 1, inline: 1 });
+    expect(await readSettings()).toEqual({
+      policy: "set",
+      versioning: "Enabled",
+      inline: ["fixed", "generated"],
+    });
 
     const comment = renderComment(aliased, await deploy("third"));
-    const lost = { policy: "NoSuchBucketPolicy", versioning: "Suspended", attached: 0, inline: 1 };
+    const lost = { policy: "NoSuchBucketPolicy", versioning: "Suspended", inline: ["generated"] };
     expect(await readSettings()).toEqual(lost);
     expect(comment).toContain("3 changes that cannot be deployed");
   } finally {
