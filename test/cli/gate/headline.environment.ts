@@ -227,6 +227,12 @@ describe("an upgrade", () => {
   });
 });
 
+it("a larger volume cannot be undone, but stays out of the headline", async () => {
+  const { shown, section } = await openPullRequest({ keys: { "controlPlane.volume.sizeGiB": 300 } }, BASE);
+  expect(section("Cannot be undone")).toContain("200 → 300");
+  expect(readHeadline(shown)).toBe("### Palisade: prod passed");
+});
+
 describe("single sign-on", () => {
   const SIGN_ON = { issuerUrl: "https://login.example.com", clientId: "palisade" };
   const TEAMS: Commit = {
