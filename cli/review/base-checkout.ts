@@ -53,14 +53,16 @@ export async function findUntouchedEnvironments(
   if (edited.length === 0) return undefined;
   const files = await Promise.all(
     environments.map(async (name) => {
-      const path = tryOrUndefined(() => realpathSync(join(folder, `Pulumi.${name}.yaml`))) ?? "";
+      const path = join(realpathSync(folder), `Pulumi.${name}.yaml`);
+      // The file may be a symbolic link, of which either the link or its target is edited.
+      const isEdited = [path, tryOrUndefined(() => realpathSync(path)) ?? path].some((one) => edited.includes(one));
       const before = await readStackFileInCommit(commit, name, folder);
-      return { name, path, text: `${before}\n${tryOrUndefined(() => readFileSync(path, "utf8"))}` };
+      return { name, isEdited, text: `${before}\n${tryOrUndefined(() => readFileSync(path, "utf8"))}` };
     }),
   );
   const standbys = files.filter(({ text }) => /^[^#\n]*standby/m.test(text));
   const untouched = files.filter(
-    ({ name, path }) => !edited.includes(path) && !standbys.some((one) => one.name === name || one.text.includes(name)),
+    ({ name, isEdited }) => !isEdited && !standbys.some((one) => one.name === name || one.text.includes(name)),
   );
   return { edited, untouched: untouched.map(({ name }) => name) };
 }

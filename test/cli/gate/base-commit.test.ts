@@ -87,4 +87,12 @@ describe("untouched environments", () => {
     write({ "Pulumi.dev.yaml": "edited" });
     expect(await find(id, "twin")).toEqual(["prod", "spare"]);
   });
+
+  it("include no symbolic link that gets another target", async () => {
+    symlinkSync("Pulumi.dev.yaml", join(root, "Pulumi.twin.yaml"));
+    const id = commitAll(root);
+    rmSync(join(root, "Pulumi.twin.yaml"));
+    symlinkSync("Pulumi.prod.yaml", join(root, "Pulumi.twin.yaml"));
+    expect(await find(id, "twin")).toEqual(["dev", "prod", "spare"]);
+  });
 });
