@@ -23,7 +23,12 @@ import type { ProgramAndMockDigests } from "./mocks";
 import { rejectMovedNodePorts } from "./node-ports";
 import { findNewlyOpenedFlows } from "./opened-ports";
 import { addOwnershipEffects } from "./ownership-effects";
-import { findPlannedAccessChanges, isRbacOfNamespaceGroups, omitDefaultQuota } from "./planned-access";
+import {
+  findLostNamespaceSettings,
+  findPlannedAccessChanges,
+  isRbacOfNamespaceGroups,
+  omitDefaultQuota,
+} from "./planned-access";
 import {
   areNodesUnchanged,
   type BaselineResourceComparison,
@@ -168,6 +173,7 @@ export function assessChangeImpact(
     ...namePatchedFields(keyEffects ?? [], comparison),
     ...(renamed.length > 0 ? [] : findPlannedAccessChanges(comparison, changedKeys)),
     ...(renamed.length > 0 ? [] : findUpFailureEffects(comparison)),
+    ...findLostNamespaceSettings(comparison, changedKeys),
     ...compareReleases(now, before),
     ...findAddOnInstallations(comparison),
     ...findAddOnRestarts(comparison),

@@ -67,7 +67,20 @@ describe("a namespace that moves", () => {
   it("to Flux keeps its objects", async () => {
     const { passed, shown } = await openPullRequest(IN_FLUX, inProgram());
     expect(passed).toBe(true);
-    expect(shown).not.toMatch(/delete data|\*\*Data|drops `/);
+    expect(shown).not.toMatch(/delete data|\*\*Data|drops `|other settings/);
+  });
+
+  it("to Flux names what the entry lacks", async () => {
+    const program = ({ cluster, palisade }: Program): void =>
+      void new palisade.ApplicationNamespace("cards", {
+        cluster,
+        ...settings,
+        quota: { storage: "900Gi" },
+        allow: { ...settings.allow, web: { to: "internet" } },
+      });
+    expect((await openPullRequest(IN_FLUX, { ...inProgram(), program })).shown).toContain(
+      "changes or deletes ResourceQuota quota and NetworkPolicy allow-web",
+    );
   });
 
   it.each([
