@@ -138,7 +138,8 @@ export const CONFIG_PAGE_LAYOUT: Readonly<Record<keyof ConfigSections, ConfigSec
     issuerUrl: https://login.example.com/realms/example
     clientId: palisade
     requiredClaim: { name: amr, values: [mfa] }
-    groups: { administrators: [platform-team], developers: [platform-developers] }`,
+    groups: { administrators: [platform-team], developers: [platform-developers] }
+    tunnel: ["arn:aws:iam::111122223333:role/developers"]`,
       },
     ],
   },

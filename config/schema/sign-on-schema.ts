@@ -6,8 +6,10 @@ import {
   defineProtectionLossEffect,
   describeListChange,
   type EffectText,
+  MAY_NEED_BOOTSTRAP_COMMAND,
   REPLACES_CONTROL_PLANE,
   type StackFileKeyChangeEffect,
+  UPDATES_IN_PLACE,
 } from "./effects";
 import {
   defineStackFileKey,
@@ -15,6 +17,7 @@ import {
   validateNoDuplicates,
   withCustomValidation,
 } from "./key-declaration";
+import { definePrincipalsKey } from "./talos-access-schema";
 import { createPatternSchema } from "./value-schema";
 
 const MAX_GROUPS = 20;
@@ -109,6 +112,12 @@ const requiredClaimSchema = z.strictObject({
   }),
 });
 
+const scopeSchema = createPatternSchema(
+  /^[\w./:-]{1,200}$/,
+  "must be the name of a scope",
+  'write for example "email"',
+);
+
 export const singleSignOnSchema = z.strictObject({
   issuerUrl: defineStackFileKey(
     createPatternSchema(
@@ -159,4 +168,24 @@ export const singleSignOnSchema = z.strictObject({
   groups: defineStackFileKey(useFieldDefaultsWhenOmitted(signOnGroupsSchema), {
     meaning: "Maps groups of the identity provider to [RBAC roles](../guides/access.md).",
   }),
+  scopes: defineStackFileKey(z.array(scopeSchema).optional(), {
+    meaning: "Scopes that kubelogin requests besides `openid`.",
+    limits: "names of scopes",
+    absent: "`email` and `groups`",
+    example: ["email", "offline_access"],
+    onChange: UPDATES_IN_PLACE,
+  }),
+  tunnel: definePrincipalsKey(
+    "Who may open a tunnel to the Kubernetes API alone, with [`kubeconfig --sso`](../guides/single-sign-on.md#set-up-kubectl).",
+    "developers",
+    [
+      defineAccessChangeEffect(
+        describeListChange(
+          "lets those added open a tunnel to the Kubernetes API, where they still have to sign in",
+          "lets those dropped open no tunnel to the Kubernetes API after an hour",
+        ),
+      ),
+      MAY_NEED_BOOTSTRAP_COMMAND,
+    ],
+  ),
 });

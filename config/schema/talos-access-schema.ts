@@ -1,6 +1,6 @@
 /** Defines `access.talos`, which lists the IAM principals that get a talosconfig for each Talos role. */
 import { z } from "zod";
-import { defineAccessChangeEffect, describeListChange } from "./effects";
+import { defineAccessChangeEffect, describeListChange, type StackFileKeyChangeEffect } from "./effects";
 import { defineStackFileKey, withCustomValidation } from "./key-declaration";
 import { createArnSchema, defineBooleanStackFileKey } from "./value-schema";
 
@@ -10,14 +10,11 @@ const ROLE_POWERS: Readonly<Record<string, string>> = {
   "os:admin": "control the nodes and read every key of the cluster",
 };
 
-/**
- * The most IAM principals for one Talos role. They must fit into an IAM trust policy, which has at most 2,048
- * characters.
- */
+/** The most IAM principals in one list. They must fit into an IAM trust policy, which has at most 2,048 characters. */
 const MAX_PRINCIPALS = 6;
 
-/** Defines a stack file key that lists the IAM roles and users for one Talos role. */
-function definePrincipalsKey(role: string, meaning: string, example: string) {
+/** Defines a stack file key that lists the IAM roles and users who may assume one of the environment's IAM roles. */
+export function definePrincipalsKey(meaning: string, example: string, onChange: readonly StackFileKeyChangeEffect[]) {
   const list = z.array(createArnSchema("iam:", "\\d{12}:(?:role|user)/[\\w+=,.@/*-]{1,160}", "an IAM role or user"));
   return defineStackFileKey(
     withCustomValidation(list.default([]), ({ length }) =>
@@ -29,22 +26,26 @@ function definePrincipalsKey(role: string, meaning: string, example: string) {
       meaning,
       limits: `at most ${MAX_PRINCIPALS} roles or users of \`account.id\`, with their paths; names may have \`*\``,
       example: [`arn:aws:iam::111122223333:role/${example}`],
-      onChange: [
-        defineAccessChangeEffect(
-          describeListChange(
-            `gives ${role} to those added, who can ${ROLE_POWERS[role]}`,
-            `takes ${role} from those dropped, whose certificates stay valid until they expire`,
-          ),
-        ),
-      ],
+      onChange,
     },
   );
 }
 
+function defineTalosRoleKey(role: string, meaning: string, example: string) {
+  return definePrincipalsKey(meaning, example, [
+    defineAccessChangeEffect(
+      describeListChange(
+        `gives ${role} to those added, who can ${ROLE_POWERS[role]}`,
+        `takes ${role} from those dropped, whose certificates stay valid until they expire`,
+      ),
+    ),
+  ]);
+}
+
 export const talosAccessSchema = z.strictObject({
-  admin: definePrincipalsKey("os:admin", "Who gets `os:admin`, with MFA, besides the deploy role.", "platform"),
-  operator: definePrincipalsKey("os:operator", "Who gets `os:operator`, with MFA, besides the deploy role.", "sre"),
-  reader: definePrincipalsKey("os:reader", "Who gets `os:reader`, besides the deploy role.", "developers"),
+  admin: defineTalosRoleKey("os:admin", "Who gets `os:admin`, with MFA, besides the deploy role.", "platform"),
+  operator: defineTalosRoleKey("os:operator", "Who gets `os:operator`, with MFA, besides the deploy role.", "sre"),
+  reader: defineTalosRoleKey("os:reader", "Who gets `os:reader`, besides the deploy role.", "developers"),
   kubectl: defineBooleanStackFileKey(false, {
     meaning:
       "Also gives `operator` and `reader` [kubectl](../guides/access.md#kubectl) and `status`. `admin` always has them.",

@@ -54,6 +54,7 @@ export const AWS_RESOURCE_CHECKS_BY_SETTING: Readonly<Record<string, ReferencedA
   "access.talos.admin[]": checkIamPrincipalExists,
   "access.talos.operator[]": checkIamPrincipalExists,
   "access.talos.reader[]": checkIamPrincipalExists,
+  "access.singleSignOn.tunnel[]": checkIamPrincipalExists,
   "applications.hostedZoneId": checkPublicHostedZone,
   "applications.additionalNames[].hostedZoneId": checkPublicHostedZone,
   "applications.secondGateway.hostedZoneId": checkPublicHostedZone,

@@ -129,7 +129,12 @@ function deriveAccount(draft: StandbySettingsDraft): void {
   }
   // The prefixes are not moved, because an environment's name may contain a region.
   draft.rewrite("account", (text) => text.split(oldPrefix).map(move).join(newPrefix));
-  for (const key of ["access.talos", "access.clientVpn.samlProviderArn", "network.workloadBuckets"]) {
+  for (const key of [
+    "access.talos",
+    "access.singleSignOn.tunnel",
+    "access.clientVpn.samlProviderArn",
+    "network.workloadBuckets",
+  ]) {
     draft.rewrite(key, move);
   }
 }
