@@ -79,6 +79,7 @@ const LAB = {
   "kube-controller-manager": kubernetes("kube-controller-manager"),
   "kube-scheduler": kubernetes("kube-scheduler"),
   kubectl: kubernetes("kubectl"),
+  kubelogin: buildFrom("kubelogin", "github.com/int128/kubelogin", "2 minutes"),
 };
 
 /** The programs of the minor versions before the lab's, from which the drill `version-upgrade` starts. */
