@@ -133,6 +133,8 @@ function listSecretTexts(value: unknown): readonly string[] {
 const LIFECYCLE_PATHS = /^(?:metadata\.name(?:space)?|spec\.(?:paused|updateStrategy\.type))$/;
 /** Matches counts, sizes and durations. */
 const SHORT_NUMBERS = /^[\d.]{1,6}[a-z]{0,3}$/i;
+/** Matches the texts that are no password, although they are in a secret, which is often all of a chart's values. */
+const PLAIN_SETTINGS = /^(?:.{1,3}|[\d.]{1,4}(?:[KMGT]i?B?|[smhdwy]))$/;
 const FIXED_WORDS = /^(?:true|false|Delete|Retain|OnDelete|RollingUpdate)$/;
 
 /**
@@ -141,14 +143,19 @@ const FIXED_WORDS = /^(?:true|false|Delete|Retain|OnDelete|RollingUpdate)$/;
  */
 function selectCheckedValues(type: string, values: InputValuesByPath, secrets: readonly string[]): InputValuesByPath {
   const isSafe = (path: string, text: string): boolean => {
-    const hasSecret = secrets.some((secret) => text.includes(secret));
+    const found = secrets.filter((secret) => text.includes(secret));
     // The object's key in the report has its name and namespace too.
-    return path.startsWith("metadata.") || SHORT_NUMBERS.test(text) ? !hasSecret : FIXED_WORDS.test(text);
+    if (path.startsWith("metadata.")) return found.length === 0;
+    return SHORT_NUMBERS.test(text) ? found.every((secret) => PLAIN_SETTINGS.test(secret)) : FIXED_WORDS.test(text);
   };
   return Object.fromEntries(
     Object.entries(values)
       // The chart chooses the keys below `spec.hard` and outside `spec`, so they may be secrets.
       .filter(([path]) => LIFECYCLE_PATHS.test(path) || (/^spec\.(?!hard\.)/.test(path) && isCheckedInput(type, path)))
+      // No check reads other words, and a hidden one would count as a period that may have changed.
+      .filter(
+        ([path, value]) => LIFECYCLE_PATHS.test(path) || FIXED_WORDS.test(`${value}`) || !/^[a-z]/i.test(`${value}`),
+      )
       .map(([path, value]) => [path, isSafe(path, String(value)) ? value : HIDDEN_VALUE_PLACEHOLDER]),
   );
 }

@@ -85,6 +85,12 @@ function formatValue(value: SettingValue, style: MarkupEscaper): string {
   return [...items.slice(0, MAX_LIST_ENTRIES), ...(rest > 0 ? [`${rest} more`] : [])].join(" and ") || "empty";
 }
 
+/** Formats a cause of a replacement, which is an input's path or a phrase such as "an output of orders". */
+function formatReason(reason: string, { code, text }: MarkupEscaper): string {
+  const [, words = "", name = ""] = /^(an output of |(?:a|the) .+)?(.*)/s.exec(reason) ?? [];
+  return text(words) + (name && code(name));
+}
+
 /** Describes how the value of a field changes, such as "3 → 4", "adds PUT" or, if it is not shown, "changed". */
 function describeValueChange({ before, after }: SettingChange, style: MarkupEscaper): string {
   if (after === REORDERED_PLACEHOLDER) return "reordered";
@@ -167,7 +173,11 @@ function describeParts(effect: ChangeEffectOnResource, style: MarkupEscaper): Ef
       ...grants.map(([verb, lines]) => `${isWhole ? "" : `${verb} `}${formatTruncatedList(lines, MAX_GRANTS)}`),
       ...explainStrongestRole(roles).map(style.text),
     ],
-    fields: [...reasons.map(style.code), ...causes.slice(0, shown).map(describe), ...count].join(", "),
+    fields: [
+      ...reasons.map((reason) => formatReason(reason, style)),
+      ...causes.slice(0, shown).map(describe),
+      ...count,
+    ].join(", "),
     counted: [
       ...grants.flatMap(([verb, lines]) =>
         lines.length > MAX_GRANTS ? lines.slice(MAX_GRANTS - 1).map((line) => `${verb} ${line}`) : [],

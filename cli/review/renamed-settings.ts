@@ -17,7 +17,9 @@ const SETTING_TYPES_BY_INPUTS: Readonly<Record<string, string>> = {
   "": `ebs:DefaultKmsKey ebs:EncryptionByDefault ebs:SnapshotBlockPublicAccess ec2:InstanceMetadataDefaults
     ecr:RegistryPolicy ecr:RegistryScanningConfiguration ecr:ReplicationConfiguration iam:AccountPasswordPolicy`,
   accountId: "s3:AccountPublicAccessBlock",
+  alarmName: "cloudwatch:CompositeAlarm",
   arn: "sns:DataProtectionPolicy sns:TopicPolicy",
+  "autoscalingGroupName elb lbTargetGroupArn": "autoscaling:Attachment",
   backupVaultName: "backup:VaultLockConfiguration backup:VaultNotifications backup:VaultPolicy",
   bucket: `s3:BucketAccelerateConfiguration s3:BucketCorsConfiguration s3:BucketLifecycleConfiguration s3:BucketLogging
     s3:BucketNotification s3:BucketObjectLockConfiguration s3:BucketOwnershipControls s3:BucketPolicy
@@ -25,8 +27,10 @@ const SETTING_TYPES_BY_INPUTS: Readonly<Record<string, string>> = {
     s3:BucketVersioning s3:BucketWebsiteConfiguration`,
   "bucket key": "s3:BucketObject s3:BucketObjectv2",
   "bucket name": "s3:BucketIntelligentTieringConfiguration s3:BucketMetric s3:Inventory",
+  dashboardName: "cloudwatch:Dashboard",
   domainName: "opensearch:DomainPolicy",
   eventBusName: "cloudwatch:EventBusPolicy",
+  "eventBusName name": "cloudwatch:EventRule",
   "eventBusName rule targetId": "cloudwatch:EventTarget",
   fileSystemId: "efs:BackupPolicy efs:FileSystemPolicy",
   "functionName qualifier": "lambda:FunctionEventInvokeConfig",
@@ -37,6 +41,7 @@ const SETTING_TYPES_BY_INPUTS: Readonly<Record<string, string>> = {
   "logGroup name": "cloudwatch:LogSubscriptionFilter",
   logGroupName: "cloudwatch:LogDataProtectionPolicy",
   "logGroupName name": "cloudwatch:LogMetricFilter",
+  name: "cloudwatch:MetricAlarm",
   "policyName resourceArn": "cloudwatch:LogResourcePolicy",
   queueUrl: "sqs:QueuePolicy sqs:RedriveAllowPolicy sqs:RedrivePolicy",
   repository: "ecr:LifecyclePolicy ecr:RepositoryPolicy",
@@ -49,6 +54,7 @@ const SETTING_TYPES_BY_INPUTS: Readonly<Record<string, string>> = {
   secretId: "secretsmanager:SecretRotation",
   "targetGroupArn targetId port": "lb:TargetGroupAttachment",
   "topic protocol endpoint": "sns:TopicSubscription",
+  "user groups": "iam:UserGroupMembership",
   "user name": "iam:UserPolicy",
   "user policyArn": "iam:UserPolicyAttachment",
   vpcEndpointId: "ec2:VpcEndpointPolicy",
@@ -60,6 +66,11 @@ export const IDENTIFYING_INPUTS_BY_TYPE: ReadonlyMap<string, readonly string[]> 
 );
 /** The identifying inputs that get a value of their own if the program sets none. */
 const GENERATED_INPUTS = ["key", "name", "targetId"];
+/**
+ * Matches the types that give up their old setting before they write the new one, as do all with a fixed `name`.
+ * See `DeleteBeforeReplace` in the AWS provider's resources.go.
+ */
+const DELETED_FIRST_TYPES = /(?:PolicyAttachment|:EventTarget|:LifecyclePolicy|:UserGroupMembership)$/;
 
 /** Returns a type's key in `IDENTIFYING_INPUTS_BY_TYPE`, which it shares with its deprecated V2 form. */
 const toSettingType = (urn: string): string => toModuleAndTypeName(getResourceTypeFromUrn(urn)).replace(/V2$/, "");
@@ -102,40 +113,45 @@ function formatAlias(former: string, urn: string): string {
   return formerTypes === types ? `{ name: ${name} }` : `pulumi.createUrn(${name}, "${formerTypes}")`;
 }
 
-/** Returns the effect of each removed resource whose setting an added resource writes too, by the former's URN. */
+/** Returns the effect of each resource that gives up a setting which another one takes over, by the former's URN. */
 export function findRenamedSettings({
   before,
   now,
   resources,
 }: BaselineResourceComparison): ReadonlyMap<string, FieldEffect> {
+  const isTarget = (urn: string): boolean =>
+    urn.includes(":EventRule::") || (urn.includes("aws:") && !IDENTIFYING_INPUTS_BY_TYPE.has(toSettingType(urn)));
   const aliased = new Map(
     Object.entries(now.lifecycles ?? {}).flatMap(([urn, { aliases }]) =>
-      aliases === undefined || !urn.includes("aws:") || IDENTIFYING_INPUTS_BY_TYPE.has(toSettingType(urn))
+      aliases === undefined || !isTarget(urn)
         ? []
         : [urn, ...aliases].map((known) => [getResourceNameFromUrn(known), urn] as const),
     ),
   );
-  const successors = new Map(resources.added.map((urn) => [identifySetting(now, urn, aliased), urn]));
-  const effects = resources.removed.flatMap((urn): readonly FieldEffect[] => {
+  // Resources that are named by their index in a list pass their settings on when the list shifts.
+  const shifted = resources.changed.filter(
+    (urn) => identifySetting(before, urn, aliased) !== identifySetting(now, urn, aliased),
+  );
+  const successors = new Map([...shifted, ...resources.added].map((urn) => [identifySetting(now, urn, aliased), urn]));
+  const effects = [...resources.removed, ...shifted].flatMap((urn): readonly FieldEffect[] => {
     const setting = identifySetting(before, urn, aliased);
     const successor = setting && successors.get(setting);
     if (!successor || !isDeletedWithResource(before, urn)) return [];
-    const fix = `add aliases: [${formatAlias(urn, successor)}] to the options of ${getResourceNameFromUrn(successor)}`;
+    const name = getResourceNameFromUrn(successor);
+    const isRename = !(urn in now.resources || successor in before.resources);
+    const fix = isRename
+      ? `add aliases: [${formatAlias(urn, successor)}] to the options of ${name}`
+      : "name each resource after its target, with the name that has this target in the base as its alias";
     const effect = { urn, fix, causes: [], inputs: [] };
+    const cause = isRename ? "renamed without an alias" : `its setting moves to ${name}`;
     const result = "up overwrites the setting, and then deletes it from AWS";
-    const isTargetHidden = IDENTIFYING_INPUTS_BY_TYPE.get(toSettingType(urn))?.some(
-      (input) => before.lifecycles?.[urn]?.guards?.[input] === HIDDEN_VALUE_PLACEHOLDER,
-    );
-    return [
-      isTargetHidden
-        ? { ...effect, kind: "capacity", isWarning: true, text: `if it is renamed, ${result}` }
-        : {
-            ...effect,
-            kind: "rejected",
-            key: getResourceNameFromUrn(urn),
-            text: `renamed without an alias: ${result}`,
-          },
-    ];
+    const inputs = IDENTIFYING_INPUTS_BY_TYPE.get(toSettingType(urn)) ?? [];
+    const warn = (text: string): readonly FieldEffect[] => [{ ...effect, kind: "capacity", isWarning: true, text }];
+    if (inputs.some((input) => before.lifecycles?.[urn]?.guards?.[input] === HIDDEN_VALUE_PLACEHOLDER))
+      return warn(`if ${isRename ? "it is renamed" : cause}, ${result}`);
+    const isDeletedFirst = DELETED_FIRST_TYPES.test(toSettingType(urn)) || inputs.includes("name");
+    if (urn in now.resources && isDeletedFirst) return warn(`${cause}: if that is deployed first, ${result}`);
+    return [{ ...effect, kind: "rejected", key: getResourceNameFromUrn(urn), text: `${cause}: ${result}` }];
   });
   return new Map(effects.map((effect) => [effect.urn, effect]));
 }

@@ -135,6 +135,8 @@ export function listChangedFields(comparison: BaselineResourceComparison, urn: s
 function listRiskyChangesInChart({ before, now }: BaselineResourceComparison, urn: string): readonly SettingChange[] {
   if (!isInChart(urn)) return [];
   const [old, current] = [before, now].map(({ lifecycles }) => lifecycles?.[urn]?.guards);
+  // A baseline of 0.9.0 hides the whole spec. It lists no CRDs either, so the chart counts as compared only in part.
+  if (old?.["spec"] === HIDDEN_VALUE_PLACEHOLDER) return [];
   return Object.keys({ ...old, ...current })
     .map((key) => ({ key, before: readSafeValue(old, key), after: readSafeValue(current, key) }))
     .filter((change) => change.before !== change.after || change.after === HIDDEN_VALUE_PLACEHOLDER)

@@ -93,7 +93,9 @@ export function findChangeEffectsOnResources(
   );
   // Unless the rename is certain, the old resource keeps the lines about its data and its protection.
   const isExplained = ({ urn, kind }: ChangeEffectOnResource): boolean =>
-    renamed.get(urn)?.kind === "rejected" || (renamed.has(urn) && kind !== "rejected" && kind !== "data");
+    renamed.has(urn) &&
+    !(urn in now.resources) &&
+    (renamed.get(urn)?.kind === "rejected" || (kind !== "rejected" && kind !== "data"));
   return [...renamed.values(), ...effects.filter((effect) => !isExplained(effect)), ...describeDeletedCrds(comparison)];
 }
 
@@ -258,6 +260,8 @@ function createRejection(
   });
 }
 
+export const RENAME_HINT = "if it is renamed, add an alias";
+
 const isInHelmRelease = (urn: string): boolean => urn.includes("helm.sh/v3:Release$");
 
 function describeRemoval(comparison: BaselineResourceComparison, urn: string): readonly ChangeEffectOnResource[] {
@@ -269,16 +273,16 @@ function describeRemoval(comparison: BaselineResourceComparison, urn: string): r
   const hasSameName = (other: string): boolean =>
     now.lifecycles?.[other]?.guards?.["metadata.name"] === before.lifecycles?.[urn]?.guards?.["metadata.name"];
   const mayBeRenamed = !isInChart(urn) && listResourcesOfType(resources.added, type).some(hasSameName);
-  const hint = mayBeRenamed ? "If it is renamed, add an alias" : "";
+  const hint = mayBeRenamed ? RENAME_HINT : "";
   const rejections = blocker === undefined ? [] : [createRejection(urn, "deleted", blocker, [], hint && `${hint}; `)];
   if (!holdsData(before, urn)) return rejections;
   if (isRetained) {
     const text = `no longer managed; ${findLostDependency(comparison, urn) ?? "the data stays"}`;
     return [...rejections, createEffect(urn, "protection", text)];
   }
-  const text = describeDeletedData(comparison, urn) + (hint && `. ${hint}`);
+  const text = describeDeletedData(comparison, urn);
   const keepsData = type.endsWith(":StatefulSet") && findFateOfPvcs(comparison, urn).stay;
-  return [...rejections, createEffect(urn, "data", text, { action: "deleted", keepsData })];
+  return [...rejections, createEffect(urn, "data", text, { action: "deleted", keepsData, ...(hint && { fix: hint }) })];
 }
 
 /** Returns an effect for each chart that deletes CRDs. */
@@ -384,12 +388,14 @@ function describeDisruption(
   const type = getResourceTypeFromUrn(urn);
   const blocker = findReplacementBlocker(comparison, urn);
   const verb = toReplacementVerb(replacement);
-  if (blocker !== undefined && is === "certain") return [createRejection(urn, verb, blocker, inputs)];
+  const hint = hasData ? "to keep its data, restore the value; " : "";
+  if (blocker !== undefined && is === "certain") return [createRejection(urn, verb, blocker, inputs, hint)];
   if (isFromStackFile(urn)) return [];
   const hasFixedName = /^aws:(?!route53\/)/.test(type) && keepsName(comparison, urn) && !changesRegion;
   if (hasFixedName && is === "certain") {
-    const text = `${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`;
-    return [createEffect(urn, "capacity", text, { inputs, isWarning: true })];
+    const text = `${verb} under a fixed name: up fails if the old one is in use or not deleted first`;
+    const fix = `${hint}to have it replaced, change the name too`;
+    return [createEffect(urn, "capacity", text, { inputs, fix, isWarning: true })];
   }
   if (hasData || DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type)) return [];
   const cause = onlyFollows !== undefined && type.startsWith("kubernetes:") ? { follows: onlyFollows } : {};

@@ -117,8 +117,10 @@ export function mayExpireObjects({ key, before, after }: SettingChange): boolean
   return before !== null || /^(?:expiration|$)/i.test(field) || after === UNKNOWN_VALUE_PLACEHOLDER;
 }
 
-/** Says what changed rules that expire data may do. It is more exact for an S3 lifecycle rule without a filter. */
+/** Says what changed rules that expire data may do. It is more exact for an S3 or ECR rule without a filter. */
 export function describeExpiry(rules: SettingValue | undefined, fields: readonly SettingChange[]): string {
+  if (fields.some(({ key, after }) => key.endsWith(".selection.tagStatus") && after === "any"))
+    return "may expire images with any tag, including those in use";
   const periods = [rules].flat().flatMap((rule) => {
     const read = (path: string): unknown => getAtDottedPath(rule, path);
     const isChanged = fields.some(({ key }) => key.startsWith(`rules[${read("id")}]`));
@@ -170,7 +172,10 @@ const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
   {
     path: /^spec\.persistentVolume(?:ReclaimPolicy|ClaimRetentionPolicy\.\w+)$/,
     kind: "data",
-    describe: ({ after }) => (after === "Delete" ? "volumes are deleted when they are no longer used" : undefined),
+    describe: ({ key, after }) =>
+      after === "Delete"
+        ? `${key.includes("Retention") ? "PVCs" : "volumes"} are deleted when they are no longer used`
+        : undefined,
   },
   { path: DELETION_PROTECTION_INPUT, kind: "protection", describe: ({ before }) => describeIfWeaker(isOn(before)) },
   {

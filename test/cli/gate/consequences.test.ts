@@ -172,7 +172,7 @@ describe("the headline for data", () => {
 it("advises an alias only for a Namespace that keeps its own name", () => {
   const build = (name: string, own: string) =>
     reportOf([createClusterResource(NAMESPACE, name, { metadata: { name: own } })]);
-  expect(summarize(build("a", "a"), build("b", "a")).join()).toContain("add an alias");
+  expect(summarize(build("a", "a"), build("b", "a")).join()).toContain('Add aliases: [{ name: "a" }]');
   expect(summarize(build("a", "a"), build("b", "b")).join()).not.toContain("alias");
 });
 

@@ -139,9 +139,13 @@ describe("a chart with a secret", () => {
       template: { spec: { containers: [{ name: "db", image }] } },
       volumeClaimTemplates: [{ metadata: { name: "data" } }],
     });
-  const toPrometheus = (retention: string): string => toObject("monitoring.coreos.com/v1 Prometheus", { retention });
+  const toPrometheus = (retention: string, image = "db:1"): string =>
+    toObject("monitoring.coreos.com/v1 Prometheus", { retention, image });
   const toDeployment = (app: string): string => toObject("apps/v1 Deployment", { selector: { matchLabels: { app } } });
   const DELETING = { whenScaled: "Delete", whenDeleted: "Delete" };
+  const ALL_SECRET = {
+    values: toSecret({ password: "hunter22", replicas: 3, db: 0, keep: ["30d", "365d", "Delete"] }),
+  };
 
   describe.each([HELM_RELEASE_TYPE, HELM_CHART_TYPE])("as a %s", (type) => {
     it.each([
@@ -154,6 +158,8 @@ describe("a chart with a secret", () => {
       ["a removed StatefulSet whose PVCs stay", toStatefulSet(3), "", false],
       ["a shorter retention", toPrometheus("30d"), toPrometheus("7d"), true],
       ["a longer retention", toPrometheus("30d"), toPrometheus("90d"), false],
+      ["a new image beside a retention", toPrometheus("365d"), toPrometheus("365d", "db:2"), false],
+      ["a new image beside a retention in words", toPrometheus("forever"), toPrometheus("forever", "db:2"), false],
       ["a new selector", toDeployment("a"), toDeployment("b"), false],
     ])("has the same headline as without it for %s", (_, before, after, losesData) => {
       const compare = (old: FixtureProperties, current: FixtureProperties): string =>
@@ -161,6 +167,7 @@ describe("a chart with a secret", () => {
       const plain = compare({}, {});
       expect(plain.includes(LOSS)).toBe(losesData);
       expect([compare(WITH_SECRET, WITH_SECRET), compare({}, WITH_SECRET)]).toEqual([plain, plain]);
+      expect(compare(ALL_SECRET, ALL_SECRET)).toBe(plain);
     });
   });
 
@@ -172,6 +179,11 @@ describe("a chart with a secret", () => {
     const now = reportManifest(toStatefulSet(4711, DELETING, "db:NDcxMQ"), { values });
     expect(JSON.stringify(now)).not.toMatch(/\b4711\b|NDcxMQ/);
     expect(readHeadline(reportManifest(toStatefulSet(3, DELETING), { values }), now)).toContain(LOSS);
+  });
+
+  it.each(["hunter22", "47abc", "471147m"])("doesn't store the password %s if a checked field has it", (password) => {
+    const now = reportManifest(toPrometheus(password), { values: toSecret({ password }) });
+    expect(JSON.stringify(now)).not.toContain(password);
   });
 
   it("is compared if only its objects show an edit, as when its values have a generated password", () => {
@@ -189,7 +201,10 @@ describe("a chart with a secret", () => {
   it("gets no false change and no false all-clear from a baseline of 0.9.0", () => {
     const compare = (before: string, after: string): string =>
       renderComment(toReportOfRelease9(reportManifest(before, WITH_SECRET)), reportManifest(after, WITH_SECRET));
-    expect(compare(toStatefulSet(3, DELETING), toStatefulSet(0, DELETING))).toContain(LOSS);
+    expect(compare(toStatefulSet(3, DELETING), toStatefulSet(0, DELETING))).toContain("compared only in part");
+    const bumped = compare(toPrometheus("30d"), toPrometheus("30d", "db:2"));
+    expect(bumped).toContain("compared only in part");
+    expect(bumped).not.toMatch(/delete|retention/);
     expect(compare(toStatefulSet(3, DELETING), toStatefulSet(3, DELETING))).toContain("0 added, 0 changed, 0 removed");
     const retaining = { whenScaled: "Retain" };
     expect(compare(toStatefulSet(3, retaining), toStatefulSet(3, retaining, "db:2"))).not.toMatch(/delete|replicas/);

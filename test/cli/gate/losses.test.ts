@@ -5,7 +5,7 @@ import { IDENTIFYING_INPUTS_BY_TYPE } from "../../../cli/review/renamed-settings
 import { expandType, parseInterfaces, readPackageFile } from "../../rigs/providers/bridge-names";
 import type { FixtureProperties } from "../../support/policy/fixture";
 import { renderComment } from "./own-chart";
-import { createClusterResource, reportOf } from "./reports";
+import { CLUSTER_PROVIDER, createClusterResource, reportOf } from "./reports";
 
 type Resources = readonly UntypedStateResource[];
 
@@ -88,6 +88,15 @@ describe("an expiry", () => {
     expect(losesData(keep(hidden), keep(0))).toBe(false);
   });
 
+  it("says which images an ECR rule no longer spares", () => {
+    const expire = (selection: object): Resources => [
+      createAws("ecr:LifecyclePolicy", "a", { repository: "a", policy: JSON.stringify({ rules: [{ selection }] }) }),
+    ];
+    const old = expire({ tagStatus: "tagged", tagPrefixList: ["pr-"] });
+    expect(review(old, expire({ tagStatus: "any" }))).toMatch(/any tag, including those in use/);
+    expect(review(old, expire({ tagStatus: "tagged", tagPrefixList: ["v"] }))).toMatch(/may expire existing data/);
+  });
+
   it("isn't assumed in the text of a ConfigMap", () => {
     const keep = (retention: string): Resources => [
       createClusterResource("kubernetes:core/v1:ConfigMap", "a", { data: { retention } }),
@@ -109,6 +118,12 @@ describe("a renamed AWS setting", () => {
     ["iam:RolePolicyAttachment", { role: "a", policyArn: "arn:aws:iam::aws:policy/ReadOnlyAccess" }],
     ["iam:RolePolicy", { role: "a", name: "fixed" }],
     ["ebs:EncryptionByDefault", { enabled: true }],
+    ["cloudwatch:MetricAlarm", { name: "fixed" }],
+    ["cloudwatch:CompositeAlarm", { alarmName: "fixed" }],
+    ["cloudwatch:EventRule", { name: "fixed" }],
+    ["cloudwatch:Dashboard", { dashboardName: "fixed" }],
+    ["iam:UserGroupMembership", { user: "a", groups: ["b"] }],
+    ["autoscaling:Attachment", { autoscalingGroupName: "a", elb: "b" }],
   ])("of the type %s is rejected, unless it has the printed alias", (type, inputs) => {
     const comment = rename(type, inputs);
     expect(comment).toContain(REJECTED);
@@ -119,6 +134,8 @@ describe("a renamed AWS setting", () => {
 
   it.each<[string, Parameters<typeof rename>]>([
     ["a generated name", ["iam:RolePolicy", { role: "a" }]],
+    ["an alarm's generated name", ["cloudwatch:MetricAlarm", {}]],
+    ["another event bus", ["cloudwatch:EventRule", { name: "a" }, {}, { name: "a", eventBusName: "b" }]],
     ["an ID of its own", ["iam:AccessKey", { user: "a" }]],
     ["a deletion that leaves it", ["s3:BucketAcl", BUCKET]],
     ["skipDestroy", ["s3:BucketPublicAccessBlock", { ...BUCKET, skipDestroy: true }]],
@@ -139,6 +156,44 @@ describe("a renamed AWS setting", () => {
     const comment = review([createClusterResource(types, "a", BUCKET)], [createAws("s3:BucketPolicy", "a", BUCKET)]);
     expect(comment).toContain(REJECTED);
     expect(comment).toContain(`aliases: [pulumi.createUrn("a", "${types}")]`);
+  });
+
+  describe("in a list whose resources are named by their index", () => {
+    const attach = (policy: string, name: string, options = {}): UntypedStateResource =>
+      createAws(
+        "iam:RolePolicyAttachment",
+        name,
+        { role: "a", policyArn: `arn:aws:iam::aws:policy/${policy}` },
+        options,
+      );
+    const attachAll = (policies: string): Resources => [...policies].map((policy, i) => attach(policy, `attach-${i}`));
+
+    it("is rejected if an item is dropped before the last, unless the advice is followed", () => {
+      const comment = review(attachAll("ABC"), attachAll("BC"));
+      expect(comment).toContain(REJECTED);
+      expect(comment).toMatch(/`attach-2`: its setting moves to attach-1: .*Name each resource after its target/);
+      const named = attachAll("ABC").map(({ urn }, i) => attach("ABC".charAt(i), `policy-${i}`, { aliases: [urn] }));
+      expect(review(attachAll("ABC"), named.slice(1))).not.toMatch(/cannot be deployed|may fail/);
+    });
+
+    it.each(["BA", "XAB"])(
+      "only warns of the order %s if the provider deletes first, and keeps the other lines",
+      (order) => {
+        const comment = review(attachAll("AB"), attachAll(order));
+        expect(comment).toMatch(/ passed.*up may fail[\s\S]*Name each resource after its target/);
+        expect(comment).toMatch(/`attach-0`.*policy A.*replaced/);
+      },
+    );
+
+    it("is rejected for an inserted item if the provider creates first", () => {
+      const protect = (...buckets: readonly string[]): Resources =>
+        buckets.map((bucket, i) => createAws("s3:BucketPolicy", `policy-${i}`, { bucket }));
+      expect(review(protect("a"), protect("b", "a"))).toContain(REJECTED);
+    });
+
+    it.each(["AB", "AXC", "ABCD"])("is harmless from ABC to %s", (policies) => {
+      expect(review(attachAll("ABC"), attachAll(policies))).not.toMatch(/cannot be deployed|may fail/);
+    });
   });
 
   it.each([...IDENTIFYING_INPUTS_BY_TYPE])("%s is identified by inputs that @pulumi/aws has", (type, inputs) => {
@@ -181,5 +236,52 @@ describe("the data of a retained resource", () => {
       expect(removeWith({})).not.toContain("stays");
       expect(removeWith(RETAINED)).toMatch(/`a`.*stays/);
     }
+  });
+});
+
+describe("the words about a loss", () => {
+  const createDatabase = (username: string, options = {}) =>
+    createAws("rds:Instance", "orders", { identifier: "orders", username }, options);
+  const replaceSourceOf = (type: string, input: string): string => {
+    const propertyDependencies = { [input]: [createDatabase("a").urn] };
+    const dependent = createAws(type, "dependent", { [input]: "a" }, { propertyDependencies });
+    return review([createDatabase("a"), dependent], [createDatabase("b"), dependent]);
+  };
+
+  it.each([{}, { protect: true }])("first advise restoring the value that replaces a database with %j", (options) => {
+    const comment = review([createDatabase("a", options)], [createDatabase("b", options)]);
+    expect(comment).toMatch(/\. To keep its data, restore the value; to /);
+  });
+
+  it("don't format a reason as a field", () => {
+    expect(replaceSourceOf("sqs:Queue", "name")).toContain("`dependent` (an output of `orders`)");
+  });
+
+  it("count a backup selection as a protection, which holds no data", () => {
+    expect(replaceSourceOf("backup:Selection", "resources")).not.toContain("may hold data");
+    expect(review([createAws("backup:Selection", "a", {})], [])).toMatch(
+      /protections\*\*\n- backup.Selection `a`: removed/,
+    );
+  });
+
+  it("say of a StatefulSet's retention policy only that PVCs are deleted", () => {
+    const retain = (whenScaled: string): Resources => [
+      createClusterResource("kubernetes:apps/v1:StatefulSet", "a", {
+        spec: { persistentVolumeClaimRetentionPolicy: { whenScaled } },
+      }),
+    ];
+    expect(review(retain("Retain"), retain("Delete"))).toContain("Delete): PVCs are deleted when");
+  });
+
+  it.each([{}, { protect: true }])("advise an alias once for a renamed PVC with %j", (options) => {
+    const inputs = { metadata: { name: "media", namespace: "cms" } };
+    const claim = (name: string): Resources => [
+      CLUSTER_PROVIDER,
+      createClusterResource("kubernetes:core/v1:PersistentVolumeClaim", name, inputs, options),
+    ];
+    const comment = review(claim("media"), claim("cms-media"));
+    expect(comment).toContain('Add aliases: [{ name: "media" }]');
+    expect(comment).not.toContain("If it is renamed");
+    expect(comment.includes("To have it deleted, first turn protect off")).toBe("protect" in options);
   });
 });

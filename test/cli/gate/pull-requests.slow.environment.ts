@@ -167,7 +167,7 @@ it.each<[readonly string[], Commit]>([
     { keys: { "backups.keepDays": 30, "backups.keepMonths": 12 } },
   ],
   [
-    ["dynamodb.Table `sessions` (`the provider's region`): replaced"],
+    ["dynamodb.Table `sessions` (the provider's region): replaced"],
     { program: createStores({ tableRegion: "eu-west-1" }) },
   ],
   [
