@@ -4,7 +4,8 @@
  */
 import { createHash } from "node:crypto";
 import { isObject } from "../../config/read/schema-walk";
-import { describeCreation, type NamedResource } from "../../model/deploy-role/team-resources";
+import { describeCreation } from "../../model/deploy-role/creations";
+import type { NamedResource } from "../../model/deploy-role/team-resources";
 import { getResourceNameFromUrn } from "../../model/state";
 import { PLACEHOLDER_ISSUER_URL } from "../../model/token-issuer";
 import { parseGuessedArn } from "./declared-outputs";
@@ -36,7 +37,7 @@ export function listMadeUpOutputs(resource: NamedResource & { readonly outputs: 
   if (type === "aws:ec2/eip:Eip") return typeof publicIp === "string" ? { [publicIp]: "an Elastic IP address" } : {};
   const guessed = parseGuessedArn(type, arn);
   if (guessed === undefined) return {};
-  const creation = describeCreation({ type, urn, inputs });
+  const creation = describeCreation(type, inputs);
   const isRight = creation?.action.startsWith(`${guessed.service}:`) && creation.toPath(guessed.name) === guessed.path;
   return isRight ? {} : { [String(arn)]: `the arn of ${source}` };
 }

@@ -40,7 +40,7 @@ export async function createDeployPolicyBuilder({
   const { deployment } = await previewProgramWithUnknownIds(stackFile);
   const resources = deployment.deployment.resources.filter(({ custom }) => custom);
   const types = resources.map(({ type }) => type).filter((type) => type in IAM_ACTIONS_BY_RESOURCE_TYPE);
-  const warnings = describeMissingDeployPermissions(config, deployment).map(({ warning }) => warning);
+  const warnings = describeMissingDeployPermissions({ config, stackFile }, deployment).map(({ warning }) => warning);
   for (const warning of new Set(warnings)) printNotice(`Warning: ${warning}`);
   if (deployment.reads !== undefined) {
     printNotice(

@@ -8,5 +8,5 @@ import { PalisadeError } from "../palisade-error";
 
 export function rejectSampleBackupRecipients(plan: Pick<Plan, "account" | "backups">): void {
   const problem = findSampleAgeRecipientProblem(plan);
-  if (problem !== undefined) throw new PalisadeError(problem);
+  if (problem !== undefined) throw new PalisadeError(`${problem.summary}; ${problem.next}`);
 }

@@ -13,12 +13,13 @@ interface AccountAndBackups {
   readonly backups?: { readonly recipients: readonly string[] } | undefined;
 }
 
-/**
- * Returns an error message if a real account's backups have an age recipient from the samples, and otherwise undefined.
- */
-export function findSampleAgeRecipientProblem({ account, backups }: AccountAndBackups): string | undefined {
+/** Says what is wrong and what to do if a real account's backups have an age recipient from the samples. */
+export function findSampleAgeRecipientProblem({ account, backups }: AccountAndBackups) {
   if (backups === undefined || SAMPLE_ACCOUNTS.includes(account.id)) return undefined;
   const samples = Object.values(SAMPLE_AGE_RECIPIENTS).filter((sample) => backups.recipients.includes(sample));
   if (samples.length === 0) return undefined;
-  return `palisade:backups: has the samples' age recipients, whose private keys nobody has, got ${samples.join(", ")}; create your own with age-keygen (${formatDocsPath("docs/guides/backups.md")})`;
+  return {
+    summary: `palisade:backups: has the samples' age recipients, whose private keys nobody has, got ${samples.join(", ")}`,
+    next: `create your own with age-keygen (${formatDocsPath("docs/guides/backups.md")})`,
+  };
 }

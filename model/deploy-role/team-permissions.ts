@@ -102,35 +102,27 @@ export function isInPalisadeComponent(urn: string): boolean {
 }
 
 /**
- * Lists the types of a team's own resources whose AWS service has no entry in `account.deployPermissions`, so that the
- * deploy role can't create them. EC2 resources that Palisade knows and KMS keys need no entry, because Palisade's
+ * Returns whether the AWS service of a team's type has no entry in `account.deployPermissions`, so that the deploy
+ * role can't create the type. EC2 resources that Palisade knows and KMS keys need no entry, because Palisade's
  * statements allow them by the environment's tag. Neither do Network Load Balancers whose names have the environment's
  * prefix, and their listeners. This doesn't check whether an entry has all the actions and ARNs that the provider
  * needs.
  */
-export function findTypesWithoutDeployPermission(
+export function lacksEntryForService(
   config: StackConfig,
-  resources: readonly {
-    readonly type: string;
-    readonly urn: string;
-    readonly inputs?: Readonly<Record<string, unknown>>;
-  }[],
-): readonly string[] {
-  const hasOnlyCoveredBalancers = resources
-    .filter(({ type }) => type === LOAD_BALANCER_TYPE)
-    .every(
-      ({ inputs }) =>
-        inputs?.["loadBalancerType"] === "network" && String(inputs["name"]).startsWith(getPhysicalName(config, "")),
-    );
-  const services = new Set(
-    (config.account.deployPermissions ?? []).flatMap(({ actions }) => actions.map(toServicePrefix)),
-  );
-  const uncovered = resources.filter(({ type, urn }) => {
-    const known = AWS_SERVICES.find(({ types }) => type in types);
-    if (!type.startsWith("aws:") || (known !== undefined && isInPalisadeComponent(urn))) return false;
-    if (known?.prefix === "ec2" || type === "aws:kms/key:Key") return false;
-    if (hasOnlyCoveredBalancers && [LOAD_BALANCER_TYPE, "aws:lb/listener:Listener"].includes(type)) return false;
-    return !listServicePrefixes(type).some((prefix) => services.has(prefix));
-  });
-  return [...new Set(uncovered.map(({ type }) => type))].sort();
+  type: string,
+  resources: readonly { readonly type: string; readonly inputs: Readonly<Record<string, unknown>> }[],
+): boolean {
+  const known = AWS_SERVICES.find(({ types }) => type in types);
+  if (!type.startsWith("aws:") || known?.prefix === "ec2" || type === "aws:kms/key:Key") return false;
+  const isCoveredBalancer =
+    [LOAD_BALANCER_TYPE, "aws:lb/listener:Listener"].includes(type) &&
+    resources
+      .filter((other) => other.type === LOAD_BALANCER_TYPE)
+      .every(
+        ({ inputs }) =>
+          inputs["loadBalancerType"] === "network" && String(inputs["name"]).startsWith(getPhysicalName(config, "")),
+      );
+  const services = (config.account.deployPermissions ?? []).flatMap(({ actions }) => actions.map(toServicePrefix));
+  return !isCoveredBalancer && !listServicePrefixes(type).some((prefix) => services.includes(prefix));
 }

@@ -1,6 +1,7 @@
 /** The headline says that `up` will or may fail, whatever the source of the warning, and routine edits stay quiet. */
 import { createHash } from "node:crypto";
 import { parse } from "yaml";
+import { describeMissingDeployPermissions } from "../../../cli/evaluate/deployment-warnings";
 import { extractMachineConfigs } from "../../../cli/evaluate/program";
 import { renderCombinedReport } from "../../../cli/review/combined-formats";
 import { combineExitCodes, type GateResult } from "../../../cli/review/outcome";
@@ -68,8 +69,28 @@ describe("a new resource that the deploy role may not create", () => {
       new aws.sqs.Queue("tickets-jobs", { name: "jobs", sqsManagedSseEnabled: true }, { provider: cluster.aws });
     });
     expect(readHeadline((await openPullRequest(renamed, deployed)).shown)).toBe(FAILED);
-    const { shown } = await openPullRequest({ keys: { "account.deployPermissions": [] } }, deployed);
+    const { shown, judged } = await openPullRequest({ keys: { "account.deployPermissions": [] } }, deployed);
     expect(readHeadline(shown)).toBe("### Palisade: prod passed; up may fail");
+    expect(judged.report.warnings).toContainEqual(expect.stringContaining("the deploy role has no IAM permissions"));
+    expect(judged.report.warnings.join()).not.toContain("would fail");
+  });
+
+  it("fails under the name that Pulumi generates, unless the configuration may change that name", async () => {
+    const unnamed = addToProgram(({ aws, cluster }) => {
+      new aws.sqs.Queue("jobs", { sqsManagedSseEnabled: true }, { provider: cluster.aws });
+    });
+    const { judged, shown } = await openPullRequest(unnamed, BASE);
+    expect(readHeadline(shown)).toBe(FAILED);
+    const fixed = await openPullRequest({ ...unnamed, keys: pasteEntries(judged) }, BASE);
+    expect(readHeadline(fixed.shown)).toBe("### Palisade: prod passed; up needs bootstrap first");
+    const { loaded, state } = await record({ ...BASE, ...unnamed });
+    const values = { ...loaded.stackFile.values, "pulumi:autonaming": '{"mode":"verbatim"}' };
+    for (const custom of [{ values }, { esc: "digest" }]) {
+      const stackFile = { ...loaded.stackFile, ...custom };
+      expect(describeMissingDeployPermissions({ ...loaded, stackFile }, state)).toMatchObject([
+        { isCertain: false, warning: expect.stringContaining("add an entry") },
+      ]);
+    }
   });
 
   it("gets all entries for a database, and for the manual's subscription filters", async () => {

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { StateBackend } from "../../../cli/backend/backend";
-import { describeConflictingBackend } from "../../../cli/backend/backend-settings";
+import { findBackendConflict } from "../../../cli/backend/backend-settings";
 import { loadEnvironment } from "../../../cli/lib/environment";
 import { PROJECT_FOLDER } from "../../../cli/lib/root";
 import { inspectStateBackend } from "../../../cli/setup/backend-status";
@@ -98,7 +98,7 @@ it("accepts the relative and the absolute URL in PULUMI_BACKEND_URL, but no othe
   const { config, backend } = open("file://./state");
   const conflicts = ["file://state", backend.location.url, "file://./other"].map((url) => {
     process.env["PULUMI_BACKEND_URL"] = url;
-    return describeConflictingBackend(config) !== undefined;
+    return findBackendConflict(config) !== undefined;
   });
   expect(conflicts).toEqual([false, false, true]);
 });
