@@ -136,11 +136,10 @@ export function listDeniedCreations(
   const denied = [...distinct.values()].flatMap((resource) => {
     const creation = describeCreation(resource.type, resource);
     if (creation === undefined) return [];
-    const { action, input, toRequest } = creation;
-    const request = toRequest(account, String(getOwnProperty(resource, input) ?? "*"));
+    const request = creation.toRequest(account, String(getOwnProperty(resource, creation.input) ?? "*"));
     if (evaluatePermissionAgainstPolicy(statements, request) !== "none") return [];
-    const name = input && (resource.name ?? resource.bucket ?? resource.dashboardName);
-    return name ? `${action} for ${name}` : action;
+    const name = creation.input && (resource.name ?? resource.bucket ?? resource.dashboardName);
+    return name ? `${request.action} for ${name}` : request.action;
   });
   return [...new Set(denied)];
 }

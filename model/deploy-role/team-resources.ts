@@ -66,21 +66,18 @@ export function findMissingPermissions(
     if (!lacksService && !isNamed) return [];
     own ??= listOwnStatements(config);
     const general = `has no IAM permissions for your ${type}`;
+    const reportService = (isSure: boolean) => [{ urn, problem: general, isCertain: isSure && !importID, entries: [] }];
     const readFixed = (key: string): unknown => (propertyDependencies?.[key]?.length ? undefined : inputs[key]);
     const creation = describeCreation(type, { ...inputs, name: readFixed("name") });
-    if (creation === undefined) {
-      return [
-        { urn, problem: general, isCertain: !importID && !hasSimilarWrite([...own, ...team], type), entries: [] },
-      ];
-    }
+    if (creation === undefined) return reportService(!hasSimilarWrite([...own, ...team], type));
     const { action, input, toPath, toRequest } = creation;
     const [written, prefix] = [input, `${input}Prefix`].map(readFixed);
     const isAutoNamed = isNamed && (inputs[input] ?? inputs[`${input}Prefix`]) === undefined;
     const pattern = isAutoNamed ? predictAutoName(resource) : `${typeof prefix === "string" ? prefix : ""}*`;
     const name = typeof written === "string" ? written : pattern;
     const request = toRequest(config.account, name);
-    const isCertain = !importID && (!isAutoNamed || hasDefaultAutoNames) && deniesAll([...own, ...team], request);
-    if (!isNamed) return [{ urn, problem: general, isCertain, entries: [] }];
+    const isCertain = (!isAutoNamed || hasDefaultAutoNames) && deniesAll([...own, ...team], request);
+    if (!isNamed) return reportService(isCertain);
     const further = listFurtherEntries(config, resource).filter((entry) => lacksEntry(team, entry));
     if (deniesAll(team, request)) {
       if (!isCertain && name === written) return [];
