@@ -7,6 +7,7 @@ import { randomUUID } from "node:crypto";
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseDocument } from "yaml";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatHeading, showProgressLine } from "../../cli/lib/terminal";
 import { locateReleasedSample } from "../../test/support/stack/released-samples";
@@ -60,7 +61,12 @@ function installProject(folder: string): string {
   const project = installPackage(folder);
   for (const file of ["index.ts", "Pulumi.yaml"])
     cpSync(join(PALISADE_ROOT, "examples", "minimal", file), join(project, file));
-  cpSync(locateReleasedSample("staging"), join(project, "Pulumi.staging.yaml"));
+  // The gate fails the changed program unless the deploy role may create its queue.
+  const stackFile = parseDocument(readFileSync(locateReleasedSample("staging"), "utf8"));
+  const account = ["config", "palisade:account"];
+  const queues = `arn:aws:sqs:${stackFile.getIn([...account, "region"])}:${stackFile.getIn([...account, "id"])}:orders-*`;
+  stackFile.setIn([...account, "deployPermissions"], [{ actions: ["sqs:*"], resources: [queues] }]);
+  writeFileSync(join(project, "Pulumi.staging.yaml"), stackFile.toString());
   cpSync(join(PALISADE_ROOT, "policy/config"), join(project, "policy/config"), { recursive: true });
   writeFileSync(join(project, ".gitignore"), "node_modules\n.palisade\n");
   const settings = ["user.name=bench", "user.email=bench@example.com", "commit.gpgSign=false"];
