@@ -1,5 +1,6 @@
 /** Plans the backups: the Lambda functions that write and test the etcd backups, and the snapshots of volumes. */
 import type { StackConfig } from "../../config/schema/schema";
+import { RESTORE_TEST_SCHEDULE } from "../../policy/backups/restore-schedule";
 import { applyChartPinOverride, type PinnedChart } from "../add-ons/release";
 import { getKmsKeyAlias } from "../arns";
 import { listSnapshotCopyRegions } from "../iam/backup-policies";
@@ -80,8 +81,7 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       description: "Restores the newest snapshot into a scratch etcd",
       handler: "restoreTest",
       memoryMiB,
-      // The test runs on the first Tuesday of each month, so that a failure is reported on a working day.
-      schedule: "cron(0 9 ? * 3#1 *)",
+      schedule: RESTORE_TEST_SCHEDULE,
       variables: {
         ...store,
         ETCD_QUOTA_BYTES: String(getEtcdQuotaGiB(config) * 2 ** 30),

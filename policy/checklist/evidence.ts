@@ -3,6 +3,7 @@
  * evidence instead, and the maximum age of that evidence.
  */
 
+import { RESTORE_TEST_INTERVAL_DAYS } from "../backups/restore-schedule";
 import { formatDocsPath } from "../spelling";
 import type { ChecklistItemId } from "./checklist";
 
@@ -83,7 +84,7 @@ export const EVIDENCE_REQUIREMENTS: readonly EvidenceRequirement[] = [
     kind: "run",
     what: "restore of the newest backup, whose age you compare with your recovery point objective",
     command: "backups --test",
-    longestDays: 30,
+    longestDays: RESTORE_TEST_INTERVAL_DAYS,
   },
   {
     id: "CMP-01",

@@ -200,7 +200,7 @@ test.each<[string, number, string, Partial<typeof HEALTHY>]>([
   ["a failed restore test", 1, "restore test", { restore: "failed" }],
   ["a restore test that timed out", 1, "restore test", { restore: "started" }],
   ["a running restore test", 2, "restore test", { restore: "started", restoreDays: 0 }],
-  ["an overdue restore test", 1, "restore test", { restoreDays: 37 }],
+  ["an overdue restore test", 1, "restore test", { restoreDays: 36 }],
   ["a firing alarm", 1, "alarms", { alarm: { StateValue: "ALARM" } }],
   ["a deleted alarm", 1, "alarms", { alarm: { AlarmName: "other" } }],
   ["a disabled alarm", 1, "alarms", { alarm: { ActionsEnabled: false } }],

@@ -4,6 +4,7 @@ import { rejectSampleBackupRecipients } from "../../components/run/sample-recipi
 import { backupsSchema, SAMPLE_AGE_RECIPIENTS } from "../../config/schema/backups-schema";
 import { planRoles } from "../../model/iam/roles";
 import { buildPlan } from "../../model/plan";
+import { EVIDENCE_REQUIREMENTS } from "../../policy/checklist/evidence";
 import { simulateDeployRoleRequest } from "../support/model/deploy-role/decision";
 import { prodConfig } from "../support/model/environments";
 import { simulateSinglePolicy } from "../support/model/iam-evaluator";
@@ -75,4 +76,17 @@ it("gives both functions the configured memory", () => {
     backups: prodConfig.backups && { ...prodConfig.backups, memoryMiB: 640 },
   });
   expect([backups?.backup.memoryMiB, backups?.restoreTest.memoryMiB]).toEqual([640, 640]);
+});
+
+it("BCK-10 allows exactly the longest gap between two scheduled restore tests", () => {
+  const schedule = buildPlan(prodConfig).backups?.restoreTest.schedule ?? "";
+  // In EventBridge, "3#1" is the month's first Tuesday, and Sunday is 1.
+  const [, weekday, week] = (/^cron\(\d+ \d+ \? \* (\d)#(\d) \*\)$/.exec(schedule) ?? []).map(Number);
+  // The calendar repeats after 28 years.
+  const runs = Array.from({ length: 29 * 365 }, (_, day) => day).filter((day) => {
+    const date = new Date(Date.UTC(2026, 0, 1 + day));
+    return date.getUTCDay() + 1 === weekday && Math.ceil(date.getUTCDate() / 7) === week;
+  });
+  const gaps = runs.slice(1).map((day, index) => day - (runs[index] ?? 0));
+  expect(EVIDENCE_REQUIREMENTS.find(({ id }) => id === "BCK-10")?.longestDays).toBe(Math.max(...gaps));
 });
