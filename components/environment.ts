@@ -89,6 +89,8 @@ export interface EnvironmentArgs {
 export class Environment extends Component {
   /** ID of the VPC. */
   readonly vpcId: pulumi.Output<string>;
+  /** The public IP addresses from which the cluster reaches the internet, if Palisade creates the NAT gateways. */
+  readonly egressAddresses: readonly pulumi.Output<string>[] | undefined;
   /** ARN of the SNS topic that receives all alarms. It is an empty string if the topic is disabled. */
   readonly alarmTopicArn: pulumi.Output<string>;
   /** DNS names of the Kubernetes API's load balancers: `internal`, and `public` if there is an allowlist. */
@@ -190,6 +192,8 @@ export class Environment extends Component {
     );
 
     this.vpcId = network.vpcId;
+    // An empty list would claim that nothing reaches the internet, although another team's gateways may carry it.
+    this.egressAddresses = network.natAddresses?.length ? network.natAddresses : undefined;
     this.alarmTopicArn = alarmTopicArn;
     this.apiLoadBalancers = apiLoadBalancers;
     this.gateways = Object.fromEntries(web.map(({ kind, outputs }) => [kind, outputs]));

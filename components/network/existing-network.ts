@@ -18,6 +18,8 @@ export interface ClusterNetwork extends pulumi.ComponentResource {
    * none.
    */
   readonly internetGateway: readonly pulumi.Resource[];
+  /** Public IP addresses of the NAT gateways. It is undefined if another team owns the VPC. */
+  readonly natAddresses?: readonly pulumi.Output<string>[];
   readonly s3PrefixListId: pulumi.Output<string>;
   subnetIdsOf(segment: SubnetTier): pulumi.Output<string>[];
 }

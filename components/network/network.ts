@@ -58,6 +58,8 @@ export class Network extends Component {
   readonly internetGateway: readonly ec2.InternetGateway[];
   /** ID of the S3 gateway endpoint's prefix list. Security group rules refer to it, because S3's addresses change. */
   readonly s3PrefixListId: pulumi.Output<string>;
+  /** Public IP addresses of the NAT gateways. The list is empty if the VPC has none. */
+  readonly natAddresses: readonly pulumi.Output<string>[];
   private readonly args: NetworkArgs;
 
   constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -74,7 +76,10 @@ export class Network extends Component {
       (plan) => this.createProvisioningSubnet(plan, routeTables).id,
     );
     this.internetGateway = this.createInternetGateway();
-    this.createRoutes(routeTables);
+    const [gateway] = this.internetGateway;
+    const nat = gateway === undefined ? {} : this.createNatGateways(gateway);
+    this.natAddresses = Object.values(nat).map(({ address }) => address.publicIp);
+    this.createRoutes(routeTables, nat);
     this.s3PrefixListId = this.createS3Endpoint(routeTables).prefixListId;
     this.registerOutputs({ vpcId: this.vpcId, subnetIds: this.subnetIds, s3PrefixListId: this.s3PrefixListId });
   }
@@ -206,9 +211,7 @@ export class Network extends Component {
     });
   }
 
-  private createRoutes(routeTables: readonly CreatedRouteTable[]): void {
-    const [gateway] = this.internetGateway;
-    const nat = gateway === undefined ? {} : this.createNatGateways(gateway);
+  private createRoutes(routeTables: readonly CreatedRouteTable[], nat: NatGatewaysByZone): void {
     const attachment = this.attachTransitGateway();
     for (const { plan, table } of routeTables) {
       for (const route of plan.routes) {
@@ -235,7 +238,7 @@ export class Network extends Component {
     return [new ec2transitgateway.VpcAttachment(`${this.name}-transit`, inputs, this.child())];
   }
 
-  private resolveTarget({ target }: RoutePlan, nat: Readonly<Record<string, ec2.NatGateway>>): Partial<ec2.RouteArgs> {
+  private resolveTarget({ target }: RoutePlan, nat: NatGatewaysByZone): Partial<ec2.RouteArgs> {
     const [gateway] = this.internetGateway;
     switch (target.kind) {
       case "internet-gateway":
@@ -245,7 +248,7 @@ export class Network extends Component {
           );
         return { gatewayId: gateway.id };
       case "nat-gateway":
-        return { natGatewayId: getCreatedResource(nat, target.zoneKey).id };
+        return { natGatewayId: getCreatedResource(nat, target.zoneKey).natGateway.id };
       case "transit-gateway":
         return { transitGatewayId: target.id };
       case "existing":
@@ -262,14 +265,14 @@ export class Network extends Component {
     return [new ec2.InternetGateway(this.name, { vpcId: this.vpcId, tags: this.buildTags("internet") }, this.child())];
   }
 
-  private createNatGateways(gateway: ec2.InternetGateway): Readonly<Record<string, ec2.NatGateway>> {
+  private createNatGateways(gateway: ec2.InternetGateway): NatGatewaysByZone {
     const createNatGateway = (zoneKey: string) => {
       const key = `nat-${zoneKey}`;
       // The Elastic IP and the NAT gateway wait for the internet gateway. Neither refers to it, but AWS rejects both in
       // a VPC without one.
       const afterGateway = this.child({ dependsOn: [gateway] });
       const address = new ec2.Eip(`${this.name}-${key}`, { domain: "vpc", tags: this.buildTags(key) }, afterGateway);
-      return new ec2.NatGateway(
+      const natGateway = new ec2.NatGateway(
         `${this.name}-${key}`,
         {
           connectivityType: "public",
@@ -279,6 +282,7 @@ export class Network extends Component {
         },
         afterGateway,
       );
+      return { address, natGateway };
     };
     return Object.fromEntries(this.args.network.natZoneKeys.map((zoneKey) => [zoneKey, createNatGateway(zoneKey)]));
   }
@@ -307,6 +311,8 @@ export class Network extends Component {
       );
   }
 }
+
+type NatGatewaysByZone = Readonly<Record<string, { readonly address: ec2.Eip; readonly natGateway: ec2.NatGateway }>>;
 
 interface CreatedRouteTable {
   readonly plan: RouteTablePlan;
