@@ -129,7 +129,7 @@ export const PARTS = {
         "lab",
         "lab/api-server objects kubeconfigs offboarding flux-suspension",
         "admission.lab sign-on.lab newest-api-server",
-        "admission-changes etcd-access-log talos-handshakes falco-mounts audit-trail",
+        "admission-changes etcd-access-log talos-handshakes falco-mounts audit-trail audit-page",
         "restore-test reconcile drain incidents watched users health",
         "identity.lab",
         "diagnose.lab",
