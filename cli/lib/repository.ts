@@ -4,7 +4,7 @@
  */
 import { execFile, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 
 /**
@@ -63,4 +63,31 @@ export async function describeCurrentCommit(folder: string): Promise<string | un
   if (id === undefined) return undefined;
   const hasChanges = /^[^#]/m.test(status);
   return `commit ${id}${hasChanges ? " with uncommitted changes" : ""}`;
+}
+
+export interface ProjectCommit {
+  /** Missing if the project isn't in a Git repository with a commit, or if Git can't read it. */
+  readonly id?: string;
+  readonly differingFiles: readonly string[];
+}
+
+/**
+ * Returns the checked-out commit for a compliance report, and the files that differ from it: the repository's changed
+ * files, the project's untracked files other than reports, and the stack file if it is ignored or elsewhere.
+ */
+export async function readProjectCommit(folder: string, stackFile: string, out: string): Promise<ProjectCommit> {
+  const listFiles = async (command: string, ...args: readonly string[]): Promise<readonly string[]> =>
+    (await runGit(folder, ["--no-optional-locks", command, "-z", ...args])).split("\0").filter(Boolean);
+  const untracked = ["--others", "--exclude-standard", "--directory", "--no-empty-directory", "--full-name"];
+  try {
+    const id = await runGit(folder, ["rev-parse", "--verify", "HEAD"]);
+    const files = [
+      ...(await listFiles("diff", "--name-only", "--no-relative", id, "--")),
+      ...(await listFiles("ls-files", ...untracked, "--exclude=palisade-report.*", `--exclude=${basename(out)}`)),
+    ];
+    const visible = await listFiles("ls-files", "-co", "--exclude-standard", "--", stackFile).catch(() => []);
+    return { id, differingFiles: visible.length > 0 ? files : [basename(stackFile), ...files] };
+  } catch {
+    return { differingFiles: [] };
+  }
 }

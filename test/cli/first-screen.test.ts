@@ -59,6 +59,7 @@ function rendered(
     evaluation: edit(evaluation),
     flows,
     closedNamespaces: [],
+    missingAccess: [],
     proof: { matrix: undefined, differences: [] },
     cost: estimateMonthlyCost([], plan.account.region),
     folder: ".palisade/staging",

@@ -41,6 +41,14 @@ describe("a valid configuration", () => {
     expect([code, (stdout + stderr).replace(/\s+/g, " ")]).toEqual([0, expect.stringContaining("is untested")]);
   });
 
+  it.each([[[]], [["--full"]]])("passes without a person who has access, and says what to write: %j", async (more) => {
+    const file = stackFile((config) => Object.assign(config["palisade:access"] as object, { talos: {} }));
+    const { code, stdout } = await runCliCommand("preview", "test-good", "--config", file, ...more);
+    const advice = "no person has access: list an IAM role or user in access.talos.admin";
+    expect([code, stdout.replace(/\s+/g, " ")]).toEqual([0, expect.stringContaining(advice)]);
+    expect(readFileSync(join(written("test-good"), "preview.json"), "utf8")).not.toContain("no person");
+  });
+
   it("has the most important facts on one screen", async () => {
     const { code, stdout } = await runCliCommand("preview", ...listReleasedSampleArguments("staging"));
     expect(code).toBe(0);

@@ -27,6 +27,7 @@ it("writes the page of an environment without secrets of its machine configurati
   const page = readFileSync(out, "utf8");
   const lacking = ["<h1>staging</h1>", "Gate passed", "eu-central-1b", "secret:secrets.secretboxencryptionsecret"];
   expect(lacking.filter((part) => !page.includes(part))).toEqual([]);
+  expect(page).toMatch(/<dt>Commit<\/dt>.*Who has access.*role\/palisade-staging-deploy<\/th>/s);
   // Keys and tokens are long words of many kinds of characters; names of resources and fields are not.
   const words = page.replace(/<style>.*<\/style>/s, "").match(/[A-Za-z0-9+/=]{40,}/g) ?? [];
   expect(words.filter((word) => /\d/.test(word) && /[A-Z]/.test(word) && /[a-z]/.test(word))).toEqual([]);

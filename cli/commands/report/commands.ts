@@ -38,10 +38,10 @@ export function addReportCommand(program: Command): void {
     .addHelpText(
       "after",
       `
-The page is a single file that works offline. It shows each item of the
-checklist with its policies, the network, the port matrix, the node hardening,
-and the evidence that you must collect yourself. An exported state has no plan,
-so its page only has the checklist.
+The page is a single file that works offline. It shows the commit, who has
+access, each item of the checklist with its policies, the network, the port
+matrix, the node hardening, and the evidence that you must collect yourself.
+An exported state has no plan, so its page only has the checklist.
 
 Examples:
   ${formatCliCommand("report prod")}

@@ -10,6 +10,7 @@ import { buildEvidenceSection } from "./evidence-section";
 import { buildChecklistResults } from "./items";
 import { EscapedHtml, html } from "./markup";
 import {
+  buildAccessSection,
   buildHardeningSection,
   buildKubeBenchSection,
   buildNetworkSection,
@@ -19,10 +20,11 @@ import type { ComplianceReportInput } from "./section";
 import { renderReportSummary } from "./summary";
 
 export function renderReportPage(input: ComplianceReportInput): string {
-  const { report, plan } = input;
+  const { report, plan, access } = input;
   const groups = buildChecklistResults(report);
   const style = readFileSync(join(PALISADE_ROOT, "cli", "commands", "report", "page.css"), "utf8");
   const sections = [
+    ...(access === undefined ? [] : [buildAccessSection(access)]),
     buildChecklistSection(groups),
     ...(plan === undefined
       ? []

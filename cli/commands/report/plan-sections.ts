@@ -1,6 +1,6 @@
 /**
- * Renders the sections of the HTML report that come from an environment's plan: the network, the port matrix, the
- * hardening of the nodes, and the expected results of kube-bench.
+ * Renders the sections of the HTML report that come from an environment's plan: who has access, the network, the port
+ * matrix, the hardening of the nodes, and the expected results of kube-bench.
  */
 
 import { getTalosVersion } from "../../../config/schema/talos-versions";
@@ -8,13 +8,41 @@ import { KUBE_BENCH_RESULT_HEADINGS, listExpectedKubeBenchResults } from "../../
 import { groupByKey } from "../../../model/grouping";
 import { hasCentralEgress } from "../../../model/network/central-egress";
 import type { Plan } from "../../../model/plan";
+import type { AccessAnswer, AccessEntry } from "../../evaluate/access";
 import { listConfiguredHardeningMeasures } from "../../lib/render/hardening";
 import { describeDefaultRoute, listSubnetTiersToDisplay } from "../../lib/render/network";
 import { formatFlowPorts } from "./lanes";
 import { type EscapedHtml, type HtmlContent, html } from "./markup";
 import { drawNetworkDiagram } from "./network-diagram";
 import { listSubnetContents } from "./network-rows";
-import { type ReportSection, renderHtmlTable } from "./section";
+import { ACCESS_DISCLAIMER, type ReportSection, renderHtmlTable } from "./section";
+
+const ACCESS_HEADINGS: Readonly<Record<AccessEntry["kind"], string>> = {
+  deploy: "Deployments",
+  talos: "Talos roles",
+  "sign-on": "Single sign-on",
+  binding: "Other subjects of the program's bindings",
+  network: "Only a network path",
+  function: "Palisade's functions",
+};
+
+export function buildAccessSection(access: readonly AccessEntry[]): ReportSection {
+  const renderAnswer = ({ value, reason }: AccessAnswer) => html`<b>${value}</b>${reason ? `: ${reason}` : ""}`;
+  return {
+    id: "access",
+    title: "Who has access",
+    content: html`<p>${ACCESS_DISCLAIMER}</p>
+${renderHtmlTable(
+  "reference",
+  "Principals and groups",
+  ["Principal", "Role", "Needs MFA", "Can get the CA keys"],
+  [...groupByKey(access, ({ kind }) => kind)].map(([kind, entries]) => [
+    ACCESS_HEADINGS[kind],
+    entries.map((one) => [one.principal, one.role, renderAnswer(one.needsMfa), renderAnswer(one.getsCaKeys)]),
+  ]),
+)}`,
+  };
+}
 
 export function buildNetworkSection(plan: Plan): ReportSection {
   return {

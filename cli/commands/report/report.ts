@@ -3,9 +3,9 @@
  * as a web page or as OSCAL.
  */
 import { escapeControlCharacters } from "../../../config/read/visible-text";
-import { omitUndefined } from "../../../model/optional-properties";
 import { POLICIES } from "../../../policy/catalog";
-import { evaluatePoliciesOnState } from "../../evaluate/evaluator";
+import { listAccess } from "../../evaluate/access";
+import { evaluatePoliciesOnState, getStackViewForPolicies } from "../../evaluate/evaluator";
 import { addPackFindings } from "../../evaluate/packs/findings";
 import { loadSuppressions } from "../../evaluate/policy-settings";
 import { ExitCode } from "../../lib/exit";
@@ -13,9 +13,12 @@ import type { StateFileOrEnvironment } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
 import { readPalisadeVersion } from "../../lib/project";
 import { formatEvaluationSummary } from "../../lib/render/evaluation";
+import { readProjectCommit } from "../../lib/repository";
+import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../../lib/root";
 import { runInterruptibly } from "../../lib/run-command";
 import { warnOfChosenSupportDate } from "../../lib/support-date";
 import { clearProgressLine, formatJson } from "../../lib/terminal";
+import { nameMadeUpValues } from "../../offline/made-up-values";
 import { addFindingIfNoPolicyApplied } from "../../review/empty-stack";
 import { loadStackToEvaluate } from "../../review/evaluation";
 import { buildGateReport } from "../../review/report";
@@ -40,7 +43,7 @@ export async function runReportCommand(
     reported,
     levels,
     disposable,
-    plan,
+    loaded,
     packs = [],
   } = await loadStackToEvaluate(source).finally(clearProgressLine);
   const policyEvaluation = runInterruptibly(() =>
@@ -49,10 +52,20 @@ export async function runReportCommand(
   const own = addFindingIfNoPolicyApplied(policyEvaluation, stack, state.deployment.resources);
   const evaluation = addPackFindings(own, packs, state);
   const warnings = [...warnOfChosenSupportDate(), ...evaluation.warnings];
+  const urns = state.deployment.resources.map(({ urn }) => urn);
   const input = {
     report: buildGateReport(stack, from, reported, { ...evaluation, warnings }),
     made: createdAt,
-    ...omitUndefined({ plan }),
+    ...(loaded !== undefined &&
+      "environment" in source && {
+        plan: loaded.plan,
+        access: nameMadeUpValues(listAccess(loaded, getStackViewForPolicies(state)), urns, reported.madeUp),
+        commit: await readProjectCommit(
+          PROJECT_FOLDER,
+          source.file === undefined ? from : toAbsolutePathFromUserCwd(source.file),
+          out,
+        ),
+      }),
   };
   writeOutputFile("--out", out, renderInFormat(input, format));
   process.stdout.write(
