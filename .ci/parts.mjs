@@ -128,7 +128,7 @@ export const PARTS = {
       commands: select(
         "lab",
         "lab/api-server objects kubeconfigs offboarding flux-suspension",
-        "admission.lab sign-on.lab newest-api-server",
+        "admission.lab sign-on.lab sso-kubectl newest-api-server",
         "admission-changes etcd-access-log talos-handshakes falco-mounts audit-trail audit-page",
         "restore-test reconcile drain incidents watched users health",
         "identity.lab",

@@ -25,6 +25,7 @@ updates:
   - package-ecosystem: gomod
     directories:
       - /dev/tools/age
+      - /dev/tools/kubelogin
       - /dev/tools/bridge
       - /dev/tools/pulumi
     schedule: { interval: monthly }

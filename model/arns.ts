@@ -68,6 +68,7 @@ export type IamRoleShortName =
   | "volume-snapshots"
   | "talosconfig"
   | `talos-${TalosRole}`
+  | "sso-tunnel"
   | "pod-logs"
   | "pod-log-forwarder-worker"
   | "pod-log-forwarder-apps"
@@ -109,6 +110,11 @@ export const RESTORE_TEST_ENCRYPTION_CONTEXT = { purpose: "restore-test" } as co
 export const RESTORE_TEST_KMS_CONDITION = {
   "kms:EncryptionContext:purpose": RESTORE_TEST_ENCRYPTION_CONTEXT.purpose,
 } as const;
+
+/** Returns whether users of single sign-on have an IAM role for reaching the Kubernetes API. */
+export function hasSsoTunnel({ access }: StackConfig): boolean {
+  return (access.singleSignOn?.tunnel.length ?? 0) > 0;
+}
 
 /** Lists the scheduled Lambda functions of an environment. Without `backups`, there is only the certificate monitor. */
 export function listScheduledLambdas(config: StackConfig): readonly ScheduledLambdaShortName[] {

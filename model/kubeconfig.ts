@@ -15,6 +15,8 @@ export interface CredentialCommand {
    * user when they are outdated.
    */
   readonly provideClusterInfo?: true;
+  /** The text that client-go shows if the command is not installed. */
+  readonly installHint?: string;
 }
 
 export interface KubeconfigArgs {
@@ -28,6 +30,8 @@ export interface KubeconfigArgs {
    * only the first entry with a name, so the user and a second context are then named "<cluster>:<role>".
    */
   readonly role?: string;
+  /** The API's host and port, for a credential plugin that doesn't open the local port. */
+  readonly address?: string;
 }
 
 const USER = "palisade-operator";
@@ -45,9 +49,16 @@ export function buildCredentialCommand(environment: string, cliEntryPoint = "cli
  * Renders a kubeconfig that gets its credentials from the credential plugin. The result is JSON, which is valid YAML,
  * so every client can read it.
  */
-export function renderExecKubeconfig({ cluster, access, caCertificate, credential, role }: KubeconfigArgs): string {
+export function renderExecKubeconfig({
+  cluster,
+  access,
+  caCertificate,
+  credential,
+  role,
+  address,
+}: KubeconfigArgs): string {
   const server = {
-    server: `https://127.0.0.1:${access.localPort}`,
+    server: `https://${address ?? `127.0.0.1:${access.localPort}`}`,
     "tls-server-name": access.serverName,
     "certificate-authority-data": Buffer.from(caCertificate, "utf8").toString("base64"),
   };

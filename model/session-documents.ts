@@ -3,15 +3,18 @@
  * default document, SSM-SessionManagerRunShell, because it applies to the whole account and region.
  */
 import type { StackConfig } from "../config/schema/schema";
-import { getKmsKeyAlias, getLogGroupName } from "./arns";
+import { getKmsKeyAlias, getLogGroupName, hasSsoTunnel } from "./arns";
 import { buildArn, getPhysicalName } from "./names";
 import { countCidrAddresses, getAddressAtOffset } from "./network/cidr";
 import { planDns } from "./network/dns";
 import { getTierPlan, type NetworkPlan } from "./network/network";
 import { planControlPlaneNodes } from "./nodes";
 
+/** `tunnel` leads to the Kubernetes and Talos APIs, and `kubernetes-api` only to the first. */
+export type TunnelDocumentKey = "tunnel" | "kubernetes-api";
+
 export interface SessionDocumentPlan {
-  readonly key: "shell" | "tunnel";
+  readonly key: "shell" | TunnelDocumentKey;
   readonly name: string;
   /** The content of the SSM Session document. */
   readonly content: Readonly<Record<string, unknown>>;
@@ -23,11 +26,23 @@ const IDLE_TIMEOUT_MINUTES = 20;
 const MAX_SESSION_MINUTES = 60;
 const KUBERNETES_API_PORT = 6443;
 const TALOS_API_PORT = 50000;
+const LOCAL_PORT_PARAMETER = {
+  type: "String",
+  description: "Port on the administrator's machine; 0 takes a free one",
+  default: "0",
+  allowedPattern: "^[0-9]{1,5}$",
+};
 
 export function planSessionDocuments(config: StackConfig, network: NetworkPlan): readonly SessionDocumentPlan[] {
+  const plan = (key: SessionDocumentPlan["key"], content: SessionDocumentPlan["content"]): SessionDocumentPlan => ({
+    key,
+    name: getPhysicalName(config, key),
+    content,
+  });
   return [
-    { key: "shell", name: getPhysicalName(config, "shell"), content: buildShellDocument(config) },
-    { key: "tunnel", name: getPhysicalName(config, "tunnel"), content: buildTunnelDocument(config, network) },
+    plan("shell", buildShellDocument(config)),
+    plan("tunnel", buildTunnelDocument(config, network)),
+    ...(hasSsoTunnel(config) ? [plan("kubernetes-api", buildKubernetesApiDocument(config))] : []),
   ];
 }
 
@@ -80,17 +95,28 @@ function buildTunnelDocument(config: StackConfig, network: NetworkPlan): Readonl
         default: String(KUBERNETES_API_PORT),
         allowedPattern: `^(${KUBERNETES_API_PORT}|${TALOS_API_PORT})$`,
       },
-      localPortNumber: {
-        type: "String",
-        description: "Port on the administrator's machine; 0 takes a free one",
-        default: "0",
-        allowedPattern: "^[0-9]{1,5}$",
-      },
+      localPortNumber: LOCAL_PORT_PARAMETER,
     },
     properties: {
       type: "LocalPortForwarding",
       host: "{{ host }}",
       portNumber: "{{ portNumber }}",
+      localPortNumber: "{{ localPortNumber }}",
+    },
+  };
+}
+
+/** Builds the SSM document for users of single sign-on. It has no parameter for the host or its port. */
+function buildKubernetesApiDocument(config: StackConfig): Readonly<Record<string, unknown>> {
+  return {
+    schemaVersion: "1.0",
+    description: `Tunnel to the Kubernetes API of ${config.environment}`,
+    sessionType: "Port",
+    parameters: { localPortNumber: LOCAL_PORT_PARAMETER },
+    properties: {
+      type: "LocalPortForwarding",
+      host: planDns(config).apiName,
+      portNumber: String(KUBERNETES_API_PORT),
       localPortNumber: "{{ localPortNumber }}",
     },
   };

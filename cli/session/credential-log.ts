@@ -4,7 +4,6 @@
  */
 import { appendFileSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import type { TalosRole } from "../../model/talos-roles";
 import { tryOrUndefined } from "../../pki/attempt";
 import { PROJECT_FOLDER } from "../lib/root";
 import { PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE } from "../lib/system";
@@ -20,8 +19,8 @@ export function getCredentialLogPath(environment: string): string {
 
 /**
  * Returns the absolute path of a kubeconfig, of the credential plugin's cached failure ("refusal"), or of a saved AWS
- * session. Each role of `access.talos` has its own files. For the deploy role, `role` is undefined and the file name
- * has no role in it.
+ * session. Single sign-on and each role of `access.talos` have their own files. For the deploy role, `role` is
+ * undefined and the file name has no role in it.
  */
 export function getClusterAccessFilePath(
   environment: string,
@@ -54,6 +53,6 @@ export function openCredentialLog(
 }
 
 /** Returns the default path of the kubeconfig for an environment and a role. */
-export function locateKubeconfig(environment: string, role?: TalosRole): string {
+export function locateKubeconfig(environment: string, role?: string): string {
   return getClusterAccessFilePath(environment, role, "kubeconfig");
 }

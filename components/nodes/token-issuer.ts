@@ -6,7 +6,8 @@ import { OIDC_ISSUER_FILE_PATHS } from "../../model/iam/bucket-policies";
 import { renderOidcDiscoveryDocument } from "../../model/iam/pod-identity";
 import { AWS_TOKEN_AUDIENCE } from "../../model/kubernetes/aws-identity";
 import type { Plan } from "../../model/plan";
-import { listTrustedKeySets } from "../../pki/bundle";
+import { KUBERNETES_CA_S3_KEY } from "../../model/sso-tunnel";
+import { joinTrustedCaCertificates, listTrustedKeySets } from "../../pki/bundle";
 import { renderJsonWebKeySet } from "../../pki/json-web-keys";
 import { Component, tagged } from "../component";
 import type { Storage } from "../storage/storage";
@@ -21,6 +22,8 @@ export interface TokenIssuerArgs {
    * The PEM private keys that sign service account tokens, as a secret output. Only their public keys are published.
    */
   readonly signingKeys: pulumi.Output<readonly string[]>;
+  /** The Kubernetes CA certificates in PEM, if users of single sign-on read them from the bucket. */
+  readonly caCertificates?: pulumi.Output<string>;
   readonly tags: Readonly<Record<string, string>>;
 }
 
@@ -32,19 +35,19 @@ export class TokenIssuer extends Component {
   constructor(name: string, args: TokenIssuerArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:TokenIssuer", name, opts);
     const { issuer, bucket, tags } = args;
-    const createFile = (part: keyof typeof OIDC_ISSUER_FILE_PATHS, content: pulumi.Input<string>) =>
+    const createFile = (part: string, key: string, content: pulumi.Input<string>, contentType = "application/json") =>
       // The files use `BucketObjectv2`, because `BucketObject` would send the ACL "private" to a bucket that has ACLs
       // disabled.
       new s3.BucketObjectv2(
         `${name}-${part}`,
         {
           bucket,
-          key: OIDC_ISSUER_FILE_PATHS[part],
+          key,
           content,
           // A refresh doesn't read the content, so only the ETag shows that an upload has failed. It is the content's MD5
           // digest, because the bucket is not encrypted with a KMS key.
           etag: pulumi.output(content).apply((text) => createHash("md5").update(text).digest("hex")),
-          contentType: "application/json",
+          contentType,
           // The AWS provider's default tags are left out, because an S3 object can have only 10 tags, and there may be
           // more default tags than that.
           overrideProvider: { defaultTags: { tags: {} } },
@@ -55,9 +58,15 @@ export class TokenIssuer extends Component {
         this.child({ aliases: [{ type: "aws:s3/bucketObject:BucketObject" }] }),
       );
     const files = [
-      createFile("configuration", renderOidcDiscoveryDocument(issuer)),
-      createFile("keys", pulumi.unsecret(args.signingKeys.apply((keys) => renderJsonWebKeySet(...keys)))),
+      createFile("configuration", OIDC_ISSUER_FILE_PATHS.configuration, renderOidcDiscoveryDocument(issuer)),
+      createFile(
+        "keys",
+        OIDC_ISSUER_FILE_PATHS.keys,
+        pulumi.unsecret(args.signingKeys.apply((keys) => renderJsonWebKeySet(...keys))),
+      ),
     ];
+    if (args.caCertificates !== undefined)
+      createFile("kubernetes-ca", KUBERNETES_CA_S3_KEY, args.caCertificates, "application/x-pem-file");
     new iam.OpenIdConnectProvider(
       name,
       { url: issuer, clientIdLists: [AWS_TOKEN_AUDIENCE], tags: tagged(tags, issuer.replace("https://", "")) },
@@ -78,5 +87,9 @@ export function createTokenIssuer(
   const signingKeys = bundle.apply((secretsBundle) =>
     listTrustedKeySets(secretsBundle).map(({ certs }) => certs.k8sServiceAccount.key),
   );
-  new TokenIssuer("token-issuer", { issuer: plan.machines.cluster.issuer, bucket, signingKeys, tags: plan.tags }, opts);
+  const forTunnel = plan.roles.some(({ key }) => key === "sso-tunnel") && {
+    caCertificates: pulumi.unsecret(bundle.apply((secretsBundle) => joinTrustedCaCertificates(secretsBundle, "k8s"))),
+  };
+  const { issuer } = plan.machines.cluster;
+  new TokenIssuer("token-issuer", { issuer, bucket, signingKeys, tags: plan.tags, ...forTunnel }, opts);
 }

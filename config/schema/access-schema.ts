@@ -386,13 +386,16 @@ export const accessSchema = z.strictObject({
   singleSignOn: defineStackFileKey(reachableSignOnSchema.optional(), {
     meaning: "Single sign-on (OIDC) for the Kubernetes API.",
     absent: "only client certificates",
-    onChange: defineSignOnEffects(({ after }) => {
-      if (after === null) return "rejects all tokens of the identity provider, also those of administrators";
-      const text = "lets the identity provider's users sign in to Kubernetes, with the roles of their groups";
-      const hasAdministrators = getOwnProperty(after, "groups.administrators") !== undefined;
-      return hasAdministrators && getOwnProperty(after, "requiredClaim") === undefined
-        ? `${text}. Without requiredClaim, administrators need no MFA, and adding it later replaces the control plane nodes again`
-        : text;
-    }),
+    onChange: [
+      ...defineSignOnEffects(({ after }) => {
+        if (after === null) return "rejects all tokens of the identity provider, also those of administrators";
+        const text = "lets the identity provider's users sign in to Kubernetes, with the roles of their groups";
+        const hasAdministrators = getOwnProperty(after, "groups.administrators") !== undefined;
+        return hasAdministrators && getOwnProperty(after, "requiredClaim") === undefined
+          ? `${text}. Without requiredClaim, administrators need no MFA, and adding it later replaces the control plane nodes again`
+          : text;
+      }),
+      MAY_NEED_BOOTSTRAP_COMMAND,
+    ],
   }),
 });

@@ -14,6 +14,7 @@ import {
   listCloudTrailEventRegions,
 } from "../arns";
 import { buildArn, buildBucketArn, getBucketName, getLogGroupOrSecretName, getPhysicalName } from "../names";
+import type { TunnelDocumentKey } from "../session-documents";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
 import {
   createGrantBuilder,
@@ -108,14 +109,17 @@ function buildClusterMarkerGrants(config: StackConfig): readonly DeployRoleGrant
 }
 
 /** Builds the statements for opening port-forwarding sessions through the bastion. */
-export function buildBastionTunnelGrants(config: StackConfig): readonly DeployRoleGrant[] {
+export function buildBastionTunnelGrants(
+  config: StackConfig,
+  document: TunnelDocumentKey = "tunnel",
+): readonly DeployRoleGrant[] {
   const sessions = buildArn(config, "ssm", "session/*");
   return [
     grantAccess(
       "Tunnels",
       "ssm",
       ["StartSession"],
-      buildArn(config, "ssm", `document/${getPhysicalName(config, "tunnel")}`),
+      buildArn(config, "ssm", `document/${getPhysicalName(config, document)}`),
     ),
     grantAccess("TunnelBastion", "ssm", ["StartSession"], buildArn(config, "ec2", "instance/*"), {
       StringEquals: {

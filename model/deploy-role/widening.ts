@@ -6,8 +6,8 @@ import { getBucketName, getLogGroupOrSecretName, getPhysicalName } from "../name
 type Widening = (statement: StatementWithoutSid) => StatementWithoutSid;
 
 /**
- * Returns the widenings, the most harmless first. None gives access to more snapshots. Only the last two reach beyond
- * the environment, to the TXT records of ACME challenges.
+ * Returns the widenings, the most harmless first. None gives access to more snapshots. Only the two for
+ * Route 53's changes reach beyond the environment, to the TXT records of ACME challenges.
  */
 export function listWidenings(config: StackConfig): readonly Widening[] {
   const prefix = getPhysicalName(config);
@@ -35,6 +35,8 @@ export function listWidenings(config: StackConfig): readonly Widening[] {
     forActions(/^logs:FilterLogEvents$/, replaceInResources(/:log-group:.*/, `:log-group:${path}*`)),
     forActions(/^route53:Change/, allowAnyChallenge),
     forActions(/^route53:Change/, allowAnyResource),
+    // This allows nothing more, because credentials work in one partition. It saves much only in AWS GovCloud (US).
+    replaceInResources(/^arn:[^:]+/, "arn:*"),
   ];
 }
 

@@ -35,6 +35,7 @@ export function warnOfIdentityCenterRoles({ access, account }: StackConfig): rea
   const lists = [
     ["account.deployRoleArns", account.deployRoleArns] as const,
     ...TALOS_ROLE_NAMES.map((role) => [`access.talos.${role}`, access.talos[role]] as const),
+    ["access.singleSignOn.tunnel", access.singleSignOn?.tunnel] as const,
   ];
   return lists.flatMap(([key, arns = []]) =>
     arns.flatMap((arn, index) => {

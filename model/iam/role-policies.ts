@@ -259,6 +259,7 @@ export const SERVICE_PRINCIPAL_BY_ROLE: Readonly<Record<IamRoleShortName, string
   "talos-admin": undefined,
   "talos-operator": undefined,
   "talos-reader": undefined,
+  "sso-tunnel": undefined,
   "pod-logs": undefined,
   "pod-log-forwarder-worker": undefined,
   "pod-log-forwarder-apps": undefined,

@@ -17,6 +17,7 @@ import {
   getRoleName,
   hasBackupReplicas,
   hasOwnCloudTrail,
+  hasSsoTunnel,
   type IamRoleShortName,
   type ScheduledLambdaShortName,
 } from "../arns";
@@ -25,6 +26,7 @@ import { buildArn } from "../names";
 import { hasAutoscaledPool } from "../nodes";
 import { omitUndefined } from "../optional-properties";
 import { listEcrRepositories } from "../registries";
+import { buildSsoTunnelPolicy, buildSsoTunnelTrustPolicy } from "../sso-tunnel";
 import {
   buildCertificateSigningPolicy,
   buildClusterStatusReadPolicy,
@@ -169,6 +171,12 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
     }),
     ...(config.backups === undefined ? [] : planBackupRoles(config)),
     ...planTalosAccessRoles(config),
+    hasSsoTunnel(config) &&
+      planRole(config, "sso-tunnel", {
+        description: "Users of single sign-on: a tunnel to the Kubernetes API",
+        trust: buildSsoTunnelTrustPolicy(config),
+        policies: { tunnel: buildSsoTunnelPolicy(config) },
+      }),
     ...planAddOnRoles(config),
   ].filter((candidate) => candidate !== false);
 }

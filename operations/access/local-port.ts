@@ -3,6 +3,7 @@
  * is running.
  */
 import type { Plan } from "../../model/plan";
+import type { TunnelDocumentKey } from "../../model/session-documents";
 import { ExpectedError } from "../expected-error";
 import type { ClusterAccessLookups } from "./aws-lookups";
 import { probeApiServer } from "./handshake";
@@ -28,13 +29,15 @@ export interface LocalApiPortArgs {
   /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
   readonly listener: RelayLauncher;
+  /** The session document for a new relay. A running relay is used whichever it has, because both lead to the API. */
+  readonly document?: TunnelDocumentKey;
 }
 
 /**
  * Makes sure that the Kubernetes API answers at its local port, and starts or replaces the relay process if necessary.
  * Rejects with `ExpectedError` if the API can't be reached.
  */
-export async function openLocalApiPort({ plan, aws, authority, listener }: LocalApiPortArgs): Promise<void> {
+export async function openLocalApiPort({ plan, aws, authority, listener, document }: LocalApiPortArgs): Promise<void> {
   const { localPort: port, serverName } = plan.access.kubernetes;
   const end = Date.now() + OPEN_TIMEOUT_MILLISECONDS;
   for (;;) {
@@ -52,7 +55,7 @@ export async function openLocalApiPort({ plan, aws, authority, listener }: Local
       case "api":
         return await keepRelayOpenForProcess(port, listener.caller);
       case "closed":
-        await listener.start(port, await findDirectOrTunnelRouteToApi(plan, aws, authority));
+        await listener.start(port, await findDirectOrTunnelRouteToApi(plan, aws, authority, document));
         break;
       case "broken":
         // The relay could not reconnect to the API, so it is stopped. The next iteration looks for another route, or

@@ -1,5 +1,6 @@
 /** Finds the route from this machine to the Kubernetes API: directly to its load balancers, or through the bastion. */
 import type { Plan } from "../../model/plan";
+import type { TunnelDocumentKey } from "../../model/session-documents";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import type { ClusterAccessLookups } from "./aws-lookups";
@@ -25,6 +26,7 @@ export async function findDirectOrTunnelRouteToApi(
   plan: Plan,
   aws: ClusterAccessLookups,
   authority: string,
+  document?: TunnelDocumentKey,
 ): Promise<DirectOrTunnelRouteToApi> {
   const addresses = await aws.balancerAddresses(plan);
   const direct = await findDirectEndpoint(plan, addresses, authority);
@@ -38,9 +40,8 @@ export async function findDirectOrTunnelRouteToApi(
   const bastions = await aws.bastions(plan);
   const missing = listMissingTunnelTools();
   if (bastions.length > 0 && missing.length === 0) {
-    return {
-      session: buildBastionTunnelTarget(plan, bastions, plan.access.kubernetes.serverName, API_LOAD_BALANCER_PORT),
-    };
+    const { serverName } = plan.access.kubernetes;
+    return { session: buildBastionTunnelTarget(plan, bastions, serverName, API_LOAD_BALANCER_PORT, document) };
   }
   const methods = listAccessAdvice(plan, bastions, missing).join(", or ");
   throw new ExpectedError("this machine cannot reach the Kubernetes API", { next: methods });
@@ -96,13 +97,15 @@ export function buildBastionTunnelTarget(
   bastions: readonly string[],
   host: string,
   port: number,
+  documentKey: TunnelDocumentKey = "tunnel",
 ): BastionTunnelTarget {
-  const document = plan.access.bastion?.sessionDocuments.find(({ key }) => key === "tunnel");
+  const document = plan.access.bastion?.sessionDocuments.find(({ key }) => key === documentKey);
   if (document === undefined)
     throw new ExpectedError("the environment has no bastion to connect through", {
       next: `set access.bastion in the stack file, and run ${formatCliCommand("up", plan.environment)}`,
     });
-  return { region: plan.account.region, bastions, document: document.name, host, port };
+  const target = { region: plan.account.region, bastions, document: document.name, host, port };
+  return documentKey === "tunnel" ? target : { ...target, isFixed: true };
 }
 
 /**

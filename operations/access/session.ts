@@ -22,6 +22,8 @@ export interface BastionTunnelTarget {
   /** The destination's host name or IP address, as seen from the bastion. */
   readonly host: string;
   readonly port: number;
+  /** True if the document itself names the host and port. Session Manager rejects parameters that a document lacks. */
+  readonly isFixed?: boolean;
   /** The environment variables of the AWS CLI. The default is those of this process. */
   readonly env?: NodeJS.ProcessEnv;
 }
@@ -34,10 +36,15 @@ const TUNNEL_TOOLS: Readonly<Record<string, string>> = {
 
 /** Returns the tools that a tunnel needs and that are not on PATH, each with a link to its installation guide. */
 export function listMissingTunnelTools(): readonly string[] {
-  const folders = (process.env["PATH"] ?? "").split(delimiter);
   return Object.entries(TUNNEL_TOOLS)
-    .filter(([name]) => !folders.some((folder) => folder !== "" && existsSync(join(folder, name))))
+    .filter(([name]) => !isOnPath(name))
     .map(([, text]) => text);
+}
+
+export function isOnPath(program: string): boolean {
+  return (process.env["PATH"] ?? "")
+    .split(delimiter)
+    .some((folder) => folder !== "" && existsSync(join(folder, program)));
 }
 
 const PORT_OPENED_PATTERN = /\bPort (\d+) opened for session/i;
@@ -90,7 +97,8 @@ export class BastionTunnel {
     target: BastionTunnelTarget,
     decided: AbortController,
   ): Promise<BastionTunnel> {
-    const parameters = { host: [target.host], portNumber: [String(target.port)], localPortNumber: ["0"] };
+    const destination = { host: [target.host], portNumber: [String(target.port)] };
+    const parameters = { ...(!target.isFixed && destination), localPortNumber: ["0"] };
     const child = spawn(
       "aws",
       [

@@ -192,7 +192,7 @@ export function hasReadyCondition({ status }: ObjectWithConditions): boolean {
  * bastion's tunnel carries only about 1 MB a second. The wait for a free connection of the pool doesn't count.
  */
 export async function sendKubernetesRequest(
-  api: KubernetesApiConnection,
+  api: Omit<KubernetesApiConnection, "client"> & { readonly client: CertificateAndKey | { readonly token: string } },
   method: string,
   path: string,
   body?: { readonly type: string; readonly content: object },
@@ -207,14 +207,14 @@ export async function sendKubernetesRequest(
       method,
       path,
       ca: authority,
-      cert: client.crt,
-      key: client.key,
+      ...("crt" in client && { cert: client.crt, key: client.key }),
       servername: name,
       agent: pool ?? false,
       headers: {
         // The content length is set explicitly, because Node.js sets none for DELETE. The API server would then ignore
         // the body and its preconditions.
         ...(body && { "content-type": body.type, "content-length": payload?.length }),
+        ...("token" in client && { authorization: `Bearer ${client.token}` }),
         ...(impersonatedNode && {
           "impersonate-user": `system:node:${impersonatedNode}`,
           "impersonate-group": "system:nodes",

@@ -160,7 +160,7 @@ function createCluster(count: number) {
     yield { items, next: "" };
   });
   jest.mocked(kubernetes.sendKubernetesRequest).mockImplementation(async ({ client }, _, path) => {
-    spend(3, client);
+    spend(3, client as CertificateAndKey);
     patched.push(path);
     return { status: 200, text: '{"spec":{}}' };
   });

@@ -15,11 +15,13 @@ import {
   toEnvironmentSelection,
 } from "../../lib/options";
 import { addRoleOptions, createRoleOption, type RoleOptions } from "../../session/role-options";
+import type { KubeconfigOptions } from "./write-kubeconfig";
 
 export function addAccessCommands(program: Command): void {
   addRoleOptions(program.command("kubeconfig"))
     .description("write a kubeconfig, which contains no secret")
     .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option("--sso", "sign in at the identity provider of access.singleSignOn")
     .addOption(createOutOption("write here instead of in .palisade/cluster-access"))
     .option(...CONFIG_FILE_OPTION)
     .addHelpText(
@@ -27,17 +29,22 @@ export function addAccessCommands(program: Command): void {
       `
 Examples:
   ${formatCliCommand("kubeconfig staging --role admin")}
+  ${formatCliCommand("kubeconfig staging --sso")}
   ${formatCliCommand("kubeconfig staging --out ~/.kube/staging")}
 
 kubectl then connects to the API by itself, and gets a certificate for each call
 with your AWS credentials. With --role, it has your name. Without, it is
 signed with the secrets bundle, which takes the deploy role.
 
+With --sso, kubelogin gets a token instead. With --role too, or without
+access.singleSignOn.tunnel, the file is for users who have a direct route,
+and needs neither Palisade nor AWS.
+
 The file remembers AWS_PROFILE. Several files can be merged: each has its own
 context, such as palisade-prod:admin, or palisade-prod:deploy without --role.
 See ${formatDocsPath("docs/guides/access.md")}.`,
     )
-    .action(async (environment: string, options: RoleOptions & { readonly out?: string }) => {
+    .action(async (environment: string, options: KubeconfigOptions) => {
       const { writeKubeconfig } = require("./write-kubeconfig") as typeof import("./write-kubeconfig");
       process.exitCode = await writeKubeconfig(toEnvironmentSelection(environment, options), options);
     });
@@ -49,8 +56,9 @@ See ${formatDocsPath("docs/guides/access.md")}.`,
 
   access
     .command("credential")
-    .description("connect to the API and print a client certificate for kubectl")
+    .description("connect to the API and print a credential for kubectl")
     .addOption(createRoleOption())
+    .addOption(new Option("--sso", "print a token of kubelogin instead of a certificate").conflicts("role"))
     .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .option(...CONFIG_FILE_OPTION)
     .addHelpText(
@@ -63,9 +71,12 @@ Its log is .palisade/cluster-access/<environment>.log.
 Example:
   ${formatCliCommand("cluster-access credential staging")}`,
     )
-    .action(async (environment: string, options: RoleOptions) => {
+    .action(async (environment: string, options: RoleOptions & { readonly sso?: true }) => {
       const { printExecCredential } = require("./credential") as typeof import("./credential");
-      process.exitCode = await printExecCredential(toEnvironmentSelection(environment, options), options.role);
+      process.exitCode = await printExecCredential(
+        toEnvironmentSelection(environment, options),
+        options.sso ? "sso" : options.role,
+      );
     });
 
   access
@@ -100,6 +111,7 @@ Example:
     .option("--bastion <instance>", "instance ids of the bastions, separated by commas")
     .option("--region <region>", "region of the bastion")
     .option("--document <name>", "Session Manager document for the tunnel")
+    .option("--fixed", "the document itself names the host and port")
     .addHelpText(
       "after",
       `\nExample:\n  ${formatCliCommand("cluster-access listen staging --port 20565 --to 10.20.0.5:6443")}`,
@@ -116,6 +128,7 @@ interface ListenOptions {
   readonly bastion?: string;
   readonly region?: string;
   readonly document?: string;
+  readonly fixed?: true;
 }
 
 function parseWaitMinutes(text: string): number {
@@ -136,9 +149,9 @@ function parseHostAndPort(text: string): TcpEndpoint {
 }
 
 /** Returns the route to the Kubernetes API that the options describe: through a bastion, or direct. */
-function toRoute({ to, bastion, region, document }: ListenOptions, command: Command): DirectOrTunnelRouteToApi {
+function toRoute({ to, bastion, region, document, fixed }: ListenOptions, command: Command): DirectOrTunnelRouteToApi {
   if (bastion !== undefined && region !== undefined && document !== undefined) {
-    return { session: { ...to, bastions: bastion.split(","), region, document } };
+    return { session: { ...to, bastions: bastion.split(","), region, document, isFixed: fixed === true } };
   }
   if (bastion ?? region ?? document)
     return command.error("error: --bastion, --region and --document must be used together");

@@ -1,6 +1,6 @@
 /**
  * The `cluster-access credential` command is the credential plugin that a kubeconfig runs to get a client certificate
- * for the Kubernetes API.
+ * or a token for the Kubernetes API.
  */
 
 import { X509Certificate } from "node:crypto";
@@ -26,43 +26,39 @@ import { createBackgroundApiRelayLauncher } from "./listener";
  */
 const CONNECT_TIMEOUT_SECONDS = 20;
 
+/** How the credential plugin signs in: with a role of `access.talos`, with single sign-on, or as the deploy role. */
+export type SignInMethod = TalosRole | "sso" | undefined;
+
+/** The cluster's CA certificates, and the `status` of an ExecCredential. */
+interface ApiCredential {
+  readonly authority: string;
+  readonly status: object;
+}
+
 /**
- * Opens a local port that relays to the Kubernetes API, and prints an ExecCredential with a client certificate. Returns
- * the exit code. A failure is cached for 10 seconds, during which further calls fail at once.
+ * Opens a local port that relays to the Kubernetes API, and prints an ExecCredential. Returns the exit code.
+ * A failure is cached for 10 seconds, during which further calls fail at once.
  */
-export async function printExecCredential(selection: EnvironmentSelection, role?: TalosRole): Promise<number> {
+export async function printExecCredential(selection: EnvironmentSelection, method?: SignInMethod): Promise<number> {
   const { environment } = selection;
   // In `shell`, the deploy role's credentials are used instead of the profile that the kubeconfig remembers.
   if (areAwsProfilesHidden()) delete process.env["AWS_PROFILE"];
-  const file = getClusterAccessFilePath(environment, role, "refusal");
+  const file = getClusterAccessFilePath(environment, method, "refusal");
   const cachedFailure = readCachedFailure(file);
   if (cachedFailure !== undefined) throw new ExpectedError(cachedFailure);
   const listener = createBackgroundApiRelayLauncher(environment);
   try {
     const loaded = loadEnvironmentLeniently(selection);
-    const {
-      authority: ca,
-      client,
-      until,
-    } = await Promise.race([
-      role === undefined ? openKubernetesApiAsAdmin(loaded, listener) : openAsUser(loaded, role, listener),
-      rejectAfterTimeout(environment),
-    ]);
-    if (isKubeconfigOutdated(ca)) {
-      const command = formatCliCommand("kubeconfig", environment, ...(role ? ["--role", role] : []));
+    const { authority, status } = await (method === "sso"
+      ? openWithToken(loaded, listener)
+      : openWithCertificate(loaded, method, listener));
+    if (isKubeconfigOutdated(authority)) {
+      const options = method === "sso" ? ["--sso"] : method && ["--role", method];
+      const command = formatCliCommand("kubeconfig", environment, ...(options ?? []));
       printNotice(`The CAs of ${environment} have changed; write this kubeconfig again with ${command}`);
     }
-    process.stdout.write(
-      `${JSON.stringify({
-        apiVersion: "client.authentication.k8s.io/v1",
-        kind: "ExecCredential",
-        status: {
-          expirationTimestamp: until.toISOString(),
-          clientCertificateData: client.crt,
-          clientKeyData: client.key,
-        },
-      })}\n`,
-    );
+    const credential = { apiVersion: "client.authentication.k8s.io/v1", kind: "ExecCredential", status };
+    process.stdout.write(`${JSON.stringify(credential)}\n`);
     return ExitCode.passed;
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
@@ -72,6 +68,37 @@ export async function printExecCredential(selection: EnvironmentSelection, role?
     tryOrUndefined(() => writeFileSync(file, message, { mode: PRIVATE_FILE_MODE }));
     throw error;
   }
+}
+
+async function openWithCertificate(
+  loaded: LoadedEnvironment,
+  role: TalosRole | undefined,
+  listener: RelayLauncher,
+): Promise<ApiCredential> {
+  const { authority, client, until } = await limitConnectTime(
+    loaded.config.environment,
+    role === undefined ? openKubernetesApiAsAdmin(loaded, listener) : openAsUser(loaded, role, listener),
+  );
+  const status = {
+    expirationTimestamp: until.toISOString(),
+    clientCertificateData: client.crt,
+    clientKeyData: client.key,
+  };
+  return { authority, status };
+}
+
+/** Opens the local port, and then gets the token. That has no time limit, because the user may sign in in a browser. */
+async function openWithToken(loaded: LoadedEnvironment, listener: RelayLauncher): Promise<ApiCredential> {
+  const { getCheckedToken, signInForTunnel } = require("./single-sign-on") as typeof import("./single-sign-on");
+  const { config, plan } = loaded;
+  const connect = async (): Promise<string> => {
+    const authority = await signInForTunnel(config);
+    const aws = new ClusterAccessLookups(config);
+    await openLocalApiPort({ plan, aws, authority, listener, document: "kubernetes-api" });
+    return authority;
+  };
+  const authority = await limitConnectTime(config.environment, connect());
+  return { authority, status: await getCheckedToken(loaded, authority) };
 }
 
 /**
@@ -104,16 +131,20 @@ function isKubeconfigOutdated(ca: string): boolean {
 }
 
 /**
- * Returns a promise that rejects when the time limit for connecting is over. Shortly after that, it forces the process
- * to exit, in case something else keeps the process alive. Its own timers don't keep the process alive.
+ * Rejects if `connecting` takes longer than the time limit. Shortly after that, it forces the process to exit, in case
+ * something else keeps the process alive. Its own timers don't keep the process alive.
  */
-function rejectAfterTimeout(environment: string): Promise<never> {
-  return new Promise((_, reject) => {
-    setTimeout(() => {
+function limitConnectTime<T>(environment: string, connecting: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
       const what = `could not connect to the Kubernetes API within ${CONNECT_TIMEOUT_SECONDS} s`;
       reject(new ExpectedError(what, { next: `read ${getCredentialLogPath(environment)}, and try again` }));
       setTimeout(() => process.exit(), 100).unref();
     }, CONNECT_TIMEOUT_SECONDS * 1000).unref();
+    connecting.then((result) => {
+      clearTimeout(timer);
+      resolve(result);
+    }, reject);
   });
 }
 
@@ -126,8 +157,8 @@ function rejectAfterTimeout(environment: string): Promise<never> {
 const FAILURE_CACHE_MILLISECONDS = 10_000;
 
 /** Deletes the credential plugin's cached failure, so that its next call tries to connect again. */
-export function clearCachedCredentialFailure(environment: string, role: TalosRole | undefined): void {
-  rmSync(getClusterAccessFilePath(environment, role, "refusal"), { force: true });
+export function clearCachedCredentialFailure(environment: string, method: SignInMethod): void {
+  rmSync(getClusterAccessFilePath(environment, method, "refusal"), { force: true });
 }
 
 /** Returns the message of the credential plugin's last failure, or undefined if there is no recent failure. */

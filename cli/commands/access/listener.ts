@@ -51,6 +51,15 @@ function toRouteArguments(route: DirectOrTunnelRouteToApi): readonly string[] {
   const { host, port } = "direct" in route ? route.direct : route.session;
   const to = ["--to", `${host}:${port}`];
   if ("direct" in route) return to;
-  const { bastions, region, document } = route.session;
-  return [...to, "--bastion", bastions.join(","), "--region", region, "--document", document];
+  const { bastions, region, document, isFixed } = route.session;
+  return [
+    ...to,
+    "--bastion",
+    bastions.join(","),
+    "--region",
+    region,
+    "--document",
+    document,
+    ...(isFixed ? ["--fixed"] : []),
+  ];
 }

@@ -49,7 +49,8 @@ const server = createServer((client) => {
     carry(from, to, direction).catch(() => {}).then(() => isSilent || to.destroySoon());
   }
 });
-if (args.includes("i-0disconnected")) process.exit(254);
+const isTerminated = args.some((arg) => arg.startsWith("i-") && existsSync(folder + "/terminated-" + arg));
+if (args.includes("i-0disconnected") || isTerminated) process.exit(254);
 server.listen(0, "127.0.0.1", () => {
   writeFileSync(record, JSON.stringify(args));
   console.log("\\nStarting session with SessionId: stand-in");
@@ -101,13 +102,20 @@ export class AwsCli {
   /** Refuses every later session with this message. An empty text allows sessions again. */
   refuse(message: string): void {
     writeFileSync(join(this.folder, "refusal"), message);
-    rmSync(join(this.folder, "expired"), { force: true });
+    for (const name of readdirSync(this.folder))
+      if (/^(?:expired$|terminated-)/.test(name)) rmSync(join(this.folder, name));
   }
 
   /** Ends every session, as Session Manager does after a time, and refuses new ones to this access key. */
   expire(accessKeyId: string): void {
     writeFileSync(join(this.folder, "expired"), accessKeyId);
     for (const { pid } of this.sessions()) process.kill(pid, "SIGKILL");
+  }
+
+  /** Ends the sessions through a bastion, and refuses new ones until the next `refuse`. */
+  terminate(bastion: string): void {
+    writeFileSync(join(this.folder, `terminated-${bastion}`), "");
+    for (const { pid, args } of this.sessions()) if (args.includes(bastion)) process.kill(pid, "SIGKILL");
   }
 
   /**

@@ -33,7 +33,12 @@ export const EVERY_FEATURE: StackFile = changeSections(readReleasedSample("prod"
     transitGatewayId: "tgw-0a1b2c3d4e5f60718",
     api: { exposure: "allow-list", cidrs: ["203.0.113.0/28"] },
     talos: { admin: [`${IAM}:role/admin`], operator: [`${IAM}:role/operator`], reader: [`${IAM}:role/reader`] },
-    singleSignOn: { issuerUrl: "https://login.example.com", clientId: "kubernetes", groups: { sre: ["sre"] } },
+    singleSignOn: {
+      issuerUrl: "https://login.example.com",
+      clientId: "kubernetes",
+      groups: { sre: ["sre"] },
+      tunnel: [`${IAM}:role/developers`],
+    },
   },
   applications: describeGateways("Z9876543210ABCDEFGHIJ"),
   gitOps: {

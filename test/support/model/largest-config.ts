@@ -2,6 +2,7 @@
 import { MAX_ADDITIONAL_DNS_NAMES } from "../../../config/schema/applications-schema";
 import { getArnPartition } from "../../../config/schema/regions";
 import type { StackConfig } from "../../../config/schema/schema";
+import { singleSignOnSchema } from "../../../config/schema/sign-on-schema";
 import { loadTestEnvironment } from "../stack/test-environments";
 import { prodConfig } from "./environments";
 
@@ -52,6 +53,11 @@ export function buildLargest(
       ...prodConfig.access,
       transitGatewayId: "tgw-0123456789abcdef0",
       talos: { ...prodConfig.access.talos, kubectl: true },
+      singleSignOn: singleSignOnSchema.parse({
+        issuerUrl: "https://login.example.com",
+        clientId: "a",
+        tunnel: [..."012345"].map((digit) => `${iam}role/${digit.repeat(160)}`),
+      }),
     },
     talos: { ...prodConfig.talos, image: { owner: "540036508848", name: "talos" } },
     workers,

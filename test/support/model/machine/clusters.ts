@@ -63,6 +63,7 @@ export function createFullConfig(contract: TalosMinorVersion): StackConfig {
       adminCidrs: ["10.200.10.0/24"],
       transitGatewayId: "tgw-0123456789abcdef0",
       singleSignOn: {
+        tunnel: [],
         issuerUrl: "https://login.example.com/realms/example",
         clientId: "palisade",
         usernameClaim: "email",

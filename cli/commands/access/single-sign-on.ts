@@ -1,0 +1,158 @@
+/**
+ * Implements `--sso`. An IAM role opens the way to the Kubernetes API, and kubelogin gets the identity provider's
+ * token, which alone decides what the user may do there.
+ */
+import { spawnSync } from "node:child_process";
+import { GetObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { STS } from "@aws-sdk/client-sts";
+import { getOwnProperty } from "../../../config/read/schema-walk";
+import type { StackConfig } from "../../../config/schema/schema";
+import { getRoleArn, hasSsoTunnel } from "../../../model/arns";
+import { SSO_USER_AND_GROUP_PREFIX } from "../../../model/kubernetes/user-permissions";
+import { getBucketName } from "../../../model/names";
+import { KUBERNETES_CA_S3_KEY } from "../../../model/sso-tunnel";
+import { isOnPath } from "../../../operations/access/session";
+import { createClient } from "../../../operations/aws-client";
+import { isAwsErrorOfKind, rethrowAsAwsError } from "../../../operations/aws-error";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { sendKubernetesRequest } from "../../../operations/kubernetes/api";
+import { tryOrUndefined } from "../../../pki/attempt";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { ExpectedError } from "../../lib/exit";
+import { printNotice } from "../../lib/terminal";
+import { fromStsCredentials, setProcessCredentials } from "../../session/role-session";
+
+type SingleSignOn = NonNullable<StackConfig["access"]["singleSignOn"]>;
+
+/** The name under which kubelogin's packages install it. Azure has another program with the name `kubelogin`. */
+export const KUBELOGIN_PLUGIN = "kubectl-oidc_login";
+export const KUBELOGIN_ADVICE = `install https://github.com/int128/kubelogin, so that ${KUBELOGIN_PLUGIN} is on PATH`;
+
+export function requireSingleSignOn({ access }: StackConfig): SingleSignOn {
+  if (access.singleSignOn !== undefined) return access.singleSignOn;
+  throw new ExpectedError("--sso: the stack file has no access.singleSignOn", {
+    next: `set it (${formatDocsPath("docs/guides/single-sign-on.md")}), or use --role instead`,
+  });
+}
+
+export function createNoTunnelError({ environment }: StackConfig): ExpectedError {
+  return new ExpectedError("--sso: access.singleSignOn.tunnel lists nobody who may reach the Kubernetes API", {
+    next: `add the users' IAM roles to that list, and run ${formatCliCommand("bootstrap", environment)} and ${formatCliCommand("up", environment)}`,
+  });
+}
+
+export function findKubelogin(): string {
+  const program = [KUBELOGIN_PLUGIN, "kubelogin"].find(isOnPath);
+  if (program !== undefined) return program;
+  throw new ExpectedError("--sso: kubelogin is not installed", { next: KUBELOGIN_ADVICE });
+}
+
+export function buildKubeloginArguments(signOn: SingleSignOn): readonly string[] {
+  const { issuerUrl, clientId, scopes = ["email", "groups"], certificateAuthority: ca } = signOn;
+  return [
+    "get-token",
+    `--oidc-issuer-url=${issuerUrl}`,
+    `--oidc-client-id=${clientId}`,
+    ...scopes.map((scope) => `--oidc-extra-scope=${scope}`),
+    ...(ca === undefined ? [] : [`--certificate-authority-data=${Buffer.from(ca).toString("base64")}`]),
+  ];
+}
+
+/**
+ * Assumes the tunnel's IAM role, and returns the cluster's CA certificates. Afterwards this process, and the tunnel
+ * that it opens, have the role's credentials.
+ */
+export async function signInForTunnel(config: StackConfig): Promise<string> {
+  requireSingleSignOn(config);
+  if (!hasSsoTunnel(config)) throw createNoTunnelError(config);
+  const { account, environment } = config;
+  const caller = await requireCallerInAccount(account);
+  const RoleArn = getRoleArn(config, "sso-tunnel");
+  const RoleSessionName = caller.arn.split(/[/:]/).at(-1)?.padEnd(2, "_");
+  const { Credentials } = await rethrowAsAwsError(
+    "sts:AssumeRole",
+    createClient(STS, account).assumeRole({ RoleArn, RoleSessionName }),
+  ).catch((error: unknown) => {
+    if (!isAwsErrorOfKind(error, "denied")) throw error;
+    throw new ExpectedError(`${caller.arn} may not assume ${RoleArn}`, {
+      next: "ask to be listed in access.singleSignOn.tunnel, and to have that deployed. Your own IAM policies must allow sts:AssumeRole on that role too",
+    });
+  });
+  setProcessCredentials(fromStsCredentials(Credentials));
+  const object = { Bucket: getBucketName(config, "issuer"), Key: KUBERNETES_CA_S3_KEY };
+  const { Body } = await rethrowAsAwsError(
+    "s3:GetObject",
+    createClient(S3Client, account).send(new GetObjectCommand(object)),
+  ).catch((error: unknown) => {
+    // S3 answers with a denial for a missing object too, because the role may not list the bucket.
+    if (!isAwsErrorOfKind(error, "denied", "missing")) throw error;
+    throw new ExpectedError(`cannot read the cluster's CA certificates from s3://${object.Bucket}/${object.Key}`, {
+      next: `ask an administrator to complete ${formatCliCommand("up", environment)}, without irsa in disabledParts`,
+    });
+  });
+  return (await Body?.transformToString()) ?? "";
+}
+
+/**
+ * Runs kubelogin, and returns the status of its ExecCredential if the Kubernetes API at the local port doesn't reject
+ * the token. Kubernetes itself would say only "Unauthorized".
+ */
+export async function getCheckedToken({ config, plan }: LoadedEnvironment, authority: string): Promise<object> {
+  const signOn = requireSingleSignOn(config);
+  const program = findKubelogin();
+  const status = runKubelogin(program, signOn);
+  const { localPort: port, serverName: name } = plan.access.kubernetes;
+  const api = { server: { host: "127.0.0.1", port }, name, authority, client: { token: status.token } };
+  // The check only explains a failure, so kubectl gets the token even if the check has no answer.
+  const answer = await sendKubernetesRequest(api, "POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", {
+    type: "application/json",
+    content: {},
+  }).catch(() => undefined);
+  const again = `Then run ${program} clean to sign in again`;
+  if (answer?.status === 401) {
+    const [problem, fix] = explainRejection(signOn, status.token);
+    throw new ExpectedError(`Kubernetes rejected your token${problem}`, { next: `${fix}. ${again}` });
+  }
+  const groups = tryOrUndefined((): string[] => JSON.parse(answer?.text ?? "").status.userInfo.groups);
+  if (groups?.some((group) => group.startsWith(SSO_USER_AND_GROUP_PREFIX)) === false) {
+    printNotice(
+      `Your token's claim ${signOn.groupsClaim} has no group, so you get no group's role. Ask to join a group, or to have access.singleSignOn.groupsClaim and scopes checked. ${again}.`,
+    );
+  }
+  return status;
+}
+
+function runKubelogin(program: string, signOn: SingleSignOn): { readonly token: string } {
+  // Neither kubelogin nor the browser that it starts needs AWS credentials.
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("AWS_")));
+  // kubelogin prints its prompts and errors to standard error, which kubectl shows.
+  const { stdout } = spawnSync(program, buildKubeloginArguments(signOn), { env, stdio: ["ignore", "pipe", "inherit"] });
+  const status = tryOrUndefined((): { readonly token: string } => JSON.parse(String(stdout)).status);
+  if (typeof status?.token === "string") return status;
+  throw new ExpectedError(`${program} got no token from ${signOn.issuerUrl}`, {
+    next: `read its message above, and check the provider's client (${formatDocsPath("docs/guides/single-sign-on.md#set-up-kubectl")})`,
+  });
+}
+
+/** Returns the likely reason why Kubernetes rejects a token, and its fix. kubelogin has verified issuer and audience. */
+function explainRejection({ requiredClaim, usernameClaim }: SingleSignOn, token: string): readonly [string, string] {
+  const claims = tryOrUndefined((): unknown =>
+    JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString()),
+  );
+  const got = requiredClaim && getOwnProperty(claims, requiredClaim.name);
+  if (requiredClaim?.values.some((value) => [got].flat().includes(value)) === false) {
+    return [
+      `: its claim ${requiredClaim.name} must have ${requiredClaim.values.join(" or ")}, got ${JSON.stringify(got) ?? "none"}`,
+      "sign out at the identity provider, and next time use the method that access.singleSignOn.requiredClaim requires, such as MFA",
+    ];
+  }
+  if (getOwnProperty(claims, usernameClaim) === undefined)
+    return [`: it has no claim ${usernameClaim}`, "ask to have access.singleSignOn.usernameClaim and scopes checked"];
+  if (usernameClaim === "email" && (getOwnProperty(claims, "email_verified") ?? true) !== true)
+    return [": its claim email_verified is not true", "verify your address at the identity provider"];
+  return [
+    ", although its claims match the stack file",
+    "update your stack file, or ask an administrator to read the reason in the API server's log",
+  ];
+}

@@ -1,0 +1,159 @@
+/** `--sso` with mocks of AWS, kubelogin and the API server. test/e2e/lab/sso-kubectl.lab.ts has the real programs. */
+import { once } from "node:events";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:https";
+import type { AddressInfo } from "node:net";
+import { dirname, join } from "node:path";
+import { issueApiServerCertificate } from "../../support/cli/access/api-server";
+import { AwsCli } from "./aws-cli";
+import { LocalCluster } from "./local-cluster";
+import { BALANCER, SignOnAccount, TUNNEL } from "./sign-on-account";
+
+const PROVIDER = { issuerUrl: "https://login.example.com", clientId: "palisade" };
+const SIGN_ON = { ...PROVIDER, requiredClaim: { name: "amr", values: ["mfa"] }, tunnel: TUNNEL };
+const CLAIMS = { email: "alice@example.com", amr: ["pwd", "mfa"] };
+
+let cluster: LocalCluster;
+let account: SignOnAccount;
+let api: Server;
+let review: { status: number; groups: readonly string[] };
+
+const file = (name: string): string => join(cluster.cli.bin, name);
+const failure = (message: RegExp) => ({ code: 2, stdout: "", stderr: expect.stringMatching(message) });
+
+/** Installs a kubelogin that records how it was called, and returns its token. */
+function installKubelogin(claims: object, name = "kubectl-oidc_login"): string {
+  const token = `header.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.signature`;
+  const output = JSON.stringify({ status: { token } });
+  writeFileSync(file(name), `#!/bin/sh\n{ echo "$@"; export -p; } > '${file("call")}'\necho '${output}'\n`, {
+    mode: 0o755,
+  });
+  return token;
+}
+
+async function run(...words: readonly string[]) {
+  const PATH = `${cluster.cli.bin}:${dirname(process.execPath)}`;
+  const ended = await cluster.run(words, { ...account.variables, PATH });
+  return { ...ended, stderr: ended.stderr.replaceAll(/\s+/g, " ") };
+}
+
+const runPlugin = () => run("cluster-access", "credential", "--sso");
+const writeKubeconfig = (...more: readonly string[]) => run("kubeconfig", "--sso", "--out", file("config"), ...more);
+
+beforeAll(async () => {
+  cluster = await LocalCluster.start();
+  const tls = await issueApiServerCertificate(cluster.bundle.certs.k8s, "api.staging.palisade.internal");
+  api = createServer(tls, (_, response) => {
+    response.writeHead(review.status).end(JSON.stringify({ status: { userInfo: { groups: review.groups } } }));
+  });
+  await once(api.listen(0, "127.0.0.1"), "listening");
+  const { port } = api.address() as AddressInfo;
+  new AwsCli(cluster.folder, port);
+  account = new SignOnAccount(cluster);
+  await account.start(port);
+});
+
+beforeEach(async () => {
+  await account.reset(SIGN_ON);
+  review = { status: 201, groups: ["sso:shop-team"] };
+  installKubelogin(CLAIMS);
+});
+
+afterAll(async () => {
+  await account.stop();
+  await cluster.stop();
+  api.close();
+});
+
+test("the plugin opens only the Kubernetes API's document, and gives kubelogin no AWS credentials", async () => {
+  rmSync(file("kubectl-oidc_login"));
+  const token = installKubelogin(CLAIMS, "kubelogin");
+  const { stdout, stderr } = await runPlugin();
+  rmSync(file("kubelogin"));
+  expect(stderr).toBe("");
+  expect(JSON.parse(stdout)).toMatchObject({ kind: "ExecCredential", status: { token } });
+  expect(cluster.cli.sessions().map(({ args }) => args.slice(-4))).toEqual([
+    ["--document-name", `palisade-${cluster.environment}-kubernetes-api`, "--parameters", '{"localPortNumber":["0"]}'],
+  ]);
+  const call = readFileSync(file("call"), "utf8");
+  expect(call).toContain("--oidc-client-id=palisade --oidc-extra-scope=email --oidc-extra-scope=groups\n");
+  expect(call).not.toContain("AWS_");
+  expect(cluster.log()).not.toContain(token);
+});
+
+test("the plugin uses the running relay of another role", async () => {
+  await cluster.credential();
+  expect(await runPlugin()).toMatchObject({ code: 0, stderr: "" });
+  expect(cluster.cli.sessions().map(({ args }) => args.at(-3))).toEqual([`palisade-${cluster.environment}-tunnel`]);
+});
+
+test.each([
+  [{ ...CLAIMS, amr: ["pwd"] }, /its claim amr must have mfa, got \["pwd"\].*requiredClaim.*oidc_login clean/],
+  [{ amr: "mfa" }, /it has no claim email.*usernameClaim/],
+  [{ ...CLAIMS, email_verified: false }, /email_verified is not true/],
+  [CLAIMS, /its claims match the stack file.*API server's log/],
+])("a rejected token with the claims %j is explained, but not shown", async (claims, message) => {
+  review.status = 401;
+  const [, payload = ""] = installKubelogin(claims).split(".");
+  const ended = await runPlugin();
+  expect(ended).toEqual(failure(message));
+  expect(ended.stderr + cluster.log()).not.toContain(payload);
+});
+
+test("a token without groups gets a notice", async () => {
+  review.groups = ["system:authenticated"];
+  expect(await runPlugin()).toMatchObject({ code: 0, stderr: expect.stringContaining("claim groups has no group") });
+});
+
+describe.each([
+  ["kubeconfig", writeKubeconfig],
+  ["the plugin", runPlugin],
+])("%s says what to do", (_, command) => {
+  test("without kubelogin", async () => {
+    rmSync(file("kubectl-oidc_login"));
+    expect(await command()).toEqual(failure(/kubelogin is not installed.*github.com\/int128\/kubelogin/));
+  });
+
+  test("if AWS denies the role", async () => {
+    account.isListed = false;
+    expect(await command()).toEqual(failure(/alice may not assume .*-sso-tunnel.*access.singleSignOn.tunnel/));
+  });
+
+  test("without access.singleSignOn", async () => {
+    await account.reset();
+    expect(await command()).toEqual(failure(/has no access.singleSignOn.*single-sign-on.md/));
+  });
+
+  test("with only a bastion, and no list", async () => {
+    await account.reset(PROVIDER);
+    cluster.configure((text) => text.replaceAll(/^ {4}(?:adminCidrs|transitGatewayId):.*\n/gm, ""));
+    expect(await command()).toEqual(failure(/access.singleSignOn.tunnel lists nobody.*add the users' IAM roles/));
+  });
+});
+
+test("missing CA certificates are explained", async () => {
+  account.hasCertificates = false;
+  expect(await writeKubeconfig()).toEqual(failure(/cannot read the cluster's CA certificates.* up /));
+});
+
+test("a failure of kubelogin is explained", async () => {
+  writeFileSync(file("kubectl-oidc_login"), "#!/bin/sh\necho 'error: invalid_scope' >&2\nexit 1\n");
+  expect(await runPlugin()).toEqual(failure(/invalid_scope.*got no token from https:\/\/login.example.com/));
+});
+
+test("without the list, the file for an admin network calls kubelogin itself", async () => {
+  await account.reset({ ...PROVIDER, scopes: ["profile"] });
+  expect(await writeKubeconfig()).toMatchObject({ code: 0, stdout: expect.stringContaining(`${BALANCER}:6443`) });
+  const { clusters, users } = JSON.parse(readFileSync(file("config"), "utf8"));
+  expect(clusters[0].cluster.server).toBe(`https://${BALANCER}:6443`);
+  expect(users[0].user.exec).toMatchObject({
+    command: "kubectl-oidc_login",
+    args: [
+      "get-token",
+      `--oidc-issuer-url=${PROVIDER.issuerUrl}`,
+      "--oidc-client-id=palisade",
+      "--oidc-extra-scope=profile",
+    ],
+    installHint: expect.stringContaining("github.com/int128/kubelogin"),
+  });
+});
