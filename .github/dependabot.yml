@@ -25,8 +25,8 @@ updates:
   - package-ecosystem: gomod
     directories:
       - /dev/tools/age
-      - /dev/tools/kubelogin
       - /dev/tools/bridge
+      - /dev/tools/kubelogin
       - /dev/tools/pulumi
     schedule: { interval: monthly }
     cooldown: { default-days: 7 }
