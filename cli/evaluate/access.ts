@@ -142,9 +142,10 @@ function describeSubject(
 function describeSignOnMfa({ access: { singleSignOn } }: StackConfig): AccessAnswer {
   if (singleSignOn === undefined) return { value: "unknown", reason: "can't sign in without access.singleSignOn" };
   const claim = singleSignOn.requiredClaim;
-  return claim === undefined
-    ? { value: "no", reason: "unless the identity provider requires it" }
-    : { value: "yes", reason: `as far as the required claim ${claim.name} (${claim.values.join(" or ")}) proves it` };
+  if (claim === undefined) return { value: "no", reason: "unless the identity provider requires it" };
+  // RFC 8176 defines only this value as MFA. Other claims mean what the identity provider makes them mean.
+  const value = claim.name === "amr" && claim.values.join() === "mfa" ? "yes" : "assumed";
+  return { value, reason: `as far as the required claim ${claim.name} (${claim.values.join(" or ")}) proves it` };
 }
 
 function findRouteToKeys(stack: StackView, grants: readonly RoleGrant[]): AccessAnswer {

@@ -7,7 +7,7 @@ import { type RuleViolation, type ValidationRule, violationIf } from "./validati
  * Rejects settings for add-ons that are not installed. Also rejects `irsa` in `disabledParts` if cert-manager is
  * installed, because cert-manager needs an IAM role for its service account (IRSA) to use Route 53.
  */
-const checkInstalled: ValidationRule = ({ addOns, applications, disabledParts, gitOps, workers }) => {
+const checkInstalled: ValidationRule = ({ access, addOns, applications, disabledParts, gitOps, workers }) => {
   const requireKey = (name: AddOnName, isAbsent: boolean, fix: string): readonly RuleViolation[] =>
     violationIf(
       isAbsent && Object.keys(addOns?.[name] ?? {}).length > 0,
@@ -23,6 +23,12 @@ const checkInstalled: ValidationRule = ({ addOns, applications, disabledParts, g
       ["disabledParts"],
       "has irsa, which cert-manager needs for Route 53",
       "remove irsa, or remove each hostedZoneId from palisade:applications and provide the certificate yourself",
+    ),
+    ...violationIf(
+      Boolean(access?.singleSignOn?.tunnel?.length) && disabledParts?.includes("irsa") === true,
+      ["disabledParts"],
+      "has irsa, from whose bucket kubeconfig --sso reads the cluster's CA certificates",
+      "remove irsa, or remove palisade:access.singleSignOn.tunnel",
     ),
     ...requireKey("cert-manager", applications !== undefined && !hasCertManager, "set applications.hostedZoneId"),
     ...requireKey("flux", gitOps?.repositories?.length === 0, "add gitOps.repositories"),

@@ -187,6 +187,19 @@ describe("subjects of Kubernetes", () => {
     ]);
   });
 
+  it.each([
+    { name: "hd", values: ["example.com"] },
+    { name: "amr", values: ["pwd", "mfa"] },
+  ])("only assumes MFA for the required claim %j", (requiredClaim) => {
+    const { access } = environment.config;
+    const config = {
+      ...environment.config,
+      access: { ...access, singleSignOn: { ...access.singleSignOn, requiredClaim } },
+    };
+    const entries = listAccess({ ...environment, config } as typeof environment, getStackViewForPolicies(recorded));
+    expect(entries.find(({ principal }) => principal === "Group sso:platform")?.needsMfa.value).toBe("assumed");
+  });
+
   it.each<readonly [string, readonly KubernetesObject[]]>([
     ["User eve | cluster-admin in all namespaces | unknown | yes", [bind("eve", "cluster-admin")]],
     ["User sso:eve | edit in blog | yes | no", [bind("sso:eve", "edit", "blog")]],

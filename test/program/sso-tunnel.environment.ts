@@ -1,5 +1,6 @@
 /** The resources that `access.singleSignOn.tunnel` adds, as the program registers them. */
 import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { singleSignOnSchema } from "../../config/schema/sign-on-schema";
 import { buildPlan } from "../../model/plan";
 import { changeStackFileSection } from "../support/stack/changed-settings";
@@ -46,4 +47,11 @@ test("the session document has no parameter for the host or its port", () => {
   const content = bastion?.sessionDocuments.find(({ key }) => key === "kubernetes-api")?.content;
   expect(content).toMatchObject({ properties: { host: "api.staging.palisade.internal", portNumber: "6443" } });
   expect(Object.keys(content?.["parameters"] ?? {})).toEqual(["localPortNumber"]);
+});
+
+test("the list is rejected without the token issuer's bucket", () => {
+  const singleSignOn = { ...PROVIDER, tunnel: TUNNEL };
+  const file = changeStackFileSection(readTestStackFile("staging"), "access", { singleSignOn });
+  const values = { ...file.values, "palisade:disabledParts": '["irsa"]' };
+  expect(() => validateAndPlanEnvironment({ ...file, values })).toThrow("from whose bucket kubeconfig --sso reads");
 });

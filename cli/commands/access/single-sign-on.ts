@@ -29,6 +29,12 @@ type SingleSignOn = NonNullable<StackConfig["access"]["singleSignOn"]>;
 export const KUBELOGIN_PLUGIN = "kubectl-oidc_login";
 export const KUBELOGIN_ADVICE = `install https://github.com/int128/kubelogin, so that ${KUBELOGIN_PLUGIN} is on PATH`;
 
+/**
+ * How long a client such as k9s may reuse a token. Only a new run of the credential plugin replaces a tunnel whose
+ * bastion or AWS session has ended, and kubelogin then answers from its cache.
+ */
+const REUSE_MINUTES = 5;
+
 export function requireSingleSignOn({ access }: StackConfig): SingleSignOn {
   if (access.singleSignOn !== undefined) return access.singleSignOn;
   throw new ExpectedError("--sso: the stack file has no access.singleSignOn", {
@@ -38,7 +44,7 @@ export function requireSingleSignOn({ access }: StackConfig): SingleSignOn {
 
 export function createNoTunnelError({ environment }: StackConfig): ExpectedError {
   return new ExpectedError("--sso: access.singleSignOn.tunnel lists nobody who may reach the Kubernetes API", {
-    next: `add the users' IAM roles to that list, and run ${formatCliCommand("bootstrap", environment)} and ${formatCliCommand("up", environment)}`,
+    next: `add the users' IAM roles to that list, and run ${formatCliCommand("bootstrap", environment)} and ${formatCliCommand("up", environment)}. For users with a direct route, an administrator can also write a file with --sso --role admin`,
   });
 }
 
@@ -88,7 +94,7 @@ export async function signInForTunnel(config: StackConfig): Promise<string> {
     // S3 answers with a denial for a missing object too, because the role may not list the bucket.
     if (!isAwsErrorOfKind(error, "denied", "missing")) throw error;
     throw new ExpectedError(`cannot read the cluster's CA certificates from s3://${object.Bucket}/${object.Key}`, {
-      next: `ask an administrator to complete ${formatCliCommand("up", environment)}, without irsa in disabledParts`,
+      next: `ask an administrator to complete ${formatCliCommand("up", environment)}`,
     });
   });
   return (await Body?.transformToString()) ?? "";
@@ -120,18 +126,21 @@ export async function getCheckedToken({ config, plan }: LoadedEnvironment, autho
       `Your token's claim ${signOn.groupsClaim} has no group, so you get no group's role. Ask to join a group, or to have access.singleSignOn.groupsClaim and scopes checked. ${again}.`,
     );
   }
-  return status;
+  const expiry = Math.min(Date.parse(status.expirationTimestamp), Date.now() + REUSE_MINUTES * 60_000);
+  return { token: status.token, expirationTimestamp: new Date(expiry) };
 }
 
-function runKubelogin(program: string, signOn: SingleSignOn): { readonly token: string } {
+type TokenStatus = Readonly<Record<"token" | "expirationTimestamp", string>>;
+
+function runKubelogin(program: string, signOn: SingleSignOn): TokenStatus {
   // Neither kubelogin nor the browser that it starts needs AWS credentials.
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("AWS_")));
   // kubelogin prints its prompts and errors to standard error, which kubectl shows.
   const { stdout } = spawnSync(program, buildKubeloginArguments(signOn), { env, stdio: ["ignore", "pipe", "inherit"] });
-  const status = tryOrUndefined((): { readonly token: string } => JSON.parse(String(stdout)).status);
+  const status = tryOrUndefined((): TokenStatus => JSON.parse(String(stdout)).status);
   if (typeof status?.token === "string") return status;
   throw new ExpectedError(`${program} got no token from ${signOn.issuerUrl}`, {
-    next: `read its message above, and check the provider's client (${formatDocsPath("docs/guides/single-sign-on.md#set-up-kubectl")})`,
+    next: `read its message above. Check that the program isn't Azure's kubelogin, and that the provider's client is public (${formatDocsPath("docs/guides/single-sign-on.md#set-up-kubectl")})`,
   });
 }
 

@@ -6,7 +6,7 @@ import { buildCredentialCommand, renderExecKubeconfig } from "../../../model/kub
 import { getContextName } from "../../../model/names";
 import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
 import { API_LOAD_BALANCER_PORT } from "../../../operations/access/routes";
-import { createNotDeployedError } from "../../../operations/aws-identity";
+import { createNotDeployedError, isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import { joinTrustedCaCertificates } from "../../../pki/bundle";
 import { quoteShellWord } from "../../../policy/spelling";
 import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
@@ -82,12 +82,16 @@ async function writeDirectKubeconfig(loaded: LoadedEnvironment, options: Kubecon
       next: "leave out --role",
     });
   }
+  // Anybody else's attempt to read the secrets bundle would raise an alarm.
+  if (options.role === undefined && !isCallerDeployRole(config, await requireCallerInAccount(config.account)))
+    throw createNoTunnelError(config);
   const caCertificate = await readCaCertificates(loaded, options);
-  // The API's name resolves only through the Client VPN. The load balancers' private addresses come first.
+  // The API's name resolves only through the Client VPN. A load balancer's public addresses come last.
+  const apiLoadBalancers = plan.apiLoadBalancers.filter(({ internal }) => internal === adminCidrs.length > 0);
   const hosts = clientVpn
     ? [plan.access.kubernetes.serverName]
-    : await new ClusterAccessLookups(config).balancerAddresses(plan);
-  const host = hosts.at(adminCidrs.length > 0 ? 0 : -1);
+    : await new ClusterAccessLookups(config).balancerAddresses({ ...plan, apiLoadBalancers });
+  const host = hosts.at(-1);
   if (host === undefined) throw createNotDeployedError("the Kubernetes API has no load balancer", config.environment);
   const address = `${host}:${API_LOAD_BALANCER_PORT}`;
   const text = renderExecKubeconfig({

@@ -14,6 +14,7 @@ export const TUNNEL_KEY = "tunnel-key";
 export const BALANCER = `127.1.${(process.pid >> 8) & 255}.${process.pid & 255}`;
 
 export class SignOnAccount {
+  caller = DEVELOPER;
   isListed = true;
   hasCertificates = true;
   /** Whether the load balancer forwards this machine's connections, as it does in an admin network. */
@@ -31,7 +32,7 @@ export class SignOnAccount {
     const result = (action: string, xml: string): string => nest(`${action}Response ${action}Result`, xml);
     const keys = ["AccessKeyId", "SecretAccessKey", "SessionToken"].map((key) => nest(key, TUNNEL_KEY)).join("");
     this.aws = await AwsApi.start({
-      "sts:GetCallerIdentity": () => result("GetCallerIdentity", nest("Arn", DEVELOPER)),
+      "sts:GetCallerIdentity": () => result("GetCallerIdentity", nest("Arn", this.caller)),
       "sts:AssumeRole": ({ parameters }) =>
         this.isListed && parameters.get("RoleArn")?.endsWith(`:role/palisade-${environment}-sso-tunnel`)
           ? result("AssumeRole", nest("Credentials", keys))
@@ -59,7 +60,7 @@ export class SignOnAccount {
   async reset(singleSignOn?: object): Promise<void> {
     await this.cluster.restore();
     this.removeFiles();
-    Object.assign(this, { isListed: true, hasCertificates: true, hasDirectRoute: false });
+    Object.assign(this, { caller: DEVELOPER, isListed: true, hasCertificates: true, hasDirectRoute: false });
     this.cluster.aws.answers.balancers = [BALANCER];
     if (singleSignOn === undefined) return;
     const line = `    singleSignOn: ${JSON.stringify(singleSignOn)}\n`;

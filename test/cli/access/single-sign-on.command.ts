@@ -24,7 +24,7 @@ const failure = (message: RegExp) => ({ code: 2, stdout: "", stderr: expect.stri
 /** Installs a kubelogin that records how it was called, and returns its token. */
 function installKubelogin(claims: object, name = "kubectl-oidc_login"): string {
   const token = `header.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.signature`;
-  const output = JSON.stringify({ status: { token } });
+  const output = JSON.stringify({ status: { token, expirationTimestamp: new Date(Date.now() + 86_400_000) } });
   writeFileSync(file(name), `#!/bin/sh\n{ echo "$@"; export -p; } > '${file("call")}'\necho '${output}'\n`, {
     mode: 0o755,
   });
@@ -141,8 +141,19 @@ test("a failure of kubelogin is explained", async () => {
   expect(await runPlugin()).toEqual(failure(/invalid_scope.*got no token from https:\/\/login.example.com/));
 });
 
-test("without the list, the file for an admin network calls kubelogin itself", async () => {
+test("without the list, a developer is told of it, also in an admin network", async () => {
+  await account.reset(PROVIDER);
+  expect(await writeKubeconfig()).toEqual(failure(/tunnel lists nobody.*--role admin/));
+});
+
+test("a long-running client runs the plugin again within minutes, which reopens a broken tunnel", async () => {
+  const minutes = (Date.parse(JSON.parse((await runPlugin()).stdout).status.expirationTimestamp) - Date.now()) / 60_000;
+  expect(Math.ceil(minutes)).toBe(5);
+});
+
+test("without the list, the deploy role's file for an admin network calls kubelogin itself", async () => {
   await account.reset({ ...PROVIDER, scopes: ["profile"] });
+  account.caller = `arn:aws:sts::111122223333:assumed-role/palisade-${cluster.environment}-deploy/alice`;
   expect(await writeKubeconfig()).toMatchObject({ code: 0, stdout: expect.stringContaining(`${BALANCER}:6443`) });
   const { clusters, users } = JSON.parse(readFileSync(file("config"), "utf8"));
   expect(clusters[0].cluster.server).toBe(`https://${BALANCER}:6443`);

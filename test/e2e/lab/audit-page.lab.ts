@@ -143,6 +143,10 @@ describe("CloudTrail's records", () => {
       assume(asSession("carol"), DEPLOY, "dave"),
       assume({ type: "WebIdentityUser", userName: PIPELINE }, DEPLOY, "ci", "AssumeRoleWithWebIdentity"),
       assume({ type: "AWSAccount", principalId: "AIDAEXAMPLE", accountId: "777788889999" }, DEPLOY, "erin"),
+      buildRecord(asSession("grace"), "sts", "AssumeRole", {
+        errorCode: "AccessDenied",
+        errorMessage: `not authorized to perform: sts:AssumeRole on resource: arn:aws:iam::111122223333:role/${DEPLOY}`,
+      }),
       ...[`${DEPLOY}-2`, `old-${DEPLOY}`].map((role) => assume(asSession("frank"), role, "frank")),
       read(asSession(ALICE, DEPLOY), bundleArn),
       read(asSession(ALICE, DEPLOY), BUNDLE),
@@ -171,9 +175,9 @@ describe("CloudTrail's records", () => {
 
   test("show who requested this environment's keys", async () => {
     expect(await listRows(STARTS.keys)).toEqual([
-      [`1 ${DAY}`, getSessionArn("carol"), "AccessDenied"],
-      [`2 ${DAY}`, getSessionArn(ALICE, DEPLOY), "allowed"],
-      [`1 ${DAY}`, getSessionArn("ci", DEPLOY), "allowed"],
+      [`1 ${DAY}T12`, getSessionArn("carol"), "AccessDenied"],
+      [`2 ${DAY}T12`, getSessionArn(ALICE, DEPLOY), "allowed"],
+      [`1 ${DAY}T12`, getSessionArn("ci", DEPLOY), "allowed"],
     ]);
   });
 
@@ -183,6 +187,7 @@ describe("CloudTrail's records", () => {
       [TIME, getSessionArn("carol"), ADDRESS, getSessionArn("dave", DEPLOY)],
       [TIME, PIPELINE, ADDRESS, getSessionArn("ci", DEPLOY)],
       [TIME, "AIDAEXAMPLE", ADDRESS, getSessionArn("erin", DEPLOY)],
+      [TIME, getSessionArn("grace"), ADDRESS, "AccessDenied"],
     ]);
   });
 });
