@@ -13,7 +13,7 @@ const ENVIRONMENT_NAME = /\b(?:prod\d?|staging|dev(?!\/null))\b/g;
 
 /** Every other AWS command counts as destructive, so that a new one needs a decision. */
 const HARMLESS =
-  /^aws (?:\S+ (?:describe|export|get|list|lookup|wait)\b|s3 ls|logs tail|ssm start-session|ec2 (?:start-instances|accept-)|secretsmanager create-secret|service-quotas request-|cloudformation deploy)/;
+  /^aws (?:\S+ (?:describe|export|get|list|lookup|wait)\b|s3 ls|logs (?:tail|filter-log-events)|ssm start-session|ec2 (?:start-instances|accept-)|secretsmanager create-secret|service-quotas request-|cloudformation deploy)/;
 
 const PREAMBLE = `(
   set -eu
