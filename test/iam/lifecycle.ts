@@ -81,7 +81,7 @@ export function describeRequests(getLifecycle: () => Lifecycle): void {
 
     test("send no ACL to S3", () => {
       const uploads = getLifecycle().exchanges.create.filter(([{ url }]) => url.includes("x-id=PutObject"));
-      expect(uploads.map(([{ headers }]) => headers["x-amz-acl"] ?? "none")).toEqual(["none", "none"]);
+      expect(uploads.map(([{ headers }]) => headers["x-amz-acl"] ?? "none")).toEqual(["none", "none", "none"]);
     });
 
     test("move the target group from one pool to the other", () => {
