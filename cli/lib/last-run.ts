@@ -29,15 +29,11 @@ export interface PulumiRunSummary {
 
 const groupStateSchema = z.object({ outputs: z.object({ name: z.string(), minSize: z.number() }) });
 
-const groupEventSchema = z.object({
-  resOutputsEvent: z.object({
-    metadata: z.object({
-      type: z.literal("aws:autoscaling/group:Group"),
-      op: z.enum(["create", "create-replacement", "update"]),
-      old: groupStateSchema.nullish(),
-      new: groupStateSchema,
-    }),
-  }),
+const groupStepSchema = z.object({
+  type: z.literal("aws:autoscaling/group:Group"),
+  op: z.enum(["create", "create-replacement", "update"]),
+  old: groupStateSchema.nullish(),
+  new: groupStateSchema,
 });
 
 const engineEventSchema = z.object({
@@ -45,6 +41,7 @@ const engineEventSchema = z.object({
   stdoutEvent: z.object({ message: z.string() }).optional(),
   policyEvent: z.object({ exceptions: z.array(z.unknown()).nullish(), enforcementLevel: z.string() }).optional(),
   summaryEvent: z.object({ isPreview: z.boolean() }).optional(),
+  resOutputsEvent: z.object({ metadata: groupStepSchema }).optional(),
 });
 
 const failedRunSchema = z.object({
@@ -64,11 +61,12 @@ export async function readPulumiEventLog(file: string): Promise<PulumiRunSummary
   const enlargedGroups: string[] = [];
   const flags = { isCancelled: false, violatesPolicy: false, isPreview: false };
   for await (const line of existsSync(file) ? createInterface({ input: createReadStream(file) }) : []) {
-    const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent } = parseJson(engineEventSchema, line) ?? {};
+    const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent, resOutputsEvent } =
+      parseJson(engineEventSchema, line) ?? {};
     flags.isCancelled ||= stdoutEvent?.message.includes("received; cancelling") === true;
     flags.violatesPolicy ||= policyEvent?.enforcementLevel === "mandatory" && !policyEvent.exceptions?.length;
     flags.isPreview ||= summaryEvent?.isPreview === true;
-    enlargedGroups.push(...findEnlargedGroup(line));
+    if (resOutputsEvent !== undefined) enlargedGroups.push(...findEnlargedGroup(resOutputsEvent.metadata));
     if (diagnosticEvent?.severity !== "error") continue;
     const message = redactSecrets(diagnosticEvent.message.replace(COLORS, "").trim());
     if (!CONCLUSION.test(message)) errors.push({ message, ...omitUndefined({ urn: diagnosticEvent.urn }) });
@@ -76,9 +74,7 @@ export async function readPulumiEventLog(file: string): Promise<PulumiRunSummary
   return { errors, enlargedGroups, ...flags };
 }
 
-function findEnlargedGroup(line: string): readonly string[] {
-  const step = parseJson(groupEventSchema, line)?.resOutputsEvent.metadata;
-  if (step === undefined) return [];
+function findEnlargedGroup(step: z.infer<typeof groupStepSchema>): readonly string[] {
   const before = step.op === "update" ? (step.old?.outputs.minSize ?? 0) : 0;
   return step.new.outputs.minSize > before ? [step.new.outputs.name] : [];
 }
