@@ -38,8 +38,7 @@ function findChangelogCommands(beginning: string): readonly string[] {
   const [, newest = ""] = CHANGELOG.split(/^## /m);
   return [...newest.matchAll(/^```sh\n(.*?)\n```/gms)]
     .flatMap(([, block = ""]) => block.replaceAll('"$ENVIRONMENT"', "dev").split("\n"))
-    .filter((line) => line.startsWith(beginning))
-    .map((line) => line.replace(/palisade-[\d.]+\.tgz/, `palisade-${VERSION}.tgz`));
+    .filter((line) => line.startsWith(beginning));
 }
 
 const [INSTALL = ""] = findChangelogCommands("npm install ");
@@ -49,11 +48,6 @@ const [UP = ""] = findChangelogCommands("npx palisade up ");
 
 function writeOlderPatches(stackFile: string): string {
   return stackFile.replaceAll(/v1\.14\.\d+/g, PREVIOUS.talos).replace(/"1\.36\.\d+"/, `"${PREVIOUS.kubernetes}"`);
-}
-
-/** The gate recognizes an upgrade by the version, and the checkout keeps the previous one until it is released. */
-function addCommitToRelease(report: string): string {
-  return JSON.stringify({ ...JSON.parse(report), release: `${PREVIOUS.version}+${PREVIOUS.commit}` });
 }
 
 function expectThisRelease(project: string): void {
@@ -117,7 +111,6 @@ describe("from the tarball", () => {
     await deploy();
     delete account.variables["PALISADE_SKIP_ACCOUNT_CHECK"];
     expectEnd(await enter(SAVE_BASELINE), 0);
-    account.edit(BASELINE, addCommitToRelease);
   });
 
   it("after the install, the gate says that the nodes stay, and up needs no bootstrap", async () => {
@@ -221,7 +214,6 @@ describe("from a git URL", () => {
     done(run(project, INIT));
     editFile(STACK_FILE, writeOlderPatches);
     expectEnd(enterOffline(SAVE_BASELINE), 0);
-    editFile(BASELINE, addCommitToRelease);
   });
 
   it("after the install, the gate says that the nodes stay", () => {
