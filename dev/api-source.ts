@@ -7,10 +7,7 @@ import { dirname, join } from "node:path";
 import ts from "typescript";
 
 export type ApiDeclaration =
-  | ts.ClassDeclaration
-  | ts.FunctionDeclaration
-  | ts.InterfaceDeclaration
-  | ts.TypeAliasDeclaration;
+  ts.ClassDeclaration | ts.FunctionDeclaration | ts.InterfaceDeclaration | ts.TypeAliasDeclaration;
 
 export interface DocComment {
   /** The comment's Markdown text, up to the first tag. */

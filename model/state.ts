@@ -4,12 +4,7 @@ import { formatDocsPath } from "../policy/spelling";
 
 /** A property value in Pulumi's wire format: plain JSON, with marked objects for secrets and a marked string for unknown values. */
 export type PropertyValue =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly PropertyValue[]
-  | { readonly [key: string]: PropertyValue };
+  null | boolean | number | string | readonly PropertyValue[] | { readonly [key: string]: PropertyValue };
 
 export type PropertyMap = { readonly [key: string]: PropertyValue };
 

@@ -97,8 +97,7 @@ export interface StateOrConfigFileOptions extends ConfigFileOption {
  * program.
  */
 export type StateFileOrEnvironment =
-  | { readonly state: string }
-  | (EnvironmentSelection & { readonly keys: PreviewPrivateKeyGenerator });
+  { readonly state: string } | (EnvironmentSelection & { readonly keys: PreviewPrivateKeyGenerator });
 
 /**
  * Decides from a command's argument and options whether it inspects an exported state (`--state`) or an offline preview

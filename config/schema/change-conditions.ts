@@ -7,12 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 
 /** The value of a stack file key in a comparison of two configurations. `null` means that the key is not set. */
 export type SettingValue =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly SettingValue[]
-  | { readonly [key: string]: SettingValue };
+  null | boolean | number | string | readonly SettingValue[] | { readonly [key: string]: SettingValue };
 
 /**
  * The values of a configuration, indexed by key path, such as "network.vpcCidr" or "workers[general].max". If a key is

@@ -29,12 +29,7 @@ export type EffectKind = keyof typeof EFFECT_KIND_LABELS;
  * changes, Palisade compares the old and the new plan, because no single key shows it.
  */
 export type AffectedEnvironmentPart =
-  | "control-plane"
-  | "single-node"
-  | "workers"
-  | "groups"
-  | "bastion"
-  | "permissions";
+  "control-plane" | "single-node" | "workers" | "groups" | "bastion" | "permissions";
 
 /** One effect that changing a stack file key can have on a running environment. */
 export interface StackFileKeyChangeEffect {

@@ -27,9 +27,7 @@ export type HealingJournalRecordKind = HealingAction["do"] | "pause";
  * (`HealingAction`), do nothing, or wait for the given reason.
  */
 export type HealingDecision =
-  | HealingAction
-  | { readonly do: "nothing" }
-  | { readonly do: "wait"; readonly reason: string };
+  HealingAction | { readonly do: "nothing" } | { readonly do: "wait"; readonly reason: string };
 
 /** The healing records of yesterday and today, oldest first. */
 type History = readonly HealingRecord[];

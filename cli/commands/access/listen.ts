@@ -15,8 +15,7 @@ import { openCredentialLog } from "../../session/credential-log";
  * started. The state `taken` means that another process already listens on the local port.
  */
 export type ApiRelayStartResult =
-  | { readonly state: "open" | "taken" }
-  | { readonly state: "failed"; readonly problem: string };
+  { readonly state: "open" | "taken" } | { readonly state: "failed"; readonly problem: string };
 
 const IDLE_MILLISECONDS = 60_000;
 

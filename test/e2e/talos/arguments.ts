@@ -6,12 +6,7 @@ import { pinnedSource } from "./sources";
 import { ask, type Contract } from "./validator";
 
 export type Component =
-  | "etcd"
-  | "kube-apiserver"
-  | "kube-controller-manager"
-  | "kube-proxy"
-  | "kube-scheduler"
-  | "kubelet";
+  "etcd" | "kube-apiserver" | "kube-controller-manager" | "kube-proxy" | "kube-scheduler" | "kubelet";
 
 export interface ArgumentRule {
   readonly contract: Contract;
