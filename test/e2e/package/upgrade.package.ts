@@ -4,7 +4,7 @@
  * deployed with the Pulumi CLI, on moto and with mock providers. From a git URL it stays offline. The transcripts go to
  * .palisade/upgrade*.txt.
  */
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
@@ -168,7 +168,8 @@ describe("from a checkout that has deployed the sample staging", () => {
       "user.email": "team@example.com",
     };
     for (const setting of Object.entries(settings)) git(clone.project, "config", ...setting);
-    symlinkSync(join(PALISADE_ROOT, "node_modules"), join(clone.project, "node_modules"));
+    // The checkout needs its own packages, because a command installs them again after the lockfile has changed.
+    await enterStep("npm ci --no-audit");
     const values = `--account ${ID} --admin arn:aws:iam::${ID}:user/alice --alarm-email ops@example.com`;
     await enterStep(`npx palisade bootstrap dev ${values} --yes`);
     await enterStep("npx palisade up dev --yes");
