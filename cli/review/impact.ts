@@ -19,6 +19,7 @@ import { rejectSkippedChartEdits } from "./charts";
 import { listChartsWithUnknownCrds } from "./dependent-data";
 import { formatTruncatedList } from "./effect-text";
 import { GATEWAY_PORTS_KEY } from "./lifecycle";
+import { noteMinorUpgrades } from "./minor-upgrades";
 import type { ProgramAndMockDigests } from "./mocks";
 import { rejectMovedNodePorts } from "./node-ports";
 import { findNewlyOpenedFlows } from "./opened-ports";
@@ -171,6 +172,7 @@ export function assessChangeImpact(
     ...(keyEffects === undefined || now.esc === before.esc ? [] : [ESC_CHANGE]),
     ...findGatewayNameChanges(changedKeys, now.configuration?.settings),
     ...namePatchedFields(keyEffects ?? [], comparison),
+    ...noteMinorUpgrades(changedKeys),
     ...(renamed.length > 0 ? [] : findPlannedAccessChanges(comparison, changedKeys)),
     ...(renamed.length > 0 ? [] : findUpFailureEffects(comparison)),
     ...findLostNamespaceSettings(comparison, changedKeys),

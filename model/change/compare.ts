@@ -3,10 +3,9 @@
 import { getOwnProperty } from "../../config/read/schema-walk";
 import type { SettingValue } from "../../config/schema/change-conditions";
 import { OPTIONAL_AWS_PARTS, type OptionalPart } from "../../config/schema/optional-parts";
-import { PRODUCT_DISPLAY_NAMES } from "../../config/schema/releases";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { BACKEND_KEYS, identifyBackend } from "../backend";
-import { GATEWAY_LOAD_BALANCER_SUFFIXES, getMinorVersion } from "../control-plane/cluster-target";
+import { GATEWAY_LOAD_BALANCER_SUFFIXES } from "../control-plane/cluster-target";
 import { groupByKey } from "../grouping";
 import { type ConfigComparison, createConfigComparison } from "./comparison";
 import { type ConfigSnapshot, findStackFileKeyForDataStore } from "./config-snapshot";
@@ -15,7 +14,6 @@ import { compareBastions, compareControlPlane } from "./instance-effects";
 import { findConfigKeyChangeEffects } from "./key-effects";
 import { decideWhenToRunBootstrapCommand } from "./permissions";
 import { compareSubnets } from "./subnet-effects";
-import { PRODUCTS, TESTED_MINOR_VERSIONS } from "./upgrade-step";
 import { compareWorkers } from "./worker-effects";
 
 /**
@@ -42,7 +40,6 @@ export function compareConfigurations(before: ConfigSnapshot, after: ConfigSnaps
     ...compareSubnets(comparison),
     ...declared,
     ...noteWorkloadIsolation(comparison),
-    ...noteMinorUpgrades(comparison),
     ...compareDeployRole(comparison),
   ];
   const explained = new Set(effects.flatMap(({ kind, causes }) => (kind === "bootstrap" ? [] : causes)));
@@ -191,26 +188,6 @@ function noteWorkloadIsolation({ findChange }: ConfigComparison): readonly Chang
       causes: [change],
       text: "turns on workload isolation, which can break pods that read the host, such as node exporters",
     }));
-}
-
-/** Says what nobody has checked of another minor version: Palisade's tests, and the cluster's use of removed APIs. */
-function noteMinorUpgrades({ findChange }: ConfigComparison): readonly ChangeEffect[] {
-  return PRODUCTS.flatMap((product) =>
-    findChange(`${product}.version`).flatMap((change): readonly ChangeEffect[] => {
-      const minor = getMinorVersion(String(change.after));
-      if (minor <= getMinorVersion(String(change.before))) return [];
-      const effect = { kind: "nodes" as const, causes: [change] };
-      const removedApis = `the gate doesn't check whether the cluster uses removed APIs, as ${formatCliCommand("upgrade")} does`;
-      const untested = {
-        text: "is untested, so try it first in a disposable environment",
-        headline: `up installs ${PRODUCT_DISPLAY_NAMES[product]} 1.${minor}, which is untested`,
-      };
-      return [
-        ...(TESTED_MINOR_VERSIONS[product].includes(minor) ? [] : [{ ...effect, ...untested }]),
-        ...(product === "kubernetes" ? [{ ...effect, text: removedApis }] : []),
-      ];
-    }),
-  );
 }
 
 /** Returns an effect that says to run the `bootstrap` command again, if the change adds or removes IAM permissions. */
