@@ -22,6 +22,7 @@ it("leaves the bundle's bytes unchanged", () => {
       "pki",
       "policy/admission/quantity.ts",
       "policy/spelling.ts",
+      "policy/stack/wildcard.ts",
       "policy/text.ts",
       "package.json",
       "tsconfig.json",
