@@ -1,3 +1,5 @@
+import { OIDC_ISSUER_FILE_PATHS } from "../../../model/iam/bucket-policies";
+import { KUBERNETES_CA_S3_KEY } from "../../../model/sso-tunnel";
 import { noPrivateKeyInInputsPolicy, noPrivateKeyInOutputsPolicy } from "../../../policy/keys/plain-secrets";
 import {
   createResource,
@@ -317,6 +319,14 @@ describe("plain-private-key in outputs", () => {
     const refersTo = { value: [source] };
     const made = createResource("aws:ssm/parameter:Parameter", "made", { value: UNKNOWN_STRING }, { refersTo });
     expect(getPolicyReport(noPrivateKeyInOutputsPolicy, source, made).outcome).toBe(outcome);
+  });
+
+  test.each([OIDC_ISSUER_FILE_PATHS.keys, KUBERNETES_CA_S3_KEY])("searches the file %s once it is known", (key) => {
+    const evaluate = (inputs: FixtureProperties) =>
+      getInputsReport("aws:s3/bucketObjectv2:BucketObjectv2", inputs).outcome;
+    expect(evaluate({ key, content: UNKNOWN_STRING })).toBe("pass");
+    expect(evaluate({ key, content: ED25519_PRIVATE_KEY_PEM })).toBe("fail");
+    expect(evaluate({ key: "other.pem", content: UNKNOWN_STRING })).toBe("inconclusive");
   });
 
   test("cannot evaluate unknown inputs", () => {
