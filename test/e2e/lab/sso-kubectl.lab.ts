@@ -225,7 +225,9 @@ test("a token without MFA is explained, and the advice helps", async () => {
 test("without the list, the file to hand out works without AWS", async () => {
   await account.reset({ ...PROVIDER, certificateAuthority });
   account.hasDirectRoute = true;
-  expect(await cluster.run(["kubeconfig", "--sso", "--out", file("direct")])).toMatchObject({ code: 0 });
+  account.caller = `arn:aws:sts::111122223333:assumed-role/palisade-${cluster.environment}-deploy/alice`;
+  const written = await cluster.run(["kubeconfig", "--sso", "--out", file("direct")], account.variables);
+  expect(written).toMatchObject({ code: 0 });
   const ended = await runAsDeveloper(`kubectl --kubeconfig ${file("direct")} -n shop create configmap direct`, {});
   expect(ended).toEqual({ code: 0, output: expect.stringContaining("configmap/direct created") });
 }, 120_000);
