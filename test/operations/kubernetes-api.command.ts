@@ -191,8 +191,8 @@ describe("a pool of connections", () => {
 });
 
 describe("the time limit of five seconds", () => {
+  const start = setTimeout;
   beforeEach(() => {
-    const start = setTimeout;
     const shorten = (run: () => void, milliseconds: number) => start(run, milliseconds === 5_000 ? 800 : milliseconds);
     jest.spyOn(globalThis, "setTimeout").mockImplementation(shorten as typeof setTimeout);
   });
@@ -217,18 +217,23 @@ describe("the time limit of five seconds", () => {
   });
 
   test("doesn't include the wait for one of a pool's connections", async () => {
-    const sockets = new Set<Socket>();
-    const answer: RequestListener = async ({ socket }, response) => {
-      sockets.add(socket);
-      response.end(await sleep(50, "{}"));
+    // The limits expire when the pool is full instead of by the clock, because its handshakes can take long.
+    const expirations: (() => void)[] = [];
+    const keep = (expire: () => void, milliseconds: number) =>
+      milliseconds === 5_000 ? void expirations.push(expire) : start(expire, milliseconds);
+    jest.mocked(setTimeout).mockImplementation(keep as typeof setTimeout);
+    let received = 0;
+    const answer: RequestListener = (_, response) => {
+      received += 1;
+      if (received === MAX_POOLED_CONNECTIONS) for (const expire of expirations) expire();
+      if (received > MAX_POOLED_CONNECTIONS) response.end("{}");
     };
     const answers = await withServer(answer, (api) =>
       withConnectionPool((pool) =>
-        Promise.all(Array.from({ length: 500 }, () => sendKubernetesRequest({ ...api, pool }, "POST", "/"))),
+        Promise.allSettled(Array.from({ length: 100 }, () => sendKubernetesRequest({ ...api, pool }, "POST", "/"))),
       ),
     );
-    expect(answers.filter(({ status }) => status === 200)).toHaveLength(500);
-    expect(sockets.size).toBe(MAX_POOLED_CONNECTIONS);
+    expect(answers.filter(({ status }) => status === "rejected")).toHaveLength(MAX_POOLED_CONNECTIONS);
   });
 
   test("is a deadline for a health check", async () => {
