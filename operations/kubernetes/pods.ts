@@ -1,5 +1,10 @@
-/** Lists the cluster's pods, and declares the fields of a pod that Palisade reads. */
-import { type KubernetesApiConnection, type KubernetesMetadata, listKubernetesObjectPages } from "./api";
+/** Lists and deletes the cluster's pods, and declares the fields of a pod that Palisade reads. */
+import {
+  deleteKubernetesObject,
+  type KubernetesApiConnection,
+  type KubernetesMetadata,
+  listKubernetesObjectPages,
+} from "./api";
 
 /** How a run of a container has ended. */
 export interface ContainerTermination {
@@ -56,6 +61,21 @@ const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 export async function* listUnfinishedPods(api: KubernetesApiConnection): AsyncIterable<Pod> {
   const fieldSelector = "status.phase!=Succeeded,status.phase!=Failed";
   for await (const { items } of listKubernetesObjectPages<Pod>(api, "pods", { fieldSelector })) yield* items;
+}
+
+/**
+ * Deletes the DaemonSets' pods that have finished at an address, as they do when its node shuts down. The DaemonSet
+ * controller skips them while their Node is absent, and takes them for running pods when a Node of that name is added
+ * (`syncNodeUpdate` in Kubernetes' pkg/controller/daemon). That node would then get no Cilium agent.
+ */
+export async function deleteFinishedDaemonPods(api: KubernetesApiConnection, address: string): Promise<void> {
+  const fieldSelector = "status.phase!=Pending,status.phase!=Running,status.phase!=Unknown";
+  for await (const { items } of listKubernetesObjectPages<Pod>(api, "pods", { fieldSelector })) {
+    for (const { metadata, status } of items) {
+      if (status.hostIP === address && metadata.ownerReferences?.some(({ kind }) => kind === "DaemonSet"))
+        await deleteKubernetesObject(api, `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`);
+    }
+  }
 }
 
 /** Returns whether a pod mounts the service account token volume, which also contains the cluster's CA certificate. */

@@ -4,6 +4,7 @@
  */
 import { status } from "@grpc/grpc-js";
 import { deleteStaleNodeObjectsAtAddress } from "../kubernetes/api";
+import { deleteFinishedDaemonPods } from "../kubernetes/pods";
 import { STARTED_LOG_MESSAGE } from "../log";
 import { type ClusterOperationStepName, StepError } from "../step-error";
 import { buildEtcdDebugAdvice } from "../talos/advice";
@@ -97,9 +98,9 @@ export class ReconcileActionRunner {
   }
 
   /**
-   * Deletes the Kubernetes Node of the previous instance at this address. Otherwise the new instance, which has the
-   * same node name, would take over that Node with its old provider ID. A failure is only logged, because restoring the
-   * etcd member matters more.
+   * Deletes the Kubernetes Node and the finished DaemonSet pods of the previous instance at this address. Otherwise the
+   * new instance, which has the same node name, would take over those pods, and that Node with its old provider ID. A
+   * failure is only logged, because restoring the etcd member matters more.
    */
   async #deleteFormerNodes(address: string, { identity, launched }: ControlPlaneInstance): Promise<void> {
     const { members = [], nodes } = this.#observation;
@@ -108,6 +109,7 @@ export class ReconcileActionRunner {
         const api = await this.#session.kubernetes(target.address);
         const names = await deleteStaleNodeObjectsAtAddress(api, address, launched);
         for (const name of names) this.#session.log({ step: "delete-node", node: identity, what: "done", name });
+        await deleteFinishedDaemonPods(api, address);
         return;
       } catch (error) {
         this.#session.log({

@@ -16,11 +16,13 @@ export class MockKubernetesApi {
   release = "v1.36.2";
   nodes: readonly NodeObject[] = [];
   /** Items by path, whatever the query. */
-  readonly lists = new Map<string, readonly object[]>();
+  readonly lists = new Map<string, readonly object[]>([["/api/v1/pods", []]]);
   /** Single objects by path. */
   readonly objects = new Map<string, object>();
   /** Status codes by path, such as that of an update which a webhook denies. */
   readonly statuses = new Map<string, number>();
+  /** The paths of the DELETE requests. */
+  readonly deleted: string[] = [];
   readonly port: number;
   readonly #server: Server;
 
@@ -44,6 +46,7 @@ export class MockKubernetesApi {
       else if (request.url === "/readyz") response.writeHead(this.isReady ? 200 : 500).end();
       else if (request.url === "/version") response.end(JSON.stringify({ gitVersion: this.release }));
       else if (request.method === "DELETE") {
+        this.deleted.push(request.url ?? "");
         const found = this.nodes.some((node) => node.name === name);
         this.nodes = this.nodes.filter((node) => node.name !== name);
         response.writeHead(found ? 200 : 404).end("{}");

@@ -72,6 +72,22 @@ test("a new control plane replaces a lost one and votes, and nothing is left of 
   expect(bootstraps()).toHaveLength(1);
 });
 
+test("a new control plane node doesn't take over finished DaemonSet pods, even if the old Node is gone", async () => {
+  await startHealthyCluster("abc");
+  const createFinishedPod = (name: string, kind: string, identity: string) => ({
+    metadata: { name, namespace: "kube-system", ownerReferences: [{ kind }] },
+    status: { phase: "Succeeded", hostIP: addressOf(identity) },
+  });
+  environment.kubernetes.lists.set("/api/v1/pods", [
+    createFinishedPod("cilium-a", "DaemonSet", "a"),
+    createFinishedPod("cilium-b", "DaemonSet", "b"),
+    createFinishedPod("report", "Job", "b"),
+  ]);
+  await environment.launch("b");
+  expect(await reconcile(environment.target("abc"), environment.dependencies, SECONDS)).toMatchObject(HEALTHY);
+  expect(environment.kubernetes.deleted).toEqual(["/api/v1/namespaces/kube-system/pods/cilium-b"]);
+});
+
 test("a cluster grows from one to five, and shrinks to three one by one", async () => {
   await startHealthyCluster("a");
   for (const identity of "bcde") await environment.launch(identity);
