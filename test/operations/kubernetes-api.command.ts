@@ -175,6 +175,21 @@ describe("a pool of connections", () => {
     expect(sockets.size).toBe(3);
   });
 
+  test("answers 500 simultaneous requests without exceeding its size", async () => {
+    const sockets = new Set<Socket>();
+    const answer: RequestListener = async ({ socket }, response) => {
+      sockets.add(socket);
+      response.end(await sleep(50, "{}"));
+    };
+    const answers = await withServer(answer, (api) =>
+      withConnectionPool((pool) =>
+        Promise.all(Array.from({ length: 500 }, () => sendKubernetesRequest({ ...api, pool }, "POST", "/"))),
+      ),
+    );
+    expect(answers.filter(({ status }) => status === 200)).toHaveLength(500);
+    expect(sockets.size).toBe(MAX_POOLED_CONNECTIONS);
+  });
+
   test("repeats a request on a new connection if the server closes a kept one", async () => {
     const sockets = new Set<Socket>();
     const answer: RequestListener = ({ socket }, response) => {
