@@ -33,8 +33,7 @@ module.exports = {
   setupFiles: ["<rootDir>/test/support/setup/properties.ts"],
   // The Pulumi SDK serialises functions with the TypeScript compiler and npm's packages; zod has its messages in fifty languages.
   moduleNameMapper: {
-    "(^@npmcli/arborist|^normalize-package-data|/typescript-shim|/locales/index\\.cjs)$":
-      "<rootDir>/test/support/setup/unused-module.ts",
+    "(^normalize-package-data|/typescript-shim|/locales/index\\.cjs)$": "<rootDir>/test/support/setup/unused-module.ts",
   },
   transformIgnorePatterns: [`/node_modules/(?!${ES_MODULES}/)`],
   // A recorded stack holds megabytes per file.

@@ -1,8 +1,7 @@
 /**
- * Loads the Pulumi SDK without its slowest modules. The SDK normally loads TypeScript, most of npm, gRPC and the
- * Automation API. That takes a sixth of the `gate` command's run time, although few programs need these modules
- * offline. So while the SDK loads, proxies replace them in `require.cache`, and each proxy loads the real module on
- * first use.
+ * Loads the Pulumi SDK without its slowest modules. The SDK normally loads TypeScript, gRPC and the Automation API,
+ * although few programs need these modules offline. So while the SDK loads, proxies replace them in `require.cache`,
+ * and each proxy loads the real module on first use.
  */
 import Module from "node:module";
 

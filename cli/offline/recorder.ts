@@ -320,7 +320,12 @@ class RecordingMonitor {
       ? { name: id, outputs: this.reads.find(stackReadName) ?? UNKNOWN_VALUE_MARKER }
       : markSecretOutputs(this.reads.find(type, { id }) ?? {}, request.getAdditionalsecretoutputsList());
     this.external.set(urn, { id, outputs });
-    callback(null, { getUrn: () => urn, getProperties: () => ({ toJavaScript: () => outputs }) });
+    callback(null, {
+      getUrn: () => urn,
+      getId: () => (id === UNKNOWN_VALUE_MARKER ? "" : id),
+      getResult: () => 0,
+      getProperties: () => ({ toJavaScript: () => outputs }),
+    });
   }
 
   existsResource(request: resourceProto.ExistsResourceRequest, callback: Callback<object>): void {

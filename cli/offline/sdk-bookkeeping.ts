@@ -6,7 +6,7 @@
  * replaced:
  *
  * - `debuggablePromise` returns its promise without tracking it.
- * - `Resource.stackTrace` returns at most the one frame that created the resource.
+ * - `getStackTrace` returns at most the one frame that created the resource.
  * - `Error.stackTraceLimit` is 0, unless PALISADE_DEBUG is set.
  *
  * `Output.prototype.apply`, `runtime.invoke` and `runtime.invokeOutput` are wrapped, to report where the program uses a
@@ -41,11 +41,14 @@ export async function runWithPatchedPulumiSdk<T>(
   work: () => Promise<T>,
   { callSites, onSkip, onLookup }: SdkPatchOptions = {},
 ): Promise<T> {
-  // `debuggablePromise` and `stackTrace` are internal to the SDK. The `debuggable` module is loaded with `require`,
-  // because `import` would return a copy of its exports, and patching the copy wouldn't affect the SDK.
+  // `debuggablePromise` and `getStackTrace` are internal to the SDK. Their modules are loaded with `require`, because
+  // `import` would return a copy of their exports, and patching the copy wouldn't affect the SDK.
   const restores = [
     replaceProperty(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
-    replaceProperty(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
+    // The SDK takes a resource's position from the fourth frame, which follows those of the three constructors.
+    replaceProperty(require("@pulumi/pulumi/runtime/stackTrace"), "getStackTrace", () =>
+      callSites ? [undefined, undefined, undefined, findProgramLine()] : [],
+    ),
     ...(onSkip ? [watchApplies(onSkip)] : []),
     ...PULUMI_SDK_PATCHES.map(({ owner, name, replacement }) => replaceProperty(owner, name, replacement)),
     ...(onLookup ? (["invoke", "invokeOutput"] as const).map((name) => watchLookups(name, onLookup)) : []),
@@ -126,11 +129,8 @@ function listCallSites(limit: number): readonly NodeJS.CallSite[] {
   return sites;
 }
 
-/**
- * Returns the innermost stack frame of the team's own code, as a list of at most one frame. It replaces
- * `Resource.stackTrace`, which would print, map and parse all frames of each resource.
- */
-function findProgramLine(): readonly { uri: string; line: number; column: number }[] {
+/** Returns the innermost stack frame of the team's own code. The SDK would print, map and parse all frames. */
+function findProgramLine(): { uri: string; line: number; column: number } | undefined {
   for (const site of listCallSites(50)) {
     const file = site.getFileName() ?? "";
     if (!isAbsolute(file) || file.includes("node_modules")) continue;
@@ -140,7 +140,7 @@ function findProgramLine(): readonly { uri: string; line: number; column: number
     if (map === undefined && file.endsWith(".ts")) continue;
     const at = { lineNumber: site.getLineNumber() ?? 1, columnNumber: site.getColumnNumber() ?? 1 };
     const { lineNumber, columnNumber } = { ...at, ...map?.findOrigin(at.lineNumber, at.columnNumber) };
-    return [{ uri: pathToFileURL(file).href, line: lineNumber, column: columnNumber }];
+    return { uri: pathToFileURL(file).href, line: lineNumber, column: columnNumber };
   }
-  return [];
+  return undefined;
 }
