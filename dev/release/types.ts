@@ -5,12 +5,13 @@
 import { execFileSync } from "node:child_process";
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import ts from "typescript";
 import { listExportTypeDifferences } from "./type-differences";
 
 /** The commits of the releases whose programs must keep working. */
-const RELEASES = { "0.9.0": "df46ffb8" };
+const RELEASES = { "0.9.0": "df46ffb8", "0.10.0": "3c401613" };
+const RELEASED = "test/e2e/released";
 const ENTRY_POINTS = { palisade: "program/deploy.ts", "palisade/components": "program/components.ts" };
 /**
  * The file of accepted type differences. Each line is a difference that a released version has introduced, or whose fix
@@ -54,17 +55,31 @@ function buildCompilerOptions(root: string): ts.CompilerOptions {
   };
 }
 
+/**
+ * Returns the sources of the released programs by their paths. A release's folder has only the files that have changed,
+ * so it gets the others from the same project of earlier releases. A program without any change is listed once.
+ */
+function readReleasedSources(root: string): ReadonlyMap<string, string> {
+  const sources = new Map<string, string>();
+  const commits = Object.values(RELEASES);
+  for (const [index, commit] of commits.entries()) {
+    const folders = globSync(`${commit}*/*.ts.txt`, { cwd: join(root, RELEASED) }).map(dirname);
+    for (const folder of new Set(folders)) {
+      const layers = commits.slice(0, index + 1).map((one) => join(root, RELEASED, folder.replace(commit, one)));
+      for (const file of layers.flatMap((layer) => globSync(join(layer, "*.ts.txt")))) {
+        // The program of a checkout imports Palisade's folders by their paths from the checkout's root.
+        const text = readFileSync(file, "utf8").replace(/(?<=from ")\.(?=\/\w+\/)/g, "../../../..");
+        sources.set(join(root, RELEASED, folder, basename(file, ".txt")), text);
+      }
+    }
+  }
+  return sources;
+}
+
 /** Compiles the programs of these releases' projects in one run of the compiler, and returns their errors. */
 export function compileReleasedPrograms(root: string): readonly string[] {
-  const patterns = Object.values(RELEASES).map((commit) => `test/e2e/released/${commit}*/*.ts.txt`);
-  const sources = new Map(
-    globSync(patterns, { cwd: root }).map((file) => [
-      join(root, file.replace(/\.txt$/, "")),
-      // The program of a checkout imports Palisade's folders by their paths from the checkout's root.
-      readFileSync(join(root, file), "utf8").replace(/(?<=from ")\.(?=\/\w+\/)/g, "../../../.."),
-    ]),
-  );
-  if (sources.size === 0) return [`${patterns.join(", ")}: matches no file; restore the released projects`];
+  const sources = readReleasedSources(root);
+  if (sources.size === 0) return [`${RELEASED}: has no program; restore the released projects`];
   const options = buildCompilerOptions(root);
   const program = ts.createProgram(
     [...sources.keys()],

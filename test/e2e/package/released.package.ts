@@ -1,15 +1,15 @@
-/** Runs the projects of 0.9.0, unedited, with the installed package. */
+/** Runs the projects of 0.9.0 and later, unedited, with the installed package. */
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { git } from "../../support/git";
-import { copyReleasedProject, type ReleasedProject, SUPPORTED_STACKS } from "../released/projects";
+import { copyReleasedProject, type ReleasedProject, SUPPORTED_COMMITS, SUPPORTED_STACKS } from "../released/projects";
 import { done, pack, run } from "./team";
 
 /** These examples need charts that their users download. */
-const WITH_PUBLISHED_CHARTS: readonly ReleasedProject[] = ["df46ffb8-external-secrets", "df46ffb8-monitoring"];
+const WITH_PUBLISHED_CHARTS = /-(?:external-secrets|monitoring)$/;
 /** The samples belong to a checkout. projects.environment.ts runs them. */
-const SAMPLES: ReleasedProject = "df46ffb8";
+const SAMPLES: readonly ReleasedProject[] = SUPPORTED_COMMITS;
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-released-"));
 
@@ -23,15 +23,15 @@ function createProject(name: ReleasedProject): string {
   return project;
 }
 
-it.each(SUPPORTED_STACKS.filter(([name]) => name !== SAMPLES && !WITH_PUBLISHED_CHARTS.includes(name)))(
+it.each(SUPPORTED_STACKS.filter(([name]) => !SAMPLES.includes(name) && !WITH_PUBLISHED_CHARTS.test(name)))(
   "%s passes the preview of %s",
   (name, environment) => {
     expect(done(run(createProject(name), ["npx", "palisade", "preview", environment]))).toMatch(/^PASSED /m);
   },
 );
 
-it("the project from init passes the command of its gate workflow", () => {
-  const project = createProject("df46ffb8-init");
+it.each(SUPPORTED_COMMITS)("the project from init of %s passes the command of its gate workflow", (commit) => {
+  const project = createProject(`${commit}-init`);
   git(project, "init");
   git(project, "add", "--", ".", ":!node_modules");
   for (const message of ["Base", "Change"]) git(project, "commit", "--allow-empty", "--message", message);

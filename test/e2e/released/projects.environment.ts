@@ -1,6 +1,6 @@
 /**
- * Checks that the projects of 0.9.0 work unedited. released.package.ts runs all of them with the installed package, and
- * recently-released.engine.ts updates their states.
+ * Checks that the projects of 0.9.0 and later work unedited. released.package.ts runs all of them with the installed
+ * package, and recently-released.engine.ts updates their states.
  */
 import { spawnSync } from "node:child_process";
 import { globSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
@@ -19,19 +19,19 @@ import {
   locateReleasedProject,
   readReleasedProgram,
   readReleasedStack,
-  SUPPORTED_INIT_STACKS,
+  SUPPORTED_COMMITS,
 } from "./projects";
 import { runProgram } from "./run";
 
-describe("the project from init", () => {
+describe.each(SUPPORTED_COMMITS)("the project from init of %s", (commit) => {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), "palisade-released-")));
   beforeAll(() => {
-    copyReleasedProject("df46ffb8-init", folder);
+    copyReleasedProject(`${commit}-init`, folder);
     linkCheckoutAsPackage(folder);
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it.each(SUPPORTED_INIT_STACKS.map(([, environment]) => environment))("passes the preview of %s", (environment) => {
+  it.each(["dev", "prod", "prod2"])("passes the preview of %s", (environment) => {
     const options = { cwd: folder, encoding: "utf8", env: { ...process.env, INIT_CWD: folder } } as const;
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
@@ -67,6 +67,8 @@ describe("the project from init", () => {
 test.each([
   ["df46ffb8", "df46ffb8", "staging"],
   ["df46ffb8", "df46ffb8", "prod"],
+  ["3c401613", "3c401613", "staging"],
+  ["3c401613", "3c401613", "prod"],
   ["df46ffb8-own-environment", "df46ffb8-minimal", "dev"],
 ] as const)("the program of %s passes with the stack file of %s for %s", async (program, project, environment) => {
   const state = await runProgram(readReleasedProgram(program), readReleasedStack(project, environment));

@@ -20,10 +20,15 @@ import {
 } from "../../../model/control-plane/cluster-target";
 import type { ExportedState } from "../../../model/state";
 import { findUsableBackup, openBackupCatalog } from "../../../operations/backup/source";
+import type { KubernetesApiConnection } from "../../../operations/kubernetes/api";
+import { readLease } from "../../../operations/kubernetes/leases";
 import type { CloudOperations } from "../../../operations/reconcile/cloud";
 import { digestClusterId } from "../../../operations/reconcile/cluster-identity";
 import { readHealingJournal } from "../../../operations/reconcile/healing-journal";
 import { parseEtcdMemberGuardRequest, parseReconcileRequest } from "../../../operations/reconcile/request";
+import { rolloutReportSchema } from "../../../operations/reconcile/rollout";
+import type { RolloutGroup } from "../../../operations/reconcile/rollout-decision";
+import { assessRolloutStop } from "../../../operations/reconcile/rollout-stop";
 import { EtcdBootstrapRecordStore } from "../../../operations/reconcile/start-records";
 import { parseExportedState } from "../../../operations/state";
 import { deriveBackupSignerPublicKey } from "../../../pki/backup-signature";
@@ -38,8 +43,12 @@ jest.mock("../../../operations/aws-identity", () => ({
   identifyCaller: async () => ({ arn: "arn:aws:iam::111122223333:user/alice" }),
 }));
 
-/** The end of the day on which the files were written. */
+jest.mock("../../../operations/kubernetes/leases");
+
+/** The end of the day on which the files of 0.9.0 and earlier releases were written. */
 const WRITTEN = new Date("2027-01-05T23:00:00Z");
+/** A time at which the certificates of all states are valid. */
+const ALL_WRITTEN = new Date("2027-01-09T00:00:00Z");
 const OLDEST_AND_NEWEST = ["27369fb", "df46ffb8"];
 
 afterEach(() => {
@@ -55,12 +64,12 @@ function createCloud(commit: string): CloudOperations {
 }
 
 function parseBundle(yaml: string): SecretsBundle {
-  const parsed = parseSecretsBundle(yaml, WRITTEN);
+  const parsed = parseSecretsBundle(yaml, ALL_WRITTEN);
   if (!("bundle" in parsed)) throw new Error("the secrets bundle is not valid");
   return parsed.bundle;
 }
 
-describe.each(OLDEST_AND_NEWEST)("the stack state of %s", (commit) => {
+describe.each([...OLDEST_AND_NEWEST, "3c401613"])("the stack state of %s", (commit) => {
   let state: ExportedState;
   const listInputs = (type: string, path: string): readonly string[] =>
     (state.deployment.resources ?? [])
@@ -172,7 +181,41 @@ test.each(OLDEST_AND_NEWEST)("an answer of reconcile of %s has the nodes and the
   });
 });
 
-describe.each(["2214802d", "df46ffb8"])("the admission rules of %s", (commit) => {
+test("the record of a stopped rollout of 3c401613 keeps the group stopped, and holds its departed worker", async () => {
+  jest.mocked(readLease).mockResolvedValue(JSON.parse(readStoredText("3c401613/rollout-lease.json")));
+  const group: RolloutGroup = {
+    name: "workers-general-a",
+    pool: "general",
+    zone: "eu-west-1a",
+    desiredCapacity: 3,
+    isSuspended: false,
+    isRemoved: false,
+    leaving: ["i-old1"],
+    arriving: [],
+    inService: ["i-old2", "i-old3", "i-new1", "i-new2"],
+    departing: ["i-old1"],
+    version: "lt-1:2",
+    outdated: ["i-old1", "i-old2", "i-old3"],
+    targetGroupArns: [],
+    refresh: undefined,
+  };
+  expect(await assessRolloutStop({} as KubernetesApiConnection, [group], [])).toMatchObject({
+    groups: [group],
+    isRecorded: true,
+    failed: ["i-new1", "i-new2"],
+    held: ["i-old1"],
+  });
+});
+
+test("an answer of reconcile of 3c401613 about a rollout has the stop and the workers", () => {
+  expect(rolloutReportSchema.parse(JSON.parse(readStoredText("3c401613/rollout-answer.json")))).toMatchObject({
+    departing: 1,
+    stop: expect.stringContaining("has stopped the rollout of general"),
+    unready: [{ id: "i-new1" }, { id: "i-new2" }],
+  });
+});
+
+describe.each(["2214802d", "df46ffb8", "3c401613"])("the admission rules of %s", (commit) => {
   const { locate, write, check } = useRepository();
 
   it("deny a privileged container", () => {
@@ -184,15 +227,16 @@ describe.each(["2214802d", "df46ffb8"])("the admission rules of %s", (commit) =>
   });
 });
 
-// suppressions.environment.ts compares the report of 0.9.0 with a new one.
+// suppressions.environment.ts compares the reports of 0.9.0 and later with a new one.
 test.each([
   ["7b8e0db", false],
   ["df46ffb8", true],
+  ["3c401613", true],
 ])("the gate's report of %s is a baseline, and whether it can give an all-clear is %s", (commit, isComplete) => {
   const stored = readStoredText(`${commit}/report.json.br`);
   const baseline = parseBaselineReport(stored, "dev") as BaselineReport;
   expect(baseline.findings).toHaveLength((JSON.parse(stored) as GateReport).findings.length);
   expect(Object.keys(baseline.resources)).toContainEqual(expect.stringMatching(/Instance::control-plane-a$/));
-  const report: GateReport = JSON.parse(readStoredText("df46ffb8/report.json.br"));
+  const report: GateReport = JSON.parse(readStoredText("3c401613/report.json.br"));
   expect(compareWithBaseline(report, baseline).impact.isComplete).toBe(isComplete);
 });

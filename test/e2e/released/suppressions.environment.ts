@@ -1,6 +1,6 @@
 /**
- * Checks that the suppressions and gate reports of 0.9.0 keep their meaning, however findings are worded. README.md says
- * how they were made.
+ * Checks that the suppressions and gate reports of 0.9.0 and later keep their meaning, however findings are worded.
+ * README.md says how they were made.
  */
 import { listBlockingFindings, type StackEvaluation } from "../../../cli/evaluate/evaluation";
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
@@ -17,7 +17,7 @@ import { buildSarifLog } from "../../../cli/review/sarif";
 import { renderGateText } from "../../../cli/review/text";
 import { POLICIES } from "../../../policy/catalog";
 import { formatResourceLabel } from "../../../policy/resource-label";
-import { locateReleasedProject, readReleasedProgram, readReleasedStack } from "./projects";
+import { locateReleasedProject, readReleasedProgram, readReleasedStack, SUPPORTED_COMMITS } from "./projects";
 import { runProgram } from "./run";
 import { readStoredText } from "./stored";
 
@@ -41,14 +41,28 @@ jest.mock("../../../policy/kubernetes/helm-render", () => {
 
 const PROJECT = "df46ffb8-findings";
 const stackFile = readReleasedStack(PROJECT, "dev");
-const storedText = readStoredText("df46ffb8/report.json.br");
-const stored: GateReport = JSON.parse(storedText);
-const baseline = parseBaselineReport(storedText, "dev") as BaselineReport;
-const suppressedBaseline = parseBaselineReport(
-  readStoredText("df46ffb8/report-with-suppressions.json.br"),
-  "dev",
-) as BaselineReport;
 const levels = loadEnforcementLevels("dev", locateReleasedProject(PROJECT));
+
+/** The gate's reports that a release wrote for the project, without and with its suppressions. */
+interface StoredReports {
+  readonly commit: string;
+  readonly stored: GateReport;
+  readonly baseline: BaselineReport;
+  readonly suppressedBaseline: BaselineReport;
+}
+
+function readStoredReports(commit: string): StoredReports {
+  const text = readStoredText(`${commit}/report.json.br`);
+  const suppressedText = readStoredText(`${commit}/report-with-suppressions.json.br`);
+  return {
+    commit,
+    stored: JSON.parse(text),
+    baseline: parseBaselineReport(text, "dev") as BaselineReport,
+    suppressedBaseline: parseBaselineReport(suppressedText, "dev") as BaselineReport,
+  };
+}
+
+const STORED_REPORTS = SUPPORTED_COMMITS.map(readStoredReports);
 
 function evaluate(state: StackExport): StackEvaluation {
   return evaluatePoliciesOnState(state, POLICIES, undefined, levels);
@@ -61,6 +75,7 @@ function evaluateWithSuppressions(state: StackExport): StackEvaluation {
 }
 
 function buildReport(state: StackExport, evaluation: StackEvaluation): GateReport {
+  const { stored } = STORED_REPORTS.at(-1) as StoredReports;
   return buildGateReport("dev", "Pulumi.dev.yaml", state, evaluation, {
     flows: stored.flows,
     machines: stored.machines,
@@ -96,7 +111,7 @@ beforeAll(async () => {
   report = buildReport(state, evaluate(state));
 });
 
-describe("the suppressions of 0.9.0", () => {
+describe.each(STORED_REPORTS)("the suppressions of $commit", ({ stored, suppressedBaseline }) => {
   it("have the IDs and digests that are proposed today", () => {
     const listIds = ({ proposedSuppressions = [] }: GateReport): readonly string[] =>
       proposedSuppressions.flatMap(({ urn, digest, findings }) =>
@@ -117,7 +132,7 @@ describe("the suppressions of 0.9.0", () => {
   });
 });
 
-describe("a baseline of 0.9.0", () => {
+describe.each(STORED_REPORTS)("a baseline of $commit", ({ stored, baseline }) => {
   it("knows every finding, however it is worded", () => {
     for (const current of [report, reword(report)]) {
       const { fresh, worsened, known, fixed, advice } = compareWithBaseline(current, baseline);
