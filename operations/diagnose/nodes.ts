@@ -17,6 +17,7 @@ import { CHECK_CONNECTION_ADVICE } from "../aws-failure";
 import { type KubernetesApiConnection, listKubernetesNodes } from "../kubernetes/api";
 import { buildLearnerReplacementAdvice } from "../reconcile/persistent-problems";
 import { TALOS_PORT } from "../talos/client";
+import { hasEtcdMembershipStatus } from "../talos/etcd-lifecycle";
 import type { ConsoleAnalysis } from "./console";
 import type { DiagnosisContext } from "./context";
 import { explainDeniedFunction } from "./denials";
@@ -103,7 +104,7 @@ function describeProblem(config: StackConfig, { problem }: ClusterStatus): Diagn
 
 /** Returns the step at which a control plane node is stuck, based on its state and its console output. */
 function findObstacle(
-  { plan: { environment } }: DiagnosisContext,
+  { plan: { environment, versions } }: DiagnosisContext,
   { identity, state }: ControlPlaneNodeStatus,
   { PrivateIpAddress: address }: Instance,
   { hasFingerprint, isApiRunning }: ConsoleAnalysis,
@@ -140,7 +141,7 @@ function findObstacle(
       return {
         step: "etcd",
         what: "etcd has not started",
-        next: `Run ${formatCliCommand("reconcile", environment)}, which starts etcd if it has stopped. Then run ${talosctl("service etcd")}.`,
+        next: `Run ${formatCliCommand("reconcile", environment)}, which starts etcd if it has stopped. Then run ${talosctl("service etcd")}${hasEtcdMembershipStatus(versions.talos) ? `, or for a node with Talos 1.15 or later ${talosctl("get etcdmembershipstatus")}` : ""}.`,
       };
     case "learning":
       return {

@@ -123,7 +123,7 @@ export async function copyNodeEtcdData(session: ClusterSession, node: NodeObserv
  */
 export function readEtcdDatabaseHeader(
   session: ClusterSession,
-  { target, isReadyForEtcd }: NodeObservation,
+  { target, hasEtcdVolume }: NodeObservation,
 ): Promise<string | undefined> {
   return session.withTalos(target.address, async (talos) => {
     let head = Buffer.alloc(0);
@@ -136,7 +136,7 @@ export function readEtcdDatabaseHeader(
       // A missing database file shows that the node has no etcd data only if the node has booted far enough to start
       // etcd. Earlier in the boot, the file is also missing because its volume isn't mounted yet, so the error is
       // rethrown.
-      if (isReadyForEtcd && getGrpcStatusCode(error) === status.NOT_FOUND) return undefined;
+      if (hasEtcdVolume === true && getGrpcStatusCode(error) === status.NOT_FOUND) return undefined;
       throw error;
     }
     return head.toString("base64", 0, BBOLT_META_PAGES_BYTES);

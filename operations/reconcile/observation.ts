@@ -22,8 +22,10 @@ export interface NodeObservation {
   /** The newest EC2 instance of this control plane node, if it has one. */
   readonly instance?: ControlPlaneInstance;
   readonly talos: TalosApiState;
-  /** Whether Talos would start etcd immediately after a Bootstrap call. */
+  /** Whether Talos would start etcd after a Bootstrap call. */
   readonly isReadyForEtcd: boolean;
+  /** Whether etcd's volume is known to be mounted although etcd doesn't run. */
+  readonly hasEtcdVolume?: boolean;
   /** The Talos version that the node reports. */
   readonly talosRelease?: string;
   /** The Kubernetes version of the node's API server. It is present only if the API server is ready. */

@@ -7,8 +7,8 @@ import type { DesiredControlPlaneNode } from "../../model/control-plane/cluster-
 import { omitUndefined } from "../../model/optional-properties";
 import { readApiServerVersionIfReady } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";
-import type { EtcdMember } from "../talos/machine-service";
-import { isEtcdStopped, isVoterWithLeader } from "../talos/machine-service";
+import { readEtcdLifecycle } from "../talos/etcd-lifecycle";
+import { type EtcdMember, isVoterWithLeader } from "../talos/machine-service";
 import type { ControlPlaneInstance } from "./cloud";
 import {
   type ControlPlaneObservation,
@@ -79,14 +79,14 @@ async function observeNode(
   };
 }
 
-async function readEtcdState(talos: TalosClient): Promise<Pick<NodeObservation, "isReadyForEtcd" | "etcd">> {
-  const services = await talos.services();
-  const service = services.find(({ id }) => id === "etcd");
-  // A node is ready for a Bootstrap call if its etcd service is in the state "Preparing", or has stopped. Talos sets
-  // "Preparing" once etcd's dependencies are ready, and keeps that state until the node joins a cluster or gets the
-  // call.
-  if (service?.state !== "Running")
-    return { isReadyForEtcd: service?.state === "Preparing" || isEtcdStopped(services) };
+async function readEtcdState(
+  talos: TalosClient,
+): Promise<Pick<NodeObservation, "isReadyForEtcd" | "hasEtcdVolume" | "etcd">> {
+  const { stage } = await readEtcdLifecycle(talos);
+  if (stage !== "running") {
+    const isReadyForEtcd = stage === "preparing" || stage === "stopped" || stage === "joining";
+    return { isReadyForEtcd, hasEtcdVolume: stage !== "unavailable" };
+  }
   const etcd = await ignoreFailure(talos.etcdStatus());
   return { isReadyForEtcd: false, ...omitUndefined({ etcd }) };
 }

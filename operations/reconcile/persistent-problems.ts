@@ -111,7 +111,7 @@ function findNodeProblem(
       "members",
       identity,
       node.etcd === undefined ? "etcd is not running, or does not answer" : "the etcd member does not vote",
-      `${buildEtcdDebugAdvice(address)}; ${next}`,
+      `${buildEtcdDebugAdvice(address, node.talosRelease)}; ${next}`,
     );
   }
   return undefined;

@@ -231,8 +231,8 @@ export interface TalosServiceInfo {
 }
 
 /**
- * Returns whether the etcd service has stopped and will stay stopped until the next Bootstrap call or reboot. The
- * service's state is then one of these:
+ * Returns whether the etcd service of Talos 1.14 or older has stopped, and will stay stopped until the next Bootstrap
+ * call or reboot. The service's state is then one of these:
  *
  * - "Finished": Talos stops etcd before it bootstraps it, and the Bootstrap call ended in between.
  * - "Failed": Talos gave up pulling etcd's image.

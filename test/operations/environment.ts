@@ -126,8 +126,11 @@ export class Environment {
       .map(({ step, node }) => [step, node].filter(Boolean).join(" "));
   }
 
+  /** Stops the servers. Rejects if a node has denied a request, because Palisade must not raise its own alarm. */
   async stop(): Promise<void> {
     await Promise.all([this.kubernetes, ...this.nodes.values()].map((server) => server.stop()));
+    const denied = [...this.nodes.values()].flatMap((node) => node.denied);
+    if (denied.length > 0) throw new Error(`these requests would raise alert-talos-api: ${denied.join(", ")}`);
   }
 
   readonly #cloud: CloudOperations = {

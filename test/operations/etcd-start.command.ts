@@ -101,6 +101,22 @@ test("the advice for etcd that never started names the kernel log, which has the
   ]);
 });
 
+test.each([
+  ["v1.14.9", false],
+  ["v1.15.0", true],
+])("the advice for a node of Talos %s names the membership status only if the node has it", async (release, hasIt) => {
+  node.release = release;
+  await session.records.recordFirstMember([]);
+  const b = await environment.launch("b");
+  await b.configure();
+  b.member = environment.etcd.add(b.address, false);
+  jest.spyOn(node, "join").mockImplementation(() => {});
+  environment.instances = environment.instances.map((instance) => ({ ...instance, launched: new Date(0) }));
+  const { problem } = await reconcile(environment.target("ab"), environment.dependencies, 0);
+  expect(problem).toMatchObject({ node: "a", step: "members" });
+  expect(problem?.next.includes("get etcdmembershipstatus")).toBe(hasIt);
+});
+
 test("a rebuild asks the nodes in maintenance mode for their versions, and selects the oldest", async () => {
   await environment.launch("a");
   const [b, c] = [await environment.launch("b"), await environment.launch("c")];

@@ -1,6 +1,19 @@
-/** Stand-ins for control planes and their etcd. They answer the function's calls over real TLS, and behave like Talos as far as the function can see. */
+/**
+ * Mocks of control plane nodes and their etcd, which answer over real TLS as the Talos version in `release` does.
+ *
+ * The answers about etcd were recorded on nodes with v1.14.9 and v1.15.0. The error texts come from the sources of those
+ * releases: v1alpha1_server.go, resources/access.go, and the packages controllers/etcd and internal/pkg/etcd.
+ */
 import { X509Certificate } from "node:crypto";
-import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from "@grpc/grpc-js";
+import {
+  Server,
+  ServerCredentials,
+  type ServerReadableStream,
+  type ServerUnaryCall,
+  type sendUnaryData,
+  status,
+} from "@grpc/grpc-js";
+import { getMinorVersion } from "../../config/minor-version";
 import {
   type EtcdMember,
   getProtobufMessageTypes,
@@ -10,6 +23,19 @@ import {
 import { computeTalosCertFingerprint } from "../../operations/talos/peer";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { issueTestServerCertificate } from "../support/operations/certificates";
+
+const MEMBERSHIP_TYPE = "EtcdMembershipStatuses.etcd.talos.dev";
+const SNAPSHOT_PATH = "/var/lib/etcd.snapshot";
+/** A call that needs the node's own etcd member waits for it until the caller's deadline. The mock doesn't wait. */
+const NO_ETCD = { code: status.DEADLINE_EXCEEDED, details: "context deadline exceeded" };
+const HAS_DATA = { code: status.ALREADY_EXISTS, details: "etcd data directory is not empty" };
+
+/** The resource EtcdMembershipStatus, which Talos has from 1.15 on. */
+interface Membership {
+  readonly phase: "preparing" | "joining" | "learner" | "member" | "leaving" | "left";
+  readonly memberID?: string;
+  readonly error?: string;
+}
 
 /** The etcd members of one cluster. Their IDs are too large for a JavaScript number. */
 export class MockEtcd {
@@ -49,8 +75,21 @@ export class MockTalosNode {
   /** Errors for the next call, by name. */
   readonly failures = new Map<string, { readonly code: status; readonly details: string }>();
   member: EtcdMember | undefined;
-  /** States of Talos' services. That of etcd applies while the node is no member. */
-  readonly services = { cri: "Running", etcd: "Preparing" };
+  /**
+   * States of Talos' services. That of etcd applies while the node is no member. Until a test sets it, it is "Preparing"
+   * before Talos 1.15, and not listed from then on. Null stands for a service that isn't listed.
+   */
+  readonly services: { cri: string; etcd?: string | null } = { cri: "Running" };
+  /** The membership status while the node is no member. Null stands for a resource that doesn't exist yet. */
+  membership: Membership | null = { phase: "joining" };
+  /** The requests that the node has denied. Each would raise alert-talos-api. */
+  readonly denied: string[] = [];
+  /** How long Talos 1.15 takes to act on a Bootstrap call, which is up to 15 seconds on a real node. */
+  bootstrapMilliseconds = 150;
+  /** The uploaded snapshot. */
+  snapshot: Buffer | undefined;
+  /** The snapshot from which etcd was started. */
+  restored: Buffer | undefined;
   dbSize = 0;
   diskPercent = 0;
   quota: number | undefined;
@@ -61,6 +100,7 @@ export class MockTalosNode {
   readonly #etcd: MockEtcd;
   #server: Server | undefined;
   #isConfigured = false;
+  #bootstrapTimer: NodeJS.Timeout | undefined;
 
   constructor(address: string, authority: CertificateAndKey, etcd: MockEtcd) {
     this.address = address;
@@ -72,6 +112,9 @@ export class MockTalosNode {
   async wait(): Promise<void> {
     this.#isConfigured = false;
     this.member = undefined;
+    this.membership = { phase: "joining" };
+    delete this.services.etcd;
+    this.snapshot = undefined;
     const certificate = await issueTestServerCertificate(this.address);
     const fingerprint = computeTalosCertFingerprint(new X509Certificate(certificate.crt));
     this.console += `[talos] server certificate issued {"component": "controller-runtime", "fingerprint": "${fingerprint}"}\n`;
@@ -87,11 +130,13 @@ export class MockTalosNode {
 
   join(): void {
     if (this.member !== undefined || this.#etcd.members.length === 0) return;
+    if (this.membership?.phase !== "joining") return;
     if (this.#etcd.members.some(({ isLearner }) => isLearner)) return;
     this.member = this.#etcd.add(this.address, true);
   }
 
   async stop(): Promise<void> {
+    clearTimeout(this.#bootstrapTimer);
     this.#server?.forceShutdown();
     this.#server = undefined;
   }
@@ -103,10 +148,10 @@ export class MockTalosNode {
     const authority = this.#isConfigured ? Buffer.from(this.#authority.crt) : null;
     server.addService(
       Object.fromEntries(
-        CALLS.map((name) => {
+        [...CALLS, "EtcdRecover" as const].map((name) => {
           const { path } = getTalosGrpcMethod(name);
           const raw = (bytes: Buffer) => bytes;
-          const definition = { path, requestStream: false, responseStream: false } as const;
+          const definition = { path, requestStream: name === "EtcdRecover", responseStream: false } as const;
           return [
             name,
             {
@@ -119,7 +164,7 @@ export class MockTalosNode {
           ];
         }),
       ),
-      Object.fromEntries(CALLS.map((name) => [name, this.#handler(name)])),
+      { ...Object.fromEntries(CALLS.map((name) => [name, this.#handler(name)])), EtcdRecover: this.#receiveSnapshot },
     );
     this.port = await new Promise((resolve, reject) => {
       const credentials = ServerCredentials.createSsl(authority, pair, this.#isConfigured);
@@ -128,6 +173,69 @@ export class MockTalosNode {
     // Two calls may have configured the node at the same time.
     this.#server?.forceShutdown();
     this.#server = server;
+  }
+
+  readonly #receiveSnapshot = (call: ServerReadableStream<Buffer, Buffer>, callback: sendUnaryData<Buffer>): void => {
+    const { request } = getProtobufMessageTypes("EtcdRecover");
+    const chunks: Buffer[] = [];
+    this.calls.push("EtcdRecover");
+    call.on("data", (message: Buffer) => chunks.push(request.toObject(request.decode(message))["bytes"]));
+    call.on("end", () => {
+      this.snapshot = Buffer.concat(chunks);
+      callback(null, Buffer.alloc(0));
+    });
+  };
+
+  get #hasMembershipStatus(): boolean {
+    return getMinorVersion(this.release) >= 15;
+  }
+
+  #listServices(): object {
+    const { cri, etcd = this.#hasMembershipStatus ? null : "Preparing" } = this.services;
+    const running = ["apid", "containerd", "kubelet", "machined", "trustd"].map((id) => ({ id, state: "Running" }));
+    const state = this.member === undefined ? etcd : "Running";
+    const services = [...running, { id: "cri", state: cri }, ...(state === null ? [] : [{ id: "etcd", state }])];
+    return { messages: [{ services }] };
+  }
+
+  #readMembership(isVoting: boolean): object {
+    if (!this.#hasMembershipStatus) {
+      this.denied.push(`Get ${MEMBERSHIP_TYPE}`);
+      return { code: status.PERMISSION_DENIED, details: `resource type "${MEMBERSHIP_TYPE}" is not supported` };
+    }
+    const spec =
+      this.member === undefined
+        ? this.membership
+        : { phase: isVoting ? "member" : "learner", memberID: BigInt(this.member.id).toString(16) };
+    if (spec !== null) return { resource: { spec: { yamlSpec: JSON.stringify(spec) } } };
+    return { code: status.NOT_FOUND, details: `resource ${MEMBERSHIP_TYPE}(etcd/etcd@undefined) doesn't exist` };
+  }
+
+  #bootstrap(isRestore: boolean): object {
+    if (this.member !== undefined) return HAS_DATA;
+    const start = (): void => {
+      this.restored = isRestore ? this.snapshot : undefined;
+      this.member = this.#etcd.add(this.address, false);
+    };
+    if (!this.#hasMembershipStatus) {
+      start();
+      return {};
+    }
+    const { phase, memberID } = this.membership ?? { phase: "preparing" };
+    if (phase === "preparing") return { code: status.FAILED_PRECONDITION, details: "etcd is not ready yet" };
+    if (phase === "leaving" || phase === "left") {
+      const details = "etcd member left the cluster, the machine should be rebooted to join the cluster back";
+      return { code: status.FAILED_PRECONDITION, details };
+    }
+    if (phase !== "joining" || memberID !== undefined) return HAS_DATA;
+    // The call only records a request, which replaces an earlier one. It succeeds even if the restore will fail.
+    clearTimeout(this.#bootstrapTimer);
+    this.#bootstrapTimer = setTimeout(() => {
+      if (!isRestore || this.snapshot !== undefined) return start();
+      const error = `failed to recover etcd from the snapshot: error verifying snapshot: stat ${SNAPSHOT_PATH}: no such file or directory`;
+      this.membership = { phase: "joining", error };
+    }, this.bootstrapMilliseconds);
+    return {};
   }
 
   #handler(name: (typeof CALLS)[number]) {
@@ -150,18 +258,16 @@ export class MockTalosNode {
         // It answers first, and gets its new certificate a moment later.
         setTimeout(() => void this.configure(), 20);
         return {};
-      case "ServiceList": {
+      case "ServiceList":
         this.join();
-        const states = { ...this.services, ...(this.member && { etcd: "Running" }) };
-        return { messages: [{ services: Object.entries(states).map(([id, state]) => ({ id, state })) }] };
-      }
+        return this.#listServices();
       case "Bootstrap":
-        if (this.member !== undefined)
-          return { code: status.ALREADY_EXISTS, details: "etcd data directory is not empty" };
-        this.member = this.#etcd.add(this.address, false);
-        return {};
+        return this.#bootstrap(request["recoverEtcd"] === true);
+      case "Read":
+        if (this.member !== undefined) return { bytes: Buffer.from(this.member.id) };
+        return { code: status.NOT_FOUND, details: `stat ${request["path"]}: no such file or directory` };
       case "EtcdStatus": {
-        if (this.member === undefined) return { code: status.UNKNOWN, details: "etcd does not run" };
+        if (this.member === undefined) return NO_ETCD;
         const { id: memberId } = this.member;
         // A learner becomes a voter after the first question about it.
         if (!isVoting) setTimeout(() => this.#etcd.promote(memberId), 1);
@@ -180,6 +286,7 @@ export class MockTalosNode {
         };
       }
       case "Get": {
+        if (request["type"] === MEMBERSHIP_TYPE) return this.#readMembership(isVoting);
         const extraArgs = this.quota === undefined ? {} : { "quota-backend-bytes": { values: [String(this.quota)] } };
         return { resource: { spec: { yamlSpec: JSON.stringify({ extraArgs }) } } };
       }
@@ -192,17 +299,20 @@ export class MockTalosNode {
       case "Version":
         return { messages: [{ version: { tag: this.release } }] };
       case "EtcdMemberList":
-        return { messages: [{ members: this.#etcd.members }] };
+        return this.member === undefined ? NO_ETCD : { messages: [{ members: this.#etcd.members }] };
       case "EtcdRemoveMemberByID":
         return this.#etcd.remove(String(request["memberId"]))
           ? {}
           : { code: status.NOT_FOUND, details: "member not found" };
       case "EtcdDefragment":
       case "EtcdForfeitLeadership":
+      case "ServiceRestart":
         return {};
       case "EtcdLeaveCluster":
         this.#etcd.remove(this.member?.id ?? "");
         this.member = undefined;
+        this.services.etcd = "Finished";
+        this.membership = { phase: "left" };
         return {};
     }
   }
@@ -220,6 +330,8 @@ const CALLS = [
   "Get",
   "Mounts",
   "List",
+  "Read",
   "ServiceList",
+  "ServiceRestart",
   "Version",
 ] as const satisfies readonly (keyof TalosRequestAndResponseByMethod)[];
