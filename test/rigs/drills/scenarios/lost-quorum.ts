@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Drill } from "../drill";
+import { TalosApiAlarm } from "../talos-api-alarm";
 import { OUTSIDE_VPC, startBastion } from "../tunnel";
 
 export const pulumi = {};
@@ -10,12 +11,14 @@ const SILENCE_AFTER_BYTES = 1_000_000;
 export async function run(drill: Drill): Promise<void> {
   const { site, writer } = drill;
   const tunnels = await startBastion(site);
+  const alarm = new TalosApiAlarm(site);
   await addBallast(drill);
   await drill.backUp();
   // Without a quorum, the survivor's API server retries in a loop. On AWS, that takes no CPU from the command.
   await site.cluster.lab.limitToOneCore("control-plane-c");
   await drill.pause();
   const saved = writer.count - 1;
+  alarm.readLogs();
   drill.say("fault", "control plane nodes a and b lose power");
   // The operator's ten seconds begin with the fault, not when the lab has cleaned up after the nodes.
   await Promise.all([drill.pause(10), ...["a", "b"].map((one) => site.cluster.lab.kill(`control-plane-${one}`))]);
@@ -28,6 +31,8 @@ export async function run(drill: Drill): Promise<void> {
     fill: { "npx palisade": `${OUTSIDE_VPC} npx palisade` },
     show: /^(\[\d|Reading|Done)|starts over/,
     onLine: (line) => {
+      // A node's log is gone once the command has replaced its disk.
+      if (/^\[\d/.test(line)) alarm.readLogs();
       if (line.startsWith("Done")) done = Date.now();
     },
   });
@@ -35,6 +40,7 @@ export async function run(drill: Drill): Promise<void> {
     throw new Error("the upload met no silent tunnel");
   await drill.follow("lost-quorum", "--refresh");
   requireNoFailedWrite(drill, done);
+  drill.say("alarm", `none of ${await alarm.requireSilence()} lines of the Talos API's logs raises alert-talos-api`);
 }
 
 /** Adds data that doesn't compress, so that the upload takes several seconds. */
