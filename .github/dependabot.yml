@@ -55,6 +55,7 @@ updates:
       - /dev/tools/sops
       - /dev/tools/talos-1.13
       - /dev/tools/talos-1.14
+      - /dev/tools/talos-small-1.15
       - /dev/tools/talos-validator
     schedule: { interval: monthly }
     cooldown: { default-days: 7 }

@@ -163,7 +163,7 @@ const TALOS_VALIDATORS = Object.fromEntries(
     .filter((folder) => /^talos-\d/.test(folder))
     .map((folder) => [
       folder.replace("talos-", "talos-validator-"),
-      { sources: [folder, "talos-validator"], package: ".", time: "2 minutes" },
+      { sources: [folder, "talos-validator", "talos-validator/machinery"], package: ".", time: "2 minutes" },
     ]),
 );
 
@@ -174,6 +174,12 @@ const TALOS_VALIDATORS = Object.fromEntries(
  */
 const PROGRAMS = {
   ...TALOS_VALIDATORS,
+  // This program needs a second Go toolchain, so only .ci/long builds it.
+  "talos-small-validator-1.15": {
+    sources: ["talos-small-1.15", "talos-validator/machinery"],
+    package: ".",
+    time: "3 minutes",
+  },
   // talosctl contains none of Palisade's code, so a change in the folder `talos-validator` doesn't build it again.
   talosctl: { sources: ["talos-1.13"], package: "github.com/siderolabs/talos/cmd/talosctl", time: "5 minutes" },
   pulumi: {
@@ -238,10 +244,16 @@ class BuildError extends Error {}
 function go(directory, args) {
   // Go workspaces are off, because a go.work in a parent folder would change the versions. cgo is off, because C would
   // tie the program to this machine.
-  const env = { GOGC: "400", ...process.env, CGO_ENABLED: "0", GOWORK: "off" };
+  const env = { GOGC: "400", ...process.env, CGO_ENABLED: "0", GOWORK: "off", ...selectToolchain(directory) };
   const run = spawnSync("go", args, { cwd: join(TOOLS, directory), env, encoding: "utf8", maxBuffer: 2 ** 28 });
   if (run.error) throw run.error;
   return run;
+}
+
+/** Selects the toolchain that a go.mod names, if any. Go downloads it as a module, and verifies its checksum. */
+function selectToolchain(directory) {
+  const [, name] = /^toolchain (\S+)$/m.exec(readFileSync(join(TOOLS, directory, "go.mod"), "utf8")) ?? [];
+  return name === undefined ? {} : { GOTOOLCHAIN: name };
 }
 
 function wantedGo(directory) {

@@ -8,21 +8,24 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/generate/secrets"
 	"github.com/siderolabs/talos/pkg/machinery/config/validation"
 	validator "palisade.invalid/tools/talos-validator"
+	"palisade.invalid/tools/talos-validator/machinery"
 )
 
 func main() {
 	validator.Main(validator.Talos{
-		AsClient: func(provider config.Provider) ([]string, error) {
-			return provider.Validate(validator.Cloud{}, validation.WithLocal(), validation.WithStrict())
-		},
-		// Here, and not in Validate, images are compared with the Kubernetes versions that this Talos supports.
-		AtRuntime: func(provider config.Provider) ([]string, error) {
-			ctx, state := validator.EmptyState()
+		Checks: machinery.Checks{
+			AsClient: func(provider config.Provider) ([]string, error) {
+				return provider.Validate(machinery.Cloud{}, validation.WithLocal(), validation.WithStrict())
+			},
+			// Here, and not in Validate, images are compared with the Kubernetes versions that this Talos supports.
+			AtRuntime: func(provider config.Provider) ([]string, error) {
+				ctx, state := machinery.EmptyState()
 
-			warnings, err := provider.Validate(validator.Cloud{}, validation.WithStrict())
-			more, runtimeErr := provider.RuntimeValidate(ctx, state, validator.Cloud{}, validation.WithStrict())
+				warnings, err := provider.Validate(machinery.Cloud{}, validation.WithStrict())
+				more, runtimeErr := provider.RuntimeValidate(ctx, state, machinery.Cloud{}, validation.WithStrict())
 
-			return append(warnings, more...), errors.Join(err, runtimeErr)
+				return append(warnings, more...), errors.Join(err, runtimeErr)
+			},
 		},
 		NewBundle: func(contract *config.VersionContract) (*secrets.Bundle, error) {
 			return secrets.NewBundle(secrets.NewClock(), contract)

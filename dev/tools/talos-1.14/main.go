@@ -6,17 +6,20 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/generate/secrets"
 	"github.com/siderolabs/talos/pkg/machinery/config/validation"
 	validator "palisade.invalid/tools/talos-validator"
+	"palisade.invalid/tools/talos-validator/machinery"
 )
 
 func main() {
 	validator.Main(validator.Talos{
-		AsClient: func(provider config.Provider) ([]string, error) {
-			return provider.ValidateAsClient(validator.Cloud{}, validation.WithLocal(), validation.WithStrict())
-		},
-		AtRuntime: func(provider config.Provider) ([]string, error) {
-			ctx, state := validator.EmptyState()
+		Checks: machinery.Checks{
+			AsClient: func(provider config.Provider) ([]string, error) {
+				return provider.ValidateAsClient(machinery.Cloud{}, validation.WithLocal(), validation.WithStrict())
+			},
+			AtRuntime: func(provider config.Provider) ([]string, error) {
+				ctx, state := machinery.EmptyState()
 
-			return provider.ValidateAtRuntime(ctx, state, validator.Cloud{}, validation.WithStrict())
+				return provider.ValidateAtRuntime(ctx, state, machinery.Cloud{}, validation.WithStrict())
+			},
 		},
 		NewBundle: func(contract *config.VersionContract) (*secrets.Bundle, error) {
 			return secrets.NewBundle(secrets.NewClock(), contract)

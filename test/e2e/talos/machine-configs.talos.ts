@@ -3,7 +3,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { parseAllDocuments } from "yaml";
 import { checkConfig } from "../../../config/read/check";
 import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
 import {
@@ -11,7 +10,6 @@ import {
   listAllMachinePlans,
   type MachinePlan,
 } from "../../../model/machine/plan";
-import { mapSecretsBundleValues, PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { buildPlan, planProblems } from "../../../model/plan";
 import { renderCanonicalDocuments, renderYamlDocuments } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";
@@ -23,6 +21,7 @@ import {
   planMachinesForConfig,
 } from "../../support/model/machine/clusters";
 import { GOLDEN_FOLDER, type GoldenMachineConfig, listGoldenMachineConfigs } from "../../support/model/machine/goldens";
+import { fillInSecrets } from "./golden-secrets";
 import { CONTRACTS, type Contract, RUNS, runValidatorBatch, talosctl } from "./validator";
 
 const ENVIRONMENTS = 100 * RUNS;
@@ -32,32 +31,6 @@ let bundle: SecretsBundle;
 beforeAll(async () => {
   bundle = await generateSecretsBundle(new Date());
 });
-
-/** A golden with the names of secrets filled in: the file itself is validated, not what is rendered beside it. */
-function filledIn(text: string): string {
-  const values = new Map<string, string>();
-  mapSecretsBundleValues(PLACEHOLDER_SECRETS_BUNDLE, (path, name) => {
-    values.set(name, path);
-    return name;
-  });
-  const real = new Map<string, string>();
-  mapSecretsBundleValues(bundle, (path, value) => {
-    real.set(path, value);
-    return value;
-  });
-  const isV1alpha1 = (document: object) => !("kind" in document);
-  const fill = (value: unknown, encode: boolean): unknown => {
-    if (Array.isArray(value)) return value.map((item) => fill(item, encode));
-    if (typeof value === "object" && value !== null)
-      return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, fill(child, encode)]));
-    const path = typeof value === "string" ? values.get(value) : undefined;
-    if (path === undefined) return value;
-    const secret = real.get(path) ?? "";
-    return encode && path.startsWith("certs.") ? Buffer.from(secret).toString("base64") : secret;
-  };
-  const documents = parseAllDocuments(text).map((document) => document.toJS() as object);
-  return renderYamlDocuments(documents.map((document) => fill(document, isV1alpha1(document)) as object));
-}
 
 function contractOf({ cluster }: MachinePlan): Contract {
   return cluster.contract;
@@ -72,7 +45,7 @@ describe("goldens", () => {
   it.each(all.map((golden) => [golden.file, golden] as const))(
     "%s is accepted, strictly, for a cloud",
     (file, golden) => {
-      const text = filledIn(readFileSync(join(GOLDEN_FOLDER, file), "utf8"));
+      const text = fillInSecrets(readFileSync(join(GOLDEN_FOLDER, file), "utf8"), bundle);
       expect(text === renderMachineConfig(golden.machines.cluster, golden.node, bundle)).toBe(true);
       const [answer] = runValidatorBatch(contractOf(golden.machines), [{ op: "validate", config: text }]);
       expect(answer).toEqual({ ...VALID_ANSWER, machineType: machineType(golden.node) });

@@ -1,4 +1,4 @@
-package validator
+package machinery
 
 import (
 	"github.com/siderolabs/talos/pkg/machinery/config/configpatcher"
@@ -17,7 +17,7 @@ type patchAnswer struct {
 }
 
 // patch does what `talosctl machineconfig patch` does.
-func (*Talos) patch(request patchRequest) (answer patchAnswer, _ error) {
+func patch(request patchRequest) (answer patchAnswer, _ error) {
 	// Talos' merge panics for some patches, such as a null in a map that has the key already.
 	defer func() {
 		if recover() != nil {
@@ -28,7 +28,7 @@ func (*Talos) patch(request patchRequest) (answer patchAnswer, _ error) {
 
 	text, err := applyPatches(request)
 
-	return patchAnswer{Error: errorText(err), Config: string(text)}, nil
+	return patchAnswer{Error: ErrorText(err), Config: string(text)}, nil
 }
 
 func applyPatches(request patchRequest) ([]byte, error) {

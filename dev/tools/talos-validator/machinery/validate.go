@@ -1,8 +1,7 @@
-package validator
+package machinery
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/cosi-project/runtime/pkg/state"
@@ -11,10 +10,20 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/configloader"
 	"github.com/siderolabs/talos/pkg/machinery/config/encoder"
-	"github.com/siderolabs/talos/pkg/machinery/config/generate"
-	"github.com/siderolabs/talos/pkg/machinery/config/machine"
 	"github.com/siderolabs/talos/pkg/machinery/version"
 )
+
+// Checks are the calls that validate a configuration, which differ between the minor versions.
+type Checks struct {
+	// AsClient is the check that talosctl makes, AtRuntime the one that a node makes when it gets a configuration.
+	AsClient  func(config.Provider) (warnings []string, err error)
+	AtRuntime func(config.Provider) (warnings []string, err error)
+}
+
+// Operations returns the operations that need only Talos' loader, validator and patcher.
+func (c Checks) Operations() Operations {
+	return Operations{"validate": Answering(c.validate), "patch": Answering(patch)}
+}
 
 // Cloud is the mode that Talos runs in on AWS: the image is installed already.
 type Cloud struct{}
@@ -41,12 +50,12 @@ type validateAnswer struct {
 	Complete bool `json:"complete"`
 }
 
-func (t *Talos) validate(request validateRequest) (validateAnswer, error) {
+func (c Checks) validate(request validateRequest) (validateAnswer, error) {
 	answer := validateAnswer{Warnings: []string{}}
 
 	provider, err := configloader.NewFromBytes([]byte(request.Config))
 	if err != nil {
-		answer.Error = errorText(err)
+		answer.Error = ErrorText(err)
 
 		return answer, nil
 	}
@@ -58,11 +67,11 @@ func (t *Talos) validate(request validateRequest) (validateAnswer, error) {
 		answer.MachineType = &name
 	}
 
-	warnings, err := t.AsClient(provider)
+	warnings, err := c.AsClient(provider)
 	answer.Warnings = append(answer.Warnings, warnings...)
 
 	if err == nil {
-		warnings, err = t.AtRuntime(provider)
+		warnings, err = c.AtRuntime(provider)
 		answer.Warnings = append(answer.Warnings, warnings...)
 
 		if err != nil {
@@ -74,7 +83,7 @@ func (t *Talos) validate(request validateRequest) (validateAnswer, error) {
 		err = roundTrip(provider)
 	}
 
-	answer.Error = errorText(err)
+	answer.Error = ErrorText(err)
 
 	return answer, nil
 }
@@ -98,55 +107,4 @@ func roundTrip(provider config.Provider) error {
 	}
 
 	return nil
-}
-
-type generateRequest struct {
-	Bundle     string `json:"bundle"`
-	Cluster    string `json:"cluster"`
-	Endpoint   string `json:"endpoint"`
-	Kubernetes string `json:"kubernetes"`
-	Contract   string `json:"contract"`
-	Role       string `json:"role"`
-}
-
-type generateAnswer struct {
-	Config string `json:"config"`
-}
-
-func (t *Talos) generate(request generateRequest) (generateAnswer, error) {
-	contract, err := config.ParseContractFromVersion(request.Contract)
-	if err != nil {
-		return generateAnswer{}, err
-	}
-
-	bundle, err := readBundle(request.Bundle)
-	if err != nil {
-		return generateAnswer{}, err
-	}
-
-	role, err := machine.ParseType(request.Role)
-	if err != nil {
-		return generateAnswer{}, err
-	}
-
-	if request.Kubernetes == "" {
-		return generateAnswer{}, errors.New("kubernetes must be a version")
-	}
-
-	input, err := generate.NewInput(
-		request.Cluster, request.Endpoint, request.Kubernetes,
-		generate.WithVersionContract(contract), generate.WithSecretsBundle(bundle),
-	)
-	if err != nil {
-		return generateAnswer{}, err
-	}
-
-	provider, err := input.Config(role)
-	if err != nil {
-		return generateAnswer{}, err
-	}
-
-	text, err := provider.EncodeBytes(encoder.WithComments(encoder.CommentsDisabled))
-
-	return generateAnswer{Config: string(text)}, err
 }
