@@ -5,7 +5,7 @@
 
 import { getTalosSchematicId } from "../config/schema/image-contents";
 import type { AmiSelector, StackConfig } from "../config/schema/schema";
-import { getTalosVersion, type TalosImageTags } from "../config/schema/talos-versions";
+import { findTalosVersion, getTalosVersion, type TalosImageTags } from "../config/schema/talos-versions";
 import { KUBE_BENCH_ADD_ON } from "./add-ons/kube-bench";
 import { LOG_FORWARDER_ADD_ON } from "./add-ons/log-forwarder";
 import { type AddOnsPlan, listHelmReleases } from "./add-ons/plan";
@@ -29,6 +29,8 @@ export interface ImageReference {
    * the endpoint is reached, such as "internet".
    */
   readonly source: string;
+  /** Set if the tag is that of an earlier Talos release, because Palisade doesn't know this release's. */
+  readonly guessed?: true;
 }
 
 /** Lists the environment's machine images, container images, charts and endpoints, in that order. */
@@ -65,22 +67,24 @@ function listContainerImages(config: StackConfig, addOns: AddOnsPlan): readonly 
   const schematic = getTalosSchematicId(config);
   const release = { kubernetes: config.kubernetes.version };
   const pins = getTalosImageTags(version);
-  const images: readonly (readonly [reference: string, usedBy: string])[] = [
+  const guessed = !hasKnownTalosImages(version);
+  const images: readonly (readonly [reference: string, usedBy: string, isGuessed?: boolean])[] = [
     [getKubernetesComponentImage("kube-apiserver", release), "control planes"],
     [getKubernetesComponentImage("kube-controller-manager", release), "control planes"],
     [getKubernetesComponentImage("kube-scheduler", release), "control planes"],
-    [`registry.k8s.io/etcd:${pins.etcd}`, "control planes"],
+    [`registry.k8s.io/etcd:${pins.etcd}`, "control planes", guessed],
     [getKubeletImage(release), "every node"],
-    [`registry.k8s.io/pause:${pins.pause}`, "every pod"],
-    [`registry.k8s.io/coredns/coredns:${pins.coreDns}`, "cluster DNS"],
+    [`registry.k8s.io/pause:${pins.pause}`, "every pod", guessed],
+    [`registry.k8s.io/coredns/coredns:${pins.coreDns}`, "cluster DNS", guessed],
     [`factory.talos.dev/aws-installer/${schematic}:${version}`, "Talos upgrades in place"],
     ...listAddOnImages(config, addOns),
   ];
-  return images.map(([reference, usedBy]) => ({
+  return images.map(([reference, usedBy, isGuessed]) => ({
     kind: "container-image",
     reference,
     usedBy,
     source: getMirroredReference(config, reference),
+    ...(isGuessed === true && { guessed: true }),
   }));
 }
 
@@ -169,9 +173,15 @@ function describeEndpoint(reference: string, usedBy: string, source: string): Im
 
 /**
  * Returns the image tags that a Talos release such as "v1.14.1" uses: those of the newest row that isn't newer than the
- * release, or else of the first row. Throws for a minor release that the table lacks.
+ * release. They are a guess unless `hasKnownTalosImages` is true. Throws for a minor release that the table lacks.
  */
 export function getTalosImageTags(talosVersion: string): TalosImageTags {
   const rows = getTalosVersion(talosVersion).images;
   return rows.findLast(({ read }) => compareReleaseVersions(read, talosVersion) <= 0) ?? rows[0];
+}
+
+/** Returns whether the image tags of a Talos release were read from its source. A patch release may change them. */
+export function hasKnownTalosImages(talosVersion: string): boolean {
+  const rows = findTalosVersion(talosVersion)?.images ?? [];
+  return rows.some(({ read }) => compareReleaseVersions(read, talosVersion) >= 0);
 }

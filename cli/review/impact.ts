@@ -10,6 +10,7 @@ import { compareConfigurations } from "../../model/change/compare";
 import type { ConfigSnapshot } from "../../model/change/config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "../../model/change/effect";
 import { rejectKeptImages } from "../../model/change/kept-images";
+import { rejectUnknownImages } from "../../model/change/unknown-images";
 import { omitUndefined } from "../../model/optional-properties";
 import { getResourceNameFromUrn, getResourceTypeFromUrn, parseStackAndProject } from "../../model/state";
 import { formatCliCommand } from "../../policy/spelling";
@@ -169,6 +170,7 @@ export function assessChangeImpact(
     ...renamed,
     ...compareEncryption(now, before),
     ...rejectIneffectiveChanges(now.configuration, before.configuration),
+    ...(now.configuration && before.configuration ? rejectUnknownImages(before.configuration, now.configuration) : []),
     ...(keyEffects === undefined || now.esc === before.esc ? [] : [ESC_CHANGE]),
     ...findGatewayNameChanges(changedKeys, now.configuration?.settings),
     ...namePatchedFields(keyEffects ?? [], comparison),

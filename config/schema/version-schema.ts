@@ -84,6 +84,7 @@ export const talosSchema = z.strictObject({
       ...MAY_REPLACE_ALL_NODES,
       REJECTS_MINOR_VERSION_JUMP,
       { kind: "rejected", summary: "fails the gate without a new AMI" },
+      { kind: "rejected", summary: "fails an isolated environment's gate if the release's images are unknown" },
       REJECTED_ON_SINGLE_NODE_CLUSTER,
     ],
   }),

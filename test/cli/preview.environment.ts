@@ -41,6 +41,19 @@ describe("a valid configuration", () => {
     expect([code, (stdout + stderr).replace(/\s+/g, " ")]).toEqual([0, expect.stringContaining("is untested")]);
   });
 
+  it.each([
+    ["v1.14.9", 0],
+    ["v1.14.100", 3],
+  ])("with Talos %s has %i guessed tags in the command images", async (version, count) => {
+    const talos = { version, image: { id: "ami-0123456789abcdef0" } };
+    const file = stackFile((config) => Object.assign(config["palisade:talos"] as object, talos));
+    const text = await runCliCommand("images", "test-good", "--config", file);
+    const json = await runCliCommand("images", "test-good", "--config", file, "--json");
+    expect(text.stdout.match(/ \(guessed tag\)$/gm) ?? []).toHaveLength(count);
+    expect(json.stdout.match(/"guessed": true/g) ?? []).toHaveLength(count);
+    for (const { stderr } of [text, json]) expect(stderr.includes("k8s-bundle")).toBe(count > 0);
+  });
+
   it.each([[[]], [["--full"]]])("passes without a person who has access, and says what to write: %j", async (more) => {
     const file = stackFile((config) => Object.assign(config["palisade:access"] as object, { talos: {} }));
     const { code, stdout } = await runCliCommand("preview", "test-good", "--config", file, ...more);

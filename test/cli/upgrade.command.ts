@@ -272,6 +272,40 @@ test("Talos 1.15 is written only by name, and with a warning", async () => {
   expect(said).toMatch(/not been tested with Talos 1.15.* Warnings .*talos.version: is untested/);
 });
 
+describe("a Talos release whose images are unknown", () => {
+  const UNKNOWN = "v1.14.100";
+  const isolated = readFileSync(join(PALISADE_ROOT, "examples/air-gapped/Pulumi.prod.yaml"), "utf8");
+  const account = /id: "(\d{12})"/.exec(isolated)?.[1] ?? "";
+  const images = [...PATCH_IMAGES, [ami(17), TALOS_AMI_OWNER_ACCOUNT_ID, official(UNKNOWN)] as const];
+  const withTalos = (release: string): string => isolated.replaceAll(TALOS_PATCH, release);
+  const upgradeIsolated = (release: string, ...args: string[]) =>
+    upgrade(withTalos(release), { ...runs(release, `v${KUBERNETES_PATCH}`), images, account }, ...args);
+  const obstacle = expect.stringMatching(/to v1.14.100 needs the etcd, .* PALISADE_ACCEPT_CHANGES=talos.version/);
+
+  afterEach(() => {
+    delete process.env["PALISADE_ACCEPT_CHANGES"];
+  });
+
+  test("leaves an isolated environment with the newest release that is known", async () => {
+    expect(await upgradeIsolated("v1.14.1")).toMatchObject({ code: 0, text: isolated, said: obstacle });
+  });
+
+  test.each([[[]], [["--talos", UNKNOWN]], [["--talos", "1.14"]]])("is not written there with %j", async (args) => {
+    expect(await upgradeIsolated(TALOS_PATCH, ...args)).toMatchObject({ code: 1, text: isolated, said: obstacle });
+  });
+
+  test("is written there once the user accepts it", async () => {
+    process.env["PALISADE_ACCEPT_CHANGES"] = "talos.version";
+    const said = expect.stringMatching(/Warnings .*k8s-bundle.* protection.acceptedChanges/);
+    expect(await upgradeIsolated(TALOS_PATCH)).toMatchObject({ code: 0, text: withTalos(UNKNOWN), said });
+  });
+
+  test("is written where nodes reach the registries", async () => {
+    const text = PATCHED.replaceAll(TALOS_PATCH, UNKNOWN);
+    expect(await upgrade(PATCHED, { ...RUNS_PATCHES, images })).toMatchObject({ code: 0, text });
+  });
+});
+
 describe("before a minor version of Kubernetes", () => {
   const request = (username: string, removedIn = "1.37") => ({
     user: { username },

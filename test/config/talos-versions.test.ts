@@ -4,6 +4,7 @@ import { getMinorVersion } from "../../config/minor-version";
 import { findTalosVersion, TALOS_VERSIONS } from "../../config/schema/talos-versions";
 import { MINORS } from "../../config/talos/table";
 import { TESTED_MINOR_VERSIONS } from "../../model/change/upgrade-step";
+import { compareReleaseVersions } from "../../model/control-plane/cluster-target";
 import { VALIDATED_TALOS_VERSIONS } from "../support/model/machine/clusters";
 
 test("the rows are consecutive versions, oldest first", () => {
@@ -18,9 +19,24 @@ describe.each(TALOS_VERSIONS)("Talos $contract", (row) => {
     for (const version of [release, ...images.map(({ read }) => read)]) expect(findTalosVersion(version)).toBe(row);
     for (const tags of images) expect(/\d+\.\d+/.exec(tags.etcd)?.[0]).toBe(etcd);
   });
+
+  test("has the images of every release from its first to its newest, oldest first", () => {
+    const releases = images.map(({ read }) => read);
+    expect(releases).toEqual(releases.toSorted(compareReleaseVersions));
+    expect([releases[0], releases.at(-1)]).toEqual([`v${row.contract}.0`, release]);
+  });
 });
 
-test("only an untested version, after all others and with their layout, lacks a validator", () => {
+describe.each(TALOS_VERSIONS.filter(({ contract }) => contract !== "1.13"))("Talos $contract", (row) => {
+  // A copied row fails here, because it names a release of its predecessor. dev/README.md says what to run.
+  test("is accepted because nodes have formed and rebuilt a cluster with it, as the manual records", () => {
+    expect(findTalosVersion(row.rebuiltWith ?? "")).toBe(row);
+    const page = readFileSync(join(__dirname, "../../docs/reference/versions.md"), "utf8");
+    expect(page).toMatch(new RegExp(`^\\| ${row.contract} \\|.*${row.rebuiltWith}\\b.*\`lost-quorum\``, "m"));
+  });
+});
+
+test("only an untested version, after all others and with their layout, lacks a full validator", () => {
   const tested = TALOS_VERSIONS.filter(({ contract }) =>
     TESTED_MINOR_VERSIONS.talos.includes(getMinorVersion(contract)),
   );

@@ -62,14 +62,37 @@ describe("container images", () => {
     );
   });
 
-  it.each([
-    ["v1.14.0", "3.7.1"],
-    ["v1.14.4", "v3.7.2"],
-    ["v1.14.8", "v3.7.4"],
-    ["v1.13.10", "v3.6.14"],
-  ])("of Talos %s include etcd %s", (version, tag) => {
-    const patched = config({ talos: { ...config().talos, version } });
-    expect(references("container-image", patched)).toContain(`registry.k8s.io/etcd:${tag}`);
+  // Each row has the tags in the source of these patch releases: pkg/machinery/constants and pkg/images.
+  it.each<[string, readonly number[], string, string, string]>([
+    ["1.13", [0], "v3.6.9", "v1.14.2", "3.10.1"],
+    ["1.13", [1, 2, 3], "v3.6.11", "v1.14.2", "3.10.1"],
+    ["1.13", [4, 5, 6], "v3.6.12", "v1.14.2", "3.10.1"],
+    ["1.13", [7], "v3.6.12", "v1.14.4", "3.10.1"],
+    ["1.13", [8, 9], "v3.6.12", "v1.14.6", "3.10.1"],
+    ["1.13", [10, 11, 12, 13, 14], "v3.6.14", "v1.14.7", "3.10.1"],
+    ["1.14", [0, 1, 2], "3.7.1", "v1.14.7", "3.10.2"],
+    ["1.14", [3, 4], "v3.7.2", "v1.14.7", "3.10.2"],
+    ["1.14", [5, 6], "v3.7.3", "v1.14.7", "3.10.2"],
+    ["1.14", [7, 8], "v3.7.4", "v1.14.7", "3.10.2"],
+    ["1.14", [9], "v3.7.5", "v1.14.7", "3.10.2"],
+    ["1.15", [0], "v3.7.5", "v1.15.0", "3.10.2"],
+  ])(
+    "of Talos %s, patch releases %j, include etcd %s, CoreDNS %s and pause %s",
+    (minor, patches, etcd, coreDns, pause) => {
+      for (const patch of patches) {
+        const patched = config({ talos: { ...config().talos, version: `v${minor}.${patch}` } });
+        const known = of("container-image", patched).flatMap(({ reference, guessed }) => (guessed ? [] : reference));
+        const names = [`etcd:${etcd}`, `coredns/coredns:${coreDns}`, `pause:${pause}`];
+        expect(known).toEqual(expect.arrayContaining(names.map((name) => `registry.k8s.io/${name}`)));
+      }
+    },
+  );
+
+  it.each(["v1.13.100", "v1.14.100", "v1.15.100"])("of the unknown release %s have three guessed tags", (version) => {
+    const guesses = of("container-image", config({ talos: { ...config().talos, version } })).filter(
+      ({ guessed }) => guessed,
+    );
+    expect(guesses.map(({ reference }) => /(\w+):/.exec(reference)?.[1])).toEqual(["etcd", "pause", "coredns"]);
   });
 
   it("are unknown for a version without a row", () => {

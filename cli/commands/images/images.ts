@@ -2,7 +2,7 @@
  * The `images` command lists the images, charts and endpoints that nodes must be able to reach, or that need a mirror.
  */
 import { formatProblem } from "../../../config/error";
-import type { ImageReference } from "../../../model/images";
+import { getTalosImageTags, type ImageReference } from "../../../model/images";
 import { warnOfUntestedTalos } from "../../../model/warnings";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
@@ -11,6 +11,7 @@ import { formatHeading, formatJson, printLines, printNotice } from "../../lib/te
 export function printImageList(selection: EnvironmentSelection & { readonly json: boolean }): number {
   const { config, plan } = loadEnvironment(selection);
   for (const problem of warnOfUntestedTalos(config)) printNotice(formatProblem(problem), "Warning: ");
+  if (plan.images.some(({ guessed }) => guessed)) printNotice(describeGuessedTags(config.talos.version), "Warning: ");
   if (selection.json) {
     process.stdout.write(formatJson(plan.images));
     return ExitCode.passed;
@@ -28,6 +29,15 @@ export function printImageList(selection: EnvironmentSelection & { readonly json
   return ExitCode.passed;
 }
 
+function describeGuessedTags(release: string): string {
+  return formatProblem({
+    path: "palisade:talos.version",
+    message: `is newer than this Palisade, so the tags of etcd, CoreDNS and pause are guessed from ${getTalosImageTags(release).read}`,
+    got: JSON.stringify(release),
+    fix: "take those three from that release's talosctl image k8s-bundle, or update Palisade",
+  });
+}
+
 const KINDS: readonly (readonly [ImageReference["kind"], string])[] = [
   ["machine-image", "Machine images"],
   ["container-image", "Container images"],
@@ -35,6 +45,7 @@ const KINDS: readonly (readonly [ImageReference["kind"], string])[] = [
   ["endpoint", "Endpoints"],
 ];
 
-function describeImage({ reference, usedBy, source }: ImageReference): readonly string[] {
-  return [reference, `    for   ${usedBy}`, ...(source === reference ? [] : [`    from  ${source}`])];
+function describeImage({ reference, usedBy, source, guessed }: ImageReference): readonly string[] {
+  const name = guessed ? `${reference} (guessed tag)` : reference;
+  return [name, `    for   ${usedBy}`, ...(source === reference ? [] : [`    from  ${source}`])];
 }

@@ -6,6 +6,7 @@ import { extractMachineConfigs } from "../../../cli/evaluate/program";
 import { renderCombinedReport } from "../../../cli/review/combined-formats";
 import { combineExitCodes, type GateResult } from "../../../cli/review/outcome";
 import { renderGateReport } from "../../../cli/review/report-formats";
+import { BASE_STACK_FILES } from "../../support/model/change/base-stack-files";
 import { type Commit, openPullRequest, type Program, record, writeBaseline } from "./pull-request";
 
 const QUEUES = [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:444455556666:tickets-*"] }];
@@ -239,6 +240,27 @@ describe("an upgrade", () => {
     const { shown } = await openPullRequest(useKubernetes(to), useKubernetes(from));
     expect(readHeadline(shown)).toBe(`### Palisade: prod passed${remarks}`);
     expect(shown.includes("removed APIs")).toBe(remarks !== "");
+  });
+
+  it("of an isolated environment to a Talos release with unknown images fails, unless it is accepted", async () => {
+    const isolated = {
+      "network.mode": "isolated",
+      "network.nat": undefined,
+      "logs.siem": undefined,
+      "access.transitGatewayId": "tgw-0a1b2c3d4e5f60718",
+      registryMirrors: BASE_STACK_FILES.isolated.registryMirrors,
+    };
+    const useTalos = (version: string, id: string, more: Commit["keys"] = {}): Commit => ({
+      keys: { ...isolated, "talos.version": version, "talos.image": { id }, ...more },
+    });
+    const [base, id] = [useTalos("v1.14.1", "ami-0123456789abcdef0"), "ami-0123456789abcdef1"];
+    const { passed, shown } = await openPullRequest(useTalos("v1.14.100", id), base);
+    expect([passed, shown]).toEqual([
+      false,
+      expect.stringMatching(/v1.14.1 → v1.14.100.*whose tags Palisade doesn't know/),
+    ]);
+    const accepted = { "protection.acceptedChanges": { "talos.version": "the mirrors have its images" } };
+    expect((await openPullRequest(useTalos("v1.14.100", id, accepted), base)).passed).toBe(true);
   });
 
   it("to an untested Talos says so", async () => {

@@ -16,13 +16,16 @@ import type { SecretsBundle } from "../../../../pki/bundle";
 import { createStackConfig } from "../stack-config";
 
 export type TalosMinorVersion = TalosVersionContract;
-/** The versions that have a validator. Any other has its predecessor's layout, which next-talos-version.environment.ts tests. */
+/** The versions that have a full validator. Any other has its predecessor's layout, which next-talos-version.environment.ts tests. */
 export const VALIDATED_TALOS_VERSIONS = TALOS_VERSIONS.filter(({ contract }) =>
   existsSync(join(__dirname, `../../../../dev/tools/talos-${contract}`)),
 );
 export const TALOS_MINOR_VERSIONS: readonly TalosMinorVersion[] = VALIDATED_TALOS_VERSIONS.map(
   ({ contract }) => contract,
 );
+
+/** The releases of the golden files, which are also those of the validators. */
+const GOLDEN_RELEASES: Readonly<Partial<Record<TalosMinorVersion, string>>> = { "1.13": "v1.13.9", "1.14": "v1.14.1" };
 
 const pool: StackConfig["workers"][number] = {
   name: "general",
@@ -39,10 +42,10 @@ const pool: StackConfig["workers"][number] = {
 /** Returns a configuration for a Talos minor version with as few settings as possible. */
 export function createMinimalConfig(contract: TalosMinorVersion): StackConfig {
   const config = createStackConfig();
-  const { images, kubernetes } = getTalosVersion(contract);
+  const { release, kubernetes } = getTalosVersion(contract);
   return {
     ...config,
-    talos: { ...config.talos, version: images[0].read },
+    talos: { ...config.talos, version: GOLDEN_RELEASES[contract] ?? release },
     // The golden files of Talos 1.13 have this patch release.
     kubernetes: { ...config.kubernetes, version: contract === "1.13" ? "1.36.2" : `1.${kubernetes.highest}.0` },
     workers: [pool],
