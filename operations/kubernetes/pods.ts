@@ -67,12 +67,16 @@ export async function* listUnfinishedPods(api: KubernetesApiConnection): AsyncIt
  * Deletes the DaemonSets' pods that have finished at an address, as they do when its node shuts down. The DaemonSet
  * controller skips them while their Node is absent, and takes them for running pods when a Node of that name is added
  * (`syncNodeUpdate` in Kubernetes' pkg/controller/daemon). That node would then get no Cilium agent.
+ *
+ * A pod that the kubelet rejected while it shut down has no `hostIP` (`rejectPod` in pkg/kubelet), so it is found by the
+ * node's name.
  */
-export async function deleteFinishedDaemonPods(api: KubernetesApiConnection, address: string): Promise<void> {
+export async function deleteFinishedDaemonPods(api: KubernetesApiConnection, address: string, nodeName: string): Promise<void> {
   const fieldSelector = "status.phase!=Pending,status.phase!=Running,status.phase!=Unknown";
   for await (const { items } of listKubernetesObjectPages<Pod>(api, "pods", { fieldSelector })) {
-    for (const { metadata, status } of items) {
-      if (status.hostIP === address && metadata.ownerReferences?.some(({ kind }) => kind === "DaemonSet"))
+    for (const { metadata, spec, status } of items) {
+      const isOnNode = status.hostIP === address || spec.nodeName === nodeName;
+      if (isOnNode && metadata.ownerReferences?.some(({ kind }) => kind === "DaemonSet"))
         await deleteKubernetesObject(api, `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`);
     }
   }

@@ -11,6 +11,7 @@ import { buildEtcdDebugAdvice } from "../talos/advice";
 import { describeTalosError, getGrpcStatusCode, type TalosClient } from "../talos/client";
 import { computeTalosCertFingerprint, findLastCertFingerprintInConsole } from "../talos/peer";
 import type { ControlPlaneInstance } from "./cloud";
+import { getNodeName } from "./csr-decision";
 import type { ReconcileAction } from "./decision";
 import { type ControlPlaneObservation, isVotingMember, type NodeObservation } from "./observation";
 import { removeNodeFromEtcd } from "./removal";
@@ -109,7 +110,7 @@ export class ReconcileActionRunner {
         const api = await this.#session.kubernetes(target.address);
         const names = await deleteStaleNodeObjectsAtAddress(api, address, launched);
         for (const name of names) this.#session.log({ step: "delete-node", node: identity, what: "done", name });
-        await deleteFinishedDaemonPods(api, address);
+        await deleteFinishedDaemonPods(api, address, getNodeName(address, this.#session.target.region));
         return;
       } catch (error) {
         this.#session.log({

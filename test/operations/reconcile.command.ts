@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";
 import { parse, stringify } from "yaml";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
+import { getNodeName } from "../../operations/reconcile/csr-decision";
 import { readClusterStatus, reconcile } from "../../operations/reconcile/reconcile";
 import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { addressOf, Environment } from "./environment";
@@ -76,16 +77,26 @@ test("a new control plane node doesn't take over finished DaemonSet pods, even i
   await startHealthyCluster("abc");
   const createFinishedPod = (name: string, kind: string, identity: string) => ({
     metadata: { name, namespace: "kube-system", ownerReferences: [{ kind }] },
+    spec: { nodeName: getNodeName(addressOf(identity), environment.target("abc").region) },
     status: { phase: "Succeeded", hostIP: addressOf(identity) },
+  });
+  // A kubelet that is shutting down rejects new pods, and gives them no hostIP (`rejectPod` in Kubernetes' pkg/kubelet).
+  const createRejectedPod = (name: string, identity: string) => ({
+    ...createFinishedPod(name, "DaemonSet", identity),
+    status: { phase: "Failed", reason: "NodeShutdown" },
   });
   environment.kubernetes.lists.set("/api/v1/pods", [
     createFinishedPod("cilium-a", "DaemonSet", "a"),
     createFinishedPod("cilium-b", "DaemonSet", "b"),
     createFinishedPod("report", "Job", "b"),
+    createRejectedPod("envoy-a", "a"),
+    createRejectedPod("envoy-b", "b"),
   ]);
   await environment.launch("b");
   expect(await reconcile(environment.target("abc"), environment.dependencies, SECONDS)).toMatchObject(HEALTHY);
-  expect(environment.kubernetes.deleted).toEqual(["/api/v1/namespaces/kube-system/pods/cilium-b"]);
+  expect(environment.kubernetes.deleted).toEqual(
+    ["cilium-b", "envoy-b"].map((name) => `/api/v1/namespaces/kube-system/pods/${name}`),
+  );
 });
 
 test("a cluster grows from one to five, and shrinks to three one by one", async () => {
