@@ -25,7 +25,9 @@ export interface ConsoleAnalysis {
   readonly isApiRunning?: boolean;
 }
 
-const IMAGE_PULL_LINE = /pull(?:ing)? image|resolve reference|resolve image|image verification|verify image/i;
+/** Matches the lines about a pull, and about the check that Talos makes before it (internal/pkg/containers/image). */
+const IMAGE_PULL_LINE =
+  /pull(?:ing)? image|resolve reference|resolve image|image reference not found|image verification|verification (?:rule|denied)/i;
 
 /** The known causes of a failed image pull, each with the pattern of its console line. The first match is used. */
 const PULL_CAUSES: readonly (readonly [RegExp, NodeFailureCauseFromConsole])[] = [
@@ -44,7 +46,14 @@ const PULL_CAUSES: readonly (readonly [RegExp, NodeFailureCauseFromConsole])[] =
     },
   ],
   [
-    /image verification|verify image|signature|Public key PEM/i,
+    /verification denied/,
+    {
+      summary: "a rule of talos.imageVerification denies an image",
+      next: `Add a rule for that image before the one that denies it (${formatDocsPath("docs/guides/images.md#signatures")}).`,
+    },
+  ],
+  [
+    /image verification|verification rule|signature/i,
     {
       summary: "an image fails its signature check",
       next: `Check talos.imageVerification, and that a mirror has the signatures too (${formatDocsPath("docs/guides/images.md#signatures")}).`,

@@ -51,7 +51,6 @@ describe("a console", () => {
   test.each([
     ["tls: failed to verify certificate: x509: certificate signed by unknown authority", "doesn't trust"],
     ["x509: certificate is valid for a.example, not b.example", "another name"],
-    ["unknown Public key PEM file type: CERTIFICATE", "signature"],
     ["unexpected status from HEAD request: 403 Forbidden", "denies"],
     ["registry.k8s.io/etcd:3.6.5: not found", "lacks an image"],
     ["dial tcp 10.0.0.1:443: i/o timeout", "cannot reach"],
@@ -59,6 +58,26 @@ describe("a console", () => {
     const { cause, evidence } = read(pull(error), KSPP, pull(error, 22), "service[cri](Running): fine");
     expect(cause?.summary).toContain(summary);
     expect(evidence[0]?.lines).toEqual([pull(error, 22)]);
+  });
+
+  // Talos checks an image before it pulls, and these errors name no pull (internal/pkg/containers/image/verify).
+  test.each([
+    [
+      "retrying error: rpc error: code = NotFound desc = image reference not found during resolution: ghcr.io/siderolabs/kubelet:v1.36.8: not found",
+      "lacks an image",
+    ],
+    [
+      "retrying error: rpc error: code = Internal desc = failed to resolve image reference: dial tcp 10.0.0.1:443: i/o timeout",
+      "cannot reach",
+    ],
+    [
+      "retrying error: rpc error: code = Internal desc = failed to convert verification rule to cosign check options: failed to unmarshal public key: unknown Public key PEM file type: CERTIFICATE",
+      "signature",
+    ],
+    ["\timage verification failed: no valid signature found: bundle tag not found", "signature"],
+    ["\tverification denied by matched rule (0001)", "talos.imageVerification denies"],
+  ])("explains the check of an image that ends with %s", (line, summary) => {
+    expect(read(`[ 1.0] [talos] ${line}`).cause?.summary).toContain(summary);
   });
 
   test("prefers a lasting cause to the pull that a repeated bootstrap has cancelled", () => {
