@@ -52,8 +52,8 @@ const failedRunSchema = z.object({
 
 /** Matches Pulumi's own markup for colors in a message. */
 const COLORS = /<\{%.*?%\}>/g;
-/** Matches Pulumi's closing error, which only reports that the operation failed. */
-const CONCLUSION = /^(?:update|preview|refresh) failed$/;
+/** Matches Pulumi's closing error, which only reports the failure. A refresh is called an update there. */
+const CONCLUSION = /^(?:update|preview) failed$/;
 
 /** Reads Pulumi's event log, and returns the run's errors without secrets. A missing file counts as empty. */
 export async function readPulumiEventLog(file: string): Promise<PulumiRunSummary> {

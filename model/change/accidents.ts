@@ -23,8 +23,11 @@ interface UnfinishedCreation {
   readonly byHand: string;
 }
 
-/** Matches the provider's error for a resource that AWS has given up on. After a timeout, the resource may still start. */
-const FAILED_START = /^creating.*unexpected state 'failed'/s;
+/**
+ * Matches the provider's error for a resource that AWS has given up on. For a load balancer, that error is a timeout,
+ * because the provider counts `failed` as pending. After a timeout in another state, the resource may still start.
+ */
+const FAILED_START = /^creating.*(?:unexpected state|last state:) 'failed'/s;
 
 /**
  * The types that no refresh repairs after a failed creation, so that the resource must be created again:

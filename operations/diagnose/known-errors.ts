@@ -79,7 +79,7 @@ export function explainKnownAwsError(environment: string, message: string): Diag
       summary: "Lambda could not start a new function, which can happen while its role is new",
       next: "Delete the function with the command that up prints, and run up again.",
     },
-    "waiting for (?:ELBv2|EC2) (Load Balancer|NAT Gateway) \\S+ create: unexpected state 'failed'": {
+    "waiting for (?:ELBv2|EC2) (Load Balancer|NAT Gateway) \\S+ create: .*(?:unexpected state|last state:) 'failed'": {
       summary: "AWS could not start a new $1",
       next: "Fix any cause that the error names. Then run the commands that up prints, and up again.",
     },

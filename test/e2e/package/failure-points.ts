@@ -3,6 +3,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CLUSTER_DOWN } from "../../rigs/mock-cloud/cluster-model";
 import { CALL_ERROR, FAILED_CALL, REJECTED_CALL } from "../../rigs/mock-cloud/failed-call";
+import {
+  FAILED_LOAD_BALANCER_ERROR,
+  FAILED_NAT_GATEWAY_ERROR,
+  formatFailedFunctionError,
+} from "../../rigs/mock-cloud/provider-errors";
 import { type Ended, expectEnd } from "./account";
 import { type FailureSite, REMOVAL_LINK } from "./failure-site";
 
@@ -27,11 +32,7 @@ const reject = (label: string, error: string) => ({ [REJECTED_CALL]: label, [CAL
 const failHalfway = (label: string, error: string) => ({ [FAILED_CALL]: label, [CALL_ERROR]: error });
 const deny = (action: string) =>
   `api error AccessDenied: User: arn:aws:sts::123456789012:assumed-role/palisade-staging-deploy/alice is not authorized to perform: ${action} with an explicit deny in a service control policy`;
-const failFunction = (name: string) =>
-  failHalfway(
-    `Function::${name}`,
-    `waiting for Lambda Function (${name}) create: unexpected state 'Failed', wanted target 'Active'`,
-  );
+const failFunction = (name: string) => failHalfway(`Function::${name}`, formatFailedFunctionError(name));
 
 export const POINTS = {
   "the network": {
@@ -41,19 +42,13 @@ export const POINTS = {
     repair: ["up"],
   },
   "a NAT gateway": {
-    fault: failHalfway(
-      "NatGateway::network-nat-a",
-      "waiting for EC2 NAT Gateway (nat-1) create: unexpected state 'failed', wanted target 'available'",
-    ),
+    fault: failHalfway("NatGateway::network-nat-a", FAILED_NAT_GATEWAY_ERROR),
     says: ["AWS could not start a new NAT Gateway", REMOVAL_LINK],
     nodes: [],
     repair: ["pulumi state", "up"],
   },
   "the load balancer": {
-    fault: failHalfway(
-      "LoadBalancer::api-load-balancer-internal",
-      "waiting for ELBv2 Load Balancer (arn) create: unexpected state 'failed', wanted target 'active'",
-    ),
+    fault: failHalfway("LoadBalancer::api-load-balancer-internal", FAILED_LOAD_BALANCER_ERROR),
     says: ["AWS could not start a new Load Balancer", REMOVAL_LINK],
     nodes: CONTROL_PLANE,
     hasKubernetesResources: true,

@@ -6,6 +6,12 @@ import { buildDeployRolePolicies } from "../../../model/deploy-role/policies";
 import { buildDeployRoleInlinePolicy } from "../../../model/deploy-role/team-permissions";
 import type { DiagnosisFinding } from "../../../operations/diagnose/finding";
 import { explainRunErrors } from "../../../operations/diagnose/run-errors";
+import {
+  FAILED_LOAD_BALANCER_ERROR,
+  FAILED_NAT_GATEWAY_ERROR,
+  formatFailedFunctionError,
+  formatLoadBalancerTimeout,
+} from "../../rigs/mock-cloud/provider-errors";
 import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
 import { ALL_RESOURCE_TYPES } from "../../support/model/deploy-role/decision";
 import { type IamDecision, simulateSinglePolicy } from "../../support/model/iam-evaluator";
@@ -183,6 +189,10 @@ test.each([
   ["api error AddressLimitExceeded", "Elastic IPs"],
   ["api error VpcLimitExceeded", "VPCs"],
   ["api error NatGatewayLimitExceeded", "(NatGatewayLimitExceeded)"],
+  [FAILED_LOAD_BALANCER_ERROR, "could not start a new Load Balancer"],
+  [formatLoadBalancerTimeout("provisioning"), "aws:sqs/queue:Queue orders failed"],
+  [FAILED_NAT_GATEWAY_ERROR, "could not start a new NAT Gateway"],
+  [formatFailedFunctionError("reconcile"), "could not start a new function"],
   ["api error RequestLimitExceeded", "aws:sqs/queue:Queue orders failed"],
 ])("%s", (message, summary) => {
   expect(explain([message])).toMatchObject([{ status: "fail", summary: expect.stringContaining(summary) }]);

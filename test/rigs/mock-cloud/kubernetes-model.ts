@@ -8,6 +8,7 @@ import type { PropertyMap, PropertyValue } from "../../../model/state";
 import { requireApiPath } from "./api-path";
 import { changedPaths } from "./changes";
 import type { Cloud, CloudResource } from "./cloud";
+import { formatRejectedCreation } from "./provider-errors";
 import { apiGroup, type KubernetesObject, keepsItsNamespace, releaseOf, replacingFields } from "./kubernetes-objects";
 import type { ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
 
@@ -57,9 +58,9 @@ export class KubernetesModel implements ProviderModel {
     const object = this.objectOf(inputs);
     const { id, namespace } = object;
     if (namespace !== undefined && !this.hasNamespace(namespace))
-      throw new Error(`namespaces "${namespace}" not found`);
+      throw new Error(formatRejectedCreation(urn, `namespaces "${namespace}" not found`));
     if (this.exists(object) && !this.appliesToExisting(type, object))
-      throw new Error(`${plural(object)} "${object.name}" already exists`);
+      throw new Error(formatRejectedCreation(urn, `${plural(object)} "${object.name}" already exists`));
     const outputs = kept(object, { uid: randomUUID(), version: 1 });
     this.cloud.put({ type, region: CLUSTER, id, urn, inputs, outputs });
     this.cloud.note("create", { urn, type, id }, start);
