@@ -71,7 +71,11 @@ export async function* listUnfinishedPods(api: KubernetesApiConnection): AsyncIt
  * A pod that the kubelet rejected while it shut down has no `hostIP` (`rejectPod` in pkg/kubelet), so it is found by the
  * node's name.
  */
-export async function deleteFinishedDaemonPods(api: KubernetesApiConnection, address: string, nodeName: string): Promise<void> {
+export async function deleteFinishedDaemonPods(
+  api: KubernetesApiConnection,
+  address: string,
+  nodeName: string,
+): Promise<void> {
   const fieldSelector = "status.phase!=Pending,status.phase!=Running,status.phase!=Unknown";
   for await (const { items } of listKubernetesObjectPages<Pod>(api, "pods", { fieldSelector })) {
     for (const { metadata, spec, status } of items) {

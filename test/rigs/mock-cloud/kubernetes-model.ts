@@ -8,8 +8,8 @@ import type { PropertyMap, PropertyValue } from "../../../model/state";
 import { requireApiPath } from "./api-path";
 import { changedPaths } from "./changes";
 import type { Cloud, CloudResource } from "./cloud";
-import { formatRejectedCreation } from "./provider-errors";
 import { apiGroup, type KubernetesObject, keepsItsNamespace, releaseOf, replacingFields } from "./kubernetes-objects";
+import { formatRejectedCreation } from "./provider-errors";
 import type { ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
 
 /** A rehearsal has one cluster, and its objects belong to no region. */
