@@ -160,7 +160,7 @@ export class BackupStore {
   async *#listVersions(Prefix: string): AsyncIterable<ObjectVersion> {
     const query = { Bucket: this.bucket, Prefix };
     try {
-      for (let markers = {}; ; ) {
+      for (let markers = {}; ;) {
         const page = await this.#s3.send(new ListObjectVersionsCommand({ ...query, ...markers }));
         yield* page.Versions ?? [];
         if (!page.IsTruncated) return;

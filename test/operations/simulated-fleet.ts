@@ -241,7 +241,7 @@ export class SimulatedFleet {
   }
 
   async #launchUntilAdmitted(group: Group): Promise<boolean> {
-    for (const end = Date.now() + RETRY_MINUTES * MINUTE; Date.now() < end; ) {
+    for (const end = Date.now() + RETRY_MINUTES * MINUTE; Date.now() < end;) {
       const instance = this.#addInstance(group, false);
       const [least, most] = SECONDS.launch;
       if (group.zone !== this.#options.brokenZone)

@@ -92,7 +92,7 @@ function openScratchFile(): number {
 
 function writeBlock(descriptor: number, block: Buffer, position: number): void {
   try {
-    for (let done = 0; done < block.length; ) {
+    for (let done = 0; done < block.length;) {
       done += writeSync(descriptor, block, done, block.length - done, position + done);
     }
   } catch (error) {
@@ -126,7 +126,7 @@ async function* splitBlocks(chunks: Chunks): AsyncIterable<Buffer> {
   const block = Buffer.alloc(SNAPSHOT_BLOCK_BYTES);
   let used = 0;
   for await (const chunk of chunks) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const part = chunk.subarray(offset, offset + SNAPSHOT_BLOCK_BYTES - used);
       block.set(part, used);
       offset += part.length;
