@@ -17,6 +17,8 @@ import { acceptAnyContainerResources } from "./value-validators";
 
 export const CLOUD_CONTROLLER_ADD_ON = {
   name: "aws-cloud-controller-manager",
+  // The chart 0.0.12 always lets the controller create tokens for kube-system's node-controller and other accounts,
+  // which `CLUSTER_ROLE_RULES` withholds.
   chart: {
     name: "aws-cloud-controller-manager",
     version: "0.0.11",
@@ -24,10 +26,10 @@ export const CLOUD_CONTROLLER_ADD_ON = {
     digest: "3da2227e83bce236b8278903fb87ad0bc33c5d4da8e5dd521b974ec0c740886f",
   },
   images: {
-    34: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.34.3@sha256:ab45cec4a1ee68a556d09a362746db8fd66b258101aefcf0542f51e960248810",
-    35: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.35.2@sha256:5a5d4e5942ad078a184c12bf5435f8226ccb157ee15e9e1f87c183a4bf4b8f1a",
-    36: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.36.1@sha256:bea2cdab2bf136f7fe69ca1767c9cda2b28a6470bf908bda299ec34764fd7ed4",
-    37: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.37.0@sha256:af3cbf70e40471e334bacddb7f35bf7ade422bf2f23bc4b47513bea3f3ef1875",
+    34: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.34.4@sha256:f94f8ab83760b3cc31c0eecd2ffccdda1c3a7b6657bbb864701261c32155562a",
+    35: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.35.3@sha256:ff6b41bc8e963bfa8f16c60d32520cb4f2bba887ff30404186c5e8a2a7a91e94",
+    36: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.36.2@sha256:a8d06a6fb5570e1ed7b8c22c82e74824778a5370af957f502988adcd2b2fcbb3",
+    37: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.37.1@sha256:baa3b3b7c89d03da0174d12d0a845fcfd386982966451edced0b5b159141f71a",
   },
   workloads: [
     {

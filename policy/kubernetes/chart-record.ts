@@ -182,9 +182,10 @@ export const CHART_RECORD = {
     }
   },
   "cilium": {
-    "digest": "0c7592eb75179ecf46dd3ec22145916f0164c4401214ea15afb5b230b1d11a21",
+    "digest": "f7039072dc5b78e038aa6327deb37f6e74f9a0a659b9a2113e9616aab750d46a",
     "archives": [
-      "./.palisade/charts/cilium-1.20.5-sha256-0c7592eb75179ecf46dd3ec22145916f0164c4401214ea15afb5b230b1d11a21.tgz"
+      "./.palisade/charts/cilium-1.20.5-sha256-0c7592eb75179ecf46dd3ec22145916f0164c4401214ea15afb5b230b1d11a21.tgz",
+      "./.palisade/charts/cilium-1.20.6-sha256-f7039072dc5b78e038aa6327deb37f6e74f9a0a659b9a2113e9616aab750d46a.tgz"
     ],
     "tuningValues": [
       "debug.enabled",
@@ -341,9 +342,10 @@ export const CHART_RECORD = {
     }
   },
   "flux2": {
-    "digest": "3fb83376c55eb7df91062330efbe58238c1ed9702db298a4774f85ea0de2650d",
+    "digest": "262f0646e60ffdb50ff9c944dd0a6455ca7e64359b237ff8a2edd60b5916f57a",
     "archives": [
-      "./.palisade/charts/flux2-2.18.3-sha256-3fb83376c55eb7df91062330efbe58238c1ed9702db298a4774f85ea0de2650d.tgz"
+      "./.palisade/charts/flux2-2.18.3-sha256-3fb83376c55eb7df91062330efbe58238c1ed9702db298a4774f85ea0de2650d.tgz",
+      "./.palisade/charts/flux2-2.18.4-sha256-262f0646e60ffdb50ff9c944dd0a6455ca7e64359b237ff8a2edd60b5916f57a.tgz"
     ],
     "tuningValues": [
       "helmController.resources",

@@ -127,7 +127,10 @@ describe.each(STORED_REPORTS)("the suppressions of $commit", ({ stored, suppress
     const isDated = released.map(({ suppression }) => suppression?.expires !== undefined);
     expect(new Set(isDated)).toEqual(new Set([true, false]));
     expect(label(suppressed.findings.filter(({ suppression }) => suppression))).toEqual(label(released));
-    expect(suppressed.warnings.filter((warning) => warning.includes("suppressions.yaml"))).toEqual([]);
+    // Cilium's chart has been updated since, so the suppression of one of its values asks for another review.
+    expect(suppressed.warnings.filter((warning) => warning.includes("suppressions.yaml"))).toEqual([
+      expect.stringContaining("addOns.cilium.values.envoy.extraArgs was accepted before Palisade updated the add-on's chart"),
+    ]);
     expect(compareWithBaseline(reword(suppressed), suppressedBaseline).accepted).toEqual([]);
   });
 });

@@ -56,8 +56,8 @@ describe("releases", () => {
   it.each([
     ["1.31.14", "v0.8.1"],
     ["1.33.13", "v0.8.1"],
-    ["1.34.0", "v0.9.0"],
-    ["1.37.4", "v0.9.0"],
+    ["1.34.0", "v0.9.2"],
+    ["1.37.4", "v0.9.2"],
   ])("give Kubernetes %s metrics-server %s", (version, tag) => {
     const { images, values } = release({ ...config, kubernetes: { ...config.kubernetes, version } }, "metrics-server");
     expect(images).toEqual([expect.stringContaining(`:${tag}@sha256:`)]);
