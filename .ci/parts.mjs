@@ -45,7 +45,7 @@ export const PARTS = {
     parity: { commands: select("engine", "parity-staging changes.engine standby.engine") },
     accidents: { commands: select("engine", "interruption-quick key-guard.engine") },
     "first-failure": { commands: select("package", "first-failure-quick") },
-    "first-preview": { commands: select("providers", "preview.providers test/iam") },
+    "first-preview": { commands: select("providers", "preview.providers secret-output test/iam") },
   },
 
   long: {
@@ -79,7 +79,7 @@ export const PARTS = {
           "engine",
           "levels rules own-stack kubernetes monitor.engine denied-functions",
           "policies interruption.engine released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
-          "omitted-protections replaced-primary deferrals company-packs relative-backend",
+          "failed-resources omitted-protections replaced-primary deferrals company-packs relative-backend",
         ),
         ...select("lifecycle", RELEASED_STAGING),
       ],

@@ -27,6 +27,7 @@ import { createNodesOnceClusterStatusKnown } from "./nodes/nodes";
 import { createTokenIssuer } from "./nodes/token-issuer";
 import { policyFacts } from "./policy-facts";
 import type { ClusterWatch } from "./run/cluster-watch";
+import { collectResources } from "./run/deployed-resources";
 import { addDefaultEnvironmentArgs } from "./run/preparation";
 import { transformReplacedPrimaryResource } from "./run/replaced-primary";
 import { Backups } from "./storage/backups";
@@ -160,7 +161,9 @@ export class Environment extends Component {
     // firewall rules, endpoints, and the aliases by which IAM policies name the keys. The run waits for the bastion and
     // for the `reconcile` function with time limits, so both are created only afterwards.
     const awsApiPrerequisites = [network, networkAcls ?? [], dnsFirewall ?? [], securityGroups, endpoints, keys].flat();
-    const apiLoadBalancers = createApiLoadBalancers(base, child);
+    const apiPath: pulumi.Resource[] = [];
+    const apiLoadBalancers = createApiLoadBalancers(base, collectResources(apiPath, child));
+    const bastion = createBastion(base, awsApiPrerequisites, collectResources(apiPath, child));
     const defersHealthCheckMove = whenResolved(watch, (started) => started.network.defersHealthCheckMove === true);
     const web = createWebLoadBalancers(base, child, defersHealthCheckMove);
     const loadBalancers = createLoadBalancerTargets(base, child);
@@ -173,12 +176,11 @@ export class Environment extends Component {
     const reconcileAfter = [...awsApiPrerequisites, storage.backups];
     const nodes = createNodesOnceClusterStatusKnown(
       base,
-      { machines, web, loadBalancers, watch, backupFunction, reconcileAfter },
+      { machines, web, loadBalancers, watch, backupFunction, reconcileAfter, apiPath },
       child,
     );
     const clusterReady = Promise.resolve(nodes).then(async ({ ready }) => void (await ready));
 
-    const bastion = createBastion(base, awsApiPrerequisites, child);
     const allowedVpnEndpoints = whenResolved(watch, (started) => started.network.allowedVpnEndpoints);
     const clientVpn = createClientVpn(base, metricTopicArn, child, allowedVpnEndpoints);
     const kubernetes = createKubernetesProvider(base, { ...args, machines, bastion, clusterReady }, child);

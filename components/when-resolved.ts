@@ -18,7 +18,12 @@ export function withFallbackIfUnknown(
   fallback: pulumi.Input<string>,
   prerequisite = output,
 ): pulumi.Output<string> {
+  const isValueKnown = isKnown(pulumi.all([output, prerequisite]));
+  return pulumi.output(isValueKnown.then((known) => (known ? output : pulumi.output(fallback))));
+}
+
+/** Resolves to whether an output has a value. `apply` can't tell, because it never calls back for an unknown one. */
+export function isKnown(output: pulumi.Output<unknown>): Promise<boolean> {
   // Outputs of the Pulumi SDK have the property `isKnown`, but the SDK's types don't declare it.
-  const { isKnown } = pulumi.all([output, prerequisite]) as unknown as { readonly isKnown: Promise<boolean> };
-  return pulumi.output(isKnown.then((isValueKnown) => (isValueKnown ? output : pulumi.output(fallback))));
+  return (output as unknown as { readonly isKnown: Promise<boolean> }).isKnown;
 }

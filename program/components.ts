@@ -6,6 +6,7 @@
  */
 // The components have their own entry point, so that a program that only calls `deploy()` loads none of their types.
 import "./node-version";
+import { rejectOldPulumiSdks } from "../components/run/old-pulumi";
 
 export { Bastion, type BastionArgs } from "../components/access/bastion";
 export { ClientVpn, type ClientVpnArgs } from "../components/access/client-vpn";
@@ -39,3 +40,6 @@ export { ConfigError } from "../config/error";
 export { loadConfig, pulumiConfigSource } from "../config/load";
 export type { SegmentedNetworkArgs } from "../config/schema/segmented-network-args";
 export { buildPlan, type Plan, planProblems } from "../model/plan";
+
+// This check runs on import, so that it precedes every resource of the program.
+rejectOldPulumiSdks();

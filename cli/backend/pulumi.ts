@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { getMinorVersion } from "../../config/minor-version";
+import { PULUMI_CLI_MINOR_VERSION, PULUMI_INSTALL_PAGE } from "../../model/pulumi-version";
 import { AwsError, isAwsErrorOfKind, retryUntilConsistent } from "../../operations/aws-error";
 import { formatErrorMessage } from "../../operations/step-error";
 import { ExpectedError } from "../lib/exit";
@@ -10,12 +11,11 @@ import { PROJECT_FOLDER } from "../lib/root";
 import { getSystemErrorCode } from "../lib/system";
 import type { StateBackend } from "./backend";
 
-/** The oldest supported minor version of Pulumi 3, which is the first with the option `replacementTrigger`. */
-export const OLDEST_PULUMI_MINOR_VERSION = 215;
 /**
- * The minor version of Pulumi 3 that the tests run (dev/tools/pulumi), and whose behavior the offline preview follows.
+ * The first minor version of Pulumi 3 with the option `replacementTrigger`. The program stops for newer versions too,
+ * up to the supported one, but a recovery can accept those.
  */
-export const TESTED_PULUMI_MINOR_VERSION = 280;
+const OLDEST_USABLE_MINOR_VERSION = 215;
 
 const execute = promisify(execFile);
 
@@ -29,20 +29,14 @@ function readPulumiVersion(): Promise<string> {
   );
 }
 
-/** Returns the version of the Pulumi CLI on PATH if it is too old. A missing CLI is not too old. */
-export async function findOutdatedPulumiVersion(): Promise<string | undefined> {
-  const version = await readPulumiVersion();
-  return /^3\./.test(version) && getMinorVersion(version) < OLDEST_PULUMI_MINOR_VERSION ? version : undefined;
-}
-
 /** Returns the version of the Pulumi CLI on PATH. Throws `ExpectedError` if the CLI is missing or too old. */
-export async function requirePulumiCli(): Promise<string> {
+export async function requirePulumiCli(oldestMinor = OLDEST_USABLE_MINOR_VERSION): Promise<string> {
   requireHoistedPulumiSdk(PROJECT_FOLDER);
   const version = await readPulumiVersion();
   const [major, minor = 0] = version.split(".").map(Number);
-  if (major === 3 && minor >= OLDEST_PULUMI_MINOR_VERSION) return version;
-  throw new ExpectedError(`pulumi 3.${OLDEST_PULUMI_MINOR_VERSION} or newer must be on PATH, got ${version}`, {
-    next: "install it (https://www.pulumi.com/docs/install/)",
+  if (major === 3 && minor >= oldestMinor) return version;
+  throw new ExpectedError(`pulumi 3.${PULUMI_CLI_MINOR_VERSION} or newer must be on PATH, got ${version}`, {
+    next: `install it (${PULUMI_INSTALL_PAGE})`,
   });
 }
 
@@ -51,8 +45,8 @@ export async function requirePulumiCli(): Promise<string> {
  * from what the CLI deploys.
  */
 export function describeUntestedPulumiVersion(version: string): string | undefined {
-  if (getMinorVersion(version) <= TESTED_PULUMI_MINOR_VERSION) return undefined;
-  return `pulumi ${version} is newer than the tested 3.${TESTED_PULUMI_MINOR_VERSION}, and may deploy something else than the preview shows`;
+  if (getMinorVersion(version) <= PULUMI_CLI_MINOR_VERSION) return undefined;
+  return `pulumi ${version} is newer than the tested 3.${PULUMI_CLI_MINOR_VERSION}, and may deploy something else than the preview shows`;
 }
 
 /**

@@ -38,6 +38,8 @@ export class Bastion extends Component {
    * depend on a launch while a zone is down.
    */
   readonly standbyInstanceId: pulumi.Output<string> | undefined;
+  /** The EC2 instances. */
+  readonly instances: readonly ec2.Instance[];
 
   constructor(name: string, args: BastionArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Bastion", name, opts);
@@ -78,9 +80,11 @@ export class Bastion extends Component {
       );
     };
     const { zoneKey, standbyZoneKey } = bastion;
-    this.instanceId = createInstance("", zoneKey, standbyZoneKey).id;
-    this.standbyInstanceId =
-      standbyZoneKey === undefined ? undefined : createInstance("-standby", standbyZoneKey, zoneKey).id;
+    const instance = createInstance("", zoneKey, standbyZoneKey);
+    const standby = standbyZoneKey === undefined ? undefined : createInstance("-standby", standbyZoneKey, zoneKey);
+    this.instanceId = instance.id;
+    this.standbyInstanceId = standby?.id;
+    this.instances = standby === undefined ? [instance] : [instance, standby];
     for (const document of bastion.sessionDocuments) {
       new ssm.Document(
         `${name}-${document.key}`,

@@ -7,6 +7,7 @@ import type { Bastion } from "../access/bastion";
 import { Component } from "../component";
 import type { BaseInfrastructure } from "../foundation";
 import type { Machines } from "../nodes/machines";
+import { waitUntilDeployed } from "../run/deployed-resources";
 import { withFallbackIfUnknown } from "../when-resolved";
 
 export interface KubernetesProviderArgs {
@@ -33,8 +34,6 @@ export interface KubernetesProviderArgs {
    * before the first object is created until the last one is deleted.
    */
   readonly through: readonly pulumi.Resource[];
-  /** Outputs that must all have a value before the Kubernetes API can be used. */
-  readonly ready: readonly pulumi.Output<unknown>[];
   /** Waits until the machine that runs Pulumi can reach the Kubernetes API. A preview doesn't call this function. */
   readonly reach?: () => Promise<void>;
 }
@@ -63,7 +62,6 @@ export class KubernetesProvider extends Component {
     this.kubeconfig = pulumi.runtime.isDryRun()
       ? withFallbackIfUnknown(clusterKubeconfig, renderPlaceholderKubeconfig(cluster), args.vpcId)
       : clusterKubeconfig.apply(async (text) => {
-          await Promise.all(args.ready.map(waitForOutput));
           await args.reach?.();
           return text;
         });
@@ -79,17 +77,6 @@ export class KubernetesProvider extends Component {
     );
     this.registerOutputs({});
   }
-}
-
-/**
- * Waits until a Pulumi output has a value, without recording a dependency on it in the Pulumi state. This function is
- * called only in an update and not in a preview, so a recorded dependency would make the update differ from its
- * preview.
- */
-function waitForOutput(output: pulumi.Output<unknown>): Promise<void> {
-  return new Promise((resolve) => {
-    output.apply(() => resolve());
-  });
 }
 
 interface ClusterConnectionArgs {
@@ -116,8 +103,12 @@ export function createKubernetesProvider(
       // The Kubernetes provider depends on the bastion, because it reaches the API through SSM sessions on the bastion.
       // Replacing the bastion ends those sessions, so the new bastion has to exist before the provider is used.
       through: bastion === undefined ? [] : [bastion],
-      ready: bastion === undefined ? [] : [bastion.instanceId, bastion.standbyInstanceId ?? []].flat(),
-      ...omitUndefined({ commands, reach: reachKubernetes && (() => clusterReady.then(reachKubernetes)) }),
+      reach: async () => {
+        await clusterReady;
+        await waitUntilDeployed(bastion?.instances ?? []);
+        await reachKubernetes?.();
+      },
+      ...omitUndefined({ commands }),
     },
     opts,
   );

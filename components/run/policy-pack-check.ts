@@ -30,7 +30,7 @@ export async function listMissingPolicyPackErrors(environment: string): Promise<
   if (pulumi.getOrganization() !== SELF_MANAGED_ORGANIZATION) return [];
   const commandLine = await findCommandLine();
   if (commandLine === undefined || !isDeployingWithoutPolicyPack(commandLine, process.env)) return [];
-  return await rejectUnlessAccepted("policies", [
+  return rejectUnlessAccepted("policies", [
     "No policy is evaluated, because Pulumi was started without --policy-pack. Deploy with:",
     `  ${formatCliCommand("up", environment)}`,
   ]);

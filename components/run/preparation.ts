@@ -33,6 +33,7 @@ import {
 import { listSettingsFromEsc } from "./esc-settings";
 import { checkExistingVpc } from "./existing-vpc";
 import { checkControlPlaneCanLaunch } from "./launch-check";
+import { rejectOldPulumiCli, rejectOldPulumiSdks } from "./old-pulumi";
 import { rejectPlaceholderIssuer } from "./placeholder-issuer";
 import { listMissingPolicyPackErrors } from "./policy-pack-check";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
@@ -54,6 +55,9 @@ export async function prepareDeployment(
   plan: Plan,
   hasEnvironmentStarted = false,
 ): Promise<DeployedEnvironment | undefined> {
+  // The entry points have checked the SDKs too, but the program may have imported further providers since.
+  rejectOldPulumiSdks();
+  await rejectOldPulumiCli();
   // The Pulumi engine sets this variable for a program that it runs. Offline previews and tests with mocks have no
   // engine, so they skip the downloads and checks below.
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;

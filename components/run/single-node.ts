@@ -25,6 +25,7 @@ import { formatDocsPath } from "../../policy/spelling";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
 import { computeControlPlaneConfigDigests } from "../nodes/machine-configs";
+import { waitUntilDeployed } from "./deployed-resources";
 
 /** The environment variable that skips the backup, for a change that repairs a node which can't be backed up. */
 export { SKIP_BACKUP_ENV_VAR };
@@ -115,7 +116,7 @@ export class SoleControlPlaneNodeUpdater {
    * depend on.
    */
   async change(reconcile: pulumi.Resource, configs: readonly pulumi.Resource[]): Promise<pulumi.Resource> {
-    await Promise.all([reconcile, ...configs].map(({ urn }) => new Promise((resolve) => urn.apply(resolve))));
+    await waitUntilDeployed([reconcile, ...configs]);
     const { hasNewDigest } = this.start;
     const report = await this.retryStep("inspect", UNCHANGED_OUTCOME, STEP_TIMEOUT_MINUTES, ({ configuration }) =>
       hasNewDigest && configuration === "unknown"

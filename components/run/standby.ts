@@ -7,6 +7,7 @@ import { formatAwaitingFailoverMessage } from "../../model/standby";
 import { addSkipAwaitAnnotation, REMOTE_COMPONENT_TYPE } from "../kubernetes/skip-await";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { PalisadeError } from "../palisade-error";
+import { waitForRegistration } from "./deployed-resources";
 
 /** Returns whether the program only reads a resource, as with `.get()`. */
 export function isOnlyRead({ id, urn }: pulumi.ResourceOptions): boolean {
@@ -24,7 +25,7 @@ export function isOnlyRead({ id, urn }: pulumi.ResourceOptions): boolean {
  */
 export async function stopIfStandbyAwaitsFailover(config: StackConfig, last: pulumi.Resource): Promise<void> {
   if (getStandbyStage(config) !== "waiting" || pulumi.runtime.isDryRun()) return;
-  await new Promise((resolve) => last.urn.apply(resolve));
+  await waitForRegistration(last);
   throw createPulumiRunError(formatAwaitingFailoverMessage(config.environment));
 }
 

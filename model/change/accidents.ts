@@ -7,8 +7,11 @@ import { formatCliCommand, formatPulumiCommand, quoteShellWord } from "../../pol
 import { getResourceNameFromUrn, getResourceTypeFromUrn, isLive, readProviderUrn, type StateResource } from "../state";
 
 /** The values of `PALISADE_ACCEPT_CHANGES` that each turn the stop after one kind of accident into a warning. */
-export const ACCIDENTS = ["pending-creations", "failed-calls", "deleted-keys", "old-state"] as const;
+export const ACCIDENTS = ["pending-creations", "failed-calls", "deleted-keys", "old-state", "old-pulumi"] as const;
 export type Accident = (typeof ACCIDENTS)[number];
+
+/** Follows a resource's label in the error that ends a wait. Pulumi has reported the cause in an error of its own. */
+export const UNDEPLOYED_RESOURCE_TEXT = "was not deployed, so this run can't go on";
 
 export const SECURITY_GROUP_TYPE = "aws:ec2/securityGroup:SecurityGroup";
 const FUNCTION_TYPE = "aws:lambda/function:Function";

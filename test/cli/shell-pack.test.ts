@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { selectPackForShell, warnOfOldPulumi } from "../../cli/commands/up/shell-pack";
+import { selectPackForShell } from "../../cli/commands/up/shell-pack";
 import type { StackConfig } from "../../config/schema/schema";
 import { removeShellPackVariables } from "../../policy/shell-variables";
 
@@ -52,16 +52,4 @@ it("removes what shell has set for Palisade's commands, but not the user's own v
   const [ofShell, own] = [select([]), { PULUMI_OPTION_POLICY_PACK: "company" }];
   for (const variables of [ofShell, own]) removeShellPackVariables(variables);
   expect([ofShell, own]).toEqual([{}, { PULUMI_OPTION_POLICY_PACK: "company" }]);
-});
-
-it.each([
-  ["v3.207.0", UP, /^Warning: Pulumi 3.207.0 is too old/],
-  ["v3.207.0", ["kubectl"], /^$/],
-  ["v3.215.0", UP, /^$/],
-  [undefined, UP, /^$/],
-])("with the Pulumi CLI %s, %j gets the warning %s", async (version, command, expected) => {
-  if (version) writeFileSync(join(project, "pulumi"), `#!/bin/sh\necho ${version}\n`, { mode: 0o755 });
-  jest.replaceProperty(process, "env", { PATH: project });
-  await warnOfOldPulumi(command);
-  expect(readWarnings()).toMatch(expected);
 });

@@ -57,7 +57,11 @@ async function engine(isPreview: boolean): Promise<void> {
         if (typeof answer === "string") throw Object.assign(new Error(), { details: answer });
         return { result: JSON.stringify(answer) };
       },
-      newResource: ({ name, inputs }) => ({ id: name, state: inputs }),
+      // With --continue-on-error, the engine gives a skipped resource no ID, and a failed one unknown outputs.
+      newResource: ({ name, inputs }) => ({
+        id: name === "skipped" ? undefined : name,
+        state: name === "failed" ? { arn: pulumi.unknown } : inputs,
+      }),
     },
     "palisade",
     "prod",
@@ -67,7 +71,7 @@ async function engine(isPreview: boolean): Promise<void> {
 
 class TestResource extends pulumi.CustomResource {
   constructor(name: string) {
-    super("test:index:Made", name);
+    super("test:index:Made", name, { arn: undefined });
   }
 }
 
@@ -469,6 +473,32 @@ describe("while a control plane node is down", () => {
     answers = [HEALTHY, alterLast({ unready: ["kube-scheduler"] })];
     const turn = (await begin()).turnAfter("c", new TestResource("c"), new TestResource("f"));
     expect(await failure(Promise.resolve(turn), 5)).toMatch(/c is not Ready.*webhook/);
+  });
+});
+
+describe.each(["failed", "skipped"])("a resource that is %s", (name) => {
+  const NEW = status(["absent", "absent", "absent"], { cluster: "none" });
+  const good = () => new TestResource("good");
+
+  it.each<[string, ClusterStatus, (watch: ClusterWatch, bad: TestResource) => unknown]>([
+    ["a new cluster, if it is an instance", NEW, (watch, bad) => watch.asPlanned([good(), bad], good())],
+    ["a new cluster, if it is the function", NEW, (watch, bad) => watch.asPlanned([good()], bad)],
+    ["a new cluster, if it leads to the API", NEW, (watch, bad) => watch.asPlanned([good()], good(), [bad])],
+    ["a replaced node", HEALTHY, (watch, bad) => watch.turnAfter("a", bad, good())],
+    ["the workers' turn", HEALTHY, (watch, bad) => watch.turnOfWorkers([bad], good())],
+  ])("ends the wait for %s", async (_, before, start) => {
+    answers = [before];
+    const waiting = Promise.resolve(start(await begin(), new TestResource(name)));
+    expect(await failure(waiting, 0.1)).toMatch(`Made::${name} was not deployed`);
+    expect(questions).toHaveLength(1);
+  });
+
+  it("ends no wait that doesn't need it, so that --target can leave out a lost node or a new load balancer", async () => {
+    answers = [status(["voting", "absent", "voting"])];
+    const [watch, lost, done] = [await begin(), new TestResource(name), jest.fn()];
+    const waits = [watch.turnAfter("b", lost, good()), watch.asPlanned([lost], good(), [new TestResource(name)])];
+    expect(await failure(Promise.all(waits).then(done), 0.2)).toBeUndefined();
+    expect(done).toHaveBeenCalled();
   });
 });
 

@@ -44,7 +44,6 @@ async function outcomeOf({ text, identity, keys, now }: ImportCase): Promise<Imp
         access: { serverName: "api.test.internal", localPort: 20_000 },
         authority: bundle.certs.k8s.crt,
         through: [],
-        ready: [],
       });
       return { exported: bundle.certs.os.crt };
     });

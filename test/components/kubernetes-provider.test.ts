@@ -14,7 +14,6 @@ async function inputsOf(authority: pulumi.Output<string>, more: Partial<Kubernet
       access: { serverName: "api.staging.palisade.internal", localPort: 20_565 },
       authority,
       through: [],
-      ready: [],
       ...more,
     });
   });

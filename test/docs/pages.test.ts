@@ -2,12 +2,12 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { OLDEST_PULUMI_MINOR_VERSION } from "../../cli/backend/pulumi";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { getObjectShape } from "../../config/read/schema-walk";
 import { stackConfigSchema } from "../../config/schema/schema";
 import { listDocumentedKeys } from "../../dev/config-docs";
 import { MARKDOWN_LINE_WIDTH } from "../../dev/wrap-prose";
+import { PULUMI_CLI_MINOR_VERSION } from "../../model/pulumi-version";
 import { DOCS, PAGES, readBlocks, readPage, readProse } from "./pages";
 
 /** By command: "secrets new" for a subcommand. */
@@ -192,6 +192,6 @@ it("asks for the versions that the program needs", () => {
   const node = /Node ([\d.]+) or newer/.exec(guide)?.[1]?.replace(".", ", ");
   const tested = /Pulumi CLI \(([\d.]+)\)/.exec(readPage("docs/design/testing.md"))?.[1];
   expect(readPage("cli/node-binary.mjs")).toContain(`const [MAJOR, MINOR] = [${node}];`);
-  expect(guide).toContain(`) 3.${OLDEST_PULUMI_MINOR_VERSION} or newer`);
+  expect(guide).toContain(`) 3.${PULUMI_CLI_MINOR_VERSION} or newer`);
   expect(readPage("dev/tools/pulumi/go.mod")).toContain(`pulumi/pkg/v3 v${tested}.0`);
 });

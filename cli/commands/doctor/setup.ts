@@ -6,6 +6,7 @@ import { IAM } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../../config/schema/schema";
 import { lacksOnlyConfinement, lacksOnlyOptionalReads } from "../../../model/change/permissions";
 import type { Plan } from "../../../model/plan";
+import { PULUMI_CLI_MINOR_VERSION } from "../../../model/pulumi-version";
 import { listNonBastionAccessMethods } from "../../../operations/access/routes";
 import { listMissingTunnelTools } from "../../../operations/access/session";
 import type { CallerIdentity } from "../../../operations/aws-identity";
@@ -31,7 +32,7 @@ function reportPulumi(version: string): DoctorResults {
 
 /** Checks the Pulumi CLI's version and, if the plan has a bastion, that the tools for Session Manager are installed. */
 export async function checkLocalTools(plan: Plan): Promise<DoctorResults> {
-  const pulumi = await collectDoctorResults([requirePulumiCli().then(reportPulumi)]);
+  const pulumi = await collectDoctorResults([requirePulumiCli(PULUMI_CLI_MINOR_VERSION).then(reportPulumi)]);
   if (plan.access.bastion === undefined) return pulumi;
   const missing = listMissingTunnelTools();
   if (missing.length === 0)

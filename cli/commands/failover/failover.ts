@@ -117,7 +117,7 @@ export async function runFailoverCommand(environment: string, options: FailoverO
         deployStage(environment, next, {
           ...packOptions,
           variables: {
-            ...acceptAccidents("pending-creations"),
+            ...acceptAccidents("pending-creations", "old-pulumi"),
             ...(adopts && ADOPTION_VARIABLES),
             ...(options.ignoreUnready && { [SKIP_ROLE_CHECK_VARIABLE]: "true" }),
           },

@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { StackFile } from "../../../config/read/stack-file";
 import type { SecretsBundle } from "../../../pki/bundle";
-import { parseSecretsBundle } from "../../../pki/bundle-yaml";
 import { type EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { reportsHeldChanges } from "../../rigs/engine/operations";
 import { findPulumi } from "../../rigs/engine/pulumi-command";
 import type { ProviderChoice } from "../../rigs/providers/plugins";
 import type { TestEnvironmentName } from "../../support/stack/recorded-environment";
 import { readTestStackFile } from "../../support/stack/test-environments";
+import { readBundleInCloud } from "./secret-search";
 
 export interface OnEngine {
   readonly stack: EngineStack;
@@ -44,10 +44,7 @@ export function removeStacks(): void {
 
 /** Returns the secrets bundle that the mock of Secrets Manager holds. */
 export function readStoredBundle(stack: EngineStack): SecretsBundle {
-  const texts = stack.cloud().resources.map(({ inputs }) => String(inputs["secretString"]));
-  const read = parseSecretsBundle(texts.find((text) => text.includes("k8saggregator")) ?? "", new Date());
-  if (!("bundle" in read)) throw new Error("the mock of Secrets Manager has no valid secrets bundle");
-  return read.bundle;
+  return readBundleInCloud(stack.cloud());
 }
 
 /** Fails with what the engine said. */

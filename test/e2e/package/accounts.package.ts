@@ -305,7 +305,7 @@ describe("doctor", () => {
     expectEnd(
       await palisade("doctor bad", { PATH: "/nowhere" }),
       1,
-      "fail tools pulumi 3.215 or newer",
+      "fail tools pulumi 3.280 or newer",
       "install the AWS CLI 2",
       "warn new account Lambda allows 10 concurrent executions",
       "set backups.memoryMiB to 512",

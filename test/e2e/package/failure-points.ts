@@ -51,7 +51,6 @@ export const POINTS = {
     fault: failHalfway("LoadBalancer::api-load-balancer-internal", FAILED_LOAD_BALANCER_ERROR),
     says: ["AWS could not start a new Load Balancer", REMOVAL_LINK],
     nodes: CONTROL_PLANE,
-    hasKubernetesResources: true,
     repair: ["aws elbv2", "pulumi destroy", "up"],
   },
   IAM: {
@@ -77,6 +76,12 @@ export const POINTS = {
     fault: reject("Instance::control-plane-c", "creating EC2 Instance: api error VcpuLimitExceeded"),
     says: ["quota of vCPUs", REMOVAL_LINK],
     nodes: CONTROL_PLANE.slice(0, 2),
+    repair: ["up"],
+  },
+  "the bastion": {
+    fault: reject("Instance::bastion", "creating EC2 Instance: api error VcpuLimitExceeded"),
+    says: ["Instance::bastion was not deployed", "quota of vCPUs", REMOVAL_LINK],
+    nodes: CONTROL_PLANE,
     repair: ["up"],
   },
   "an optional part": {

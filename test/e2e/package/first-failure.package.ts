@@ -12,6 +12,7 @@ describeFirstFailures(site, [
   "IAM",
   "the backups' function",
   "an instance",
+  "the bastion",
   "an optional part",
   "a Helm release",
   "Ctrl-C",

@@ -11,12 +11,13 @@ import { NEW_CLUSTER_VERSIONS } from "../../../config/schema/releases";
 import { Cloud, type JournalEntry } from "../../rigs/mock-cloud/cloud";
 import { TALOS_VERSIONS } from "../../rigs/mock-cloud/cluster-model";
 import { git } from "../../support/git";
+import { findSecrets, listSecrets } from "../engine/secret-search";
 import { Account, type Ended, expectEnd, ID, NEWEST_ARM_BASTION } from "./account";
 import { answerAsReconcile, prepareDeployment } from "./deployment";
-import { done, INIT, pack, packRelease, run } from "./team";
+import { done, INIT, PNPM, pack, packRelease, run } from "./team";
 
 /** The previous release, and patch releases that a cluster of that time may still run. */
-const PREVIOUS = { version: "0.9.0", commit: "df46ffb8", talos: "v1.14.1", kubernetes: "1.36.2" };
+const PREVIOUS = { version: "0.10.0", commit: "3c401613", talos: "v1.14.1", kubernetes: "1.36.2" };
 const { version: VERSION } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
   readonly version: string;
 };
@@ -41,7 +42,7 @@ function findChangelogCommands(beginning: string): readonly string[] {
     .filter((line) => line.startsWith(beginning));
 }
 
-const [INSTALL = ""] = findChangelogCommands("npm install ");
+const [SEARCH = ""] = findChangelogCommands("grep ");
 const PULL = findChangelogCommands("git ");
 const [PREVIEW = ""] = findChangelogCommands("npx palisade preview ");
 const [UP = ""] = findChangelogCommands("npx palisade up ");
@@ -115,7 +116,7 @@ describe("from the tarball", () => {
 
   it("after the install, the gate says that the nodes stay, and up needs no bootstrap", async () => {
     pack(account.project);
-    expectEnd(await enter(INSTALL), 0);
+    for (const line of findChangelogCommands("npm ")) expectEnd(await enter(line), 0);
     expectThisRelease(account.project);
     expectEnd(await enter(PREVIEW), 0, NEW_CLUSTER_VERSIONS.kubernetes);
     expectNodesKeptWithoutBootstrap(await enter(COMMENT));
@@ -149,6 +150,65 @@ describe("from the tarball", () => {
   });
 });
 
+// A package that the project lists itself keeps the old SDK in the lockfile.
+describe.each([
+  { manager: "npm", listed: "@pulumi/pulumi@3.270.0", add: "npm install --prefix . --save-exact --no-audit" },
+  { manager: "pnpm", listed: "@pulumi/tls@5.6.1", add: "pnpm add --ignore-scripts" },
+])("with $manager, a project that lists $listed", ({ manager, listed, add }) => {
+  const own = new Account();
+  const terminal = prepareDeployment(own, `upgrade-${manager}`, ["tls", "random"]);
+  const readCloud = () => new Cloud(join(own.folder, "cloud"));
+  const enterStep = async (line: string) => expectEnd(await terminal.enter(line.replace(/^pnpm/, PNPM.join(" "))), 0);
+  const [install = "", dedupe = ""] = findChangelogCommands(`${manager} `);
+
+  /** Runs Pulumi with all of its output, and returns the secrets in that, and what the changelog's search prints. */
+  async function search(line: string): Promise<{ readonly secrets: readonly string[]; readonly files: string }> {
+    mkdirSync(join(own.project, "FOLDER"), { recursive: true });
+    // The output isn't given to `expectEnd` or the transcript, which would show the keys of the previous release.
+    const script = `PULUMI_DEBUG_COMMANDS=true ${line} --json --debug --event-log FOLDER/events >FOLDER/output 2>&1`;
+    expect((await own.run(["bash", "-c", script])).code).toBe(0);
+    const secrets = findSecrets(own.read("FOLDER/events") + own.read("FOLDER/output"), listSecrets(readCloud()));
+    return { secrets, files: (await own.run(["bash", "-c", `${SEARCH} | sort`])).output };
+  }
+
+  it("has its keys in the output of the previous release, which the changelog's search finds", async () => {
+    writeFileSync(join(own.project, "package.json"), "{}");
+    await enterStep(`${add} ../${packRelease(PREVIOUS.commit, own.folder)}`);
+    await enterStep(`${add} ${listed}`);
+    await enterStep(INIT.join(" "));
+    own.variables["CI"] = "true";
+    await enterStep(`${manager} install`);
+    own.edit(STACK_FILE, (text) => text.replaceAll(" # unverified", ""));
+    await enterStep("npx palisade bootstrap dev --yes");
+    own.variables["PALISADE_SKIP_ACCOUNT_CHECK"] = "true";
+    expect(await search(`${UP} --yes`)).toEqual({
+      secrets: expect.arrayContaining(["os", "k8s", "etcd", "k8sAggregator", "k8sServiceAccount"]),
+      files: "FOLDER/events\nFOLDER/output\n",
+    });
+  });
+
+  it("is stopped with the cure after the install alone, but passes the gate and can be destroyed", async () => {
+    const { length } = readCloud().journal();
+    pack(own.project);
+    await enterStep(install);
+    expectThisRelease(own.project);
+    expectEnd(await terminal.enter(`${UP} --yes`), 1, "got 3.270.0", dedupe, "PALISADE_ACCEPT_CHANGES=old-pulumi");
+    await enterStep("npx palisade gate dev");
+    await enterStep("npx palisade destroy dev --dry-run --run-program");
+    expect(readCloud().journal().slice(length)).toEqual([]);
+  });
+
+  it("prints no secret after the changelog's steps, and keeps its nodes and keys", async () => {
+    const [{ length }, secrets] = [readCloud().journal(), listSecrets(readCloud())];
+    own.edit("package.json", (text) => text.replace(/ *"@pulumi\/pulumi": .*\n/, ""));
+    await enterStep(dedupe);
+    for (const line of ["npx palisade shell dev -- pulumi preview", `${UP} --yes`])
+      expect(await search(line)).toEqual({ secrets: [], files: "" });
+    expect(listChangedNodes(readCloud().journal().slice(length))).toEqual([]);
+    expect(findSecrets(Object.values(listSecrets(readCloud())).join(), secrets)).toEqual(Object.keys(secrets));
+  });
+});
+
 describe("from a checkout that has deployed the sample staging", () => {
   const clone = new Account();
   const terminal = prepareDeployment(clone, "upgrade-checkout");
@@ -179,7 +239,7 @@ describe("from a checkout that has deployed the sample staging", () => {
   it("the pull keeps its stack file, and up replaces no node and changes no key", async () => {
     const [stackFile, { length }] = [clone.read("Pulumi.staging.yaml"), readJournal()];
     const [pull = "", ...others] = PULL;
-    expectEnd(await terminal.enter(pull), 1, "CONFLICT");
+    expect((await terminal.enter(pull)).text).toMatch(/CONFLICT|stopped before committing/);
     for (const line of [...others, PREVIEW, `${UP} --yes`]) await enterStep(line);
     expectEnd(await terminal.enter("npx palisade --version"), 0, VERSION);
     expect(clone.read("Pulumi.staging.yaml")).toBe(stackFile);

@@ -4,10 +4,10 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } 
 import { join } from "node:path";
 import { PulumiCommand } from "@pulumi/pulumi/automation";
 import { SemVer } from "semver";
-import { OLDEST_PULUMI_MINOR_VERSION } from "../../../cli/backend/pulumi";
 import { ExpectedError } from "../../../cli/lib/exit";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { showProgressLine } from "../../../cli/lib/terminal";
+import { PULUMI_CLI_MINOR_VERSION } from "../../../model/pulumi-version";
 
 export interface FoundPulumi {
   readonly command: PulumiCommand;
@@ -108,7 +108,7 @@ function described(command: PulumiCommand, from: FoundPulumi["from"]): FoundPulu
 }
 
 function oldestVersion(): SemVer {
-  return new SemVer(`3.${OLDEST_PULUMI_MINOR_VERSION}.0`);
+  return new SemVer(`3.${PULUMI_CLI_MINOR_VERSION}.0`);
 }
 
 /** The version that dev/tools/pulumi/go.mod pins. */

@@ -3,8 +3,8 @@ import childProcess from "node:child_process";
 import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PulumiCommand } from "@pulumi/pulumi/automation";
-import { OLDEST_PULUMI_MINOR_VERSION } from "../../../../cli/backend/pulumi";
 import { PALISADE_ROOT } from "../../../../cli/lib/root";
+import { PULUMI_CLI_MINOR_VERSION } from "../../../../model/pulumi-version";
 import { findPulumi, pinnedVersion } from "../../engine/pulumi-command";
 import { ownFolder } from "../mock-cloud/cloud-folder";
 
@@ -43,7 +43,7 @@ function pulumiOnPath(says: string): void {
 
 it("takes its version from the pinned module, and Palisade accepts that version", () => {
   expect(pinnedVersion().version).toMatch(/^3\.\d+\.\d+$/);
-  expect(pinnedVersion().minor).toBeGreaterThanOrEqual(OLDEST_PULUMI_MINOR_VERSION);
+  expect(pinnedVersion().minor).toBeGreaterThanOrEqual(PULUMI_CLI_MINOR_VERSION);
 });
 
 it("uses the CLI on PATH, and reports its version", async () => {
