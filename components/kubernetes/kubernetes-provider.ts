@@ -5,9 +5,9 @@ import { buildCredentialCommand, renderExecKubeconfig, renderPlaceholderKubeconf
 import { omitUndefined } from "../../model/optional-properties";
 import type { Bastion } from "../access/bastion";
 import { Component } from "../component";
+import { waitUntilDeployed } from "../deployed-resources";
 import type { BaseInfrastructure } from "../foundation";
 import type { Machines } from "../nodes/machines";
-import { waitUntilDeployed } from "../run/deployed-resources";
 import { withFallbackIfUnknown } from "../when-resolved";
 
 export interface KubernetesProviderArgs {

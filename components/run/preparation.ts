@@ -57,11 +57,11 @@ export async function prepareDeployment(
 ): Promise<DeployedEnvironment | undefined> {
   // The entry points have checked the SDKs too, but the program may have imported further providers since.
   rejectOldPulumiSdks();
-  await rejectOldPulumiCli();
   // The Pulumi engine sets this variable for a program that it runs. Offline previews and tests with mocks have no
   // engine, so they skip the downloads and checks below.
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
   if (hasEngine) throwIfDeploymentRejected(listSettingsFromEsc(pulumiConfigSource()));
+  await rejectOldPulumiCli();
   const missingCharts = hasEngine ? listDownloads(plan).filter((chart) => !isChartIntact(chart)) : [];
   const deployed = hasEngine ? await readDeployedState() : undefined;
   if (deployed?.isEmpty === false && isSample(toIssuerSetting(plan.machines.cluster.issuer), plan.backups?.recipients))
