@@ -1,4 +1,9 @@
-/** Calls the real AWS provider directly, as the engine does. Every request of the provider goes to the emulator. */
+/**
+ * Calls the real AWS provider directly, as the engine does. Every request of the provider goes to the emulator.
+ *
+ * The provider always runs behind dev/tools/bridge. Where its code asks for a replacement, and not its schema, Pulumi's
+ * plugin names `__meta` in place of the input, so its plans don't tell what an input does.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -8,8 +13,9 @@ import { createInterface } from "node:readline";
 import type { ResourceProviderClient } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as proto from "@pulumi/pulumi/proto/provider_pb";
 import type { PropertyMap } from "../../../model/state";
+import type { Interceptor } from "../../rigs/drills/moto";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
-import { preparePlugin, writeRealPlugins } from "../../rigs/providers/plugins";
+import { writeRealPlugins } from "../../rigs/providers/plugins";
 import { asked, connected, mapOf, struct } from "./provider-connection";
 
 /** By top-level input. */
@@ -40,12 +46,11 @@ export class AwsPlugin {
     this.stop = stop;
   }
 
-  static async start(): Promise<AwsPlugin> {
-    preparePlugin("aws");
+  static async start(intercept?: Interceptor): Promise<AwsPlugin> {
     const actions: string[] = [];
-    const moto = await startAwsEmulator(ACCOUNT, ({ action }) => actions.push(action));
+    const moto = await startAwsEmulator(ACCOUNT, ({ action }) => actions.push(action), intercept);
     const folder = mkdtempSync(join(tmpdir(), "palisade-plugin-"));
-    writeRealPlugins(folder, { real: ["aws"], awsEndpoint: moto.address });
+    writeRealPlugins(folder, { real: ["aws"], awsEndpoint: moto.address, ignoreInstalled: true });
     const child = spawn(join(folder, "pulumi-resource-aws"), {
       env: { PATH: process.env["PATH"], HOME: folder, AWS_EC2_METADATA_DISABLED: "true" },
       stdio: ["ignore", "pipe", "inherit"],
@@ -96,6 +101,14 @@ export class AwsPlugin {
     const request = new proto.CreateRequest().setUrn(createUrn(type)).setProperties(struct(inputs));
     const created: proto.CreateResponse = await asked((one, back) => this.client.create(one, back), request);
     return { type, id: created.getId(), inputs, outputs: mapOf(created.getProperties()) };
+  }
+
+  /** Refreshes the resource. The ID is empty if the provider finds none. */
+  async read({ type, id, inputs, outputs }: Created): Promise<Created> {
+    const request = new proto.ReadRequest().setUrn(createUrn(type)).setId(id);
+    request.setInputs(struct(inputs)).setProperties(struct(outputs));
+    const read: proto.ReadResponse = await asked((one, back) => this.client.read(one, back), request);
+    return { type, id: read.getId(), inputs: mapOf(read.getInputs()), outputs: mapOf(read.getProperties()) };
   }
 
   /** Returns the IAM actions of the provider's requests. */

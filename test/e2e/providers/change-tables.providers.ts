@@ -1,5 +1,6 @@
 /** Compares the tables of replacing inputs, the gate's and the mock's, with the plans of the real AWS provider. UPDATE_GOLDEN=1 writes the mock's. */
-import { writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { findInputsThatForceReplacement, toModuleAndTypeName } from "../../../cli/review/resource-types";
@@ -8,7 +9,7 @@ import type { InputValuesByPath } from "../../../cli/review/values";
 import type { PropertyMap, PropertyValue } from "../../../model/state";
 import { CHANGES_FILE, MEASURE_CHANGES } from "../../rigs/mock-cloud/aws-change-tables";
 import { REPLACED_BY, replacingInputs, SOMETIMES, UPDATED_BY } from "../../rigs/mock-cloud/aws-changes";
-import { expandType, listStoreTypes } from "../../rigs/providers/bridge-names";
+import { expandType, listStoreTypes, readPackageVersion } from "../../rigs/providers/bridge-names";
 import { recordAwsResources } from "../../support/stack/aws-resources";
 import { AwsPlugin } from "./aws-plugin";
 import { covers, type Effect, measureEffects } from "./input-effects";
@@ -28,6 +29,26 @@ beforeAll(async () => {
 });
 
 afterAll(() => plugin?.stop());
+
+test("the plans don't come from an installed plugin of Pulumi", async () => {
+  const home = mkdtempSync(join(tmpdir(), "palisade-home-"));
+  const folder = join(home, "plugins", `resource-aws-v${readPackageVersion("aws")}`);
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "pulumi-resource-aws"), "#!/bin/sh\nexit 1\n", { mode: 0o700 });
+  const variables = jest.replaceProperty(process, "env", { ...process.env, PULUMI_HOME: home });
+  let started: AwsPlugin | undefined;
+  try {
+    // The rig reads PULUMI_HOME when it is loaded.
+    await jest.isolateModulesAsync(async () => {
+      started = await (require("./aws-plugin") as typeof import("./aws-plugin")).AwsPlugin.start();
+    });
+    expect((await started?.plan(INSTANCE, { ami: "ami-a" }, { ami: "ami-b" }))?.replacing).toContain("ami");
+  } finally {
+    started?.stop();
+    variables.restore();
+    rmSync(home, { recursive: true, force: true });
+  }
+});
 
 /** Lists the entries that name no input, and the inputs that do something else than `expected` says. */
 async function listDifferences(

@@ -16,6 +16,8 @@ export interface ProviderChoice {
   readonly real?: readonly ProviderName[];
   /** URL of the emulator that gets every request of the real AWS provider. */
   readonly awsEndpoint?: string;
+  /** Runs the programs of dev/tools/ also where Pulumi's plugins are installed. */
+  readonly ignoreInstalled?: boolean;
 }
 
 /** conda-forge's packages of the providers that Pulumi's plugins wrap. */
@@ -35,13 +37,13 @@ interface Plugin {
   readonly names?: object;
 }
 
-const prepared = new Map<ProviderName, Plugin>();
+const substitutes = new Map<ProviderName, Plugin>();
 
 /** Overwrites the chosen mocks in a folder of `writeMockPlugins`. */
-export function writeRealPlugins(folder: string, { real = [], awsEndpoint }: ProviderChoice): void {
+export function writeRealPlugins(folder: string, { real = [], awsEndpoint, ignoreInstalled }: ProviderChoice): void {
   for (const name of real) {
     const variables = name === "aws" ? confineTo(awsEndpoint) : [];
-    const { command, names } = preparePlugin(name);
+    const { command, names } = ignoreInstalled ? prepareSubstitute(name) : preparePlugin(name);
     const words = ["env", ...variables, ...command];
     if (names !== undefined) {
       const file = join(folder, `${name}.json`);
@@ -65,19 +67,23 @@ export function confineTo(endpoint: string | undefined): readonly string[] {
 
 /** Builds and installs what is missing. */
 export function preparePlugin(name: ProviderName): Plugin {
-  const plugin = prepared.get(name) ?? findPlugin(name);
-  prepared.set(name, plugin);
-  return plugin;
-}
-
-function findPlugin(name: ProviderName): Plugin {
-  const program = `pulumi-resource-${name}`;
-  const own = join(PLUGINS, `resource-${name}-v${readPackageVersion(name)}`, program);
+  const own = join(PLUGINS, `resource-${name}-v${readPackageVersion(name)}`, `pulumi-resource-${name}`);
   if (existsSync(own)) return { command: [own] };
   if (NEEDS_RELEASED_PULUMI)
     throw new ExpectedError(`${own}: is missing`, {
       next: `run pulumi plugin install resource ${name} ${readPackageVersion(name)}`,
     });
+  return prepareSubstitute(name);
+}
+
+function prepareSubstitute(name: ProviderName): Plugin {
+  const plugin = substitutes.get(name) ?? buildSubstitute(name);
+  substitutes.set(name, plugin);
+  return plugin;
+}
+
+function buildSubstitute(name: ProviderName): Plugin {
+  const program = `pulumi-resource-${name}`;
   const build = join(PALISADE_ROOT, "dev", "tools", "build.mjs");
   if (name === "kubernetes") {
     install(name, process.execPath, [build, program]);
