@@ -48,8 +48,8 @@ export class Bastion extends Component {
     const createInstance = (suffix: string, zoneKey: string, otherZoneKey = zoneKey): ec2.Instance => {
       // The stack file's `account.unavailableZone` names a zone with an outage, in which EC2 may be unable to change or
       // create an instance. That would also block the Kubernetes provider, which depends on the bastion. So an existing
-      // bastion in that zone keeps its AMI, instance type and subnet, and a terminated one is recreated in the other
-      // bastion's zone, if there is one.
+      // bastion in that zone keeps its AMI, instance type, subnet and security groups, and a terminated one is
+      // recreated in the other bastion's zone, if there is one.
       const isUnavailable = zoneKey === bastion.unavailableZoneKey;
       const tags = tagged(args.tags, bastion.name + suffix, { "palisade:role": "bastion" });
       return new ec2.Instance(
@@ -74,8 +74,11 @@ export class Bastion extends Component {
         },
         this.child({
           dependsOn: [...args.after],
+          // The provider would change the groups on the instance's network interface. The deploy role may not do that,
+          // because the provider gives that interface no tags.
+          replaceOnChanges: ["vpcSecurityGroupIds"],
           ...(bastion.deleteBeforeReplace && { deleteBeforeReplace: true }),
-          ...(isUnavailable ? { ignoreChanges: ["ami", "instanceType", "subnetId"] } : {}),
+          ...(isUnavailable ? { ignoreChanges: ["ami", "instanceType", "subnetId", "vpcSecurityGroupIds"] } : {}),
         }),
       );
     };

@@ -68,6 +68,20 @@ describe("Bastion", () => {
     expect(declared).toEqual(expected);
   });
 
+  it("is replaced to restore its security groups, except in an unavailable zone", async () => {
+    const options: unknown[] = [];
+    const record: ResourceTransformation = ({ type, opts }) => {
+      if (type === INSTANCE) options.push([opts.replaceOnChanges, opts.ignoreChanges]);
+      return undefined;
+    };
+    const account = { ...config.account, unavailableZone: "eu-central-1b" };
+    await build({ ...config, account }, false, { transformations: [record] });
+    expect(options).toEqual([
+      [["vpcSecurityGroupIds"], undefined],
+      [["vpcSecurityGroupIds"], expect.arrayContaining(["vpcSecurityGroupIds"])],
+    ]);
+  });
+
   it("has no standby in an environment with one zone", async () => {
     expect((await build(createStackConfig({ letters: ["a"] }))).all(INSTANCE)).toHaveLength(1);
   });

@@ -137,7 +137,6 @@ aws:ec2/instance:Instance:
   securityGroups: []
   spotInstanceRequestId: ""
   userDataReplaceOnChange: false
-  vpcSecurityGroupIds: []
 aws:ec2/internetGateway:InternetGateway: {}
 aws:ec2/launchTemplate:LaunchTemplate:
   blockDeviceMappings.ebs.snapshotId: ""

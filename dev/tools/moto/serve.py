@@ -13,6 +13,7 @@ from moto.awslambda.models import LambdaFunction
 from moto.cloudtrail.responses import CloudTrailResponse
 from moto.core.responses import ActionResult
 from moto.ec2.models.elastic_block_store import Volume
+from moto.ec2.models.instances import Instance
 from moto.ec2.models.security_groups import SecurityGroupRule
 from moto.ec2.responses.instances import InstanceResponse
 from moto.elbv2 import models as elbv2
@@ -143,6 +144,14 @@ def keep_peer_description(self, _, *args, **keywords):
 
 
 SecurityGroupRule.description = property(lambda self: self.ip_range.get("Description", self.peer_description))
+
+
+@after(Instance, "__init__")
+def take_interface_groups(self, *args, **keywords):
+    """moto reports no security groups for an instance that was launched with those of a network interface."""
+    if not self.security_groups and 0 in self.nics:
+        self.security_groups = list(self.nics[0].group_set)
+
 
 # moto's backends are not thread-safe: parallel deletions fail with "dictionary changed size during iteration".
 dispatch = DomainDispatcherApplication.__call__
