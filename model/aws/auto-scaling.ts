@@ -75,7 +75,7 @@ const TYPES: AwsResourceTypes = {
       delete: ["DeleteLifecycleHook"],
     },
     id: createIdBuilderFromInputs("/", "autoscalingGroupName", "name"),
-    mockId: ({ name }) => name("name", "hook"),
+    storedId: ({ name }) => name("name", "hook"),
     lookup: {
       identity: ["autoscalingGroupName", "name"],
       command: "autoscaling describe-lifecycle-hooks --auto-scaling-group-name {autoscalingGroupName}",

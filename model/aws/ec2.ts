@@ -242,13 +242,11 @@ const NETWORK_TYPES: AwsResourceTypes = {
   },
   "aws:ec2/defaultRouteTable:DefaultRouteTable": {
     calls: { create: ["CreateTags"], read: ["DescribeRouteTables"], update: ["DeleteRoute", ...TAG_ACTIONS] },
-    // `pulumi import` needs the ID of the VPC, not the ID of the route table.
-    form: describeIdFormat("vpc"),
-    mockId: ({ input }) => input("defaultRouteTableId"),
+    id: ({ input }) => input("defaultRouteTableId"),
     lookup: {
       identity: ["defaultRouteTableId"],
       command: "ec2 describe-route-tables --route-table-ids {defaultRouteTableId}",
-      query: buildJmesPathFieldQuery("RouteTables", "VpcId"),
+      query: buildJmesPathFieldQuery("RouteTables", "RouteTableId"),
       note: DEFAULT_RESOURCE_NOTE,
     },
   },
@@ -260,7 +258,7 @@ const NETWORK_TYPES: AwsResourceTypes = {
       delete: ["DeleteRoute"],
     },
     id: createIdBuilderFromInputs("_", "routeTableId", "destinationCidrBlock"),
-    mockId: ({ input }) => `r-${input("routeTableId")}${crc32(input("destinationCidrBlock"))}`,
+    storedId: ({ input }) => `r-${input("routeTableId")}${crc32(input("destinationCidrBlock"))}`,
     lookup: {
       identity: ["routeTableId", "destinationCidrBlock"],
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
@@ -279,15 +277,14 @@ const NETWORK_TYPES: AwsResourceTypes = {
       update: ["ReplaceRouteTableAssociation"],
       delete: ["DisassociateRouteTable"],
     },
-    id: createIdBuilderFromInputs("/", "subnetId", "routeTableId"),
-    mockId: mockIdWith("rtbassoc"),
+    ...describeAssignedId("rtbassoc"),
     lookup: {
       identity: ["subnetId"],
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
-      query: ({ input }, id) =>
-        buildQueryPrintingIdIfListMatches(
+      query: ({ input }) =>
+        buildJmesPathFieldQuery(
           "RouteTables[].Associations[] | ",
-          id,
+          "RouteTableAssociationId",
           buildStringEqualsFilter("SubnetId", input("subnetId")),
         ),
     },
@@ -322,7 +319,7 @@ const NETWORK_TYPES: AwsResourceTypes = {
   "aws:ec2/networkAclRule:NetworkAclRule": {
     calls: { create: ["CreateNetworkAclEntry"], read: ["DescribeNetworkAcls"], delete: ["DeleteNetworkAclEntry"] },
     id: createIdBuilderFromInputs(":", "networkAclId", "ruleNumber", "protocol", "egress"),
-    mockId: ({ input }) =>
+    storedId: ({ input }) =>
       `nacl-${crc32(["networkAclId", "ruleNumber", "egress", "protocol"].map((name) => `${input(name)}-`).join(""))}`,
     lookup: {
       identity: ["networkAclId", "egress", "ruleNumber"],
@@ -346,10 +343,13 @@ const NETWORK_TYPES: AwsResourceTypes = {
       delete: ["DeleteSecurityGroup", ...LEFTOVER_INTERFACE_ACTIONS],
     },
     ...describeAssignedId("sg", "security-group"),
-    lookup: buildLookupByFilters("describe-security-groups", "SecurityGroups", "GroupId", {
-      ...VPC_FILTER,
-      "group-name": "{name}",
-    }),
+    lookup: {
+      ...buildLookupByFilters("describe-security-groups", "SecurityGroups", "GroupId", {
+        ...VPC_FILTER,
+        "group-name": "{name}",
+      }),
+      note: "if it exists, it may still allow all egress, so the next up stops and prints the command that deletes it",
+    },
   },
   "aws:ec2/defaultSecurityGroup:DefaultSecurityGroup": {
     calls: {
@@ -485,18 +485,14 @@ const ACCESS_TYPES: AwsResourceTypes = {
       read: ["DescribeClientVpnTargetNetworks"],
       delete: ["DisassociateClientVpnTargetNetwork"],
     },
-    form: {
-      form: new RegExp(`^cvpn-endpoint-${ID_DIGITS_PATTERN},cvpn-assoc-${ID_DIGITS_PATTERN}$`),
-      example: "cvpn-endpoint-0123456789abcdef0,cvpn-assoc-0123456789abcdef0",
-    },
-    mockId: mockIdWith("cvpn-assoc"),
+    ...describeAssignedId("cvpn-assoc"),
     lookup: {
       identity: ["clientVpnEndpointId", "subnetId"],
       command: "ec2 describe-client-vpn-target-networks --client-vpn-endpoint-id {clientVpnEndpointId}",
       query: ({ input }) =>
         buildJmesPathFieldQuery(
           "ClientVpnTargetNetworks",
-          "join(',', [ClientVpnEndpointId, AssociationId])",
+          "AssociationId",
           buildStringEqualsFilter("TargetNetworkId", input("subnetId")),
           buildJmesPathNotInFilter("Status.Code", "association-failed", "disassociating", "disassociated"),
         ),

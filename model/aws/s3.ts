@@ -157,6 +157,8 @@ const BUCKET_TYPES: AwsResourceTypes = {
   ),
   "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration": {
     ...describeSetting("LifecycleConfiguration", "get-bucket-lifecycle-configuration", "Rules"),
+    // Without the version of its schema, the provider upgrades the state from version 0, and so loses the region.
+    storedOutputs: { __meta: '{"schema_version":"1"}' },
   },
   "aws:s3/bucketReplicationConfig:BucketReplicationConfig": {
     ...describeSetting("ReplicationConfiguration", "get-bucket-replication", "ReplicationConfiguration"),

@@ -24,16 +24,20 @@ export type AwsResourceTypes = Readonly<Record<string, AwsResourceType>>;
 export interface AwsResourceType {
   readonly calls: IamActionsByOperation;
   /**
-   * Returns the ID for `pulumi import`, if the ID follows from the inputs. The source is the "Import" sections of
-   * @pulumi/aws 7.48.
+   * Returns the ID by which `recover` knows the resource, if it follows from the inputs. The forms are those of the
+   * "Import" sections of @pulumi/aws 7.48.
    */
   readonly id?: (resource: ResourceInputReader) => string;
-  /** The format of the ID for `pulumi import`, if AWS assigns the ID. */
-  readonly form?: ImportIdFormat;
   /**
-   * Returns the resource's ID in the offline preview, where that differs from `id`. For example, the provider stores
-   * the route `rtb-1_0.0.0.0/0` as `r-rtb-11080289494`.
+   * Returns the ID in the state, where the provider derives another one than `id` from the inputs. For example, it
+   * stores the route `rtb-1_0.0.0.0/0` as `r-rtb-11080289494`.
    */
+  readonly storedId?: (resource: ResourceInputReader) => string;
+  /** What the provider records at a creation besides the inputs, and a refresh needs but doesn't restore. */
+  readonly storedOutputs?: Readonly<Record<string, string>>;
+  /** The format of the ID in the state, if AWS assigns the ID. */
+  readonly form?: ImportIdFormat;
+  /** Returns the resource's ID in the offline preview, if the real one doesn't follow from the inputs. */
   readonly mockId?: (resource: MockAwsResource) => string;
   /** Returns the outputs that the program reads, for the offline preview. The other outputs stay unknown. */
   readonly outputs?: (resource: MockAwsResource, id: string) => MockResourceOutputs;
@@ -110,7 +114,7 @@ export interface OrphanedResourceLookup {
   readonly command: string | ((resource: ResourceInputReader) => readonly string[]);
   /**
    * The JMESPath query that prints one ID on each line, or nothing if the resource doesn't exist. If it is a function,
-   * its second argument is the import ID that `AwsResourceType.id` returns, if the type defines `id`.
+   * its second argument is the ID that `AwsResourceType.id` returns, if the type defines `id`.
    */
   readonly query: string | ((resource: ResourceInputReader, id: string) => string);
   /** Extracts the ID from a printed line, for types whose ID the AWS CLI can't print by itself. */

@@ -15,7 +15,7 @@ import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../../offline/dep
 
 /** Describes how to find a resource of one type in AWS, given the resource's inputs in the state. */
 export interface ResourceLookupCommand extends Pick<TypeLookup, "identity" | "idOf" | "note"> {
-  /** Computes the ID for `pulumi import`. It is set only for types whose ID follows from the inputs. */
+  /** Computes the ID that the command prints. It is set only for types whose ID follows from the inputs. */
   readonly id?: (inputs: PropertyMap, location: Partial<AccountAndRegion>) => string;
   /**
    * Builds the arguments for the AWS CLI, without the leading "aws". The command prints one ID on each line, or a text
@@ -51,7 +51,8 @@ function bindLookup({ command, query, ...rest }: TypeLookup, id: AwsResourceType
   };
 }
 
-function readResource(inputs: PropertyMap, location: Partial<AccountAndRegion>): ResourceInputReader {
+/** Returns the reader from which the functions in model/aws get a resource's inputs and location. */
+export function readResource(inputs: PropertyMap, location: Partial<AccountAndRegion>): ResourceInputReader {
   const region = readResourceRegion(inputs, location);
   if (region === undefined) throw new MissingResourceInputError("the state doesn't record its AWS region");
   return {

@@ -12,6 +12,7 @@ import { omitUndefined } from "../../../model/optional-properties";
 import { type ExportedState, isLive, readProviderUrn, type StateResource } from "../../../model/state";
 import { ExpectedError } from "../../lib/exit";
 import { formatShellCommand } from "../../lib/terminal";
+import { recordAsCreated } from "./adoption";
 import type { PendingOperation } from "./pending";
 import { RESOURCE_ID_PLACEHOLDER } from "./steps";
 import { rejectResourceIdAlreadyInState } from "./taken-ids";
@@ -80,11 +81,12 @@ export function repairPendingOperationsInState(
     if (isLive(resource)) return [resource];
     // The resource was already deleted for its replacement, which takes its place before its dependents.
     added.delete(resource.urn);
-    return [copy];
+    return [recordAsCreated(state, copy)];
   });
-  const appended = sortByDependencies([...added.values()]).map((resource) =>
-    isDeleted(resource) ? { ...resource, protect: false, retainOnDelete: false, delete: true } : resource,
-  );
+  const appended = sortByDependencies([...added.values()]).map((resource) => ({
+    ...recordAsCreated(state, resource),
+    ...(isDeleted(resource) && { protect: false, retainOnDelete: false, delete: true }),
+  }));
   const urns = pending.map(({ urn }) => urn);
   return {
     state: { ...state, deployment: { ...deployment, resources: [...existing, ...appended] } },

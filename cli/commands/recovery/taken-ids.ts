@@ -24,10 +24,9 @@ export function rejectResourceIdAlreadyInState(
   const pending = new Map(operations.map(({ resource }) => [resource.urn, resource]));
   const own = pending.get(operation.urn);
   const region = own && findRegion(state, own);
-  const isOwner = (candidate: StateResource | undefined, knownId = ""): boolean =>
+  const isOwner = (candidate: StateResource | undefined, knownId: string | undefined): boolean =>
     candidate?.type === operation.type &&
-    knownId !== "" &&
-    isSameId(knownId, id) &&
+    knownId === id &&
     (region === undefined || (findRegion(state, candidate) ?? region) === region);
   // An old resource that was already deleted for its replacement doesn't count as the ID's owner, because the new
   // resource may get the same name, and so the same ID.
@@ -43,15 +42,6 @@ export function rejectResourceIdAlreadyInState(
       next: "give this resource's own id with --found, or use --absent if it doesn't exist. Run recover without -o to see how to look it up",
     },
   );
-}
-
-/**
- * Returns whether an ID in the state and an ID that the user found in AWS refer to the same resource. They can differ
- * for a Client VPN association: its import ID has the form "<endpoint ID>,<association ID>", but the state has only the
- * association ID.
- */
-function isSameId(knownId: string, foundId: string): boolean {
-  return knownId === foundId || foundId.endsWith(`,${knownId}`);
 }
 
 function findRegion(state: ExportedState, resource: StateResource): string | undefined {

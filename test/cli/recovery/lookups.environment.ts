@@ -16,7 +16,6 @@ const KEPT_AS: Readonly<Record<string, RegExp>> = {
   "aws:cloudwatch/logStream:LogStream": /^connections$/,
   "aws:ec2/networkAclRule:NetworkAclRule": /^nacl-\d+$/,
   "aws:ec2/route:Route": /^r-rtb-[0-9a-f]{17}\d+$/,
-  "aws:ec2/routeTableAssociation:RouteTableAssociation": /^rtbassoc-[0-9a-f]{17}$/,
   "aws:lambda/permission:Permission": /^palisade-[a-z-]+$/,
   "aws:lb/targetGroupAttachment:TargetGroupAttachment":
     /^arn:aws:elasticloadbalancing:.+:targetgroup\/.+-[0-9a-f]{26}$/,
@@ -24,7 +23,7 @@ const KEPT_AS: Readonly<Record<string, RegExp>> = {
 
 /** Types whose id AWS assigns. No input has it, so a command has to find it. */
 const AWS_ASSIGNED_ID_PATTERNS: Readonly<Record<string, RegExp>> = {
-  "aws:ec2/defaultRouteTable:DefaultRouteTable": /^rtb-[0-9a-f]{17}$/,
+  "aws:ec2/routeTableAssociation:RouteTableAssociation": /^rtbassoc-[0-9a-f]{17}$/,
   "aws:ec2clientvpn/networkAssociation:NetworkAssociation": /^cvpn-assoc-[0-9a-f]{17}$/,
   "aws:lb/listener:Listener":
     /^arn:aws:elasticloadbalancing:[^:]+:\d{12}:listener\/net\/[^/]+\/[0-9a-f]{16}\/[0-9a-f]{16}$/,
@@ -32,12 +31,6 @@ const AWS_ASSIGNED_ID_PATTERNS: Readonly<Record<string, RegExp>> = {
   "aws:sns/topicSubscription:TopicSubscription": /^arn:aws:sns:[^:]+:\d{12}:[^:]+:[0-9a-f-]{36}$/,
   "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule": /^sgr-[0-9a-f]{17}$/,
 };
-
-/** The first one's importer needs the VPC, and the second one's also needs the endpoint. */
-const IMPORTED_AS_ANOTHER: ReadonlySet<string> = new Set([
-  "aws:ec2/defaultRouteTable:DefaultRouteTable",
-  "aws:ec2clientvpn/networkAssociation:NetworkAssociation",
-]);
 
 describe.each(TEST_ENVIRONMENT_NAMES)("%s", (environment) => {
   /** The resources with the values of secrets, and as written to files. */
@@ -96,9 +89,7 @@ describe.each(TEST_ENVIRONMENT_NAMES)("%s", (environment) => {
   });
 
   it("an id that AWS assigns has the form that answers must have", () => {
-    const given = resources.filter(
-      ({ type }) => AWS_RESOURCE_TYPES[type]?.form !== undefined && !IMPORTED_AS_ANOTHER.has(type),
-    );
+    const given = resources.filter(({ type }) => AWS_RESOURCE_TYPES[type]?.form !== undefined);
     expect(given.length).toBeGreaterThan(20);
     expect(
       given.filter(({ type, id = "" }) => !AWS_RESOURCE_TYPES[type]?.form?.form.test(id)).map(({ urn }) => urn),

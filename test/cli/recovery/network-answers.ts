@@ -90,7 +90,7 @@ export const NETWORK_ANSWERS: Readonly<Record<string, CannedAnswer>> = {
   },
   "aws:ec2/defaultRouteTable:DefaultRouteTable": {
     inputs: { defaultRouteTableId: TABLE },
-    id: VPC,
+    id: TABLE,
     ...listed("RouteTables", { RouteTableId: TABLE, VpcId: VPC, Routes: [LOCAL_ROUTE], Associations: [MAIN] }),
   },
   "aws:ec2/route:Route": {
@@ -106,7 +106,7 @@ export const NETWORK_ANSWERS: Readonly<Record<string, CannedAnswer>> = {
   },
   "aws:ec2/routeTableAssociation:RouteTableAssociation": {
     inputs: { subnetId: SUBNET, routeTableId: TABLE },
-    id: `${SUBNET}/${TABLE}`,
+    id: id("rtbassoc"),
     ...nested(
       "RouteTables",
       "Associations",
@@ -206,7 +206,7 @@ export const NETWORK_ANSWERS: Readonly<Record<string, CannedAnswer>> = {
   },
   "aws:ec2clientvpn/networkAssociation:NetworkAssociation": {
     inputs: { clientVpnEndpointId: VPN, subnetId: SUBNET },
-    id: `${VPN},${id("cvpn-assoc")}`,
+    id: id("cvpn-assoc"),
     ...listed(
       "ClientVpnTargetNetworks",
       {
