@@ -94,7 +94,7 @@ export const PARTS = {
         "create existing-vpc.providers dns-firewall issuer-upgrade member-guard shop.providers charts.providers instance-sizes",
         "diagnose.providers change-tables replacing-inputs doctor-network",
         "optional-parts load-balancer.providers refresh.providers",
-        "event-patterns renamed-settings",
+        "event-patterns renamed-settings recover.providers",
       ),
     },
     package: {

@@ -61,9 +61,13 @@ func main() {
 }
 
 func serve(ctx context.Context, provider tfprotov6.ProviderServer, names string) {
-	bridged := info.Provider{P: proto.New(ctx, plainErrors{provider}), MetadataInfo: &info.Metadata{}}
+	bridged := info.Provider{P: proto.New(ctx, noFunctionImport{plainErrors{provider}}), MetadataInfo: &info.Metadata{}}
 	check(json.Unmarshal(must(os.ReadFile(names)), &bridged))
-	for _, described := range bridged.Resources {
+	for name, described := range bridged.Resources {
+		// Only Terraform's SDK makes the attribute id optional, and its Plugin Framework doesn't.
+		if id, found := bridged.P.ResourcesMap().Get(name).Schema().GetOk("id"); found && id.Optional() {
+			described.PreStateUpgradeHook = assumeCurrentSchema
+		}
 		described.ComputeID = computeID
 		described.PreCheckCallback = func(_ context.Context, inputs, _ resource.PropertyMap) (resource.PropertyMap, error) {
 			return writeArchives(inputs, filepath.Dir(names))
@@ -85,6 +89,15 @@ func computeID(_ context.Context, state resource.PropertyMap) (resource.ID, erro
 		}
 	}
 	return "none", nil
+}
+
+// For a type of Terraform's SDK, Pulumi's plugin takes a state without metadata for one of the current schema (parseMeta
+// in pkg/tfbridge/schema.go). This library would upgrade it from the first, as the plugin does for the other types.
+func assumeCurrentSchema(args info.PreStateUpgradeHookArgs) (int64, resource.PropertyMap, error) {
+	if args.PriorState.HasValue("__meta") {
+		return args.PriorStateSchemaVersion, args.PriorState, nil
+	}
+	return args.ResourceSchemaVersion, args.PriorState, nil
 }
 
 // Where Pulumi takes an archive, Terraform takes the path of a ZIP file. The path changes with the content.
@@ -124,6 +137,18 @@ func (p plainErrors) ReadDataSource(ctx context.Context, request *tfprotov6.Read
 		}
 	}
 	return response, nil
+}
+
+// Pulumi's plugin imports a resource that it is to refresh without outputs. For a function, it then returns the archive
+// of the inputs where Terraform's state has no file, which fails turnaroundCheck in pkg/tfbridge/rawstate.go. Here the
+// archive is a path by then, so the check would pass.
+type noFunctionImport struct{ tfprotov6.ProviderServer }
+
+func (p noFunctionImport) ImportResourceState(ctx context.Context, request *tfprotov6.ImportResourceStateRequest) (*tfprotov6.ImportResourceStateResponse, error) {
+	if request.TypeName == "aws_lambda_function" {
+		return nil, errors.New("recovered raw state does not byte-for-byte match the original raw state")
+	}
+	return p.ProviderServer.ImportResourceState(ctx, request)
 }
 
 // Terraform providers ignore interrupts and outlive their client. When the returned pipe closes, however this process
