@@ -126,7 +126,10 @@ describe("from the tarball", () => {
     const changes = await deploy();
     expect(listChangedNodes(changes)).toEqual([]);
     expect(listChangedKeys(changes)).toEqual([]);
-    expect(changes.filter(({ urn }) => /web-.*load-balancer|:Release::/.test(urn))).toEqual([]);
+    expect(changes.filter(({ urn }) => /web-.*load-balancer/.test(urn))).toEqual([]);
+    const releases = changes.flatMap(({ operation, urn }) => (/:Release::/.test(urn) ? `${operation} ${urn}` : []));
+    const announced = /^update .*::add-ons-(?:cilium|metrics-server|aws-cloud-controller-manager|cluster-autoscaler)$/;
+    expect(releases.filter((change) => !announced.test(change))).toEqual([]);
   });
 
   it("upgrade takes the patches, and the gate explains them", async () => {
