@@ -4,6 +4,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { formatResourceLabel, UNDEPLOYED_RESOURCE_TEXT } from "../model/change/accidents";
+import { readAcceptedKeys } from "../operations/state";
 import { createPulumiRunError } from "./nodes/imported-secrets";
 import { isKnown } from "./when-resolved";
 
@@ -24,6 +25,8 @@ export async function waitUntilDeployed(resources: readonly pulumi.Resource[]): 
     resources.map(async (resource) => {
       if (await isKnown(pulumi.all(Object.values(resource).filter(pulumi.Output.isInstance)))) return;
       const label = formatResourceLabel(await waitForRegistration(resource));
+      // `pulumi destroy --run-program` skips all that depends on a resource which the state lacks, although it exists.
+      if (readAcceptedKeys().includes("skipped-resources")) return;
       throw createPulumiRunError(`${label} ${UNDEPLOYED_RESOURCE_TEXT}`, {
         next: "fix the error of that resource or of one that it needs, or add it to --target",
       });

@@ -6,8 +6,15 @@ import { getOwnProperty } from "../../config/read/schema-walk";
 import { formatCliCommand, formatPulumiCommand, quoteShellWord } from "../../policy/spelling";
 import { getResourceNameFromUrn, getResourceTypeFromUrn, isLive, readProviderUrn, type StateResource } from "../state";
 
-/** The values of `PALISADE_ACCEPT_CHANGES` that each turn the stop after one kind of accident into a warning. */
-export const ACCIDENTS = ["pending-creations", "failed-calls", "deleted-keys", "old-state", "old-pulumi"] as const;
+/** The values of `PALISADE_ACCEPT_CHANGES` that each lift the stop after one kind of accident. */
+export const ACCIDENTS = [
+  "pending-creations",
+  "failed-calls",
+  "deleted-keys",
+  "old-state",
+  "old-pulumi",
+  "skipped-resources",
+] as const;
 export type Accident = (typeof ACCIDENTS)[number];
 
 /** Follows a resource's label in the error that ends a wait. Pulumi has reported the cause in an error of its own. */

@@ -3,9 +3,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { ClusterWatch } from "../../components/run/cluster-watch";
 import { startClusterWatch } from "../../components/run/preparation";
 import { failPulumiRunAtExit } from "../../components/run/unfinished";
+import { ACCIDENTS } from "../../model/change/accidents";
 import { readDeployedEnvironment } from "../../model/change/deployed";
 import type { ClusterStatus, ControlPlaneNodeState } from "../../model/control-plane/cluster-target";
 import { buildPlan } from "../../model/plan";
+import { acceptAccidents } from "../../operations/state";
 import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../components/run/unfinished", () => ({
@@ -491,6 +493,13 @@ describe.each(["failed", "skipped"])("a resource that is %s", (name) => {
     const waiting = Promise.resolve(start(await begin(), new TestResource(name)));
     expect(await failure(waiting, 0.1)).toMatch(`Made::${name} was not deployed`);
     expect(questions).toHaveLength(1);
+  });
+
+  it("ends no wait of destroy, which accepts every accident", async () => {
+    jest.replaceProperty(process, "env", { ...process.env, ...acceptAccidents(...ACCIDENTS) });
+    const [watch, done] = [await begin(), jest.fn()];
+    expect(await failure(watch.asPlanned([good()], new TestResource(name)).then(done), 0.2)).toBeUndefined();
+    expect(done).toHaveBeenCalled();
   });
 
   it("ends no wait that doesn't need it, so that --target can leave out a lost node or a new load balancer", async () => {
