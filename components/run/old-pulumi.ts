@@ -51,6 +51,7 @@ function describeOldSdks(folders: readonly string[]): readonly string[] {
     "If package.json lists @pulumi/pulumi, remove it there. Then run this command,",
     "and commit the lockfile:",
     `  ${manager} dedupe`,
+    `If that SDK stays, update the package that ${manager} why @pulumi/pulumi names.`,
   ];
 }
 
