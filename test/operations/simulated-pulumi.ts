@@ -37,6 +37,15 @@ class Output {
     });
   }
 
+  static isInstance(value: unknown): boolean {
+    return value instanceof Output;
+  }
+
+  /** A failure stops the whole run here, as without --continue-on-error, so no output is unknown. */
+  get isKnown(): Promise<boolean> {
+    return this.promise.then(() => true);
+  }
+
   apply(use: (value: unknown) => unknown): Output {
     return new Output(this.promise.then(use));
   }
@@ -53,16 +62,18 @@ function listPromises(value: unknown): readonly Promise<unknown>[] {
 
 export class Resource {
   readonly outputs: Promise<Values>;
+  readonly urn: Output;
 
   constructor(type: string, name: string, inputs: Values, opts: ResourceOptions) {
     const dependencies = (opts.dependsOn ?? []).map(async (one) => (await one).outputs);
     const ready = Promise.all([...dependencies, ...listPromises(inputs)]);
     this.outputs = opts.parent.engine.register(ready.then(() => ({ type, name, inputs, opts })));
+    this.urn = new Output(this.outputs.then(() => name));
   }
 }
 
 const OUTPUTS =
-  "urn id latestVersion ami imageId instanceType userData userDataBase64 tags subnetId rootBlockDevice blockDeviceMappings";
+  "id latestVersion ami imageId instanceType userData userDataBase64 tags subnetId rootBlockDevice blockDeviceMappings";
 for (const name of OUTPUTS.split(" ")) {
   Object.defineProperty(Resource.prototype, name, {
     get(this: Resource) {
@@ -100,6 +111,7 @@ function defineResources(...types: readonly string[]): Values {
 
 export const pulumi = {
   ComponentResource,
+  Output,
   RunError: Error,
   all: (inputs: readonly unknown[]) =>
     new Output(Promise.all(inputs.map((one) => (one instanceof Output ? one.promise : one)))),
