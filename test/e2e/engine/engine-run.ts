@@ -1,5 +1,5 @@
 /** A stack on the real engine for a file of tests: in a folder of its own, gone afterwards. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
@@ -7,7 +7,7 @@ import type { StackFile } from "../../../config/read/stack-file";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { type EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { reportsHeldChanges } from "../../rigs/engine/operations";
-import { findPulumi } from "../../rigs/engine/pulumi-command";
+import { findPulumi, turnOffCliLog } from "../../rigs/engine/pulumi-command";
 import type { ProviderChoice } from "../../rigs/providers/plugins";
 import type { TestEnvironmentName } from "../../support/stack/recorded-environment";
 import { readTestStackFile } from "../../support/stack/test-environments";
@@ -32,9 +32,7 @@ export async function onEngine(
     providers,
   );
   createdStacks.push(stack);
-  // The CLI's own log takes half of the engine's time, and no test reads it. Without its folder, the CLI writes none.
-  rmSync(join(stack.folder, "home", "logs"), { recursive: true, force: true });
-  writeFileSync(join(stack.folder, "home", "logs"), "");
+  turnOffCliLog(join(stack.folder, "home"));
   return { stack, loaded: validateAndPlanEnvironment(stackFile) };
 }
 

@@ -15,6 +15,7 @@ import { readBlocks, readPage } from "../../docs/pages";
 import { nest } from "../../rigs/aws-api/aws-api";
 import type { AwsCall, Reply } from "../../rigs/drills/moto";
 import { RUNTIME } from "../../rigs/engine/project";
+import { turnOffCliLog } from "../../rigs/engine/pulumi-command";
 import { Cloud } from "../../rigs/mock-cloud/cloud";
 import { ClusterStart } from "../../rigs/mock-cloud/cluster-start";
 import { Account, type Ended, expectEnd, ID } from "./account";
@@ -72,6 +73,7 @@ export class FailureSite {
     const nodeargs = `${RUNTIME.options.nodeargs} --require ./test/rigs/mock-cloud/fast-polls.cjs`;
     const runtime = { ...RUNTIME, options: { ...RUNTIME.options, nodeargs } };
     account.edit("Pulumi.yaml", (text) => stringify({ ...parse(text), runtime }));
+    turnOffCliLog(join(account.folder, "home"));
     const cli = join(account.folder, "aws.cjs");
     writeFileSync(cli, AWS_CLI);
     const start = [process.execPath, "--require", join(PALISADE_ROOT, "cli/loader.cjs"), cli];

@@ -1,6 +1,6 @@
 /** Finds the Pulumi CLI: the one on PATH, or one that is built from its pinned Go module, or on request Pulumi's own download. */
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PulumiCommand } from "@pulumi/pulumi/automation";
 import { SemVer } from "semver";
@@ -122,4 +122,11 @@ function versionIn(file: string, pattern: RegExp): SemVer {
   if (version === undefined)
     throw new ExpectedError(`${file}: names no version of Pulumi; restore it from the repository`);
   return new SemVer(version);
+}
+
+/** The CLI's own log takes half of the engine's time, and no test reads it. Without its folder, the CLI writes none. */
+export function turnOffCliLog(pulumiHome: string): void {
+  rmSync(join(pulumiHome, "logs"), { recursive: true, force: true });
+  mkdirSync(pulumiHome, { recursive: true });
+  writeFileSync(join(pulumiHome, "logs"), "");
 }
