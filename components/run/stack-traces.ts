@@ -1,6 +1,6 @@
 /**
- * Saves half of the program's CPU time. Pulumi's SDK formats a stack trace for each output of each resource, and shows
- * these traces only with `PULUMI_DEBUG_PROMISE_LEAKS`.
+ * Saves over a quarter of the program's CPU time (dev/bench/README.md). Pulumi's SDK formats a stack trace for each
+ * output of each resource, and shows these traces only with `PULUMI_DEBUG_PROMISE_LEAKS`.
  */
 import * as pulumi from "@pulumi/pulumi";
 
