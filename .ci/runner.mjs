@@ -6,6 +6,7 @@ import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { constants } from "node:os";
+import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { PARTS } from "./parts.mjs";
 import { describeCommit, digestTree, RECORD_FILE, readResults, recordResult } from "./record.mjs";
@@ -49,8 +50,9 @@ async function runCommand(command) {
   };
   for (const signal of STOP_SIGNALS) process.on(signal, forward);
   const [code, endedBy] = await once(child, "exit");
+  // Node may report the command's end before a signal that both processes got. So it waits, and the end counts too.
+  await setTimeout(50);
   for (const signal of STOP_SIGNALS) process.off(signal, forward);
-  // The command's end counts too, because Node may report it before a signal that both processes got.
   const stop = STOP_SIGNALS.find((one) => [received, endedBy].includes(one) || code === 128 + constants.signals[one]);
   if (stop === undefined) return code === 0;
   console.error(`\n${SELF}: interrupted. Add --resume to continue.`);

@@ -175,7 +175,8 @@ describe("--resume", () => {
     const env = { PATH, DURING: '[ "$2" != check ] || { trap "exit 0" INT; kill -INT 0; }' };
     const child = spawn(join(repository, ".ci", "run"), ["test", "check", "talos"], { env, detached: true });
     expect(await once(child, "exit")).toEqual([130, null]);
-    expect(run("run --resume test check talos").commands).toEqual([CHECK, "npm run test:talos --silent"]);
+    const talos = "npm run test:talos --silent -- --testPathIgnorePatterns .slow.talos";
+    expect(run("run --resume test check talos").commands).toEqual([CHECK, talos]);
   });
 });
 
