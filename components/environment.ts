@@ -7,7 +7,6 @@ import { createClientVpn } from "./access/client-vpn";
 import { createIamRoles } from "./access/roles";
 import { TalosAccess } from "./access/talos-access";
 import { Component } from "./component";
-import { collectResources } from "./deployed-resources";
 import { createAddOns } from "./kubernetes/add-ons";
 import type { ApplicationClusterContext } from "./kubernetes/application-home";
 import { createKubernetesProvider, type KubernetesProviderArgs } from "./kubernetes/kubernetes-provider";
@@ -28,6 +27,7 @@ import { createNodesOnceClusterStatusKnown } from "./nodes/nodes";
 import { createTokenIssuer } from "./nodes/token-issuer";
 import { policyFacts } from "./policy-facts";
 import type { ClusterWatch } from "./run/cluster-watch";
+import { collectResources, waitUntilDeployed } from "./run/deployed-resources";
 import { addDefaultEnvironmentArgs } from "./run/preparation";
 import { transformReplacedPrimaryResource } from "./run/replaced-primary";
 import { Backups } from "./storage/backups";
@@ -183,7 +183,12 @@ export class Environment extends Component {
 
     const allowedVpnEndpoints = whenResolved(watch, (started) => started.network.allowedVpnEndpoints);
     const clientVpn = createClientVpn(base, metricTopicArn, child, allowedVpnEndpoints);
-    const kubernetes = createKubernetesProvider(base, { ...args, machines, bastion, clusterReady }, child);
+    const reach = async (): Promise<void> => {
+      await clusterReady;
+      await waitUntilDeployed(bastion?.instances ?? []);
+      await args.reachKubernetes?.();
+    };
+    const kubernetes = createKubernetesProvider(base, { ...args, machines, bastion, reach }, child);
     const jobContext = { ...base, alarmTopicArn: metricTopicArn, kubernetes };
     if (!plan.disabledParts.includes("talos-access")) new TalosAccess("talos-access", jobContext, machines, child);
     this.backups = plan.backups && new Backups("backups", { ...jobContext, backups: plan.backups, machines }, child);

@@ -5,7 +5,6 @@ import { buildCredentialCommand, renderExecKubeconfig, renderPlaceholderKubeconf
 import { omitUndefined } from "../../model/optional-properties";
 import type { Bastion } from "../access/bastion";
 import { Component } from "../component";
-import { waitUntilDeployed } from "../deployed-resources";
 import type { BaseInfrastructure } from "../foundation";
 import type { Machines } from "../nodes/machines";
 import { withFallbackIfUnknown } from "../when-resolved";
@@ -82,14 +81,13 @@ export class KubernetesProvider extends Component {
 interface ClusterConnectionArgs {
   readonly machines: Machines;
   readonly bastion: Bastion | undefined;
-  readonly clusterReady: Promise<void>;
-  readonly reachKubernetes?: KubernetesProviderArgs["reach"];
+  readonly reach: () => Promise<void>;
   readonly commands?: KubernetesProviderArgs["commands"];
 }
 
 export function createKubernetesProvider(
   { plan, network }: BaseInfrastructure,
-  { machines, bastion, clusterReady, reachKubernetes, commands }: ClusterConnectionArgs,
+  { machines, bastion, reach, commands }: ClusterConnectionArgs,
   opts: pulumi.ComponentResourceOptions,
 ): KubernetesProvider {
   return new KubernetesProvider(
@@ -103,11 +101,7 @@ export function createKubernetesProvider(
       // The Kubernetes provider depends on the bastion, because it reaches the API through SSM sessions on the bastion.
       // Replacing the bastion ends those sessions, so the new bastion has to exist before the provider is used.
       through: bastion === undefined ? [] : [bastion],
-      reach: async () => {
-        await clusterReady;
-        await waitUntilDeployed(bastion?.instances ?? []);
-        await reachKubernetes?.();
-      },
+      reach,
       ...omitUndefined({ commands }),
     },
     opts,

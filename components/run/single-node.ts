@@ -22,10 +22,10 @@ import {
 import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
 import { formatDocsPath } from "../../policy/spelling";
-import { waitUntilDeployed } from "../deployed-resources";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
 import { computeControlPlaneConfigDigests } from "../nodes/machine-configs";
+import { waitUntilDeployed } from "./deployed-resources";
 
 /** The environment variable that skips the backup, for a change that repairs a node which can't be backed up. */
 export { SKIP_BACKUP_ENV_VAR };

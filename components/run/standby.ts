@@ -4,10 +4,10 @@ import type { StackConfig } from "../../config/schema/schema";
 import { getStandbyStage } from "../../config/schema/standby-schema";
 import { DNS_WRITING_TYPES } from "../../model/replaced-primary";
 import { formatAwaitingFailoverMessage } from "../../model/standby";
-import { waitForRegistration } from "../deployed-resources";
 import { addSkipAwaitAnnotation, REMOTE_COMPONENT_TYPE } from "../kubernetes/skip-await";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { PalisadeError } from "../palisade-error";
+import { waitForRegistration } from "./deployed-resources";
 
 /** Returns whether the program only reads a resource, as with `.get()`. */
 export function isOnlyRead({ id, urn }: pulumi.ResourceOptions): boolean {

@@ -55,7 +55,7 @@ it.each([
   ["the module's own source", "talos-1.13/main.go", ["talos-validator-1.13"]],
   [
     "a source that both validators share",
-    "talos-validator/config.go",
+    "talos-validator/machinery/batch.go",
     ["talos-validator-1.13", "talos-validator-1.14"],
   ],
   ["the go.sum of Pulumi", "pulumi/go.sum", ["pulumi", "engine-evaluator"]],

@@ -3,10 +3,10 @@
  * URN and unknown outputs instead of an error, and a resource that depends on it gets no ID.
  */
 import * as pulumi from "@pulumi/pulumi";
-import { formatResourceLabel, UNDEPLOYED_RESOURCE_TEXT } from "../model/change/accidents";
-import { readAcceptedKeys } from "../operations/state";
-import { createPulumiRunError } from "./nodes/imported-secrets";
-import { isKnown } from "./when-resolved";
+import { formatResourceLabel, UNDEPLOYED_RESOURCE_TEXT } from "../../model/change/accidents";
+import { readAcceptedKeys } from "../../operations/state";
+import { createPulumiRunError } from "../nodes/imported-secrets";
+import { isKnown } from "../when-resolved";
 
 /** Resolves when the Pulumi engine has finished with the resource, whatever the outcome. */
 export function waitForRegistration({ urn }: pulumi.Resource): Promise<string> {
