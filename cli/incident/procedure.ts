@@ -91,12 +91,14 @@ async function runSteps({ steps, afterwards, notes = [] }: IncidentProcedure, re
   for (const [index, { text, run, isIndependent, hasOwnOutput }] of steps.entries()) {
     const problems: string[] = [];
     printNotice(text, `[${index + 1}/${steps.length}] `);
+    const start = performance.now();
     const work = run((problem) => problems.push(problem));
     await (hasOwnOutput ? work : withProgress(work)).catch((error: unknown) => {
       problems.push(formatErrorMessage(error));
       isStopped = !isIndependent;
     });
     for (const problem of problems) printNotice(`FAILED: ${problem}`, INDENT);
+    printNotice(`took ${Math.round((performance.now() - start) / 1000)} s`, INDENT);
     hasNoFailures &&= problems.length === 0;
     await record.add(text, problems);
     if (isStopped) break;

@@ -14,7 +14,7 @@ import type { Site } from "../site";
 export const STANDBY = "prod2";
 export const REGION = BACKUP_REGION;
 export const PVC_COUNT = Object.keys(WORKLOAD_BY_PVC).length;
-export const PROGRESS = /^(\[\d+\/\d+\]|Done|Not finished| +(FAILED|waiting:))/;
+export const PROGRESS = /^(\[\d+\/\d+\]|Done|Not finished| +(FAILED|waiting:|took ))/;
 
 /** What the standby must have. Times are readings of `Date.now()`. */
 export interface Saved {
