@@ -29,6 +29,8 @@ export interface ApplicationClusterContext {
      * these settings.
      */
     readonly addsRoles: boolean;
+    /** Whether the roles are those of a failover rehearsal. */
+    readonly isRehearsal?: boolean;
     /** The namespaces of `gitOps.repositories`, each with the names of its `PodRole`s by service account. */
     readonly repositories?: readonly {
       readonly namespace: string;

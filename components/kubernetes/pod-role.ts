@@ -1,11 +1,12 @@
 import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
-import { IAM_LIMITS } from "../../model/iam/iam-document";
+import { countPolicyCharacters, IAM_LIMITS } from "../../model/iam/iam-document";
 import {
   findPodRoleProblems,
   findPodRoleWarnings,
   suggestStackFileYamlForPodRole,
 } from "../../model/iam/pod-role-problems";
+import { addRehearsalDenial, POD_ROLE_POLICY_NAME } from "../../model/iam/rehearsal-denial";
 import { buildPodAwsIdentity, type PodAwsIdentity } from "../../model/kubernetes/aws-identity";
 import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
 import { buildPodRoleConfigMap } from "../../model/kubernetes/pod-role";
@@ -43,6 +44,12 @@ export interface PodRoleArgs {
    * @default `false`
    */
   readonly retainServiceAccount?: boolean;
+  /**
+   * Lets the role write to S3 during `failover --rehearse`, which otherwise adds a denial to `policy`. Set it only if
+   * `policy` then allows no write to the primary's buckets or their replicas.
+   * @default `false`
+   */
+  readonly allowS3WritesInRehearsal?: boolean;
   /** The role's IAM policy document, as an object or as JSON. */
   readonly policy: pulumi.Input<string> | pulumi.Input<object>;
 }
@@ -90,16 +97,17 @@ export class PodRole extends Component {
       );
     }
     validateServiceAccount(name, args);
-    const validatePolicy = (resolvedPolicy: string | object, isSecret: boolean): string => {
+    const deniesS3Writes = cluster.applications.isRehearsal === true && !args.allowS3WritesInRehearsal;
+    const buildPolicy = (resolvedPolicy: string | object, isSecret: boolean): string => {
       const text = toText(resolvedPolicy);
       const problems = findPodRoleProblems(text, isSecret, cluster.applications);
-      if (problems.length === 0) return text;
+      if (problems.length === 0) return deniesS3Writes ? denyS3Writes(name, text) : text;
       const entries = isSecret ? [] : suggestStackFileYamlForPodRole(text, cluster.applications);
       throw createPulumiRunError([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
     };
     // An IAM policy that contains no Pulumi output is validated at once, so that an invalid one fails before the role
     // is registered.
-    if (isFreeOfOutputs(policy)) validatePolicy(policy, false);
+    if (isFreeOfOutputs(policy)) buildPolicy(policy, false);
     const awsOptions = this.child({ provider: cluster.aws });
     const role = new iam.Role(
       name,
@@ -113,20 +121,21 @@ export class PodRole extends Component {
       awsOptions,
     );
     const document = pulumi.output<string | object>(policy);
-    new iam.RolePolicy(
+    const rolePolicy = new iam.RolePolicy(
       name,
       {
-        name: "permissions",
+        name: POD_ROLE_POLICY_NAME,
         role: role.name,
-        policy: document.apply(async (resolvedPolicy) =>
-          validatePolicy(resolvedPolicy, await pulumi.isSecret(document)),
-        ),
+        policy: document.apply(async (resolvedPolicy) => buildPolicy(resolvedPolicy, await pulumi.isSecret(document))),
       },
       awsOptions,
     );
     this.roleArn = roleArn(roleName);
     this.identity = buildPodAwsIdentity(this.roleArn, region);
-    const kubernetesOptions = this.child({ ...cluster.kubernetes });
+    // Pods wait for the denial, because a bucket's policy could let them write with a role that has no policy yet.
+    const kubernetesOptions = pulumi.mergeOptions(this.child({ ...cluster.kubernetes }), {
+      dependsOn: deniesS3Writes ? [rolePolicy] : [],
+    });
     // For an account in a repository's `podRoles`, the ConfigMap is created with the namespace.
     const needsConfigMap = addsRoles && !findRepositoryRoles(args)?.has(serviceAccount);
     const configMap = buildPodRoleConfigMap(`aws-role-${serviceAccount}`, namespace, {
@@ -159,6 +168,17 @@ export class PodRole extends Component {
     });
     this.registerOutputs({ roleArn: this.roleArn, warnings: pulumi.unsecret(warnings) });
   }
+}
+
+/** Returns the policy with a rehearsal's denial. Fails if IAM would reject its size. */
+function denyS3Writes(name: string, text: string): string {
+  const restricted = addRehearsalDenial(text);
+  const size = countPolicyCharacters(restricted);
+  if (size <= IAM_LIMITS.inline) return restricted;
+  throw new PalisadeError(
+    `PodRole ${name}: IAM allows a policy of ${IAM_LIMITS.inline} characters, got ${size} with the rehearsal's denial of S3 writes`,
+    { next: "shorten the policy, or leave out its S3 writes if cluster.isRehearsal and set allowS3WritesInRehearsal" },
+  );
 }
 
 /** Returns the `podRoles` of the namespace's entry in `gitOps.repositories`, or undefined if it has no entry. */

@@ -7,6 +7,7 @@ import { formatCliCommand } from "../../policy/spelling";
 import { abbreviateList } from "../health-readings";
 import type { IncidentProcedure } from "../incidents/procedure";
 import { planRehearsalEnd } from "../rehearsal/end";
+import { listPodRoleNames } from "../rehearsal/s3-writes";
 import {
   planRehearsal,
   type RehearsalOperations,
@@ -65,7 +66,7 @@ export async function planFailoverCommand(
   const restoration = await prepareFailover(config, standby, createPrimaryReader(), options, resources);
   if (restoration.volumes.restores.length > 0) requireSnapshotAddOns(plan, { isForeign: true });
   if (options.rehearse) return await planRehearsal(operations, restoration, options);
-  const procedure = planFailover(operations, restoration, options);
+  const procedure = planFailover(operations, { ...restoration, podRoleNames: listPodRoleNames(state) }, options);
   const notes = options.dns === false ? [] : describeGivenUpDnsRecords(config.environment, state);
   return {
     ...procedure,

@@ -11,6 +11,7 @@ import { abbreviateList } from "../health-readings";
 import { type IncidentProcedure, type ProcedureStep, waitFor } from "../incidents/procedure";
 import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubernetes/objects";
 import { liftRestrictions } from "../rehearsal/restrictions";
+import { allowS3Writes } from "../rehearsal/s3-writes";
 import type { RunningEnvironment } from "../running-environment";
 import { formatErrorMessage } from "../step-error";
 import { checkDeclaredTargetHealth } from "../target-health";
@@ -177,7 +178,7 @@ function listGuardedNamespaces({ workloads, claims }: FailoverKubernetesObjects)
  */
 function planVolumes(
   operations: FailoverOperations,
-  { id, contents, origin, outcomes, overwritten, volumes: { restores } }: FailoverRestoreData,
+  { id, contents, origin, outcomes, overwritten, podRoleNames = [], volumes: { restores } }: FailoverRestoreData,
 ): readonly ProcedureStep[] {
   const { cluster, config } = operations;
   const pvcCount = restores.length === 1 ? "1 PVC" : `${restores.length} PVCs`;
@@ -198,6 +199,7 @@ function planVolumes(
     {
       text: "Create the namespaces, PVCs and Secrets",
       run: async () => {
+        await allowS3Writes(operations, podRoleNames);
         await requireRestored(contents.namespaces);
         // The pods of replaced PVCs wait at this point, so they start with the backup's Secrets.
         await overwriteOldObjects(cluster, overwritten, origin);
@@ -237,7 +239,7 @@ function planWorkloads(
   const outcome = stage === "active" ? "the failover is still unfinished" : "no DNS record was changed";
   const createStopError = (reason: string): ExpectedError =>
     new ExpectedError(`${outcome}, because ${reason}`, {
-      next: `see ${RUNBOOK}#the-failover-stops, or add --ignore-unready. In a rehearsal, a pod may need --allow-egress`,
+      next: `see ${RUNBOOK}#the-failover-stops, or add --ignore-unready. In a rehearsal, a pod may need --allow-egress, or its PodRole allowS3WritesInRehearsal`,
     });
   let isComplete = true;
   const deploy: ProcedureStep = {

@@ -81,6 +81,7 @@ export function describeReach(
     "This is a rehearsal: CronJobs start no Jobs, and no DNS record is written. ALL OTHER WORKLOADS RUN WITH THE PRIMARY'S SECRETS, including Jobs and Helm hooks. Where their network policies allow it, they can still reach:",
     ...inside.map((target) => `- ${target}`),
     ...outside.map((target) => `- only from the host network and ${unrestricted}: ${target}`),
+    "A PodRole can't write to S3, unless it has allowS3WritesInRehearsal. Access keys and other roles still can.",
     "If a workload needs more to become ready, add --allow-egress with its namespace.",
     ...describeLostAwsServices(config, reach, guards),
   ];

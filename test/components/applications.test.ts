@@ -17,6 +17,7 @@ import { buildServiceAccountTrustPolicy } from "../../model/iam/pod-identity";
 import { planRepositoryNamespaces } from "../../model/kubernetes/git-ops";
 import { planVpcEndpoints } from "../../model/network/endpoints";
 import { ProgramRecording } from "../support/components/recording";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
 import { createStackConfig } from "../support/model/stack-config";
 
 const config = createStackConfig();
@@ -228,6 +229,41 @@ describe("the service account of a PodRole", () => {
     const made = await ProgramRecording.of(() => void createKubernetesObjects("shop", group?.objects ?? [], {}));
     const kustomization = made.one("kubernetes:kustomize.toolkit.fluxcd.io/v1:Kustomization", "shop-applications");
     expect(kustomization.dependencies).toContain(made.one("kubernetes:core/v1:ConfigMap", "shop-pod-role-web").urn);
+  });
+});
+
+describe("a PodRole in a rehearsal", () => {
+  const ROLE_POLICY = "aws:iam/rolePolicy:RolePolicy";
+  const create = (args: Partial<PodRoleArgs> = {}, isRehearsal = true): Promise<ProgramRecording> =>
+    ProgramRecording.of(() => {
+      const base = home(true);
+      const cluster = { ...base, applications: { ...base.applications, isRehearsal } };
+      new PodRole("uploads", { cluster, namespace: "shop", serviceAccount: "web", policy: POLICY, ...args });
+    });
+  const decideUpload = (made: ProgramRecording): string =>
+    simulateSinglePolicy(JSON.parse(String(made.inputs(ROLE_POLICY, "uploads")["policy"])), {
+      action: "s3:PutObject",
+      resource: "arn:aws:s3:::replica/a",
+    });
+
+  it("may write to S3 only if the program allows it", async () => {
+    expect(decideUpload(await create())).toBe("denied");
+    expect(decideUpload(await create({ policy: pulumi.output(JSON.stringify(POLICY)) }))).toBe("denied");
+    expect(decideUpload(await create({ allowS3WritesInRehearsal: true }))).toBe("allowed");
+    expect(decideUpload(await create({}, false))).toBe("allowed");
+  });
+
+  it("gives pods the role only once it has the denial", async () => {
+    const made = await create();
+    const { urn } = made.one(ROLE_POLICY, "uploads");
+    for (const type of ["kubernetes:core/v1:ConfigMap", "kubernetes:core/v1:ServiceAccount"])
+      expect(made.one(type, made.names(type)[0] ?? "").dependencies).toContain(urn);
+  });
+
+  it("rejects a policy that leaves no room for the denial", async () => {
+    const policy = { Statement: { ...POLICY.Statement[0], Resource: `arn:aws:s3:::replica/${"a".repeat(10_000)}` } };
+    await expect(create({ policy })).rejects.toThrow(/got 1\d{4} with the rehearsal's denial/);
+    await expect(create({ policy }, false)).resolves.toBeDefined();
   });
 });
 

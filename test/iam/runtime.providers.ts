@@ -6,6 +6,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { ElasticLoadBalancingV2 } from "@aws-sdk/client-elastic-load-balancing-v2";
+import { IAM } from "@aws-sdk/client-iam";
 import { KMS } from "@aws-sdk/client-kms";
 import { runTalosconfigCommand } from "../../cli/commands/talosconfig/talosconfig";
 import { IncidentRecord } from "../../cli/incident/procedure";
@@ -21,6 +22,10 @@ import {
   LAMBDA_FUNCTION_SHORT_NAMES,
 } from "../../model/arns";
 import { CLUSTER_TARGET_ENV_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
+import { selectPodBoundary } from "../../model/deploy-role/pod-boundary";
+import { buildServiceAccountTrustPolicy } from "../../model/iam/pod-identity";
+import { addRehearsalDenial, POD_ROLE_POLICY_NAME } from "../../model/iam/rehearsal-denial";
+import { getPodRolePrefix } from "../../model/kubernetes/pod-role";
 import type { ControlPlaneNodePlan } from "../../model/nodes";
 import { SIGNING_KEY_TAGS } from "../../model/talos-access";
 import { ClusterAccessLookups } from "../../operations/access/aws-lookups";
@@ -46,6 +51,7 @@ import { checkVpcAgainstStackFile } from "../../operations/network/check-vpc";
 import { AwsCloudOperations } from "../../operations/reconcile/aws-cloud";
 import { createEc2RepairActions } from "../../operations/reconcile/healing";
 import { createWorkerGroupsClient } from "../../operations/reconcile/worker-groups";
+import { allowS3Writes } from "../../operations/rehearsal/s3-writes";
 import { listInstanceRefreshes, listMetricAlarms } from "../../operations/status";
 import { explainWhyEc2LaunchWouldFail } from "../../operations/trial-launch";
 import {
@@ -376,6 +382,26 @@ test("volumes, in every region", async () => {
   for (const one of [region, ...config.account.backupRegions])
     await listEbsVolumesAndSnapshots(config, { region: one });
   expect(review("deploy")).toEqual([]);
+});
+
+test("a failover removes a rehearsal's denial from the pod roles", async () => {
+  const iam = new IAM({ region });
+  const RoleName = `${getPodRolePrefix(config)}web`;
+  const allowed = { Version: "2012-10-17", Statement: [{ Effect: "Allow", Action: "s3:PutObject", Resource: "*" }] };
+  await iam.createRole({
+    RoleName,
+    AssumeRolePolicyDocument: JSON.stringify(buildServiceAccountTrustPolicy(config, "shop", "web")),
+    PermissionsBoundary: selectPodBoundary(config).permissionsBoundary,
+    Tags: Object.entries(plan.tags).map(([Key, Value]) => ({ Key, Value })),
+  });
+  const policy = { RoleName, PolicyName: POD_ROLE_POLICY_NAME };
+  await iam.putRolePolicy({ ...policy, PolicyDocument: addRehearsalDenial(JSON.stringify(allowed)) });
+  finishSetup();
+  const report = jest.fn();
+  for (const _ of ["first run", "second run"]) await allowS3Writes({ config, report }, [RoleName, `${RoleName}-gone`]);
+  expect(review("deploy")).toEqual([]);
+  expect(report.mock.calls).toEqual([[`removed the rehearsal's denial of S3 writes from ${RoleName}`]]);
+  expect(JSON.parse(decodeURIComponent((await iam.getRolePolicy(policy)).PolicyDocument ?? ""))).toEqual(allowed);
 });
 
 test("drains", async () => {

@@ -1,11 +1,14 @@
 /** What a rehearsal records, refuses and deletes. test/e2e/lab/rehearsal.lab.ts deletes from a real API server. */
+import { IAM } from "@aws-sdk/client-iam";
 import { listOldResources } from "../../cli/commands/failover/old-resources";
 import { destroyRehearsalResources } from "../../cli/commands/failover/rehearsal";
 import { rejectDnsRecordInRehearsal } from "../../components/run/standby";
 import { gitOpsSchema } from "../../config/schema/git-ops-schema";
 import type { StandbyStage } from "../../config/schema/standby-schema";
+import { addRehearsalDenial } from "../../model/iam/rehearsal-denial";
 import { buildPlan, type Plan } from "../../model/plan";
 import { getResourceNameFromUrn, type StateResource } from "../../model/state";
+import { type FailoverCommandOptions, planFailoverCommand } from "../../operations/failover/command";
 import { readFailoverObjectsFromBackup } from "../../operations/failover/contents";
 import { planFailover } from "../../operations/failover/failover";
 import { type FailoverPreparationOptions, prepareFailover } from "../../operations/failover/preparation";
@@ -183,6 +186,54 @@ describe("the commands", () => {
     for (const step of planFailover(operations, await prepare({}), { dns: false }).steps) await step.run(() => {});
     for (const step of planFailover(operations, undefined, {}).steps) await step.run(() => {});
     expect(events).toEqual(["waiting", "lift", "workloads", "lift", "active"]);
+  });
+
+  describe("after an abandoned rehearsal", () => {
+    const POLICY = JSON.stringify({ Statement: [{ Effect: "Allow", Action: "s3:PutObject", Resource: "*" }] });
+    let policy: string;
+    let putRolePolicy: jest.SpyInstance;
+
+    beforeEach(() => {
+      state.push(buildResource("shop:App$palisade:kubernetes:PodRole$aws:iam/role:Role", "palisade-prod2-pod-web"));
+      policy = addRehearsalDenial(POLICY);
+      jest
+        .spyOn(IAM.prototype, "getRolePolicy")
+        .mockImplementation(async () => ({ PolicyDocument: encodeURIComponent(policy) }));
+      putRolePolicy = jest.spyOn(IAM.prototype, "putRolePolicy").mockImplementation(async ({ PolicyDocument = "" }) => {
+        policy = PolicyDocument;
+        events.push("allow");
+      });
+    });
+
+    afterEach(() => jest.restoreAllMocks());
+
+    async function run(options: FailoverCommandOptions): Promise<void> {
+      const contents = await readFailoverObjectsFromBackup(storeObjects(), []);
+      const createPrimaryReader = () => ({
+        readBackup: async () => ({ id: "b", description: "", contents }),
+        chooseSources: async () => ({ restores: [], situation: [] }),
+      });
+      const all = { ...operations, createPrimaryReader, listOldResources: async () => [] };
+      for (const step of (await planFailoverCommand(all, options)).steps) await step.run(() => {});
+    }
+
+    test("let the pod roles write to S3 before a real failover starts any pod", async () => {
+      await run({ dns: false });
+      expect(events).toEqual(["waiting", "allow", "lift", "workloads"]);
+      expect(policy).toBe(POLICY);
+    });
+
+    test("keep the denial in another rehearsal", async () => {
+      await run({ rehearse: true });
+      expect(events).toEqual(["waiting", "suspend", "restrict", "rehearsal"]);
+    });
+
+    test("only warn if IAM doesn't answer", async () => {
+      putRolePolicy.mockRejectedValue(new Error("socket hang up"));
+      operations.report = (text) => void events.push(text);
+      await run({ dns: false });
+      expect(events).toEqual(["waiting", expect.stringMatching(/^Warning: .*pod-web.*hang up/), "lift", "workloads"]);
+    });
   });
 
   test("start no rehearsal over unrecorded workloads, or over a partly deleted one", async () => {

@@ -2,7 +2,8 @@
 import { evaluateStackForGate } from "../../../cli/review/evaluation";
 import { readDeployedStandby } from "../../../model/change/standby-stage";
 import { NO_SUPPRESSIONS } from "../../../policy/suppressions";
-import { record } from "./pull-request";
+import { simulateSinglePolicy } from "../../support/model/iam-evaluator";
+import { type Commit, record } from "./pull-request";
 
 const ECR = "111122223333.dkr.ecr";
 const keys = {
@@ -14,6 +15,14 @@ const keys = {
     images: [`${ECR}.eu-west-2.amazonaws.com/shop/`, `${ECR}.eu-central-1.amazonaws.com/shop/`],
   },
   gitOps: { repositories: [{ namespace: "blog", url: "https://git.example.com/blog" }] },
+  "network.workloadBuckets": ["uploads"],
+  "account.podBoundaryArn": "arn:aws:iam::444455556666:policy/palisade-prod-pod-boundary",
+  "account.podPermissions": [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::uploads/*"] }],
+};
+const program: Commit["program"] = ({ cluster, palisade }) => {
+  const Statement = [{ Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::uploads/*" }];
+  const policy = { Version: "2012-10-17", Statement };
+  new palisade.PodRole("uploads", { cluster, namespace: "blog", serviceAccount: "web", policy });
 };
 
 it.each([
@@ -22,7 +31,7 @@ it.each([
   ["workloads", undefined, []],
   ["active", undefined, [{ name: "*.example.com", allowOverwrite: true }]],
 ])("at the stage %s", async (stage, suspend, records) => {
-  const subject = await record({ keys: { ...keys, standby: { of: "old", region: "eu-west-2", stage } } });
+  const subject = await record({ keys: { ...keys, standby: { of: "old", region: "eu-west-2", stage } }, program });
   const { passed, report } = evaluateStackForGate(subject, NO_SUPPRESSIONS, undefined);
   expect(passed || report.findings).toBe(true);
   const select = (type: string, name = "") =>
@@ -30,6 +39,10 @@ it.each([
       .filter((one) => one.type.endsWith(`:${type}`) && one.urn.includes(name))
       .map(({ inputs = {} }) => inputs);
   expect(readDeployedStandby(subject.state.deployment.resources ?? []).stage).toBe(stage);
+  const policy = JSON.parse(String(select("RolePolicy", "PodRole$")[0]?.["policy"]));
+  expect(simulateSinglePolicy(policy, { action: "s3:PutObject", resource: "arn:aws:s3:::uploads/a" })).toBe(
+    stage === "rehearsal" ? "denied" : "allowed",
+  );
   expect(select("Record", "web-load-balancer")).toMatchObject(records);
   expect(select("Kustomization").map(({ spec }) => (spec as { suspend?: true }).suspend)).toEqual([suspend]);
   expect(JSON.stringify(select("MutatingAdmissionPolicy", "pods-leave-the-primary"))).toMatch(
