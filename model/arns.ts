@@ -103,8 +103,9 @@ export type BackupRetentionClass = (typeof BACKUP_RETENTION_CLASSES)[number];
 export const INCIDENTS_S3_PREFIX = "incidents/";
 
 /**
- * The KMS encryption context for the restore test. Etcd backups are encrypted with age, and each backup's file key is
- * also encrypted with KMS under this context, so that the restore test can decrypt the backup.
+ * The KMS encryption context of file keys. Etcd snapshots are encrypted with age, and each one's file key is also
+ * encrypted with KMS under this context, so that the restore test and the deploy role can decrypt the snapshot. Stored
+ * backups depend on the value.
  */
 export const RESTORE_TEST_ENCRYPTION_CONTEXT = { purpose: "restore-test" } as const;
 export const RESTORE_TEST_KMS_CONDITION = {

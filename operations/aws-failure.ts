@@ -86,7 +86,7 @@ export function diagnoseAwsFailure(action: string, error: unknown): AwsFailure {
     return { kind: "credentials", cause, next };
   }
   if (DENIED.test(name)) {
-    const next = /(?:service|resource) control policy/.test(message)
+    const next = isDeniedByOrganization(error)
       ? "a policy of the AWS organization forbids it, so ask the organization's administrators"
       : denialAdvice;
     return { kind: "denied", cause: `AWS denied ${action} (${name})`, next };
@@ -104,6 +104,11 @@ export function diagnoseAwsFailure(action: string, error: unknown): AwsFailure {
   }
   if (/NotFound|NoSuch/.test(name)) return { kind: "missing", cause, next: "check that it exists, and try again" };
   return { kind: "other", cause, next: "try again; CloudTrail has the details" };
+}
+
+/** Checks whether AWS names a service control policy or a resource control policy as the reason for a denial. */
+export function isDeniedByOrganization(error: unknown): boolean {
+  return /(?:service|resource) control policy/.test((error as Partial<Error> | undefined)?.message ?? "");
 }
 
 /**

@@ -13,11 +13,18 @@ export type ByteStream = AsyncIterable<Uint8Array>;
  * A service that acts as a custom kind of age recipient: it wraps and unwraps the file key, and never reveals its own
  * key. The `age` tool can still decrypt the file for the other recipients, because it skips kinds that it doesn't know.
  */
-export interface AgeKeyWrappingService {
-  readonly kind: string;
+export interface AgeKeyWrappingService extends AgeKeyUnwrapper {
   wrap(fileKey: Uint8Array): Promise<Uint8Array>;
+}
+
+/** The part of a key wrapping service that decrypts. */
+export interface AgeKeyUnwrapper {
+  readonly kind: string;
   unwrap(wrapped: Uint8Array): Promise<Uint8Array>;
 }
+
+/** What decrypts an age file: identities, or a service. */
+export type AgeKeySource = AgeDecrypter | AgeKeyUnwrapper;
 
 /**
  * Encrypts a stream for age recipients, and optionally for a key wrapping service. If reading `source` fails, the file
@@ -41,10 +48,7 @@ export async function* encryptAgeStream(
  * Decrypts an age stream. Throws an `AgeError` if the file is damaged or was encrypted for another recipient. Errors
  * from reading `source` and from the key wrapping service are rethrown unchanged.
  */
-export async function* decryptAgeStream(
-  source: ByteStream,
-  keySource: AgeDecrypter | AgeKeyWrappingService,
-): ByteStream {
+export async function* decryptAgeStream(source: ByteStream, keySource: AgeKeySource): ByteStream {
   let externalError: unknown;
   const recordAndRethrow = (error: unknown): never => {
     externalError = error;
@@ -57,7 +61,7 @@ export async function* decryptAgeStream(
       recordAndRethrow(error);
     }
   }
-  const decrypter = "kind" in keySource ? createServiceDecrypter(keySource, recordAndRethrow) : keySource;
+  const decrypter = toDecrypter(keySource, recordAndRethrow);
   try {
     yield* await decrypter.decrypt(ReadableStream.from(readSource()));
   } catch (error) {
@@ -68,20 +72,26 @@ export async function* decryptAgeStream(
 /**
  * Checks that the header of an age file can be decrypted, without decrypting any content. `start` is the beginning of
  * the file, and must contain the whole header. Throws an `AgeError` if the header is damaged or the file is for another
- * recipient.
+ * recipient. Errors from the key wrapping service are rethrown unchanged.
  */
-export async function checkAgeHeaderDecrypts(start: Uint8Array, keySource: AgeDecrypter): Promise<void> {
-  await keySource.decryptHeader(start).catch((error: unknown) => {
-    throw toWrongAgeIdentityError(error) ?? DAMAGED_AGE_FILE_ERROR;
+export async function checkAgeHeaderDecrypts(start: Uint8Array, keySource: AgeKeySource): Promise<void> {
+  let serviceError: unknown;
+  const decrypter = toDecrypter(keySource, (error) => {
+    serviceError = error;
+    throw error;
+  });
+  await decrypter.decryptHeader(start).catch((error: unknown) => {
+    throw serviceError ?? toWrongAgeIdentityError(error) ?? DAMAGED_AGE_FILE_ERROR;
   });
 }
 
-function createServiceDecrypter(service: AgeKeyWrappingService, onError: (error: unknown) => never): AgeDecrypter {
+function toDecrypter(keySource: AgeKeySource, onServiceError: (error: unknown) => never): AgeDecrypter {
+  if (!("kind" in keySource)) return keySource;
   const decrypter = new (loadAgeLibrary().Decrypter)();
   decrypter.addIdentity({
     async unwrapFileKey(stanzas: readonly { readonly args: readonly string[]; readonly body: Uint8Array }[]) {
-      const stanza = stanzas.find(({ args }) => args[0] === service.kind);
-      return stanza === undefined ? null : await service.unwrap(stanza.body).catch(onError);
+      const stanza = stanzas.find(({ args }) => args[0] === keySource.kind);
+      return stanza === undefined ? null : await keySource.unwrap(stanza.body).catch(onServiceError);
     },
   });
   return decrypter;

@@ -34,6 +34,7 @@ export interface AccessEntry {
 type Environment = { readonly config: StackConfig; readonly plan: Plan };
 
 const NO: AccessAnswer = { value: "no" };
+const DECRYPTS_SNAPSHOTS = "decrypts the backups' etcd snapshots";
 
 /** How each of Palisade's Lambda functions can get the CA keys, by the key of its IAM role. */
 const KEY_ROUTES_OF_FUNCTIONS: Readonly<Record<string, string>> = {
@@ -53,7 +54,7 @@ export function listAccess({ config, plan }: Environment, stack: StackView): rea
       (principal): AccessEntry => ({
         kind: "deploy",
         principal,
-        role: "deploy role, which also holds every Talos role",
+        role: `deploy role, which also holds every Talos role${config.backups ? `, and ${DECRYPTS_SNAPSHOTS}` : ""}`,
         needsMfa: { value: "unknown", reason: "its trust policy is outside the stack" },
         getsCaKeys: { value: "yes", reason: "reads the secrets and the state" },
       }),
@@ -64,10 +65,13 @@ export function listAccess({ config, plan }: Environment, stack: StackView): rea
       .flatMap(([principal, own]) => describeSubject(config, stack, principal, own)),
     ...listNetworkAccess(config),
     ...plan.roles.flatMap(({ key, arn }): readonly AccessEntry[] => {
+      const entry = { kind: "function", principal: arn, role: "role of a Lambda function", needsMfa: NO } as const;
+      if (key === "restore-test") {
+        const getsCaKeys = { ...NO, reason: "Secrets are encrypted in a snapshot" };
+        return [{ ...entry, role: `${entry.role}, which ${DECRYPTS_SNAPSHOTS}`, getsCaKeys }];
+      }
       const reason = KEY_ROUTES_OF_FUNCTIONS[key];
-      if (reason === undefined) return [];
-      const role = "role of a Lambda function";
-      return [{ kind: "function", principal: arn, role, needsMfa: NO, getsCaKeys: { value: "yes", reason } }];
+      return reason === undefined ? [] : [{ ...entry, getsCaKeys: { value: "yes", reason } }];
     }),
   ];
 }

@@ -1,20 +1,19 @@
-/** Selects a backup for a command, and decrypts it with the user's age identity file. */
+/** Selects a backup for a command, and decrypts it with the user's age identity or with KMS. */
 import type { StackConfig } from "../../config/schema/schema";
 import {
   type AuthenticatedBackup,
   type BackupBucketOptions,
+  type BackupCatalog,
   type BackupSelection,
   findUsableBackup,
   openBackupCatalog,
 } from "../../operations/backup/source";
-import { type AgeDecrypter, AgeError, createAgeDecrypter } from "../../pki/age";
-import { readAgeIdentities } from "../lib/bundle-file";
+import type { AgeKeySource } from "../../pki/age-stream";
 import type { ConfigFileOption } from "../lib/options";
-import { createInputFileError } from "../lib/private-input";
 import { printNotice, withProgress } from "../lib/terminal";
+import { type SnapshotKeyOptions, withSnapshotKey } from "./snapshot-key";
 
-export interface BackupSelectionOptions extends ConfigFileOption, BackupBucketOptions, BackupSelection {
-  readonly identity: string;
+export interface BackupSelectionOptions extends ConfigFileOption, BackupBucketOptions, BackupSelection, SnapshotKeyOptions {
   readonly secrets?: true;
 }
 
@@ -32,30 +31,14 @@ export async function readNewestValidBackup(
     recipients = source.manifest[options.secrets ? "secrets" : "snapshot"].recipients;
     return withProgress(read(source));
   };
-  const find = async (decrypter: AgeDecrypter): Promise<AuthenticatedBackup> => {
-    const catalog = await withProgress(openBackupCatalog(config, options));
-    for (const warning of catalog.warnings) printNotice(warning);
+  let catalog: BackupCatalog | undefined;
+  const find = async (decrypter: AgeKeySource): Promise<AuthenticatedBackup> => {
+    if (catalog === undefined) {
+      catalog = await withProgress(openBackupCatalog(config, options));
+      for (const warning of catalog.warnings) printNotice(warning);
+    }
     return await findUsableBackup(catalog, { ...options, decrypter }, readWithProgress, printNotice);
   };
-  return await withAgeDecrypter(options.identity, () => recipients, find);
-}
-
-/**
- * Calls `work` with a decrypter for the age identities in `file`. If decryption fails, the error names the file and the
- * recipients that the data is encrypted to.
- */
-export async function withAgeDecrypter<T>(
-  file: string,
-  listRecipients: () => readonly string[],
-  work: (decrypter: AgeDecrypter) => Promise<T>,
-): Promise<T> {
-  const { identities, warnings } = await readAgeIdentities(file);
-  for (const warning of warnings) printNotice(warning);
-  try {
-    return await work(createAgeDecrypter(identities));
-  } catch (error) {
-    if (!(error instanceof AgeError)) throw error;
-    const recipients = listRecipients().join(", ");
-    throw createInputFileError(file, error.message, recipients === "" ? error.fix : `${error.fix}: ${recipients}`);
-  }
+  const snapshot = { name: "the backup", loadOwner: () => config, listRecipients: () => recipients };
+  return await withSnapshotKey(options, snapshot, find);
 }

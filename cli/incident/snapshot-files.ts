@@ -14,17 +14,18 @@ import type { RestorableSnapshot } from "../../operations/incidents/rebuild-sour
 import { AgeError, createAgeDecrypter, isAgeFile, loadAgeLibrary } from "../../pki/age";
 import { type ByteStream, decryptAgeStream, encryptAgeStream } from "../../pki/age-stream";
 import { readAgeIdentities } from "../lib/bundle-file";
+import { formatFileNameOrStdin } from "../lib/input-text";
 import { streamToNewPrivateFile } from "../lib/private-file";
 import { createInputFileError } from "../lib/private-input";
 import { PROJECT_FOLDER, toAbsolutePathFromUserCwd } from "../lib/root";
 import { getSystemErrorCode } from "../lib/system";
 import { type BackupSelectionOptions, readNewestValidBackup } from "./backup-source";
+import { type SnapshotKeyOptions, withSnapshotKey } from "./snapshot-key";
 
 const FOLDER = join(PROJECT_FOLDER, ".palisade", "rebuild");
 
 /** The options that select an etcd snapshot: a backup, or a local file. */
-export interface EtcdSnapshotOptions extends Omit<BackupSelectionOptions, "identity"> {
-  readonly identity?: string;
+export interface EtcdSnapshotOptions extends BackupSelectionOptions {
   readonly file?: string;
 }
 
@@ -36,9 +37,9 @@ export async function readEtcdDatabase<T>(
 ): Promise<T> {
   const open = async (content: ByteStream, source?: AuthenticatedBackup): Promise<T> =>
     await read(await EtcdDatabase.open(content), source);
-  if (options.file !== undefined) return await readSnapshotFile(options.file, options.identity, open);
+  if (options.file !== undefined) return await readSnapshotFile(loadConfig, options.file, options, open);
   let result: T | undefined;
-  await readNewestValidBackup(loadConfig(), { identity: "", ...options }, async (source) => {
+  await readNewestValidBackup(loadConfig(), options, async (source) => {
     result = await open(toRestorableSnapshot(source).read(), source);
   });
   return result as T;
@@ -46,8 +47,9 @@ export async function readEtcdDatabase<T>(
 
 /** Calls `open` with the content of a snapshot file, which is decrypted first if it is an age file. */
 export async function readSnapshotFile<T>(
+  loadConfig: () => StackConfig,
   file: string,
-  identity: string | undefined,
+  options: SnapshotKeyOptions,
   open: (content: ByteStream) => Promise<T>,
 ): Promise<T> {
   const path = toAbsolutePathFromUserCwd(file);
@@ -60,19 +62,12 @@ export async function readSnapshotFile<T>(
     );
   });
   try {
-    const decrypter =
-      identity === undefined ? undefined : createAgeDecrypter((await readAgeIdentities(identity)).identities);
-    if (!isAgeFile(head)) return await open(createReadStream(path));
-    if (decrypter === undefined)
-      throw createInputFileError(
-        file,
-        "is encrypted",
-        "add --identity FILE with the age identity (private key) that decrypts it",
-      );
-    return await open(decryptAgeStream(createReadStream(path), decrypter));
+    const snapshot = { name: formatFileNameOrStdin(file), loadOwner: loadConfig, listRecipients: () => [] };
+    return await withSnapshotKey(options, snapshot, (key) =>
+      open(isAgeFile(head) ? decryptAgeStream(createReadStream(path), key) : createReadStream(path)),
+    );
   } catch (error) {
-    if (error instanceof AgeError)
-      throw createInputFileError(error.about === "file" ? file : (identity ?? file), error.message, error.fix);
+    if (error instanceof AgeError) throw createInputFileError(file, error.message, error.fix);
     throw error instanceof DamagedError
       ? createInputFileError(file, `cannot be restored: ${error.message}`, "use another copy")
       : error;
@@ -89,17 +84,18 @@ export function findSavedSnapshotFile(id: string): string | undefined {
 }
 
 /**
- * Saves an etcd snapshot in `.palisade/rebuild`, and returns its path. The file is encrypted to the user's own age
- * identity, which is available even in an environment without backups.
+ * Saves an etcd snapshot in `.palisade/rebuild`, reads it back, and returns its path. The file is encrypted to the user's
+ * own age identity, which is available even in an environment without backups.
  */
 export async function saveSnapshotFile(
   environment: string,
   identity: string,
   snapshot: RestorableSnapshot,
 ): Promise<string> {
-  const [key] = /(?<=^\s*)AGE-SECRET-KEY-\S+/m.exec((await readAgeIdentities(identity)).identities) ?? [];
+  const { identities } = await readAgeIdentities(identity);
+  const [key = ""] = /(?<=^\s*)AGE-SECRET-KEY-\S+/m.exec(identities) ?? [];
   const recipient = await loadAgeLibrary()
-    .identityToRecipient(key ?? "")
+    .identityToRecipient(key)
     .catch(() => {
       throw createInputFileError(identity, "is not an age identity", "use a file that age-keygen wrote");
     });
@@ -107,5 +103,8 @@ export async function saveSnapshotFile(
   const path = join(FOLDER, `${environment}-${time}-${snapshot.id}.db.age`);
   mkdirSync(FOLDER, { recursive: true });
   await streamToNewPrivateFile(path, encryptAgeStream(snapshot.read(), [recipient]));
+  await ReadableStream.from(decryptAgeStream(createReadStream(path), createAgeDecrypter(key))).pipeTo(
+    new WritableStream(),
+  );
   return path;
 }

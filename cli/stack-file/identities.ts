@@ -21,5 +21,5 @@ export function renderAgeIdentityFiles(
 
 /** Tells the user to keep the files of `renderAgeIdentityFiles`. */
 export function describeAgeIdentities(environment: string): string {
-  return `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt backups. Git ignores them: move them to a safe place, such as your password manager.`;
+  return `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt backups after the loss of the region. Git ignores them: move them to a safe place, such as your password manager.`;
 }

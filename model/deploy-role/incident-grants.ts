@@ -2,7 +2,13 @@
 
 import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import { BACKUPS_S3_PREFIX, getIncidentsBucketName, getKmsViaService, INCIDENTS_S3_PREFIX } from "../arns";
+import {
+  BACKUPS_S3_PREFIX,
+  getIncidentsBucketName,
+  getKmsViaService,
+  INCIDENTS_S3_PREFIX,
+  RESTORE_TEST_KMS_CONDITION,
+} from "../arns";
 import { SCHEDULE_TAG_KEY } from "../iam/volume-conditions";
 import { buildArn, buildBucketArn, getBucketName, getPhysicalName } from "../names";
 import {
@@ -29,8 +35,8 @@ export function buildIncidentGrants(config: StackConfig): readonly DeployRoleGra
     `autoScalingGroup:*:autoScalingGroupName/${getPhysicalName(config, "*")}`,
   );
   return [
-    // The deploy role may read the backups. The etcd snapshots and secrets bundles in them stay secret, because they
-    // are also encrypted with age, and the role has no age identity.
+    // The deploy role may read the backups. The secrets bundles in them stay closed, because they are encrypted only
+    // for age identities.
     grant(
       "Backups",
       "s3",
@@ -54,6 +60,15 @@ export function buildIncidentGrants(config: StackConfig): readonly DeployRoleGra
       requireEnvironmentResourceTag(config, {
         "kms:ViaService": regions.map((backupRegion) => getKmsViaService(config, "s3", backupRegion)),
       }),
+    ),
+    // This lets the role decrypt the etcd snapshots. It gains nothing that it couldn't get by rewriting the restore
+    // test's function.
+    grant(
+      "FileKeys",
+      "kms",
+      ["Decrypt"],
+      buildArn(config, "kms", "key/*"),
+      requireEnvironmentResourceTag(config, RESTORE_TEST_KMS_CONDITION),
     ),
     grant(
       "Records",

@@ -16,7 +16,6 @@ import {
   listDeployRoleArns,
   listScheduledLambdas,
   RESTORE_TEST_KMS_CONDITION,
-  type ScheduledLambdaShortName,
 } from "../arns";
 import { buildArn, buildBucketArn, getAccountRootArn, getLogGroupOrSecretName } from "../names";
 import {
@@ -294,18 +293,18 @@ function buildSessionStatements(config: StackConfig): readonly IamPolicyStatemen
  */
 export function buildBackupsKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
   // The only use of this key outside S3 is to encrypt and decrypt the age file key of each etcd snapshot. This lets the
-  // restore test decrypt snapshots without a user's age identity.
-  const fileKeys = (sid: string, action: string, role: ScheduledLambdaShortName) =>
+  // restore test and the deploy role decrypt snapshots without a user's age identity.
+  const fileKeys = (sid: string, action: string, roleArns: string | readonly string[]) =>
     allowAccount(config, sid, [action], {
       StringEquals: RESTORE_TEST_KMS_CONDITION,
-      ArnEquals: { "aws:PrincipalArn": getRoleArn(config, role) },
+      ArnEquals: { "aws:PrincipalArn": roleArns },
     });
   return buildKeyPolicy(config, [
     ...(config.backups === undefined
       ? []
       : [
-          fileKeys("WrapFileKeys", "kms:Encrypt", "etcd-backup"),
-          fileKeys("OpenFileKeys", "kms:Decrypt", "restore-test"),
+          fileKeys("WrapFileKeys", "kms:Encrypt", getRoleArn(config, "etcd-backup")),
+          fileKeys("OpenFileKeys", "kms:Decrypt", [getRoleArn(config, "restore-test"), ...listDeployRoleArns(config)]),
         ]),
     allowAccount(
       config,

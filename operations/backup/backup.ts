@@ -36,7 +36,7 @@ export interface BackupContext {
   readonly raftIndexOf: (address: string) => Promise<number>;
   /** Streams an etcd snapshot from the node at this address. */
   readonly snapshotOf: (address: string) => ByteStream;
-  /** An additional key for which the snapshot is encrypted, so that the restore test can decrypt it. */
+  /** The KMS key with which the restore test and the deploy role decrypt the snapshot without an age identity. */
   readonly testKey: AgeKeyWrappingService;
   readonly store: BackupStore;
   readonly log: OperationLogger;

@@ -1,15 +1,18 @@
+/** Encrypts and decrypts the age file keys of etcd snapshots with the KMS key of the backups. */
 import { DecryptCommand, EncryptCommand, KMSClient } from "@aws-sdk/client-kms";
 import { RESTORE_TEST_ENCRYPTION_CONTEXT } from "../../model/arns";
 import type { AgeKeyWrappingService } from "../../pki/age-stream";
 import { callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 
+/** The type of the KMS key's stanza in the header of a snapshot's age file. */
+export const KMS_STANZA_KIND = "palisade-kms";
+
 /**
- * Returns an age recipient that wraps and unwraps file keys with a KMS key. With it, the restore test needs no stored
- * age identity, and CloudTrail records each snapshot that the test decrypts.
+ * Returns an age recipient that wraps and unwraps file keys with a KMS key. With it, a restore needs no stored age
+ * identity, and CloudTrail records each snapshot that is decrypted.
  */
-export function createKmsAgeRecipient(alias: string): AgeKeyWrappingService {
-  const kms = createClient(KMSClient);
+export function createKmsAgeRecipient(alias: string, kms: KMSClient = createClient(KMSClient)): AgeKeyWrappingService {
   const key = { KeyId: alias, EncryptionContext: RESTORE_TEST_ENCRYPTION_CONTEXT };
   const requireBytes = (bytes: Uint8Array | undefined): Uint8Array => {
     if (bytes === undefined)
@@ -17,7 +20,7 @@ export function createKmsAgeRecipient(alias: string): AgeKeyWrappingService {
     return bytes;
   };
   return {
-    kind: "palisade-kms",
+    kind: KMS_STANZA_KIND,
     wrap: (Plaintext) =>
       callAwsWithErrorContext("snapshot", undefined, "kms:Encrypt", async () =>
         requireBytes((await kms.send(new EncryptCommand({ ...key, Plaintext }))).CiphertextBlob),

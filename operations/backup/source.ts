@@ -3,7 +3,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { planSecondAccount } from "../../model/backups/second-account";
 import { getBucketName } from "../../model/names";
 import { omitUndefined } from "../../model/optional-properties";
-import type { AgeDecrypter } from "../../pki/age";
+import type { AgeKeySource } from "../../pki/age-stream";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { callAwsAndExplainFailure } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
@@ -51,12 +51,12 @@ export interface BackupCatalog {
   readonly warnings: readonly string[];
 }
 
-/** A backup whose manifest was accepted as authentic, with its store and the age identity that decrypts it. */
+/** A backup whose manifest was accepted as authentic, with its store and the key that decrypts it. */
 export interface AuthenticatedBackup {
   readonly store: BackupStore;
   readonly backup: Backup;
   readonly manifest: BackupManifest;
-  readonly decrypter: AgeDecrypter;
+  readonly decrypter: AgeKeySource;
 }
 
 /** The error for a bucket that can be read, but has no backup that could be restored. */
@@ -137,7 +137,7 @@ export async function openBackupCatalog(config: StackConfig, options: BackupBuck
  */
 export async function findUsableBackup(
   catalog: BackupCatalog,
-  selection: BackupSelection & { readonly decrypter: AgeDecrypter },
+  selection: BackupSelection & { readonly decrypter: AgeKeySource },
   read: (source: AuthenticatedBackup) => Promise<unknown>,
   report: (text: string) => void,
 ): Promise<AuthenticatedBackup> {

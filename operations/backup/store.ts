@@ -13,13 +13,8 @@ import { Upload } from "@aws-sdk/lib-storage";
 import { z } from "zod";
 import { BACKUP_RETENTION_CLASSES, BACKUPS_S3_PREFIX, type BackupRetentionClass } from "../../model/arns";
 import { RESTORE_TEST_RESULT_S3_KEY } from "../../model/iam/bucket-policies";
-import { type AgeDecrypter, AgeError } from "../../pki/age";
-import {
-  type AgeKeyWrappingService,
-  type ByteStream,
-  checkAgeHeaderDecrypts,
-  decryptAgeStream,
-} from "../../pki/age-stream";
+import { AgeError } from "../../pki/age";
+import { type AgeKeySource, type ByteStream, checkAgeHeaderDecrypts, decryptAgeStream } from "../../pki/age-stream";
 import { addOperationContextToAwsError, callAwsWithErrorContext } from "../aws-call";
 import { createClient } from "../aws-client";
 import { diagnoseAwsFailure, getErrorName } from "../aws-failure";
@@ -254,11 +249,7 @@ export class BackupStore {
    * Streams the decrypted snapshot of a backup. Throws a `DamagedError` if the data is invalid, at the latest after the
    * last chunk, or an `AgeError` if the file was encrypted for another identity.
    */
-  async *snapshot(
-    backup: Backup,
-    { snapshot }: BackupManifest,
-    identity: AgeDecrypter | AgeKeyWrappingService,
-  ): ByteStream {
+  async *snapshot(backup: Backup, { snapshot }: BackupManifest, identity: AgeKeySource): ByteStream {
     const check = new SnapshotChecksumVerifier();
     yield* check.of(decrypt(this.read(backup, "snapshot"), "snapshot", identity));
     if (check.sha256 !== snapshot.sha256)
@@ -266,10 +257,10 @@ export class BackupStore {
   }
 
   /**
-   * Checks that an age identity can decrypt a backup's snapshot, by reading only the start of the file. Throws a
+   * Checks that a key can decrypt a backup's snapshot, by reading only the start of the file. Throws a
    * `DamagedError` if the file's header is corrupt, or an `AgeError` if the file was encrypted for another identity.
    */
-  async tryIdentity(backup: Backup, identity: AgeDecrypter): Promise<void> {
+  async tryIdentity(backup: Backup, identity: AgeKeySource): Promise<void> {
     let head = Buffer.of();
     for await (const chunk of this.read(backup, "snapshot")) {
       head = Buffer.concat([head, chunk]);
@@ -284,7 +275,7 @@ export class BackupStore {
    * Streams the decrypted secrets bundle of a backup. Throws a `DamagedError` if the data is invalid, or an `AgeError`
    * if the file was encrypted for another age identity.
    */
-  async *secrets(backup: Backup, manifest: BackupManifest, identity: AgeDecrypter): ByteStream {
+  async *secrets(backup: Backup, manifest: BackupManifest, identity: AgeKeySource): ByteStream {
     const encrypted = await this.#readSmall(backup, "secrets");
     if (manifest.version !== 1 && createHash("sha256").update(encrypted).digest("hex") !== manifest.secrets.sha256) {
       throw new DamagedError("the secrets bundle does not match the checksum in the backup's manifest");
@@ -325,11 +316,7 @@ export class BackupStore {
   }
 }
 
-async function* decrypt(
-  source: ByteStream,
-  file: BackupFile,
-  identity: AgeDecrypter | AgeKeyWrappingService,
-): ByteStream {
+async function* decrypt(source: ByteStream, file: BackupFile, identity: AgeKeySource): ByteStream {
   try {
     yield* decryptAgeStream(source, identity);
   } catch (error) {

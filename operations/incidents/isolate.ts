@@ -73,7 +73,7 @@ export async function planNodeIsolation(
     throw new ExpectedError(
       `${formatNodeDisplayName(node)}: isolating this node would leave etcd without a quorum, which stops the Kubernetes API`,
       {
-        next: `bring the other control plane nodes back first, or add --lose-quorum and run ${formatCliCommand("rebuild --identity FILE")} afterwards`,
+        next: `bring the other control plane nodes back first, or add --lose-quorum and run ${formatCliCommand("rebuild")} afterwards`,
       },
     );
   }

@@ -43,8 +43,8 @@ export function toRestorableSnapshot({ store, backup, manifest, decrypter }: Aut
 }
 
 /**
- * Checks that a backup is from this cluster, has a compatible Kubernetes version, and can be decrypted with the user's
- * age identity. It does not download the entire snapshot, which can take minutes.
+ * Checks that a backup is from this cluster, has a compatible Kubernetes version, and can be decrypted. It does not
+ * download the entire snapshot, which can take minutes.
  */
 export async function checkBackupWithoutDownload(
   config: StackConfig,
@@ -65,6 +65,11 @@ export async function downloadAndVerifyBackup(
   source: AuthenticatedBackup,
 ): Promise<void> {
   rejectUnusable(config, source.backup.id, source.manifest.cluster === cluster, source.manifest.kubernetes);
+  await downloadSnapshot(source);
+}
+
+/** Downloads and decrypts a backup's snapshot, which verifies its checksum, and discards the data. */
+export async function downloadSnapshot(source: AuthenticatedBackup): Promise<void> {
   await ReadableStream.from(toRestorableSnapshot(source).read()).pipeTo(new WritableStream());
 }
 

@@ -45,13 +45,15 @@ export interface RebuildOperations extends BackupReader {
    * from the member on the node `survivor` if that is given, and otherwise from the running etcd cluster.
    */
   takeBackup(survivor?: NodeObservation): Promise<string>;
+  /** Reads back a backup that `takeBackup` has stored. Rejects unless this user can decrypt it, and it is intact. */
+  verifyNewBackup(id: string): Promise<void>;
   /** Copies a node's etcd data to this process. */
   copyData(node: NodeObservation): Promise<RestorableSnapshot>;
   /**
-   * Writes a copy of etcd's data to an encrypted local file, and returns the file's path. The method `load` can then
-   * load the copy by its ID.
+   * Writes a copy of etcd's data to an encrypted local file, reads it back, and returns the file's path. The method
+   * `load` can then load the copy by its ID. It is undefined if the user has given no age identity to encrypt for.
    */
-  keep(copy: RestorableSnapshot): Promise<string>;
+  readonly keep: ((copy: RestorableSnapshot) => Promise<string>) | undefined;
   /** Returns a value that changes whenever the node's etcd database does, or undefined if the node has no database. */
   readStamp(node: NodeObservation): Promise<string | undefined>;
   /** Ensures that the reconcile Lambda function won't start an empty etcd, and rejects if that is not certain. */
@@ -79,6 +81,9 @@ interface CopiedDatabase extends SurvivingEtcdMember {
   readonly stamp: string;
 }
 
+/** Reads a new backup, and rejects if that fails. */
+type BackupCheck = (id: string) => Promise<unknown>;
+
 /** Plans the steps of a rebuild without running them. It inspects the nodes and verifies the chosen backup. */
 export async function planRebuild(operations: RebuildOperations, options: RebuildOptions): Promise<IncidentProcedure> {
   const [observation, recorded] = await Promise.all([operations.observe(), operations.readProgress()]);
@@ -103,6 +108,9 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
   // regained its quorum and accepted writes since then.
   if (!isWiped && !canSave && !options.discardUnsaved) rejectUnresponsiveNodes(observation);
   const chosen = await chooseRebuildSnapshot(operations, survivor, options, progress);
+  const needsFile = disks.length > 0 || (canSave && !operations.hasBackups);
+  if (needsFile && operations.keep === undefined && (chosen === undefined || !options.discardUnsaved))
+    throw createMissingIdentityError(disks.length > 0 ? "a member has restarted without a quorum" : "backups are off");
 
   const notes: string[] = [];
   let source = chosen;
@@ -112,17 +120,15 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
    * the member's disk is already wiped.
    */
   const getSource = async (): Promise<RestorableSnapshot> => {
-    const saveTo = (place: "bucket" | "file"): Promise<string> =>
-      saveData(operations, survivor, notes, place).catch(
-        rethrowWithAdvice("--backup with an ID, and --discard-unsaved"),
-      );
-    // Reading a backup needs its age identity and access to the bucket. A file is encrypted for the given identity.
-    source ??= await operations.load(await saveTo("bucket")).catch(async (error: unknown) => {
-      operations.log(`the new backup can't be read, so the data goes to a file: ${formatErrorMessage(error)}`);
-      notes.push("A BACKUP COULD NOT BE READ. If you have lost its age identity, replace backups.recipients.");
-      return await operations.load(await saveTo("file"));
-    });
-    return source;
+    if (source !== undefined) return source;
+    const load = async (id: string): Promise<RestorableSnapshot> => {
+      source = await operations.load(id);
+      return source;
+    };
+    const id = await saveData(operations, survivor, notes, load).catch(
+      rethrowWithAdvice("--backup with an ID, and --discard-unsaved"),
+    );
+    return source ?? (await load(id));
   };
   const save: ProcedureStep = {
     text: `Back up the data of ${hasQuorum ? "etcd" : formatNodeNames(survivors.map(({ node }) => node))}`,
@@ -139,7 +145,7 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
       // data of the running etcd cluster.
       const toSave = hasQuorum ? [undefined] : unsavedSurvivors;
       for (const member of toSave) {
-        await saveData(operations, member, notes).catch(discardOrThrow(operations, options));
+        await saveData(operations, member, notes, operations.verifyNewBackup).catch(discardOrThrow(operations, options));
       }
     },
   };
@@ -258,24 +264,23 @@ async function rejectChangedDatabases(
  * ID of the resulting backup or file. The data normally goes to the backup bucket. It goes to an encrypted local file
  * in these cases:
  *
- * - Backups are turned off, or `place` asks for a file.
- * - The backup fails.
+ * - Backups are turned off.
+ * - The backup fails, or `readBack` rejects it.
  * - No etcd snapshot can be taken from the member, so its database file was copied.
  */
 async function saveData(
   operations: RebuildOperations,
   survivor: SurvivingEtcdMember | undefined,
   notes: string[],
-  place: "bucket" | "file" = "bucket",
+  readBack?: BackupCheck,
 ): Promise<string> {
   let copy = survivor?.copy;
+  if (copy === undefined && operations.hasBackups) {
+    const id = await tryBackup(operations, survivor, notes, readBack);
+    if (id !== undefined) return id;
+  }
+  if (operations.keep === undefined) throw createMissingIdentityError("no readable backup of it could be taken");
   if (copy === undefined) {
-    try {
-      if (operations.hasBackups && place === "bucket") return await operations.takeBackup(survivor?.node);
-    } catch (error) {
-      operations.log(`no backup could be written, so the data goes to a file: ${formatErrorMessage(error)}`);
-      notes.push(`A BACKUP FAILED. Check with: ${formatCliCommand("backups", operations.environment, "--now")}`);
-    }
     const node = survivor?.node ?? (await operations.observe()).nodes.find(({ etcd }) => isVoterWithLeader(etcd));
     if (node === undefined)
       throw new ExpectedError("etcd lost its quorum during this command, so its data could not be saved");
@@ -289,6 +294,37 @@ async function saveData(
   operations.log(`saved as ${path}`);
   notes.push(`Keep this encrypted copy of the ${copy.title}, which is only on this machine:`, `  ${path}`);
   return copy.id;
+}
+
+/** Takes a backup, and returns its ID. If it can't be written or read back, it says so and returns undefined. */
+async function tryBackup(
+  operations: RebuildOperations,
+  survivor: SurvivingEtcdMember | undefined,
+  notes: string[],
+  readBack: BackupCheck | undefined,
+): Promise<string | undefined> {
+  let id: string;
+  try {
+    id = await operations.takeBackup(survivor?.node);
+  } catch (error) {
+    operations.log(`no backup could be written, so the data goes to a file: ${formatErrorMessage(error)}`);
+    notes.push(`A BACKUP FAILED. Check with: ${formatCliCommand("backups", operations.environment, "--now")}`);
+    return undefined;
+  }
+  try {
+    await readBack?.(id);
+    return id;
+  } catch (error) {
+    operations.log(`the new backup can't be read, so the data goes to a file: ${formatErrorMessage(error)}`);
+    notes.push("A BACKUP COULD NOT BE READ. If you have lost its age identity, replace backups.recipients.");
+    return undefined;
+  }
+}
+
+function createMissingIdentityError(reason: string): ExpectedError {
+  return new ExpectedError(`--identity: is needed to save etcd's data in an encrypted file, because ${reason}`, {
+    next: "add --identity FILE with any age identity, and keep that file. age-keygen -o FILE creates a new one",
+  });
 }
 
 function describeFailedCopy(node: SurvivingEtcdMember["node"], error: unknown): string {

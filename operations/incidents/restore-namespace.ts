@@ -212,8 +212,7 @@ export async function planNamespaceRestore(
         : [
             "Restore the other PVCs and run the same command again, or add --without-volumes:",
             ...failures.map(
-              ({ claim }) =>
-                `  ${formatCliCommand("restore-volume", environment, claim.title)} --identity FILE --source ID`,
+              ({ claim }) => `  ${formatCliCommand("restore-volume", environment, claim.title)} --source ID`,
             ),
           ],
   };

@@ -67,7 +67,7 @@ function findClusterProblem(observation: ControlPlaneObservation): StepError | u
       "members",
       undefined,
       "etcd has lost its quorum or is unreachable: no voting member reports a leader",
-      `start any stopped control plane nodes; if they are lost, restore a backup with ${formatCliCommand("rebuild --identity FILE")}, because Palisade never replaces etcd with an empty one`,
+      `start any stopped control plane nodes; if they are lost, restore a backup with ${formatCliCommand("rebuild")}, because Palisade never replaces etcd with an empty one`,
     );
   }
   if (start === undefined || nodes.some(({ instance }) => instance?.id === start.instance)) return undefined;

@@ -175,7 +175,7 @@ export async function planVolumeRestore(
   }
   if (original === undefined && options.as === undefined) {
     situation.push(
-      "The PVC gets no labels or annotations, so Helm and operators will not adopt it. To take them from a backup, add --identity.",
+      "The PVC gets no labels or annotations, so Helm and operators will not adopt it. To take them from a backup, name one that has the PVC with --backup.",
     );
   }
   if (!isReused || replacement !== undefined) {

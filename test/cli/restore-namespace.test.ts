@@ -16,7 +16,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test.each<[RegExp, RestoreNamespaceOptions]>([
-  [/--identity: is needed.*\n--with-rbac.*only for --out/, { withRbac: true }],
+  [/--with-rbac.*only for --out/, { withRbac: true }],
   [/--out: cannot be -/, { file, out: "-" }],
   [/already exists/, { file, out: file }],
   [/neither an etcd snapshot/, { file, out }],

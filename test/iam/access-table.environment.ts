@@ -70,6 +70,7 @@ describe.each(["staging", "prod"])("the sample %s", (name) => {
         "aws:PrincipalAccount": id,
         "aws:SecureTransport": "true",
         "kms:CallerAccount": id,
+        "kms:EncryptionContext:purpose": "restore-test",
         ...(mfa && { "aws:MultiFactorAuthPresent": "true" }),
       };
       const request = { principal, action, resource: arn, accountId: id, context };
@@ -106,6 +107,15 @@ describe.each(["staging", "prod"])("the sample %s", (name) => {
           .map(({ principal }) => principal);
       expect(listPrincipals(/^reads/)).toEqual(principals.filter(readsSecret));
       expect(listPrincipals(/./)).toEqual(principals.filter(getsKeys));
+    });
+
+    it("names who decrypts the snapshots of backups", () => {
+      const { policy = { Statement: [] } } = plan.keys.find(({ purpose }) => purpose === "backups") ?? {};
+      const allowed = principals.filter((one) =>
+        isAllowed(one, "kms:Decrypt", `arn:aws:kms:${region}:${id}:key/1`, policy),
+      );
+      expect(allowed).toHaveLength(2);
+      expect(table.filter(({ role }) => role.includes("decrypts")).map(({ principal }) => principal)).toEqual(allowed);
     });
 
     it("names as readers the roles whose own policies allow it", () => {

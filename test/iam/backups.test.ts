@@ -2,7 +2,10 @@
 import { validateResourcePolicy } from "@cloud-copilot/iam-policy";
 import { buildSecondAccountTemplate } from "../../model/backups/second-account-template";
 import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES, listDeployRoleStatements } from "../support/model/deploy-role/decision";
 import { prodConfig } from "../support/model/environments";
 import { type SimulatedPolicyDocument, simulatePolicySet } from "../support/model/iam-evaluator";
 
@@ -117,6 +120,63 @@ it.each(copies)("an administrator can read and decrypt the backups in $region, a
     return simulatePolicySet(request, { identity, resource: copy.key?.policy });
   });
   expect(decisions).toEqual(["allowed", "not allowed"]);
+});
+
+describe("the file keys of snapshots", () => {
+  const FILE_KEY = { "kms:EncryptionContext:purpose": "restore-test" };
+  const THROUGH_S3 = {
+    "kms:ViaService": `s3.${config.account.region}.amazonaws.com`,
+    "kms:EncryptionContext:aws:s3:arn": `${HOME}`,
+  };
+  const CALLERS = ["administrator", "deploy", "standby-deploy", ...roles.map(({ key }) => key)];
+  const ALLOW_ALL = { Statement: [{ Effect: "Allow", Action: "*", Resource: "*" } as const] };
+  const deploy = listDeployRoleStatements(buildDeployRolePolicies(config, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND));
+
+  function getPlannedPolicies(role: string) {
+    const own = roles.find(({ key }) => key === role)?.policies.flatMap(({ document }) => document.Statement);
+    if (own !== undefined) return { identity: { Statement: own }, boundary: buildPermissionsBoundary(config).document };
+    return { identity: role === "deploy" ? { Statement: deploy } : ALLOW_ALL };
+  }
+
+  /** Lists who may use a key. Unless `isPlanned`, each role has given itself every permission. */
+  function listUsers(action: string, request: object, isPlanned: boolean, copy = copies[0]): readonly string[] {
+    return CALLERS.filter((role) => {
+      const principal = `arn:aws:iam::${FIRST}:role/palisade-prod-${role}`;
+      const context = {
+        "aws:PrincipalArn": principal,
+        "aws:ResourceTag/palisade:environment": "prod",
+        "kms:CallerAccount": FIRST,
+        "kms:ResourceAliases": ["alias/palisade-prod-backups"],
+        ...request,
+      };
+      const resource = `arn:aws:kms:${copy?.region}:${FIRST}:key/backups`;
+      const policies = { ...(isPlanned ? getPlannedPolicies(role) : { identity: ALLOW_ALL }), resource: copy?.key?.policy };
+      return simulatePolicySet({ principal, action, resource, context, accountId: FIRST }, policies) === "allowed";
+    });
+  }
+
+  it("only the deploy role and the restore test may decrypt a file key", () => {
+    for (const isPlanned of [true, false])
+      expect(listUsers("kms:Decrypt", FILE_KEY, isPlanned)).toEqual(["deploy", "restore-test"]);
+  });
+
+  it("only the backup function may encrypt one", () => {
+    for (const isPlanned of [true, false]) expect(listUsers("kms:Encrypt", FILE_KEY, isPlanned)).toEqual(["etcd-backup"]);
+  });
+
+  it("nobody gets one in another way, or decrypts with another context", () => {
+    for (const action of ["kms:ReEncryptFrom", "kms:CreateGrant"]) expect(listUsers(action, FILE_KEY, false)).toEqual([]);
+    for (const context of [{}, { "kms:EncryptionContext:purpose": "other" }])
+      expect(listUsers("kms:Decrypt", context, false)).toEqual([]);
+    expect(listUsers("kms:Decrypt", FILE_KEY, false, copies[1])).toEqual([]);
+  });
+
+  it("backups, replication and restores still use the key through S3", () => {
+    expect(listUsers("kms:GenerateDataKey", THROUGH_S3, true)).toContain("etcd-backup");
+    expect(listUsers("kms:Decrypt", THROUGH_S3, true)).toEqual(
+      expect.arrayContaining(["administrator", "deploy", "etcd-backup", "restore-test", "backup-replication"]),
+    );
+  });
 });
 
 it("the backup function cannot read or delete backups", () => {

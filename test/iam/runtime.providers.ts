@@ -236,6 +236,8 @@ test("etcd-backup writes, and restore-test and the commands read", async () => {
   await store.writeTestRecord({ at: new Date().toISOString(), state: "started", detail: "" });
   await Promise.all([read(store), key.unwrap(wrapped)]);
   expect(review("restore-test")).toEqual([]);
+  await key.unwrap(wrapped);
+  expect(review("deploy")).toEqual([]);
   await read(store);
   expect(review("etcd-backup")).toEqual([expect.stringMatching(/^s3:GetObject: .* is not allowed/)]);
   for (const { bucket } of [{ bucket: { name: store.bucket, region } }, ...plan.storage.replicas]) {

@@ -85,6 +85,9 @@ const EFFECTS: RebuildOperations = {
     backups.unshift({ ...snapshot, taken: new Date() });
     return snapshot.id;
   },
+  verifyNewBackup: async (id) => {
+    if (fails(`read ${id}`)) throw new Error("unreadable");
+  },
   copyData: async (node) => {
     act(`copy ${node.target.identity}`);
     return createSnapshot(node);
@@ -131,10 +134,10 @@ beforeEach(() => {
 afterEach(() => jest.useRealTimers());
 
 /** Returns the problems. `meanwhile` runs while the user reads the plan. */
-async function rebuild(options: RebuildOptions = {}, meanwhile = (): void => {}): Promise<string> {
+async function rebuild(options: RebuildOptions = {}, meanwhile = (): void => {}, effects = EFFECTS): Promise<string> {
   const problems: string[] = [];
   try {
-    const { steps } = await planRebuild(EFFECTS, options);
+    const { steps } = await planRebuild(effects, options);
     meanwhile();
     for (const { run } of steps) await run((problem) => problems.push(problem));
   } catch (error) {
@@ -187,6 +190,8 @@ it.each<[string, RebuildOptions, string, string]>([
   ["survivor:11 restarted:12", {}, "", "keep b, save a, wipe a, wipe b, restore b"],
   ["survivor:12 restarted:11", {}, "", "save a, keep b, wipe a, wipe b, restore a"],
   ["survivor:11", {}, "save a", "keep a, wipe a, restore a"],
+  ["survivor:11", { backup: "old" }, "read a", "save a, keep a, wipe a, restore old"],
+  ["voter", REPLACE, "read live", "save live, keep live, wipe a, restore old"],
   ["restarted isolated", DISCARD, "copy a", "wipe a, restore old"],
   ["empty absent", { region: "eu-west-1" }, "marker", "restore old"],
 ])("rebuilds %s with %j (fault: %j)", async (state, options, fault, expected) => {
@@ -212,6 +217,54 @@ it.each<[string, RebuildOptions, string, string]>([
   [nodes, fails] = [state.split(" "), (event) => fault.split("|").includes(event)];
   expect(await rebuild(options)).toContain(message);
   expect(listEvents("wipe")).toEqual([]);
+});
+
+describe("without an age identity", () => {
+  const effects: RebuildOperations = { ...EFFECTS, keep: undefined };
+  const ADVICE = "add --identity FILE with any age identity";
+
+  it.each<[string, RebuildOptions, string]>([
+    ["survivor:11 silent", {}, "save a, wipe a, wipe b, restore a"],
+    ["voter", REPLACE, "save live, wipe a, restore old"],
+    ["empty", {}, "restore old"],
+    ["restarted", { backup: "old", ...DISCARD }, "wipe a, restore old"],
+  ])("rebuilds %s with %j", async (state, options, expected) => {
+    nodes = state.split(" ");
+    expect(await rebuild(options, undefined, effects)).toBe("");
+    expect(events.join(", ")).toBe(`${expected}, write, save restored`);
+  });
+
+  it.each<[string, RebuildOptions, boolean]>([
+    ["restarted:11", {}, true],
+    ["restarted:11", DISCARD, true],
+    ["survivor:12 restarted:11", {}, true],
+    ["restarted:11", { backup: "old" }, true],
+    ["survivor:11", {}, false],
+  ])("asks for one before the prompt for %s with %j (backups: %s)", async (state, options, hasBackups) => {
+    nodes = state.split(" ");
+    await expect(planRebuild({ ...effects, hasBackups }, options)).rejects.toThrow(ADVICE);
+  });
+
+  it.each<[string, RebuildOptions, string, string]>([
+    ["survivor:11", {}, "save a", "a"],
+    ["survivor:11", {}, "read a", "a"],
+    ["survivor:11", { backup: "old" }, "read a", "old"],
+    ["voter", REPLACE, "save live", "old"],
+    ["voter", REPLACE, "read live", "old"],
+  ])("wipes nothing of %s with %j (fault: %j) until it gets one", async (state, options, fault, restored) => {
+    [nodes, fails] = [state.split(" "), (event) => event === fault && files.length === 0];
+    expect(await rebuild(options, undefined, effects)).toContain(ADVICE);
+    expect(listEvents("wipe")).toEqual([]);
+    expect(await rebuild(options)).toBe("");
+    expect([files.length, ...listEvents("restore")]).toEqual([1, `restore ${restored}`]);
+  });
+
+  it("resumes after the disks were emptied", async () => {
+    [nodes, fails] = [["survivor:11"], (event) => event === "upload"];
+    expect(await rebuild({}, undefined, effects)).toContain("upload failed");
+    fails = () => false;
+    expect([await rebuild({}, undefined, effects), ...listEvents("restore")]).toEqual(["", "restore a"]);
+  });
 });
 
 it.each(["voter", "survivor:12", "restarted"])("wipes nothing if a silent node returns as %s", async (state) => {

@@ -66,7 +66,7 @@ describe("a deleted PVC", () => {
 
   test("gets its volume even before Kubernetes has released that", async () => {
     cluster.add(VOLUMES, buildVolume());
-    expect(await restore([buildSource("snap-1"), buildSource("vol-1")], {})).toContain("add --identity");
+    expect(await restore([buildSource("snap-1"), buildSource("vol-1")], {})).toContain("has the PVC with --backup");
     expect([cluster.list(PVCS_PATH)[0].spec.volumeName, readHandles()]).toEqual(["pvc-1", []]);
   });
 

@@ -218,6 +218,7 @@ export class SimulatedCommands {
       describeNewest: load,
       moveDns: async () => {},
       takeBackup: async (node) => markSaved(await this.backUp(onEffect, node && cluster.find(node.target.identity))),
+      verifyNewBackup: async (id) => void (await load(id)),
       copyData: async ({ target }) => this.#copy(onEffect, cluster.find(target.identity)),
       keep: async (copy) => markSaved(await this.#store(onEffect, copy as Copy)),
       readStamp: async ({ target }) => {

@@ -120,7 +120,12 @@ async function rebuild(
     invoke: (_: string, { step }: { readonly step: RebuildLambdaAction }) =>
       mockReleasedFunction.run(isReleasedFunction, () => runRebuildLambdaAction(step, target, dependencies)),
   } as unknown as RunningEnvironment;
-  const storage = { load: async () => BACKUP, describeNewest: async () => BACKUP, keep: async () => "file" };
+  const storage = {
+    load: async () => BACKUP,
+    describeNewest: async () => BACKUP,
+    keep: async () => "file",
+    verifyNewBackup: async () => {},
+  };
   const operations: RebuildOperations = {
     ...createRebuildOperations(deployed, storage),
     hasBackups: true,

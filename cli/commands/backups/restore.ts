@@ -8,6 +8,7 @@ import { rejectExistingFile, streamToNewPrivateFile } from "../../lib/private-fi
 import { printNotice } from "../../lib/terminal";
 
 export interface RestoreBackupOptions extends BackupSelectionOptions {
+  readonly identity: string;
   readonly out: string;
 }
 

@@ -13,8 +13,8 @@ import { readFailoverObjectsFromBackup } from "../../../operations/failover/cont
 import type { FailoverBackup, PrimaryReader } from "../../../operations/failover/resumption";
 import { chooseVolumeOrSnapshotForEachPvc } from "../../../operations/failover/sources";
 import { formatErrorMessage, getErrorSummaryAndAdvice } from "../../../operations/step-error";
-import { withAgeDecrypter } from "../../incident/backup-source";
 import { type EtcdSnapshotOptions, readEtcdDatabase } from "../../incident/snapshot-files";
+import { withAgeDecrypter } from "../../incident/snapshot-key";
 import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 

@@ -78,7 +78,7 @@ export function addIncidentCommands(program: Command): void {
       );
     });
 
-  addBackupSelectionOptions(program.command("rebuild"))
+  addBackupSelectionOptions(program.command("rebuild"), false)
     .description("restore etcd from a surviving member or from a backup")
     .option("--from <environment>", "use the backups of this other stack", parseNonEmptyValue)
     .option("--profile <name>", "AWS profile that may read those backups", parseNonEmptyValue)
@@ -91,9 +91,11 @@ export function addIncidentCommands(program: Command): void {
       renderIncidentHelp(
         "lost-quorum",
         `
-  ${formatCliCommand("rebuild prod --identity ../snapshots.txt")}
-  ${formatCliCommand("rebuild prod --identity ../snapshots.txt --backup survivor")}
-  ${formatCliCommand("rebuild prod --identity ../snapshots.txt --file ../etcd.db")}
+  ${formatCliCommand("rebuild prod")}
+  ${formatCliCommand("rebuild prod --backup survivor")}
+  ${formatCliCommand("rebuild prod --file ../etcd.db")}
+
+With an age identity instead of KMS, as after the loss of a region:
   ${formatCliCommand("rebuild prod2 --identity ../snapshots.txt --replace-running")} \\
     --from prod --region eu-central-1 --profile prod`,
       ),
@@ -137,10 +139,10 @@ export function addIncidentCommands(program: Command): void {
       renderIncidentHelp(
         "lost-quorum",
         `
-  ${formatCliCommand("restore-namespace prod shop --identity ../snapshots.txt")}
+  ${formatCliCommand("restore-namespace prod shop")}
 
 For another cluster (${formatDocsPath("docs/runbooks/new-cluster.md")}):
-  ${formatCliCommand("restore-namespace prod shop --identity ../id.txt -o shop.yaml")}
+  ${formatCliCommand("restore-namespace prod shop -o shop.yaml")}
   ${formatCliCommand("restore-namespace prod2 shop --file ../etcd.db -o shop.yaml")}`,
       ),
     )

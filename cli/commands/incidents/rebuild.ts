@@ -1,6 +1,7 @@
 /** The `rebuild` command restores etcd from a surviving member, from a backup or from a local snapshot file. */
 
 import { escapeControlCharacters } from "../../../config/read/visible-text";
+import type { StackConfig } from "../../../config/schema/schema";
 import { omitUndefined } from "../../../model/optional-properties";
 import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
 import type { BackupSelection } from "../../../operations/backup/source";
@@ -9,6 +10,7 @@ import { adaptEnvironmentForRebuild, createRebuildOperations } from "../../../op
 import {
   checkBackupWithoutDownload,
   downloadAndVerifyBackup,
+  downloadSnapshot,
   FILE_SNAPSHOT_ID_PREFIX,
   openSnapshotFile,
   toRestorableSnapshot,
@@ -19,6 +21,8 @@ import {
   type RestorableSnapshot,
   SURVIVING_MEMBER_BACKUP_ID,
 } from "../../../operations/incidents/rebuild-source";
+import type { ByteStream } from "../../../pki/age-stream";
+import { deriveBackupSignerPublicKey } from "../../../pki/backup-signature";
 import { listSecretboxKeys } from "../../../pki/bundle";
 import { type BackupSelectionOptions, readNewestValidBackup } from "../../incident/backup-source";
 import { type IncidentOptions, runIncidentProcedure } from "../../incident/procedure";
@@ -46,17 +50,13 @@ export function runRebuildCommand(environment: string, options: RebuildCommandOp
     const deployed = adaptEnvironmentForRebuild(opened);
     const { config } = deployed;
     const owner = options.from === undefined ? config : loadEnvironmentLeniently({ environment: options.from }).config;
+    const keyOptions = { ...options, fallsBackToKms: true } as const;
     const loadFile = async (file: string): Promise<RestorableSnapshot> => {
       const bundle = await new ClusterAccessLookups(config).bundle();
-      return await readSnapshotFile(file, options.identity, (content) =>
-        openSnapshotFile(
-          config,
-          bundle.certs.k8s.crt,
-          escapeControlCharacters(file),
-          content,
-          listSecretboxKeys(bundle),
-        ),
-      );
+      const name = escapeControlCharacters(file);
+      const open = (content: ByteStream): Promise<RestorableSnapshot> =>
+        openSnapshotFile(config, bundle.certs.k8s.crt, name, content, listSecretboxKeys(bundle));
+      return await readSnapshotFile(() => owner, file, keyOptions, open);
     };
     const findBackup = async (
       check: typeof downloadAndVerifyBackup,
@@ -64,7 +64,7 @@ export function runRebuildCommand(environment: string, options: RebuildCommandOp
     ): Promise<RestorableSnapshot> => {
       const { clusterKey } = await deployed.session();
       return toRestorableSnapshot(
-        await readNewestValidBackup(owner, { ...options, ...choice }, (source) => check(config, clusterKey, source)),
+        await readNewestValidBackup(owner, { ...keyOptions, ...choice }, (source) => check(config, clusterKey, source)),
       );
     };
     const loadBackup: BackupLoader = (backup, since) =>
@@ -77,13 +77,25 @@ export function runRebuildCommand(environment: string, options: RebuildCommandOp
       const newer = since && (await loadBackup(id, since).catch(() => undefined));
       return newer ?? (await loadFile(findSavedSnapshotFile(id) ?? rejectMissing(id)));
     };
-    const keep = (copy: RestorableSnapshot): Promise<string> =>
-      saveSnapshotFile(config.environment, options.identity, copy);
-    return await planRebuild(createRebuildOperations(deployed, { load, describeNewest, keep }, options.from), {
+    const { identity } = options;
+    const keep = identity === undefined ? undefined : saveSnapshotFile.bind(undefined, config.environment, identity);
+    const verifyNewBackup = (id: string): Promise<void> => readBackNewBackup(config, identity, id);
+    const storage = { load, describeNewest, keep, verifyNewBackup };
+    return await planRebuild(createRebuildOperations(deployed, storage, options.from), {
       ...options,
       ...omitUndefined({ backup: snapshotFromFile?.id }),
     });
   });
+}
+
+/**
+ * Downloads and decrypts a backup that the rebuild has just taken. That backup is in the environment's own bucket and
+ * has its current signer, wherever the restored one comes from.
+ */
+async function readBackNewBackup(config: StackConfig, identity: string | undefined, backup: string): Promise<void> {
+  const signer = deriveBackupSignerPublicKey(await new ClusterAccessLookups(config).bundle());
+  const options = { ...omitUndefined({ identity }), fallsBackToKms: true, backup, signer } as const;
+  await readNewestValidBackup(config, options, downloadSnapshot);
 }
 
 function rejectMissing(id: string): never {

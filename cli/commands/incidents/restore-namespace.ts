@@ -36,10 +36,8 @@ export async function runRestoreNamespaceCommand(
   namespace: string,
   options: RestoreNamespaceOptions,
 ): Promise<number> {
-  const { identity, file, out, withRbac, withSecrets } = options;
+  const { out, withRbac, withSecrets } = options;
   const problems = [
-    (identity ?? file) === undefined &&
-      "--identity: is needed to read a backup; add it, or name a snapshot with --file",
     out === undefined &&
       (withRbac ?? withSecrets) !== undefined &&
       "--with-rbac, --with-secrets: are only for --out; a restore into the same cluster includes both",
@@ -73,7 +71,7 @@ export async function runRestoreNamespaceCommand(
 
 /**
  * Writes a namespace from a backup to a new YAML file, without calling any cluster. With `--file`, it needs neither AWS
- * nor a stack file.
+ * nor a stack file, unless KMS must decrypt that file.
  */
 async function exportNamespaceToFile(
   environment: string,

@@ -330,7 +330,7 @@ export function writeNewFiles(folder: string, files: FileContentsByPath): void {
     ];
     if (existingNames.some((name) => name.startsWith(AGE_IDENTITIES_FOLDER))) {
       lines.push(
-        `Move the files in ${AGE_IDENTITIES_FOLDER} instead of deleting them: only they can decrypt existing backups.`,
+        `Move the files in ${AGE_IDENTITIES_FOLDER} instead of deleting them: a lost region's backups need them.`,
       );
     }
     throw new ExpectedError(lines.join("\n"));

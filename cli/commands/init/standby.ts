@@ -254,7 +254,7 @@ function describeIdentities(
   if (backups === undefined) return [];
   return [
     newIdentities === true
-      ? `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt its backups. Git ignores them: move them to a safe place.`
+      ? `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt its backups after the loss of its region. Git ignores them: move them to a safe place.`
       : `The age identities of ${standbyOf} decrypt its backups. After a compromise, use --new-identities.`,
   ];
 }

@@ -72,12 +72,8 @@ Exit codes:
     .addOption(
       new Option("--replace", "roll an existing PVC back; its pods restart, and its volume is kept").conflicts("as"),
     )
-    .option(
-      "--identity <file>",
-      "take a deleted PVC's labels, annotations and settings from a backup, with this age identity",
-      parseNonEmptyValue,
-    )
-    .option("--backup <id>", "with --identity: use this backup instead of the newest", parseNonEmptyValue)
+    .option("--identity <file>", "read a backup, with this age identity instead of KMS", parseNonEmptyValue)
+    .option("--backup <id>", "take the PVC's labels, annotations and settings from this backup", parseNonEmptyValue)
     .addOption(
       new Option("--file <file>", "take them from this etcd snapshot")
         .argParser(parseNonEmptyValue)
@@ -91,10 +87,11 @@ Exit codes:
       "after",
       `
 Uses the retained volume, or else the newest snapshot. Deletes no volume.
+A deleted PVC gets its labels and settings from the newest backup.
 Shows what it will do, and asks once. After an interruption, run it again.
 
 Examples:
-  ${formatCliCommand("restore-volume prod shop/data --identity ../snapshots.txt")}
+  ${formatCliCommand("restore-volume prod shop/data")}
   ${formatCliCommand("restore-volume prod shop/data --replace")}
   ${formatCliCommand("restore-volume prod2 shop/data --from prod --profile admin")}
   ${formatCliCommand("restore-volume prod2 shop/data --source vol-0123 --profile admin")}

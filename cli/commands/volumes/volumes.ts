@@ -1,13 +1,17 @@
 /** The `volumes` command lists the EBS volumes and snapshots of PVCs, and `restore-volume` restores a PVC from them. */
 import type { StackConfig } from "../../../config/schema/schema";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
+import type { RunningEnvironment } from "../../../operations/running-environment";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { findExistingPvcs } from "../../../operations/volumes/origin";
+import type { SavedPvc } from "../../../operations/volumes/pvcs";
 import { planVolumeRestore, type RestoreVolumeOptions } from "../../../operations/volumes/restore";
 import { listEbsVolumesAndSnapshots, type VolumeSearchScope } from "../../../operations/volumes/sources";
 import { readPvcFromEtcd } from "../../../operations/volumes/usage";
 import { type IncidentOptions, runIncidentProcedure } from "../../incident/procedure";
 import { type EtcdSnapshotOptions, readEtcdDatabase } from "../../incident/snapshot-files";
 import { loadEnvironmentLeniently } from "../../lib/environment";
-import { ExpectedError } from "../../lib/exit";
 import { type ConfigFileOption, toEnvironmentSelection } from "../../lib/options";
 import { formatJson, printLines, printNotice, withProgress } from "../../lib/terminal";
 import { renderVolumeList, renderVolumeSummary } from "./list-text";
@@ -38,19 +42,33 @@ export function runRestoreVolumeCommand(
   pvc: string,
   options: RestoreVolumeCommandOptions,
 ): Promise<number> {
-  if (options.backup !== undefined && options.identity === undefined) {
-    throw new ExpectedError("--backup: needs the age identity (private key) that decrypts the backup", {
-      next: "add --identity with the key's file",
-    });
+  return runIncidentProcedure("restore-volume", environment, options, async (deployed) =>
+    planVolumeRestore(deployed, pvc, options, await readSavedPvc(deployed, pvc, options)),
+  );
+}
+
+/**
+ * Returns the PVC as a backup has it, if the options ask for a backup or the PVC is missing. A backup that the user
+ * hasn't asked for never stops the restore, which needs only the volume.
+ */
+async function readSavedPvc(
+  deployed: RunningEnvironment,
+  pvc: string,
+  options: RestoreVolumeCommandOptions,
+): Promise<SavedPvc | undefined> {
+  const { from, identity, file, backup, replace } = options;
+  const loadOwner = (): StackConfig =>
+    from === undefined ? deployed.config : loadEnvironmentLeniently({ environment: from }).config;
+  const read = (): Promise<SavedPvc> =>
+    readEtcdDatabase(loadOwner, options, (database) => readPvcFromEtcd(database, pvc));
+  if ((identity ?? file ?? backup) !== undefined) return await read();
+  if (replace) return undefined;
+  const cluster = new KubernetesObjectClient(deployed);
+  if ((await findExistingPvcs(cluster, deployed.config.environment, [{ title: pvc }])).has(pvc)) return undefined;
+  try {
+    return loadOwner().backups === undefined ? undefined : await read();
+  } catch (error) {
+    printNotice(`Continuing without a backup: ${formatErrorMessage(error)}`);
+    return undefined;
   }
-  return runIncidentProcedure("restore-volume", environment, options, async (deployed) => {
-    const { from, identity, file } = options;
-    const loadOwner = (): StackConfig =>
-      from === undefined ? deployed.config : loadEnvironmentLeniently({ environment: from }).config;
-    const saved =
-      (identity ?? file) === undefined
-        ? undefined
-        : await readEtcdDatabase(loadOwner, options, (database) => readPvcFromEtcd(database, pvc));
-    return await planVolumeRestore(deployed, pvc, options, saved);
-  });
 }

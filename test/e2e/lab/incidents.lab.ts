@@ -133,10 +133,12 @@ test("rebuild brings a lost majority back from a survivor that restarted, also i
     5,
   );
   expect(plan).toMatch(/node c will be restored.*write-ahead log/);
-  expect(await site.command(rebuild("secrets.txt"))).toMatchObject({
+  expect(await site.command(["rebuild", "--yes"])).toMatchObject({
     code: 2,
-    said: expect.stringContaining("does not match"),
+    said: expect.stringContaining("add --identity FILE with any age identity"),
   });
+  // Any identity will do. Without a terminal or --yes, the command ends at the prompt.
+  expect((await site.command(rebuild("secrets.txt").slice(0, -1))).said).toMatch(/so KMS is asked.*This will/);
   expect(site.cluster.lab.nodes["control-plane-c"]).toEqual(survivor);
 
   await killedAt(rebuild(), /\] Restart the control plane/, "ec2:CreateReplaceRootVolumeTask");

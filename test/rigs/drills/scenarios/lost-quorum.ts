@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { rmSync } from "node:fs";
 import type { Drill } from "../drill";
 import { TalosApiAlarm } from "../talos-api-alarm";
 import { OUTSIDE_VPC, startBastion } from "../tunnel";
@@ -10,6 +11,9 @@ const SILENCE_AFTER_BYTES = 1_000_000;
 
 export async function run(drill: Drill): Promise<void> {
   const { site, writer } = drill;
+  for (const name of ["identities", "snapshots.txt", "secrets.txt"])
+    for (const path of [drill.project.file(name), site.file(name)]) rmSync(path, { recursive: true, force: true });
+  drill.say("fault", "the age identities are lost");
   const tunnels = await startBastion(site);
   const alarm = new TalosApiAlarm(site);
   await addBallast(drill);
