@@ -133,7 +133,7 @@ export const PARTS = {
         "lab/api-server objects kubeconfigs offboarding flux-suspension",
         "admission.lab sign-on.lab sso-kubectl newest-api-server",
         "admission-changes etcd-access-log talos-handshakes falco-mounts audit-trail audit-page",
-        "restore-test reconcile drain incidents watched users health",
+        "restore-test kms-restore reconcile drain incidents watched users health",
         "identity.lab",
         "diagnose.lab",
         "single-node",

@@ -1,17 +1,21 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { createReadStream, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
   type RestoreNamespaceOptions,
   runRestoreNamespaceCommand,
 } from "../../cli/commands/incidents/restore-namespace";
+import { generateAgeIdentity } from "../../pki/age";
+import { encryptAgeStream } from "../../pki/age-stream";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-export-"));
 const [file, encrypted, out] = [join(folder, "text"), join(folder, "encrypted"), join(folder, "shop.yaml")];
 
-beforeAll(() => {
+beforeAll(async () => {
   writeFileSync(file, "word: hello\n", { mode: 0o600 });
-  writeFileSync(encrypted, "age-encryption.org/v1\n");
+  const { recipient } = await generateAgeIdentity();
+  await writeFile(encrypted, encryptAgeStream(createReadStream(file), [recipient]));
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
