@@ -2,13 +2,7 @@
 
 import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import {
-  BACKUPS_S3_PREFIX,
-  getIncidentsBucketName,
-  getKmsViaService,
-  INCIDENTS_S3_PREFIX,
-  RESTORE_TEST_KMS_CONDITION,
-} from "../arns";
+import { BACKUPS_S3_PREFIX, getIncidentsBucketName, getKmsViaService, INCIDENTS_S3_PREFIX } from "../arns";
 import { SCHEDULE_TAG_KEY } from "../iam/volume-conditions";
 import { buildArn, buildBucketArn, getBucketName, getPhysicalName } from "../names";
 import {
@@ -35,8 +29,8 @@ export function buildIncidentGrants(config: StackConfig): readonly DeployRoleGra
     `autoScalingGroup:*:autoScalingGroupName/${getPhysicalName(config, "*")}`,
   );
   return [
-    // The deploy role may read the backups. The secrets bundles in them stay closed, because they are encrypted only
-    // for age identities.
+    // The deploy role may read the backups. The policy of the backups key lets it decrypt their etcd snapshots. Their
+    // secrets bundles are encrypted only for age identities.
     grant(
       "Backups",
       "s3",
@@ -60,15 +54,6 @@ export function buildIncidentGrants(config: StackConfig): readonly DeployRoleGra
       requireEnvironmentResourceTag(config, {
         "kms:ViaService": regions.map((backupRegion) => getKmsViaService(config, "s3", backupRegion)),
       }),
-    ),
-    // This lets the role decrypt the etcd snapshots. It gains nothing that it couldn't get by rewriting the restore
-    // test's function.
-    grant(
-      "FileKeys",
-      "kms",
-      ["Decrypt"],
-      buildArn(config, "kms", "key/*"),
-      requireEnvironmentResourceTag(config, RESTORE_TEST_KMS_CONDITION),
     ),
     grant(
       "Records",

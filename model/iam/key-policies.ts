@@ -294,17 +294,19 @@ function buildSessionStatements(config: StackConfig): readonly IamPolicyStatemen
 export function buildBackupsKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
   // The only use of this key outside S3 is to encrypt and decrypt the age file key of each etcd snapshot. This lets the
   // restore test and the deploy role decrypt snapshots without a user's age identity.
-  const fileKeys = (sid: string, action: string, roleArns: string | readonly string[]) =>
-    allowAccount(config, sid, [action], {
-      StringEquals: RESTORE_TEST_KMS_CONDITION,
-      ArnEquals: { "aws:PrincipalArn": roleArns },
-    });
+  const limitToRoles = (roleArns: string | readonly string[]): IamConditionBlock => ({
+    StringEquals: RESTORE_TEST_KMS_CONDITION,
+    ArnEquals: { "aws:PrincipalArn": roleArns },
+  });
+  const readers = [getRoleArn(config, "restore-test"), ...listDeployRoleArns(config)];
   return buildKeyPolicy(config, [
     ...(config.backups === undefined
       ? []
       : [
-          fileKeys("WrapFileKeys", "kms:Encrypt", getRoleArn(config, "etcd-backup")),
-          fileKeys("OpenFileKeys", "kms:Decrypt", [getRoleArn(config, "restore-test"), ...listDeployRoleArns(config)]),
+          allowAccount(config, "WrapFileKeys", ["kms:Encrypt"], limitToRoles(getRoleArn(config, "etcd-backup"))),
+          // The deploy roles are named, because their own policies may have no room for another statement. They gain
+          // nothing that they couldn't get by rewriting the restore test's function.
+          allowAccountAndDeployRoles(config, "OpenFileKeys", ["kms:Decrypt"], limitToRoles(readers)),
         ]),
     allowAccount(
       config,

@@ -160,6 +160,18 @@ describe("the file keys of snapshots", () => {
       expect(listUsers("kms:Decrypt", FILE_KEY, isPlanned)).toEqual(["deploy", "restore-test"]);
   });
 
+  it("every deploy role may, whatever release wrote its own policies", () => {
+    const deployRoleArns = ["platform", "pipeline"].map((name) => `arn:aws:iam::${FIRST}:role/${name}`);
+    const plan = buildPlan({ ...config, account: { ...config.account, deployRoleArns } });
+    const resource = plan.keys.find(({ purpose }) => purpose === "backups")?.policy;
+    for (const principal of deployRoleArns) {
+      const context = { ...FILE_KEY, "aws:PrincipalArn": principal, "kms:CallerAccount": FIRST };
+      const key = `arn:aws:kms:${config.account.region}:${FIRST}:key/backups`;
+      const request = { principal, action: "kms:Decrypt", resource: key, context, accountId: FIRST };
+      expect(simulatePolicySet(request, { identity: { Statement: deploy }, resource })).toBe("allowed");
+    }
+  });
+
   it("only the backup function may encrypt one", () => {
     for (const isPlanned of [true, false]) expect(listUsers("kms:Encrypt", FILE_KEY, isPlanned)).toEqual(["etcd-backup"]);
   });
