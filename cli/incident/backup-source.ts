@@ -13,7 +13,11 @@ import type { ConfigFileOption } from "../lib/options";
 import { printNotice, withProgress } from "../lib/terminal";
 import { type SnapshotKeyOptions, withSnapshotKey } from "./snapshot-key";
 
-export interface BackupSelectionOptions extends ConfigFileOption, BackupBucketOptions, BackupSelection, SnapshotKeyOptions {
+export interface BackupSelectionOptions
+  extends ConfigFileOption,
+    BackupBucketOptions,
+    BackupSelection,
+    SnapshotKeyOptions {
   readonly secrets?: true;
 }
 

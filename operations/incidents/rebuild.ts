@@ -145,7 +145,9 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
       // data of the running etcd cluster.
       const toSave = hasQuorum ? [undefined] : unsavedSurvivors;
       for (const member of toSave) {
-        await saveData(operations, member, notes, operations.verifyNewBackup).catch(discardOrThrow(operations, options));
+        await saveData(operations, member, notes, operations.verifyNewBackup).catch(
+          discardOrThrow(operations, options),
+        );
       }
     },
   };

@@ -150,7 +150,10 @@ describe("the file keys of snapshots", () => {
         ...request,
       };
       const resource = `arn:aws:kms:${copy?.region}:${FIRST}:key/backups`;
-      const policies = { ...(isPlanned ? getPlannedPolicies(role) : { identity: ALLOW_ALL }), resource: copy?.key?.policy };
+      const policies = {
+        ...(isPlanned ? getPlannedPolicies(role) : { identity: ALLOW_ALL }),
+        resource: copy?.key?.policy,
+      };
       return simulatePolicySet({ principal, action, resource, context, accountId: FIRST }, policies) === "allowed";
     });
   }
@@ -173,11 +176,13 @@ describe("the file keys of snapshots", () => {
   });
 
   it("only the backup function may encrypt one", () => {
-    for (const isPlanned of [true, false]) expect(listUsers("kms:Encrypt", FILE_KEY, isPlanned)).toEqual(["etcd-backup"]);
+    for (const isPlanned of [true, false])
+      expect(listUsers("kms:Encrypt", FILE_KEY, isPlanned)).toEqual(["etcd-backup"]);
   });
 
   it("nobody gets one in another way, or decrypts with another context", () => {
-    for (const action of ["kms:ReEncryptFrom", "kms:CreateGrant"]) expect(listUsers(action, FILE_KEY, false)).toEqual([]);
+    for (const action of ["kms:ReEncryptFrom", "kms:CreateGrant"])
+      expect(listUsers(action, FILE_KEY, false)).toEqual([]);
     for (const context of [{}, { "kms:EncryptionContext:purpose": "other" }])
       expect(listUsers("kms:Decrypt", context, false)).toEqual([]);
     expect(listUsers("kms:Decrypt", FILE_KEY, false, copies[1])).toEqual([]);

@@ -50,7 +50,12 @@ interface ReleasedCode {
 /** The oldest comes first, because an unsigned backup is trusted only if it is older than every signature. */
 const RELEASES = [
   { version: 1, commit: "27369fb", code: "functions", key: 'kmsKey as createKey } from "./handler"' },
-  { version: 2, commit: "3c401613", code: "operations", key: 'createKmsAgeRecipient as createKey } from "./kms-recipient"' },
+  {
+    version: 2,
+    commit: "3c401613",
+    code: "operations",
+    key: 'createKmsAgeRecipient as createKey } from "./kms-recipient"',
+  },
 ] as const;
 const ALIAS = "alias/palisade-staging-backups";
 const STACK_FILE = join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml");
@@ -81,7 +86,9 @@ async function startEtcd(data: string): Promise<string> {
   const urls = [`--listen-client-urls=${address}`, `--advertise-client-urls=${address}`];
   const args = [...urls, "--listen-peer-urls=http://127.0.0.1:0", `--data-dir=${data}`];
   started.push(spawn(builtProgram("etcd"), args, { cwd: folder, stdio: "ignore" }));
-  expect(await until(async () => (await fetch(`${address}/health`).catch(() => undefined))?.ok === true, 90)).toBe(true);
+  expect(await until(async () => (await fetch(`${address}/health`).catch(() => undefined))?.ok === true, 90)).toBe(
+    true,
+  );
   return address;
 }
 
@@ -90,7 +97,9 @@ async function callEtcd(address: string, path: string, body: object): Promise<st
 }
 
 /** Returns the functions with which `rebuild` reads snapshots. */
-async function openRebuild(options: RebuildCommandOptions = {}): Promise<Parameters<typeof createRebuildOperations>[1]> {
+async function openRebuild(
+  options: RebuildCommandOptions = {},
+): Promise<Parameters<typeof createRebuildOperations>[1]> {
   await runRebuildCommand("staging", options);
   const storage = jest.mocked(createRebuildOperations).mock.lastCall?.[1];
   if (storage === undefined) throw new Error("rebuild planned nothing");
@@ -100,7 +109,10 @@ async function openRebuild(options: RebuildCommandOptions = {}): Promise<Paramet
 beforeAll(async () => {
   moto = await startMoto(config.account, undefined, () => undefined);
   Object.assign(process.env, awsVariables(moto.address), { AWS_REGION: config.account.region });
-  await new S3({ ...moto.settings, region: "us-east-1" }).createBucket({ Bucket: bucket, ObjectLockEnabledForBucket: true });
+  await new S3({ ...moto.settings, region: "us-east-1" }).createBucket({
+    Bucket: bucket,
+    ObjectLockEnabledForBucket: true,
+  });
   const kms = new KMS(moto.settings);
   await kms.createAlias({ AliasName: ALIAS, TargetKeyId: (await kms.createKey()).KeyMetadata?.KeyId });
   bundle = await generateSecretsBundle(new Date());
