@@ -93,7 +93,7 @@ export const PARTS = {
         "samples.providers tls.providers rotation.providers key-guard.providers domain-move additions.providers",
         "create existing-vpc.providers dns-firewall issuer-upgrade member-guard shop.providers charts.providers instance-sizes",
         "diagnose.providers change-tables replacing-inputs doctor-network",
-        "optional-parts load-balancer.providers refresh.providers",
+        "optional-parts load-balancer.providers refresh.providers log-retention.providers",
         "event-patterns renamed-settings recover.providers",
       ),
     },

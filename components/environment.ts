@@ -145,7 +145,8 @@ export class Environment extends Component {
     const roles = createIamRoles(plan, child);
     const keys = createKmsKeys(plan, roles, child);
     const keyArns = keys.arns;
-    const logGroups = createLogGroups(plan, keyArns.logs, child);
+    const raisedRetentions = whenResolved(watch, (started) => started.raisedLogRetentions);
+    const logGroups = createLogGroups(plan, keyArns.logs, raisedRetentions, child);
     const network = createNetwork(plan, roles, logGroups, child);
     const networkAcls = createNetworkAcls(plan, network, child);
     const securityGroups = createSecurityGroups(plan, network, child);

@@ -4,6 +4,7 @@ import type { LogGroupShortName } from "../../model/arns";
 import type { LogGroupPlan } from "../../model/monitoring/audit";
 import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
+import { whenResolved } from "../when-resolved";
 
 export interface LogGroupsArgs {
   /** The plans of the log groups, from `plan.audit.logGroups`. */
@@ -20,6 +21,8 @@ export interface LogGroupsArgs {
    * logs.
    */
   readonly protect: boolean;
+  /** Longer retention periods than the plan's, in days, by the log group's full name. */
+  readonly raisedRetentions?: Readonly<Record<string, number>> | Promise<Readonly<Record<string, number>>>;
 }
 
 /**
@@ -64,7 +67,7 @@ export class LogGroups extends Component {
         {
           name: plan.name,
           kmsKeyId: args.keyArn,
-          retentionInDays: plan.retentionDays,
+          retentionInDays: whenResolved(args.raisedRetentions, (raised) => raised?.[plan.name] ?? plan.retentionDays),
           tags: tagged(args.tags, plan.name, { "palisade:role": plan.key }),
         },
         this.child({ protect: args.protect }),
@@ -74,7 +77,9 @@ export class LogGroups extends Component {
     }
     this.arns = arns;
     this.names = names;
-    this.registerOutputs({ arns, names });
+    // The next run finds out from these values whether the stack file has changed.
+    const retentionDays = Object.fromEntries(args.logGroups.map((plan) => [plan.name, plan.retentionDays]));
+    this.registerOutputs({ arns, names, retentionDays });
   }
 
   /** Returns the `name` and `arn` of each log group, by short name, such as `kubernetes-audit`. */
@@ -90,7 +95,9 @@ export class LogGroups extends Component {
 export function createLogGroups(
   { audit, storage, tags }: Plan,
   keyArn: pulumi.Input<string>,
+  raisedRetentions: NonNullable<LogGroupsArgs["raisedRetentions"]>,
   opts: pulumi.ComponentResourceOptions,
 ): LogGroups {
-  return new LogGroups("log-groups", { logGroups: audit.logGroups, keyArn, tags, protect: storage.protect }, opts);
+  const args = { logGroups: audit.logGroups, keyArn, tags, protect: storage.protect, raisedRetentions };
+  return new LogGroups("log-groups", args, opts);
 }

@@ -100,6 +100,8 @@ export interface DeployedEnvironment {
   /** The IDs of the control plane instances, including those that a run has begun to replace. */
   readonly instanceIds?: readonly string[];
   readonly kmsKeys?: readonly DeployedKmsKey[];
+  /** The retention of each log group in days, by its name: the stack file's value, and the one that the state has. */
+  readonly logRetentions?: Readonly<Record<string, { readonly configured: number; readonly applied: number }>>;
   /** The stack's half-made AWS resources, including a team's own. */
   readonly halfMade?: HalfMadeResources;
   /** The URNs of the stack's resources whose creation a run has begun and not finished. */
@@ -193,6 +195,10 @@ export function readDeployedEnvironment(
     ),
     instanceIds: state.flatMap(({ urn, id }) => (urn.includes("ControlPlane$aws:ec2/instance:") ? (id ?? []) : [])),
     kmsKeys: listDeployedKmsKeys(own),
+    logRetentions: readLogRetentions(
+      select("palisade:aws:LogGroups")[0],
+      select("LogGroups$aws:cloudwatch/logGroup:LogGroup"),
+    ),
     halfMade: listHalfMadeResources(state),
     pendingCreations: pending.filter(({ type }) => type === "creating").map(({ resource }) => resource.urn),
     images: {
@@ -385,4 +391,19 @@ function readString(values: unknown, name: string): string | undefined {
 function readList(values: unknown, name: string): readonly unknown[] {
   const value = isObject(values) ? values[name] : undefined;
   return Array.isArray(value) ? value : [];
+}
+
+/** The component records the stack file's values. Until it has done so, a log group's input is that value. */
+function readLogRetentions(
+  component: DeployedResource | undefined,
+  groups: readonly DeployedResource[],
+): NonNullable<DeployedEnvironment["logRetentions"]> {
+  const recorded = getOwnProperty(component?.outputs, "retentionDays");
+  return Object.fromEntries(
+    groups.map(({ inputs }) => {
+      const name = readString(inputs, "name") ?? "";
+      const applied = Number(getOwnProperty(inputs, "retentionInDays") ?? 0);
+      return [name, { configured: Number(getOwnProperty(recorded, name) ?? applied), applied }];
+    }),
+  );
 }

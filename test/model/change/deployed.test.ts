@@ -30,6 +30,7 @@ it("knows nothing of an empty state, or of a team's own resources", () => {
       halfMade: { destroy: [], refresh: [] },
       instanceIds: [],
       kmsKeys: [],
+      logRetentions: {},
       pendingCreations: [],
       standby: { ownsDnsRecords: false },
       awsResources: [],
