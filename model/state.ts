@@ -1,6 +1,7 @@
 /** Defines the types of Pulumi's state, in the format of `pulumi stack export`, and reads the parts of a URN. */
 import { isObject } from "../config/read/schema-walk";
 import { formatDocsPath } from "../policy/spelling";
+import { omitUndefined } from "./optional-properties";
 
 /** A property value in Pulumi's wire format: plain JSON, with marked objects for secrets and a marked string for unknown values. */
 export type PropertyValue =
@@ -113,6 +114,23 @@ export function readProviderUrn(reference: string): string {
 /** Returns whether a resource is in use, and neither waits for its deletion nor is deleted for its replacement. */
 export function isLive(resource: Pick<StateResource, "delete" | "pendingReplacement">): boolean {
   return resource.delete !== true && resource.pendingReplacement !== true;
+}
+
+/** Returns a resource without its references to the resources that `isKept` rejects, except its parent and provider. */
+export function keepReferences(resource: StateResource, isKept: (urn: string) => boolean): StateResource {
+  const { dependencies, propertyDependencies, deletedWith, replaceWith, ...rest } = resource;
+  const references = omitUndefined({
+    dependencies: dependencies?.filter(isKept),
+    replaceWith: replaceWith?.filter(isKept),
+    deletedWith: deletedWith && isKept(deletedWith) ? deletedWith : undefined,
+    // Pulumi writes null for a property without dependencies.
+    propertyDependencies:
+      propertyDependencies &&
+      Object.fromEntries(
+        Object.entries(propertyDependencies).map(([key, urns]) => [key, urns?.filter(isKept) ?? urns]),
+      ),
+  });
+  return { ...rest, ...references };
 }
 
 /** Returns whether a state has no AWS resource of its own. A rejected first run leaves the stack and its providers. */

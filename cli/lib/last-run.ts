@@ -25,6 +25,8 @@ export interface PulumiRunSummary {
   readonly isPreview: boolean;
   /** The names of the Auto Scaling groups that the run created with a minimum size, or whose minimum size it raised. */
   readonly enlargedGroups: readonly string[];
+  /** The URNs of the resources that the program has registered. A targeted run reports only some. */
+  readonly registeredUrns: ReadonlySet<string>;
 }
 
 const groupStateSchema = z.object({ outputs: z.object({ name: z.string(), minSize: z.number() }) });
@@ -41,6 +43,7 @@ const engineEventSchema = z.object({
   stdoutEvent: z.object({ message: z.string() }).optional(),
   policyEvent: z.object({ exceptions: z.array(z.unknown()).nullish(), enforcementLevel: z.string() }).optional(),
   summaryEvent: z.object({ isPreview: z.boolean() }).optional(),
+  resourcePreEvent: z.object({ metadata: z.object({ op: z.string(), urn: z.string() }) }).optional(),
   resOutputsEvent: z.object({ metadata: groupStepSchema }).optional(),
 });
 
@@ -59,19 +62,23 @@ const CONCLUSION = /^(?:update|preview) failed$/;
 export async function readPulumiEventLog(file: string): Promise<PulumiRunSummary> {
   const errors: PulumiRunError[] = [];
   const enlargedGroups: string[] = [];
+  const registeredUrns = new Set<string>();
   const flags = { isCancelled: false, violatesPolicy: false, isPreview: false };
   for await (const line of existsSync(file) ? createInterface({ input: createReadStream(file) }) : []) {
-    const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent, resOutputsEvent } =
+    const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent, resourcePreEvent, resOutputsEvent } =
       parseJson(engineEventSchema, line) ?? {};
     flags.isCancelled ||= stdoutEvent?.message.includes("received; cancelling") === true;
     flags.violatesPolicy ||= policyEvent?.enforcementLevel === "mandatory" && !policyEvent.exceptions?.length;
     flags.isPreview ||= summaryEvent?.isPreview === true;
+    // A refresh also has a step for each resource that the program no longer registers.
+    if (resourcePreEvent && resourcePreEvent.metadata.op !== "refresh")
+      registeredUrns.add(resourcePreEvent.metadata.urn);
     if (resOutputsEvent !== undefined) enlargedGroups.push(...findEnlargedGroup(resOutputsEvent.metadata));
     if (diagnosticEvent?.severity !== "error") continue;
     const message = redactSecrets(diagnosticEvent.message.replace(COLORS, "").trim());
     if (!CONCLUSION.test(message)) errors.push({ message, ...omitUndefined({ urn: diagnosticEvent.urn }) });
   }
-  return { errors, enlargedGroups, ...flags };
+  return { errors, enlargedGroups, registeredUrns, ...flags };
 }
 
 function findEnlargedGroup(step: z.infer<typeof groupStepSchema>): readonly string[] {

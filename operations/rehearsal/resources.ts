@@ -1,6 +1,5 @@
 /** Decides which resources of the Pulumi state belong to a rehearsal. */
-import { omitUndefined } from "../../model/optional-properties";
-import { type ExportedState, getResourceNameFromUrn, type StateResource } from "../../model/state";
+import { type ExportedState, getResourceNameFromUrn, keepReferences, type StateResource } from "../../model/state";
 import type { Rehearsal, RehearsalInventory } from "./record";
 
 const ENVIRONMENT_TYPE = "palisade:index:Environment";
@@ -108,18 +107,6 @@ export function releaseResources(rehearsal: Rehearsal, state: readonly StateReso
         ? { ...unprotected, retainOnDelete: true }
         : unprotected;
     }
-    const { dependencies, propertyDependencies, deletedWith, replaceWith, ...rest } = resource;
-    const references = omitUndefined({
-      dependencies: dependencies?.filter(isKept),
-      replaceWith: replaceWith?.filter(isKept),
-      deletedWith: deletedWith && isKept(deletedWith) ? deletedWith : undefined,
-      // Pulumi writes null for a property without dependencies.
-      propertyDependencies:
-        propertyDependencies &&
-        Object.fromEntries(
-          Object.entries(propertyDependencies).map(([key, urns]) => [key, urns?.filter(isKept) ?? urns]),
-        ),
-    });
-    return { ...rest, ...references };
+    return keepReferences(resource, isKept);
   });
 }

@@ -22,6 +22,8 @@ jest.mock("../../operations/access/spare-relay", () => ({ startSpareRelay: jest.
 
 const PULUMI = `#!/bin/sh
 [ "$1" = version ] && echo v3.259.0 && exit
+[ "$1" = destroy ] && echo "$*" >"$(dirname "$0")/destroyed" && exit "$DESTROY_CODE"
+[ "$DESTROY_CODE" = 0 ] && [ -e "$(dirname "$0")/destroyed" ] && RESOURCE=
 [ "$1" = stack ] && echo '{"deployment":{"resources":['"$RESOURCE"']}}' && exit
 [ "$1" = refresh ] && echo "$*" >"$(dirname "$0")/refreshed" && exit
 [ "$1" = up ] || exit 1
@@ -169,6 +171,40 @@ it.each([
 ])("exits with %i if a waiting standby %s", async (code, _, events) => {
   Object.assign(process.env, { CODE: "255", EVENTS: events.map((event) => `${JSON.stringify(event)}\n`).join("") });
   expect(await runUpCommand("staging", [], { yes: true })).toBe(code);
+});
+
+describe("a waiting standby whose stack file has dropped a role", () => {
+  const destroyed = join(PROJECT_FOLDER, "destroyed");
+  const guard = {
+    type: "palisade:index:DestroyGuard",
+    urn: "urn:pulumi:staging::p::palisade:index:DestroyGuard::guard",
+  };
+  const urn = "urn:pulumi:staging::p::palisade:index:Environment$aws:iam/role:Role::roles-sso-tunnel";
+  const WAITS = [{ resourcePreEvent: { metadata: { op: "same", urn: guard.urn } } }, WAITING, UPDATE];
+  afterEach(() => {
+    for (const name of ["RESOURCE", "DESTROY_CODE"]) delete process.env[name];
+    rmSync(destroyed, { force: true });
+  });
+
+  it.each([
+    { title: "deletes it", isTried: true, text: "Delete: roles-sso-tunnel" },
+    { title: "fails if it stays", destroyCode: 255, code: 1, isTried: true, text: "MAY STILL GRANT ACCESS" },
+    { title: "only warns in a failover", options: { asStep: {} }, text: "or you run npx palisade up staging" },
+    { title: "deletes nothing in a targeted run", args: ["--target", "x"], text: "holds back the rest" },
+    { title: "deletes nothing after a failure", events: [ERROR, ...WAITS], code: 255, text: "For a bug report" },
+  ])("$title", async ({ destroyCode = 0, code = 0, isTried = false, text, options, args = [], events = WAITS }) => {
+    Object.assign(process.env, {
+      CODE: "255",
+      DESTROY_CODE: String(destroyCode),
+      EVENTS: events.map((event) => `${JSON.stringify(event)}\n`).join(""),
+      RESOURCE: [{ type: "aws:iam/role:Role", urn }, guard].map((one) => JSON.stringify(one)).join(),
+    });
+    const write = jest.mocked(process.stderr.write).mockClear();
+    expect(await runUpCommand("staging", args, { yes: true, ...options })).toBe(code);
+    expect(write.mock.calls.join().replaceAll(/\s+/g, " ")).toContain(text);
+    const targets = existsSync(destroyed) ? readFileSync(destroyed, "utf8").match(/(?<=--target=)\S+/g) : [];
+    expect(targets).toEqual(isTried ? [urn] : []);
+  });
 });
 
 describe("with a VPN revocation list, and an account that denies its import", () => {

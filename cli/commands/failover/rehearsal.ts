@@ -1,8 +1,5 @@
 /** Reads and changes the standby's Pulumi state for a rehearsal, as the deploy role. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { ExportedState } from "../../../model/state";
 import { withCredentials } from "../../../operations/aws-client";
@@ -13,18 +10,10 @@ import type { RehearsalOperations } from "../../../operations/rehearsal/start";
 import { formatDocsPath } from "../../../policy/spelling";
 import { StateBackend } from "../../backend/backend";
 import { rejectMissingState } from "../../backend/missing-state";
+import { importState, openPulumiStack, type PulumiStack } from "../../backend/pulumi-stack";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { withProgress } from "../../lib/terminal";
-import { runAsDeployRole } from "../../session/role-process";
 import type { DeployRoleSession } from "../../session/role-session";
-
-/** The Pulumi CLI, for one stack. */
-export interface PulumiStack {
-  exportState(): Promise<ExportedState>;
-  /** Returns the exit code. */
-  run(args: readonly string[]): Promise<number>;
-}
 
 export function createRehearsalOperations(
   operations: FailoverOperations,
@@ -32,17 +21,9 @@ export function createRehearsalOperations(
   session: DeployRoleSession,
 ): RehearsalOperations {
   const { config } = loaded;
-  const { region } = config.account;
   const openBackend = async (): Promise<StateBackend> =>
     new StateBackend(config, await session.renew().catch(() => session.first));
-  const stack: PulumiStack = {
-    exportState: async () => await withProgress((await openBackend()).exportState()),
-    run: (args) => {
-      const { stack: name, variables } = new StateBackend(config);
-      const command = ["pulumi", ...args, "--stack", name] as const;
-      return runAsDeployRole({ command, session, cluster: loaded, region, variables });
-    },
-  };
+  const stack = openPulumiStack(loaded, session);
   const readState = async (): Promise<ExportedState["deployment"]> => {
     const backend = await openBackend();
     const state = (await backend.readState()) ?? {};
@@ -65,7 +46,11 @@ export async function destroyRehearsalResources(stack: PulumiStack, rehearsal: R
   const { pending_operations: pending = [], resources = [], ...rest } = state.deployment;
   const released = releaseResources(rehearsal, resources);
   if (pending.length > 0 || !isDeepStrictEqual(released, resources))
-    await importState(stack, { ...state, deployment: { ...rest, resources: released } });
+    await importState(
+      stack,
+      { ...state, deployment: { ...rest, resources: released } },
+      "the rehearsal's resources were not deleted",
+    );
   const targets = listTargets(state);
   // Without a target, Pulumi would destroy the whole stack.
   if (targets.length === 0) return;
@@ -75,21 +60,4 @@ export async function destroyRehearsalResources(stack: PulumiStack, rehearsal: R
   throw new ExpectedError("pulumi destroy has not deleted all resources of the rehearsal", {
     next: `see its output, and ${formatDocsPath("docs/runbooks/rehearsal.md")}#the-command-stops`,
   });
-}
-
-async function importState(stack: PulumiStack, state: ExportedState): Promise<void> {
-  // The folder is readable only by its owner, and the state's secrets stay encrypted.
-  const folder = mkdtempSync(join(tmpdir(), "palisade-rehearsal-"));
-  try {
-    const file = join(folder, "state.json");
-    writeFileSync(file, JSON.stringify(state));
-    const code = await stack.run(["stack", "import", "--file", file]);
-    if (code !== 0)
-      throw new ExpectedError(
-        `the rehearsal's resources were not deleted, because pulumi stack import failed with exit code ${code}`,
-        { next: "Pulumi's output above has the cause" },
-      );
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
 }

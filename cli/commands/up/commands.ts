@@ -32,8 +32,8 @@ Examples:
   ${formatCliCommand("up prod --refresh --diff")}
 
 Exit codes: Pulumi's own; 1 if workers don't launch or keep an earlier
-configuration; 2 if Pulumi could not be started, or the workers could not be
-checked`,
+configuration, or a standby keeps dropped access; 2 if Pulumi could not be
+started, or the workers could not be checked`,
     )
     .action(async (environment: string, args: readonly string[], options: UpOptions) => {
       // Pulumi has no such option either, but `up` may change things before it starts Pulumi.
