@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { AmiSelector, StackConfig } from "../config/schema/schema";
 import { InternalError } from "./internal-error";
+import { describeAlarm } from "./monitoring/alarm-messages";
 import { getPhysicalName } from "./names";
 import { planDns } from "./network/dns";
 import { getTierPlan, type NetworkPlan } from "./network/network";
@@ -51,8 +52,8 @@ export interface ClientVpnPlan {
   readonly samlProviderArn?: string;
   /** The certificate revocation list in PEM. */
   readonly revocationList?: string;
-  /** The name of the alarm on the expiry of `access.clientVpn.revocationList`, if that list is set. */
-  readonly revocationAlarmName?: string;
+  /** The alarm on the expiry of `access.clientVpn.revocationList`, if that list is set. */
+  readonly revocationAlarm?: { readonly name: string; readonly text: string };
   /** The address of the VPC resolver, which resolves the private zone. */
   readonly dnsServer: string;
   readonly sessionHours: number;
@@ -125,13 +126,15 @@ function planBastion(config: StackConfig, network: NetworkPlan): BastionPlan | u
 function planClientVpn(config: StackConfig, network: NetworkPlan): ClientVpnPlan | undefined {
   const { clientVpn } = config.access;
   if (clientVpn === undefined) return undefined;
+  const key = "alert-vpn-revocation-list";
+  const revocationAlarm = { name: getPhysicalName(config, key), text: describeAlarm(config, key) };
   return {
     name: getPhysicalName(config, "client-vpn"),
     clientCidr: clientVpn.clientCidr,
     serverCertificateArn: clientVpn.serverCertificateArn,
     clientCaCertificateArn: clientVpn.clientCaCertificateArn,
     ...omitUndefined({ samlProviderArn: clientVpn.samlProviderArn, revocationList: clientVpn.revocationList }),
-    ...(clientVpn.revocationList && { revocationAlarmName: getPhysicalName(config, "alert-vpn-revocation-list") }),
+    ...(clientVpn.revocationList && { revocationAlarm }),
     dnsServer: network.resolver,
     sessionHours: clientVpn.sessionHours,
     zoneKeys: getTierPlan(network, "management").subnets.map(({ zoneKey }) => zoneKey),

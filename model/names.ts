@@ -20,7 +20,7 @@ export function getPhysicalName(config: Pick<StackConfig, "environment">, ...par
 }
 
 /** Returns the name of a CloudWatch log group or a Secrets Manager secret: "/palisade/<environment>/<name>". */
-export function getLogGroupOrSecretName(config: StackConfig, name: string): string {
+export function getLogGroupOrSecretName(config: Pick<StackConfig, "environment">, name: string): string {
   return `/${PROJECT_NAME}/${config.environment}/${name}`;
 }
 

@@ -1,7 +1,8 @@
 /** Plans the Lambda functions that run on a schedule. Each has its own IAM role, log group and CloudWatch alarm. */
 import { NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB } from "../config/schema/backups-schema";
 import type { StackConfig } from "../config/schema/schema";
-import { getLambdaFunctionName, getLogGroupName, type ScheduledLambdaShortName } from "./arns";
+import { getLambdaFunctionName, type ScheduledLambdaShortName } from "./arns";
+import { describeAlarm } from "./monitoring/alarm-messages";
 import { buildArn } from "./names";
 
 interface ScheduledLambdaSettings {
@@ -17,24 +18,26 @@ interface ScheduledLambdaSettings {
    * The job's alarm. With `overdueHours`, it is raised when no run has succeeded for that long. Otherwise it is raised
    * when a run fails.
    */
-  readonly alarm: { readonly text: string; readonly overdueHours?: number };
+  readonly alarm?: { readonly overdueHours: number };
 }
 
-export interface ScheduledLambdaPlan extends ScheduledLambdaSettings {
+export interface ScheduledLambdaPlan extends Omit<ScheduledLambdaSettings, "alarm"> {
   readonly key: ScheduledLambdaShortName;
   readonly name: string;
   readonly ruleArn: string;
   readonly memoryMiB: number;
+  readonly alarm: { readonly text: string; readonly overdueHours?: number };
 }
 
-/** Plans a scheduled Lambda function from its settings, and adds the name of its log group to the alarm's text. */
+/** Plans a scheduled Lambda function from its settings. */
 export function planScheduledLambda(
   config: StackConfig,
   key: ScheduledLambdaShortName,
   settings: ScheduledLambdaSettings,
 ): ScheduledLambdaPlan {
   const name = getLambdaFunctionName(config, key);
-  const text = `${settings.alarm.text}. The log group ${getLogGroupName(config, key)} has the reason.`;
+  const { alarm } = settings;
+  const text = describeAlarm(config, key, alarm && `None has succeeded for at least ${alarm.overdueHours} hours`);
   const ruleArn = buildArn(config, "events", `rule/${name}`);
   return {
     memoryMiB: NEW_ACCOUNT_LAMBDA_MAX_MEMORY_MIB,
@@ -42,6 +45,6 @@ export function planScheduledLambda(
     key,
     name,
     ruleArn,
-    alarm: { ...settings.alarm, text },
+    alarm: { ...alarm, text },
   };
 }

@@ -2,7 +2,6 @@ import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as ec2clientvpn from "@pulumi/aws/ec2clientvpn";
 import type * as pulumi from "@pulumi/pulumi";
 import { type ClientVpnPlan, REVOCATION_LIST_WARNING_DAYS } from "../../model/access";
-import { formatDocsPath } from "../../policy/spelling";
 import { Component, planned, tagged } from "../component";
 import type { BaseInfrastructure } from "../foundation";
 import { createPulumiRunError } from "../nodes/imported-secrets";
@@ -81,17 +80,14 @@ export class ClientVpn extends Component {
     }
   }
 
-  private createRevocationListAlarm({
-    clientVpn: { revocationAlarmName: name },
-    alarmTopicArn,
-    tags,
-  }: ClientVpnArgs): void {
-    if (name === undefined || alarmTopicArn === undefined) return;
+  private createRevocationListAlarm({ clientVpn: { revocationAlarm }, alarmTopicArn, tags }: ClientVpnArgs): void {
+    if (revocationAlarm === undefined || alarmTopicArn === undefined) return;
+    const { name, text } = revocationAlarm;
     new cloudwatch.MetricAlarm(
       `${this.name}-revocation-list`,
       {
         name,
-        alarmDescription: `Client VPN's revocation list expires within ${REVOCATION_LIST_WARNING_DAYS} days, and then nobody can connect. Runbook: ${formatDocsPath("docs/runbooks/offboarding.md#client-vpn")}`,
+        alarmDescription: text,
         namespace: "AWS/ClientVPN",
         metricName: "CrlDaysToExpiry",
         dimensions: { Endpoint: this.endpointId },

@@ -62,7 +62,7 @@ export class Alarms extends Component {
           rule: ruleName,
           targetId: "alarm-topic",
           arn: topic.arn,
-          ...omitUndefined({ inputTransformer: rule.message }),
+          inputTransformer: rule.message,
         },
         this.child(),
       );

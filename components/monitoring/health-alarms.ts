@@ -1,5 +1,6 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
+import { describeAlarm, sendsOk } from "../../model/monitoring/alarm-messages";
 import {
   HEALTH_METRICS_NAMESPACE,
   type HealthAlarm,
@@ -13,7 +14,7 @@ import type { WebLoadBalancer } from "../network/web-load-balancer";
 import { buildMissingDataAlarmArgs } from "./missing-data-alarm";
 
 export interface HealthAlarmsArgs {
-  readonly plan: Pick<Plan, "access" | "environment" | "hasRepositories" | "prefix" | "tags">;
+  readonly plan: Pick<Plan, "access" | "account" | "environment" | "hasRepositories" | "prefix" | "tags">;
   readonly web?: readonly WebLoadBalancer[];
   readonly topicArn: pulumi.Input<string>;
   /**
@@ -23,7 +24,6 @@ export interface HealthAlarmsArgs {
   readonly after: readonly pulumi.Resource[];
 }
 
-type AlarmDescription = Pick<HealthAlarm, "key" | "text" | "runbook">;
 type AlarmCondition = Omit<cloudwatch.MetricAlarmArgs, "name" | "alarmDescription" | "alarmActions" | "tags">;
 
 /**
@@ -55,15 +55,16 @@ export class HealthAlarms extends Component {
     opts?: pulumi.ComponentResourceOptions,
   ) {
     super("palisade:aws:HealthAlarms", name, opts);
-    const createAlarm = ({ key, text, runbook }: AlarmDescription, condition: AlarmCondition): cloudwatch.MetricAlarm =>
+    const createAlarm = ({ key }: Pick<HealthAlarm, "key">, condition: AlarmCondition): cloudwatch.MetricAlarm =>
       new cloudwatch.MetricAlarm(
         `${name}-${key}`,
         {
           name: `${plan.prefix}-${key}`,
-          alarmDescription: `${text.replaceAll("ENV", plan.environment)}. Runbook: ${runbook}`,
+          alarmDescription: describeAlarm(plan, key),
           statistic: "Minimum",
           ...condition,
           alarmActions: [topicArn],
+          ...(sendsOk(key) && { okActions: [topicArn] }),
           tags: tagged(plan.tags, `${plan.prefix}-${key}`),
         },
         this.child({ dependsOn: [...after] }),

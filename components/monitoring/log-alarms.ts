@@ -1,5 +1,6 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
+import { sendsOk } from "../../model/monitoring/alarm-messages";
 import type { LogAlarmPlan } from "../../model/monitoring/log-alarms";
 import { Component, tagged } from "../component";
 import { buildMissingDataAlarmArgs } from "./missing-data-alarm";
@@ -20,11 +21,17 @@ export interface LogAlarmsArgs {
 const ANY_EVENT_CONDITION = {
   comparisonOperator: "GreaterThanThreshold",
   period: 300,
+  evaluationPeriods: 1,
   treatMissingData: "notBreaching",
 } as const;
+/**
+ * The hour is made of short periods, because CloudWatch looks back over about two more before it treats data as
+ * missing. With one period of an hour, the alarm would fire after three.
+ */
 const NO_EVENT_CONDITION = {
   comparisonOperator: "LessThanOrEqualToThreshold",
-  period: 3600,
+  period: 300,
+  evaluationPeriods: 12,
   ...buildMissingDataAlarmArgs(60),
 } as const;
 
@@ -56,7 +63,6 @@ export function createMetricFilterAlarm(
       metricName: alarm.name,
       statistic: "Sum",
       threshold: 0,
-      evaluationPeriods: 1,
       ...ANY_EVENT_CONDITION,
       alarmActions: [topicArn],
       tags: tagged(tags, alarm.name),
@@ -98,9 +104,9 @@ export class LogAlarms extends Component {
           dimensions: { LogGroupName: alarm.logGroup },
           statistic: "Sum",
           threshold: 0,
-          evaluationPeriods: 1,
           ...(alarm.key === "alert-silence" ? NO_EVENT_CONDITION : ANY_EVENT_CONDITION),
           alarmActions: [topicArn],
+          ...(sendsOk(alarm.key) && { okActions: [topicArn] }),
           tags: tagged(tags, alarm.name),
         },
         this.child(alarm.key === "alert-silence" ? { dependsOn: [...sources] } : {}),

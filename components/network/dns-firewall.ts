@@ -1,6 +1,7 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as route53 from "@pulumi/aws/route53";
 import * as pulumi from "@pulumi/pulumi";
+import { type EventMessagePlan, planEventMessage } from "../../model/monitoring/alarm-messages";
 import type { DnsFirewallPlan, DnsRulePlan } from "../../model/network/dns-firewall";
 import { formatDocsPath } from "../../policy/spelling";
 import { Component, tagged } from "../component";
@@ -11,6 +12,7 @@ interface DnsFirewallArgs {
   readonly vpcId: pulumi.Input<string>;
   /** ARN of the SNS topic that is told of blocked queries, unless the event alarms are turned off. */
   readonly topicArn: pulumi.Input<string> | undefined;
+  readonly message: EventMessagePlan;
   readonly tags: Readonly<Record<string, string>>;
 }
 
@@ -66,7 +68,6 @@ class DnsFirewall extends Component {
     );
   }
 
-  /** Sends the whole event, as JSON, because whoever sent the query chose the name in it. */
   private reportBlockedQueries(topicArn: pulumi.Input<string>): void {
     const name = this.args.firewall.eventRuleName;
     const rule = new cloudwatch.EventRule(
@@ -84,7 +85,11 @@ class DnsFirewall extends Component {
       },
       this.child(),
     );
-    new cloudwatch.EventTarget(this.name, { rule: rule.name, targetId: "topic", arn: topicArn }, this.child());
+    new cloudwatch.EventTarget(
+      this.name,
+      { rule: rule.name, targetId: "topic", arn: topicArn, inputTransformer: this.args.message },
+      this.child(),
+    );
   }
 }
 
@@ -96,5 +101,6 @@ export function createDnsFirewall(
 ): pulumi.Resource | undefined {
   const { dnsFirewall: firewall, disabledParts, tags } = plan;
   const topicArn = disabledParts.includes("event-alarms") ? undefined : alarmTopicArn;
-  return firewall && new DnsFirewall("dns-firewall", { firewall, vpcId: network.vpcId, topicArn, tags }, opts);
+  const message = planEventMessage(plan, "dns-blocked");
+  return firewall && new DnsFirewall("dns-firewall", { firewall, vpcId: network.vpcId, topicArn, message, tags }, opts);
 }

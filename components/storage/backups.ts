@@ -80,8 +80,8 @@ export class Backups extends Component {
       },
       this.child(),
     );
-    const alarms = planSnapshotFailureAlarms(schedule.id, hasCopies);
-    const overdue = planOverdueSnapshotAlarms(schedule.id, args.plan.environment, volumes);
+    const alarms = planSnapshotFailureAlarms(schedule.id, args.plan, hasCopies);
+    const overdue = planOverdueSnapshotAlarms(schedule.id, args.plan, volumes);
     const topicArn = args.alarmTopicArn;
     if (topicArn === undefined) return;
     new BackupAlarms(`${name}-alarms`, { alarms, overdue, topicArn, prefix, tags }, { parent: this });

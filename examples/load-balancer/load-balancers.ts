@@ -63,7 +63,9 @@ function watchTargets(cluster: Cluster, entry: string, balancer: aws.lb.LoadBala
     entry,
     {
       name: `${prefix}-${entry}-targets`,
-      alarmDescription: `The load balancer ${entry} has no healthy target`,
+      alarmDescription: pulumi.interpolate`Urgent: The load balancer ${entry} has no healthy target.
+First look: \`npx palisade shell ${pulumi.getStack()} -- aws elbv2 describe-target-health --target-group-arn ${group} --region ${account.region}\`
+Runbook: node_modules/palisade/docs/guides/load-balancers.md#unhealthy-targets`,
       namespace: balancer.loadBalancerType.apply((type) => `AWS/${type === "network" ? "Network" : "Application"}ELB`),
       metricName: "HealthyHostCount",
       dimensions: { LoadBalancer: balancer.arnSuffix, TargetGroup: group.apply((arn) => arn.replace(/.*:/, "")) },
@@ -75,6 +77,7 @@ function watchTargets(cluster: Cluster, entry: string, balancer: aws.lb.LoadBala
       // A group sends no metric until it has a listener and targets, so the first deployment raises no alarm.
       treatMissingData: "missing",
       alarmActions: [cluster.outputs.alarmTopicArn],
+      okActions: [cluster.outputs.alarmTopicArn],
     },
     { provider: cluster.aws },
   );

@@ -3,14 +3,15 @@
  * service. These alarms watch AWS' metrics instead.
  */
 
-import { formatDocsPath } from "../../policy/spelling";
+import { type AlarmScope, describeAlarm, getAlarmRunbook } from "../monitoring/alarm-messages";
+import type { AlarmKey } from "../monitoring/alarm-table";
 import { HAS_PERSISTENT_VOLUMES_METRIC, HEALTH_METRICS_NAMESPACE } from "../monitoring/health";
 import type { ScheduledLambdaPlan } from "../scheduled-lambdas";
 import type { StoragePlan } from "../storage";
 import type { BackupsPlan } from "./backups";
 import { SECOND_ACCOUNT_REPLICATION_RULE_ID } from "./second-account";
 
-export const FAILED_SNAPSHOT_RUNBOOK = formatDocsPath("docs/guides/troubleshooting.md#a-failed-snapshot");
+export const FAILED_SNAPSHOT_RUNBOOK = getAlarmRunbook("alert-volume-snapshots");
 export const SNAPSHOTS_OVERDUE_ALARM_SHORT_NAME = "alert-volume-snapshots-overdue";
 
 /** A CloudWatch alarm on a metric with which an AWS service counts backup failures. */
@@ -32,18 +33,19 @@ export interface BackupAlarmPlan<Value = string> {
  */
 export function planSnapshotFailureAlarms<Value>(
   DLMPolicyId: Value,
+  scope: AlarmScope,
   hasCopies: boolean,
 ): readonly BackupAlarmPlan<Value>[] {
-  const build = (key: BackupAlarmPlan["key"], metricName: string, verb: string): BackupAlarmPlan<Value> => ({
+  const build = (key: AlarmKey & BackupAlarmPlan["key"], metricName: string): BackupAlarmPlan<Value> => ({
     key,
-    alarmDescription: `Data Lifecycle Manager could not ${verb} a volume snapshot. Runbook: ${FAILED_SNAPSHOT_RUNBOOK}`,
+    alarmDescription: describeAlarm(scope, key),
     namespace: "AWS/EBS",
     metricName,
     dimensions: { DLMPolicyId },
   });
   return [
-    build("alert-volume-snapshots", "SnapshotsCreateFailed", "create"),
-    ...(hasCopies ? [build("alert-volume-copies", "SnapshotsCopiedRegionFailed", "copy")] : []),
+    build("alert-volume-snapshots", "SnapshotsCreateFailed"),
+    ...(hasCopies ? [build("alert-volume-copies", "SnapshotsCopiedRegionFailed")] : []),
   ];
 }
 
@@ -72,7 +74,7 @@ export interface OverdueSnapshotAlarmPlan<Value = string> extends Pick<BackupAla
  */
 export function planOverdueSnapshotAlarms<Value>(
   DLMPolicyId: Value,
-  environment: string,
+  scope: AlarmScope,
   { overdueHours, copyOverdueHours, copies }: BackupsPlan["volumes"],
 ): readonly OverdueSnapshotAlarmPlan<Value | string>[] {
   const count = (metricName: string): OverdueSnapshotAlarmMetric<Value> => ({
@@ -84,34 +86,35 @@ export function planOverdueSnapshotAlarms<Value>(
   const volumes: OverdueSnapshotAlarmMetric = {
     namespace: HEALTH_METRICS_NAMESPACE,
     metricName: HAS_PERSISTENT_VOLUMES_METRIC,
-    dimensions: { Environment: environment },
+    dimensions: { Environment: scope.environment },
     stat: "Minimum",
   };
   const created = count("SnapshotsCreateCompleted");
-  const describe = (what: string, hours: number): Pick<OverdueSnapshotAlarmPlan, "alarmDescription" | "hours"> => ({
+  const describe = (
+    key: AlarmKey & BackupAlarmPlan["key"],
+    hours: number,
+  ): Pick<OverdueSnapshotAlarmPlan, "key" | "alarmDescription" | "hours"> => ({
+    key,
     hours,
-    alarmDescription: `${what} for ${hours} hours. Runbook: ${FAILED_SNAPSHOT_RUNBOOK}`,
+    alarmDescription: describeAlarm(scope, key, `That has lasted ${hours} hours`),
   });
   // The alarms are ordered by the number of backup regions that each needs (none, one and two), so that the slice below
   // can drop those that don't apply.
   const alarms: readonly OverdueSnapshotAlarmPlan<Value | string>[] = [
     {
-      key: SNAPSHOTS_OVERDUE_ALARM_SHORT_NAME,
-      ...describe(`No volume of ${environment} has had a snapshot`, overdueHours),
+      ...describe(SNAPSHOTS_OVERDUE_ALARM_SHORT_NAME, overdueHours),
       expression: "volumes - created",
       metrics: { volumes, created },
     },
     {
-      key: "alert-volume-copies-overdue",
-      ...describe(`No volume snapshot of ${environment} has reached a backup region`, copyOverdueHours),
+      ...describe("alert-volume-copies-overdue", copyOverdueHours),
       expression: "volumes - copied",
       metrics: { volumes, copied: count("SnapshotsCopiedRegionCompleted") },
     },
     {
       // AWS' copy metrics don't name the destination region, so this alarm detects a region without copies by comparing
       // the number of copies with the number of snapshots.
-      key: "alert-volume-copies-partial",
-      ...describe(`Volume snapshots of ${environment} have not been copied to every backup region`, copyOverdueHours),
+      ...describe("alert-volume-copies-partial", copyOverdueHours),
       expression: `volumes + ${copies.length - 1} * created - started`,
       metrics: { volumes, created, started: count("SnapshotsCopiedRegionStarted") },
     },
@@ -119,13 +122,14 @@ export function planOverdueSnapshotAlarms<Value>(
   return alarms.slice(0, copies.length + 1);
 }
 
-interface MonitoredBackups {
+interface MonitoredBackups extends AlarmScope {
   readonly storage: StoragePlan;
   readonly backups?: { readonly restoreTest: ScheduledLambdaPlan };
 }
 
 /** Plans the alarms that fire when S3 fails to replicate a backup, or when the scheduled restore test isn't run. */
-export function planBackupAlarms({ storage, backups }: MonitoredBackups): readonly BackupAlarmPlan[] {
+export function planBackupAlarms(plan: MonitoredBackups): readonly BackupAlarmPlan[] {
+  const { storage, backups } = plan;
   const source = storage.buckets.find(({ key }) => key === "backups")?.name ?? "";
   const rules = [
     ...storage.replicas.map(({ region, bucket }) => ({ id: region, bucket })),
@@ -136,7 +140,10 @@ export function planBackupAlarms({ storage, backups }: MonitoredBackups): readon
   const replication = rules.map(
     ({ id, bucket }): BackupAlarmPlan => ({
       key: `alert-replication-${id}`,
-      alarmDescription: `S3 could not replicate a backup to ${bucket.name}. Runbook: ${formatDocsPath("docs/guides/troubleshooting.md#failed-replication")}`,
+      alarmDescription:
+        id === SECOND_ACCOUNT_REPLICATION_RULE_ID
+          ? describeAlarm(plan, "alert-replication-second-account", `The bucket is ${bucket.name}`)
+          : describeAlarm(plan, "alert-replication-REGION").replaceAll("REGION", id),
       namespace: "AWS/S3",
       // This is the only replication metric that S3 publishes in the source bucket's region.
       metricName: "OperationsFailedReplication",
@@ -147,19 +154,18 @@ export function planBackupAlarms({ storage, backups }: MonitoredBackups): readon
   // The restore test is the only scheduled Lambda function with alarms on undelivered and dropped invocations. Lambda
   // can deactivate a function in a VPC after 14 idle days, and only the monthly restore test is idle for that long.
   const { name } = backups.restoreTest;
-  const alarmDescription = `${name} did not complete its scheduled run. Start it with the command backups --test.`;
   return [
     ...replication,
     {
       key: "alert-restore-test-undelivered",
-      alarmDescription,
+      alarmDescription: describeAlarm(plan, "alert-restore-test-undelivered"),
       namespace: "AWS/Events",
       metricName: "FailedInvocations",
       dimensions: { RuleName: name },
     },
     {
       key: "alert-restore-test-dropped",
-      alarmDescription,
+      alarmDescription: describeAlarm(plan, "alert-restore-test-dropped"),
       namespace: "AWS/Lambda",
       metricName: "AsyncEventsDropped",
       dimensions: { FunctionName: name },

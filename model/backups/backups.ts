@@ -75,7 +75,7 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
         TALOS_VERSION: config.talos.version,
         KUBERNETES_VERSION: config.kubernetes.version,
       },
-      alarm: { overdueHours, text: `No whole backup of ${environment} for ${overdueHours} hours` },
+      alarm: { overdueHours },
     }),
     restoreTest: planScheduledLambda(config, "restore-test", {
       description: "Restores the newest snapshot into a scratch etcd",
@@ -89,7 +89,6 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       },
       // The disk has Lambda's maximum size, because a restore needs room for two copies of the snapshot.
       diskMiB: 10_240,
-      alarm: { text: `The newest backup of ${environment} could not be restored` },
     }),
     volumes: {
       ...planVolumeSnapshotSchedule(backups.volumesEveryHours),

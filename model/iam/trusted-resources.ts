@@ -49,6 +49,12 @@ const BUCKET_CHANGES = {
 /** A function's configuration includes its role, layers and environment variables, each of which can run other code. */
 const FUNCTION_CHANGES = ["CreateFunction", "DeleteFunction", "UpdateFunctionCode", "UpdateFunctionConfiguration"];
 
+/**
+ * AddPermission gives nobody the keys, so the gate doesn't report it, but it lets another account send requests to
+ * `reconcile`. The updates share a prefix, because the largest event pattern is within 30 characters of its quota.
+ */
+const FUNCTION_EVENTS = ["AddPermission", "CreateFunction", "DeleteFunction", "UpdateFunction"];
+
 /** Another origin or a CloudFront function takes one of these calls, and so does disabling before a deletion. */
 const DISTRIBUTION_CHANGES = ["UpdateDistribution", "UpdateDistributionWithStagingConfig"];
 
@@ -68,7 +74,7 @@ export const TRUSTED_RESOURCES = {
     consequence: "read the cluster's CA keys",
     service: "lambda",
     actions: FUNCTION_CHANGES.map((action) => `lambda:${action}`),
-    eventPrefixes: FUNCTION_CHANGES,
+    eventPrefixes: FUNCTION_EVENTS,
     arnPatterns: LAMBDA_FUNCTION_SHORT_NAMES.map((key) => `arn:*:lambda:*:*:function:${PROJECT_NAME}-*-${key}`),
     listNames: (config) => LAMBDA_FUNCTION_SHORT_NAMES.map((key) => getLambdaFunctionName(config, key)),
   },

@@ -12,8 +12,8 @@ export function listAlarmNames(plan: Plan): readonly string[] {
     backups === undefined || disabledParts.includes("volume-snapshots")
       ? []
       : [
-          ...planSnapshotFailureAlarms("", backups.volumes.copies.length > 0),
-          ...planOverdueSnapshotAlarms("", plan.environment, backups.volumes),
+          ...planSnapshotFailureAlarms("", plan, backups.volumes.copies.length > 0),
+          ...planOverdueSnapshotAlarms("", plan, backups.volumes),
         ];
   const health = [...listHealthAlarms(plan), ...plan.gateways.flatMap(({ kind }) => planGatewayAlarms(kind))];
   const alarms = [
@@ -26,5 +26,5 @@ export function listAlarmNames(plan: Plan): readonly string[] {
     ...plan.audit.signInAlarms,
   ];
   const names = alarms.map(({ key }) => `${prefix}-${key}`);
-  return names.concat(plan.access.clientVpn?.revocationAlarmName ?? []);
+  return names.concat(plan.access.clientVpn?.revocationAlarm?.name ?? []);
 }

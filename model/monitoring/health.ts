@@ -3,8 +3,11 @@
  * rows in the output of `status`. It also plans the alarms for gateways and for Client VPN's certificates.
  */
 
-import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import type { GatewayKind } from "../../config/schema/gateways";
+import { formatDocsPath } from "../../policy/spelling";
 import type { AccessPlan } from "../access";
+import { getAlarmRunbook } from "./alarm-messages";
+import type { AlarmKey } from "./alarm-table";
 
 /** The CloudWatch namespace of the health metrics. */
 export const HEALTH_METRICS_NAMESPACE = "Palisade";
@@ -47,7 +50,7 @@ export interface HealthAlarm {
    * The alarm's name without the environment's prefix. It must begin with "alert-", so that the deploy role's IAM
    * policy lets it manage the alarm.
    */
-  readonly key: `alert-${string}`;
+  readonly key: AlarmKey & `alert-${string}`;
   readonly metric: HealthMetric;
   /** The lowest value of the metric that breaches the alarm. */
   readonly threshold: number;
@@ -62,9 +65,6 @@ export interface HealthAlarm {
   readonly sparesNewCluster?: true;
   /** The label of the row in which the `status` command shows the metric's reading. */
   readonly row?: string;
-  /** The alarm's description, in which "ENV" is a placeholder for the environment's name. */
-  readonly text: string;
-  readonly runbook: string;
 }
 
 /** How long no pod must have left for a drain to count as blocked. */
@@ -74,58 +74,45 @@ export const BLOCKED_DRAIN_THRESHOLD_MINUTES = 30;
  * minutes for which AWS holds a worker of a disposable environment.
  */
 export const OVERDUE_DRAIN_HOURS = 6;
-export const BLOCKED_DRAIN_RUNBOOK = formatDocsPath("docs/guides/upgrades.md#a-blocked-drain");
+export const BLOCKED_DRAIN_RUNBOOK = getAlarmRunbook("alert-drain");
 export const FAILED_WORKERS_RUNBOOK = formatDocsPath("docs/guides/upgrades.md#new-workers-that-fail");
-export const FULL_ETCD_RUNBOOK = formatDocsPath("docs/runbooks/full-etcd.md");
-const CERTIFICATES_RUNBOOK = formatDocsPath("docs/guides/monitoring.md#certificates");
-export const GATEWAY_RUNBOOK = formatDocsPath("docs/guides/troubleshooting.md#requests");
-export const INSTANCE_REFRESH_RUNBOOK = formatDocsPath("docs/guides/troubleshooting.md#a-failed-instance-refresh");
+export const FULL_ETCD_RUNBOOK = getAlarmRunbook("alert-etcd-alarm");
+export const GATEWAY_RUNBOOK = getAlarmRunbook("alert-gateway-public");
+export const INSTANCE_REFRESH_RUNBOOK = getAlarmRunbook("refresh-failed");
 
 export const HEALTH_ALARMS: readonly HealthAlarm[] = [
   {
     key: "alert-voters",
     metric: "MissingVoters",
     threshold: 1,
-    text: `etcd has fewer voting members than planned. If the node X stays down, replace it: ${formatCliCommand("up ENV --replace")} '**aws:ec2/instance:Instance::control-plane-X'`,
-    runbook: formatDocsPath("docs/runbooks/lost-node.md"),
   },
   {
     key: "alert-api",
     metric: "ApiDown",
     threshold: 1,
-    text: "No Kubernetes API server is ready",
-    runbook: formatDocsPath("docs/runbooks/lost-quorum.md"),
   },
   {
     key: "alert-api-servers",
     metric: "UnreadyApiServers",
     threshold: 1,
-    text: "A control plane node votes in etcd, but its API server is not ready",
-    runbook: formatDocsPath("docs/guides/troubleshooting.md#an-api-server-that-is-not-ready"),
   },
   {
     key: "alert-controllers",
     metric: "StaleControllers",
     threshold: 1,
     row: "controllers",
-    text: "The controller manager or the scheduler has no leader, so pods are not created or not scheduled",
-    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-controller-without-a-leader"),
   },
   {
     key: "alert-etcd-quota",
     metric: "EtcdQuotaPercent",
     threshold: ETCD_QUOTA_ALARM_PERCENT,
     row: "etcd",
-    text: "etcd has reached 70% of its quota, or is full",
-    runbook: `${FULL_ETCD_RUNBOOK}#nospace`,
   },
   {
     key: "alert-etcd-alarm",
     metric: "EtcdAlarms",
     threshold: 1,
     row: "etcd alarms",
-    text: `etcd is full or corrupt, and rejects all writes. ${formatCliCommand("status ENV")} names its alarm`,
-    runbook: FULL_ETCD_RUNBOOK,
   },
   {
     key: "alert-disk",
@@ -133,8 +120,6 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     // The disk alarm fires at 80% usage, because at 85% the kubelet begins to delete images and to evict pods.
     threshold: 80,
     row: "disks",
-    text: "The volume that holds etcd is 80% full on a control plane node",
-    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-full-disk"),
   },
   {
     key: "alert-node-agents",
@@ -142,8 +127,6 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 1,
     sparesNewCluster: true,
     row: "agents",
-    text: "A node has no ready log forwarder or Falco pod",
-    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-node-without-an-agent"),
   },
   {
     key: "alert-add-ons",
@@ -151,8 +134,6 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 1,
     sparesNewCluster: true,
     row: "add-ons",
-    text: "An add-on has no ready pod",
-    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-broken-add-on"),
   },
   {
     key: "alert-certificates",
@@ -163,8 +144,6 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     minutes: 15,
     sparesNewCluster: true,
     row: "certificates",
-    text: "The gateway's certificate or a CA expires soon, or the gateway's certificate is not issued",
-    runbook: CERTIFICATES_RUNBOOK,
   },
   {
     key: "alert-csrs",
@@ -172,22 +151,16 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 1,
     sparesNewCluster: true,
     row: "csrs",
-    text: "A kubelet has waited over 15 minutes for a certificate. Without one, logs, exec and metrics fail",
-    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-kubelet-without-a-certificate"),
   },
   {
     key: "alert-drain",
     metric: "BlockedDrains",
     threshold: 1,
-    text: "Worker upgrades have stopped, because a drain is blocked or new workers fail. AWS holds a terminating node for 48 hours at most",
-    runbook: BLOCKED_DRAIN_RUNBOOK,
   },
   {
     key: "alert-reconcile",
     metric: "FailedChecks",
     threshold: 1,
-    text: "The reconcile function is silent or cannot check the cluster, so other alarms may not fire",
-    runbook: formatDocsPath("docs/guides/troubleshooting.md#no-health-data"),
   },
 ];
 
@@ -202,8 +175,6 @@ export const FLUX_ALARM: HealthAlarm = {
   minutes: 15,
   withinMinutes: 20,
   sparesNewCluster: true,
-  text: `A Flux source, Kustomization or HelmRelease is stuck, so a team's commits are not deployed, and a failover may not restore its workloads. ${formatCliCommand("status ENV")} names it`,
-  runbook: formatDocsPath("docs/guides/gitops.md#a-stuck-repository"),
 };
 
 /** Returns an environment's alarms on the health metrics. */
@@ -212,7 +183,7 @@ export function listHealthAlarms({ hasRepositories }: { readonly hasRepositories
 }
 
 /** An alarm on the number of days until a certificate in AWS Certificate Manager (ACM) expires. */
-export interface AcmExpiryAlarm extends Pick<HealthAlarm, "key" | "text" | "runbook"> {
+export interface AcmExpiryAlarm extends Pick<HealthAlarm, "key"> {
   readonly certificateArn: string;
   readonly days: number;
 }
@@ -224,20 +195,13 @@ export interface AcmExpiryAlarm extends Pick<HealthAlarm, "key" | "text" | "runb
 export function planVpnCertificateAlarms({ clientVpn }: Pick<AccessPlan, "clientVpn">): readonly AcmExpiryAlarm[] {
   if (clientVpn === undefined) return [];
   const days = 30;
-  const plan = (key: AcmExpiryAlarm["key"], what: string, certificateArn: string): AcmExpiryAlarm => ({
-    key,
-    certificateArn,
-    days,
-    text: `Client VPN's ${what} expires within ${days} days, and then nobody can connect`,
-    runbook: CERTIFICATES_RUNBOOK,
-  });
   return [
-    plan("alert-vpn-certificate", "server certificate", clientVpn.serverCertificateArn),
-    plan("alert-vpn-client-ca", "CA for client certificates", clientVpn.clientCaCertificateArn),
+    { key: "alert-vpn-certificate", certificateArn: clientVpn.serverCertificateArn, days },
+    { key: "alert-vpn-client-ca", certificateArn: clientVpn.clientCaCertificateArn, days },
   ];
 }
 
-export interface GatewayAlarm extends Pick<HealthAlarm, "key" | "text" | "runbook"> {
+export interface GatewayAlarm extends Pick<HealthAlarm, "key"> {
   readonly metric: "HealthyHostCount" | "UnHealthyHostCount";
 }
 
@@ -245,19 +209,9 @@ export interface GatewayAlarm extends Pick<HealthAlarm, "key" | "text" | "runboo
  * Plans a gateway's two alarms, for no healthy node and for any unhealthy node. They are separate, so that the alarm
  * for one bad node doesn't hide an outage that follows.
  */
-export function planGatewayAlarms(kind: string): readonly GatewayAlarm[] {
+export function planGatewayAlarms(kind: GatewayKind): readonly GatewayAlarm[] {
   return [
-    {
-      key: `alert-gateway-${kind}`,
-      metric: "HealthyHostCount",
-      text: `The ${kind} gateway has no healthy node`,
-      runbook: GATEWAY_RUNBOOK,
-    },
-    {
-      key: `alert-gateway-${kind}-nodes`,
-      metric: "UnHealthyHostCount",
-      text: `A node of the ${kind} gateway fails its health check. Don't restart the others`,
-      runbook: GATEWAY_RUNBOOK,
-    },
+    { key: `alert-gateway-${kind}`, metric: "HealthyHostCount" },
+    { key: `alert-gateway-${kind}-nodes`, metric: "UnHealthyHostCount" },
   ];
 }

@@ -6,8 +6,10 @@
  */
 import { canHaveSignInAlarms } from "../../config/schema/protections";
 import type { StackConfig } from "../../config/schema/schema";
-import { getLogGroupName, getRoleName } from "../arns";
+import { getRoleName } from "../arns";
 import { getPhysicalName } from "../names";
+import { describeAlarm } from "./alarm-messages";
+import type { AlarmKey } from "./alarm-table";
 import { ROLE_CHANGES } from "./data-events";
 import { listDistributionFilterConditions, listGlobalWatchedResources } from "./trusted-resource-events";
 
@@ -20,11 +22,15 @@ export interface SignInAlarmPlan {
   readonly pattern: string;
 }
 
+interface TrailAlarm {
+  readonly key: AlarmKey;
+  readonly conditions: readonly string[];
+}
+
 /** The conditions are those that the CIS AWS Foundations Benchmark recommends for these alarms. */
-const ALARMS = [
+const ALARMS: readonly TrailAlarm[] = [
   {
     key: "alert-root-use",
-    text: "The account's root user signed in or made a call",
     conditions: [
       '$.userIdentity.type = "Root"',
       "$.userIdentity.invokedBy NOT EXISTS",
@@ -33,7 +39,6 @@ const ALARMS = [
   },
   {
     key: "alert-sign-in-without-mfa",
-    text: "An IAM user signed in to the console without MFA",
     conditions: [
       '$.eventName = "ConsoleLogin"',
       '$.additionalEventData.MFAUsed != "Yes"',
@@ -44,13 +49,12 @@ const ALARMS = [
 ];
 
 /** Describes the alarm on the snapshot schedule's role. IAM's events don't occur in the home region either. */
-function describeScheduleRoleAlarm(config: StackConfig): (typeof ALARMS)[number] {
+function describeScheduleRoleAlarm(config: StackConfig): TrailAlarm {
   const role = getRoleName(config, "volume-snapshots");
   // IAM accepts a role's name in any case, and a filter's regular expression has no flag for that.
   const inAnyCase = role.replace(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`);
   return {
     key: "alert-snapshot-role",
-    text: `The role ${role}, which may delete scheduled snapshots, was changed`,
     conditions: [
       `$.requestParameters.roleName = %^${inAnyCase}$%`,
       `(${ROLE_CHANGES.map((name) => `$.eventName = "${name}"`).join(" || ")})`,
@@ -67,15 +71,16 @@ export function readsSignInsFromTrail(config: StackConfig): boolean {
 export function planSignInAlarms(config: StackConfig): readonly SignInAlarmPlan[] {
   if (!readsSignInsFromTrail(config) || !canHaveSignInAlarms(config)) return [];
   const alarms = config.backups === undefined ? ALARMS : [...ALARMS, describeScheduleRoleAlarm(config)];
-  const ofDistribution = listGlobalWatchedResources(config).map((resource) => ({
-    key: "alert-issuer-distribution",
-    text: `Somebody changed ${resource.what}`,
-    conditions: listDistributionFilterConditions(config, resource),
-  }));
-  return [...alarms, ...ofDistribution].map(({ key, text, conditions }) => ({
+  const ofDistribution = listGlobalWatchedResources(config).map(
+    (resource): TrailAlarm => ({
+      key: "alert-issuer-distribution",
+      conditions: listDistributionFilterConditions(config, resource),
+    }),
+  );
+  return [...alarms, ...ofDistribution].map(({ key, conditions }) => ({
     key,
     name: getPhysicalName(config, key),
-    text: `${text}: see the log group ${getLogGroupName(config, "trail")}.`,
+    text: describeAlarm(config, key),
     pattern: `{ ${conditions.join(" && ")} }`,
   }));
 }

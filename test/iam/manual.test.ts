@@ -4,7 +4,7 @@ import { parse } from "yaml";
 import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildDeployRoleInlinePolicy } from "../../model/deploy-role/team-permissions";
 import { buildPlan } from "../../model/plan";
-import { readBlocks, readProse } from "../docs/pages";
+import { readBlocks } from "../docs/pages";
 import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
 import { ALL_RESOURCE_TYPES, listDeployRoleStatements } from "../support/model/deploy-role/decision";
 import { prodConfig } from "../support/model/environments";
@@ -116,11 +116,5 @@ describe("alarms in a chat", () => {
     const { arn, policy } = plan.audit.topic;
     const identity = { Statement: [{ Effect: "Allow", Action: "sns:Subscribe", Resource: "*" }] } as const;
     expect(isAllowed(SERVICE_ROLE, { identity, resource: policy }, "sns:Subscribe", arn)).toBe(true);
-  });
-
-  // The service drops a transformed event unless it has the schema of custom notifications.
-  it("the page names the rules that send plain text", () => {
-    const named = /the chat drops (.*?)\*\*/s.exec(readProse(PAGE))?.[1]?.match(/[a-z]+-[a-z-]+/g);
-    expect(named).toEqual(plan.audit.rules.filter(({ message }) => message !== undefined).map(({ key }) => key));
   });
 });

@@ -1,25 +1,9 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { PALISADE_ROOT } from "../../cli/lib/root";
 import { controlPlaneSchema } from "../../config/schema/node-schema";
 import { buildMachineConfigDocuments } from "../../model/machine/documents";
 import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
-import { FLUX_ALARM, GATEWAY_RUNBOOK, HEALTH_ALARMS, INSTANCE_REFRESH_RUNBOOK } from "../../model/monitoring/health";
 import { buildPlan } from "../../model/plan";
 import { matchesEventPattern } from "../../policy/monitoring/security-events";
 import { prodConfig, stagingConfig } from "../support/model/environments";
-
-test.each([
-  ...HEALTH_ALARMS.map(({ runbook }) => runbook),
-  FLUX_ALARM.runbook,
-  GATEWAY_RUNBOOK,
-  INSTANCE_REFRESH_RUNBOOK,
-])("%s exists", (runbook) => {
-  const [file = "", anchor = ""] = runbook.split("#");
-  expect(readFileSync(join(PALISADE_ROOT, file), "utf8").toLowerCase().replaceAll("-", " ")).toContain(
-    `# ${anchor.replaceAll("-", " ")}`,
-  );
-});
 
 test("a failed instance refresh alerts only its own environment", () => {
   const rule = buildPlan(prodConfig).audit.rules.find(({ key }) => key === "refresh-failed");

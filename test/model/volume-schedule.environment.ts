@@ -62,7 +62,7 @@ describe.each([1, 6, 24])("with a snapshot every %i hours", (everyHours) => {
       SnapshotsCopiedRegionStarted: copyRules * countSnapshots(hour),
       SnapshotsCopiedRegionCompleted: copiesHang ? 0 : copyRules * countSnapshots(hour - 2),
     });
-    return planOverdueSnapshotAlarms("policy-1", "prod", plan)
+    return planOverdueSnapshotAlarms("policy-1", { environment: "prod", account: { region: "eu-central-1" } }, plan)
       .filter((alarm) => {
         const breaches = hours.map((hour) => {
           const values = Object.entries(alarm.metrics).map(([id, { metricName }]) => [id, read(hour)[metricName]]);

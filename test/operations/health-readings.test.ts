@@ -1,4 +1,5 @@
 import { findNewerPatchRelease } from "../../config/schema/releases";
+import { getAlarmRunbook } from "../../model/monitoring/alarm-messages";
 import { HEALTH_ALARMS } from "../../model/monitoring/health";
 import { summarizeExpiries } from "../../operations/certificates/expiries";
 import { describeOverdueCsrs, type KubeletCsr } from "../../operations/kubernetes/waiting-kubelets";
@@ -87,7 +88,7 @@ describe("status", () => {
     const read = (value: number) =>
       findRow(alarm.row ?? "", { readings: { [alarm.metric]: { value, detail: "why" } } });
     expect(read(alarm.threshold - 1)).toMatchObject({ state: "ok", detail: "why" });
-    expect(read(alarm.threshold)).toMatchObject({ state: "failed", detail: `why; see ${alarm.runbook}` });
+    expect(read(alarm.threshold)).toMatchObject({ state: "failed", detail: `why; see ${getAlarmRunbook(alarm.key)}` });
   });
 
   test("voters without an API server don't lead to the runbook that restores a backup", () => {

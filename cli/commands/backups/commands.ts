@@ -20,6 +20,8 @@ export function addBackupCommands(program: Command): void {
     .addHelpText(
       "after",
       `
+Changes nothing without --now or --test.
+
 Examples:
   ${formatCliCommand("backups prod")}
   ${formatCliCommand("backups prod --now --test")}
