@@ -108,12 +108,17 @@ async function runSteps({ steps, afterwards, notes = [] }: IncidentProcedure, re
   if (isStopped) printNotice("Not finished. When the problem is solved, run the same command again.");
   else {
     printNotice(hasNoFailures ? "Done." : "Done, except for what FAILED above.");
-    for (const line of [...notes, ...afterwards]) {
-      if (line.startsWith(" ")) process.stderr.write(`${escapeControlCharacters(line)}\n`);
-      else printNotice(line);
-    }
+    printClosingLines([...notes, ...afterwards]);
   }
   return hasNoFailures ? ExitCode.passed : ExitCode.failed;
+}
+
+/** Prints lines in the form of a procedure's `afterwards`. */
+export function printClosingLines(lines: readonly string[]): void {
+  for (const line of lines) {
+    if (line.startsWith(" ")) process.stderr.write(`${escapeControlCharacters(line)}\n`);
+    else printNotice(line);
+  }
 }
 
 /**

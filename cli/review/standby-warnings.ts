@@ -12,6 +12,7 @@ import { escapeControlCharacters } from "../../config/read/visible-text";
 import { type EcrImageSource, listEcrImageSources } from "../../config/schema/ecr";
 import { supportsMutatingAdmissionPolicies } from "../../model/kubernetes/admission";
 import { listPrimaryRegions, planStandbyPodImageAndEnvRewrites } from "../../model/standby";
+import type { NewDataResource } from "../../operations/failover/new-data";
 import { tryOrUndefined } from "../../pki/attempt";
 import {
   collectKubernetesObjects,
@@ -42,6 +43,8 @@ interface StandbyContext extends LoadedEnvironment {
    * are left out, and so are components other than those of the Kubernetes provider.
    */
   readonly resources: readonly ResourceView[];
+  /** Those of `resources` that have no option `import`, with which they would keep their data or value. */
+  readonly created: readonly ResourceView[];
   /** The Kubernetes objects that the team's program adds, including those of rendered charts. */
   readonly objects: readonly KubernetesObject[];
   /** The ECR images that the team's pods use. */
@@ -99,6 +102,11 @@ export function addStandbyWarnings(
     .map(({ value }) => getAtPath(value, "image"))
     .filter((image) => typeof image === "string");
   const repositories = references.map((image) => image.replace(/(?::[^/@]*)?(?:@.*)?$/, ""));
+  const resources = state.deployment.resources
+    .filter((resource) => !isFromStackFile(resource.urn) && !("external" in resource && resource.external === true))
+    .map(toResourceViewWithInputs)
+    .filter(({ isComponent, type }) => isComponent !== true || type.startsWith("kubernetes:"));
+  const imported = new Set(state.deployment.resources.flatMap((resource) => ("importID" in resource ? resource.urn : [])));
   const standby: StandbyContext = {
     config,
     plan,
@@ -106,10 +114,8 @@ export function addStandbyWarnings(
     primary,
     objects,
     oldRegion: region === config.account.region ? undefined : region,
-    resources: state.deployment.resources
-      .filter((resource) => !isFromStackFile(resource.urn) && !("external" in resource && resource.external === true))
-      .map(toResourceViewWithInputs)
-      .filter(({ isComponent, type }) => isComponent !== true || type.startsWith("kubernetes:")),
+    resources,
+    created: resources.filter(({ urn }) => !imported.has(urn)),
     images: listEcrImageSources(repositories, config.registryMirrors),
     sources: listEcrImageSources([...config.applications.images, ...primarySources], config.registryMirrors),
     redirected: supportsMutatingAdmissionPolicies(config)
@@ -121,7 +127,15 @@ export function addStandbyWarnings(
   const warnings = checks
     .flatMap((check) => check(standby))
     .map((text) => escapeControlCharacters(formatStandbyWarning(text)));
-  return { ...evaluation, warnings: [...evaluation.warnings, ...warnings] };
+  const warned = { ...evaluation, warnings: [...evaluation.warnings, ...warnings] };
+  if (stage === "active") return warned;
+  const describe = (kind: NewDataResource["kind"]) => (resource: ResourceView) => ({
+    urn: resource.urn,
+    title: escapeControlCharacters(`${nameType(resource)}/${resource.name}`),
+    kind,
+  });
+  const stores = listEmptyStores(standby).map(describe("store"));
+  return { ...warned, newData: [...stores, ...listGeneratedValues(standby).map(describe("secret"))] };
 }
 
 /** Returns one warning that lists `names` between a subject and advice, or no warning if there are no names. */
@@ -129,8 +143,12 @@ function formatWarning(subject: string, names: readonly string[], advice: string
   return names.length === 0 ? [] : [`${subject}: ${[...new Set(names)].sort().join(", ")}. ${advice}`];
 }
 
-function nameResource({ type, name }: ResourceView): string {
-  return `${name} (${toModuleAndTypeName(type.replace(/^(\w+):index\/\w+/, "$1"))})`;
+function nameType({ type }: ResourceView): string {
+  return toModuleAndTypeName(type.replace(/^(\w+):index\/\w+/, "$1"));
+}
+
+function nameResource(resource: ResourceView): string {
+  return `${resource.name} (${nameType(resource)})`;
 }
 
 /**
@@ -343,28 +361,35 @@ const RESTORE_SOURCE_INPUTS = [
 const STORES_THAT_MAY_START_EMPTY = ["cloudwatch:LogGroup", "ssm:Parameter"];
 
 /**
- * Warns of the team's data stores that the standby would create new and empty. Only AWS resources are checked, because
+ * Lists the team's data stores that the standby would create new and empty. Only AWS resources are checked, because
  * a failover restores the data that is in Kubernetes.
  */
-function checkEmptyStores({ resources }: StandbyContext): readonly string[] {
-  const empty = resources.filter(
+function listEmptyStores({ created }: StandbyContext): readonly ResourceView[] {
+  return created.filter(
     ({ type, urn, props }) =>
       type.startsWith("aws:") &&
       isDataStore(urn) &&
       !STORES_THAT_MAY_START_EMPTY.includes(toModuleAndTypeName(type)) &&
       !RESTORE_SOURCE_INPUTS.some((input) => isNonEmptyValue(props[input])),
   );
+}
+
+function listGeneratedValues({ created }: StandbyContext): readonly ResourceView[] {
+  return created.filter(({ type }) => /^random:|^tls:index\/privateKey:/.test(type));
+}
+
+function checkEmptyStores(standby: StandbyContext): readonly string[] {
   return formatWarning(
     "Would be new and empty",
-    empty.map(nameResource),
+    listEmptyStores(standby).map(nameResource),
     "Replicate the data from the primary's program, and use the replica here.",
   );
 }
 
-function checkGeneratedValues({ resources }: StandbyContext): readonly string[] {
+function checkGeneratedValues(standby: StandbyContext): readonly string[] {
   return formatWarning(
     "Would be generated again",
-    resources.filter(({ type }) => /^random:|^tls:index\/privateKey:/.test(type)).map(nameResource),
+    listGeneratedValues(standby).map(nameResource),
     "Restored data still has the primary's passwords and keys: set such a value as a secret in both stacks.",
   );
 }

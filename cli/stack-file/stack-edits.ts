@@ -126,10 +126,9 @@ function removeEntry(text: string, map: unknown, key: string): string {
 
 /** Returns the value at a path in a stack file. It includes settings inherited from Pulumi.yaml, but no defaults. */
 export function readStackFileValue({ values }: StackFile, [section, ...below]: StackFilePath): unknown {
-  return below.reduce<unknown>(
-    (value, step) => getOwnProperty(value, step),
-    JSON.parse(values[`${CONFIG_NAMESPACE}:${section}`] ?? "null"),
-  );
+  const text = values[`${CONFIG_NAMESPACE}:${section}`];
+  if (text === undefined) return undefined;
+  return below.reduce<unknown>((value, step) => getOwnProperty(value, step), JSON.parse(text));
 }
 
 /** Returns whether two JSON values are equal, regardless of the order of their keys. */

@@ -17,7 +17,7 @@ import {
 import { requireSnapshotAddOns } from "../volumes/binding";
 import { isFailoverUnfinished, planFailover } from "./failover";
 import { describeRestoredData, requireCurrentFailover, requireRepeatedChoices } from "./finished";
-import { type FailoverPreparationOptions, type OldResource, prepareFailover } from "./preparation";
+import { type FailoverPreparationOptions, type NewDataPreview, type OldResource, prepareFailover } from "./preparation";
 import { inferFailoverRecord } from "./record";
 import type { PrimaryReader } from "./resumption";
 import { requireDeployedStage, requireUnreplacedStandby } from "./stage";
@@ -31,6 +31,12 @@ export interface FailoverCommandOperations extends RehearsalOperations {
   /** Returns the reader of the primary's data. Throws if an option that it needs is missing. */
   createPrimaryReader(): PrimaryReader;
   listOldResources(state: readonly StateResource[]): Promise<readonly OldResource[]>;
+  previewNewData: NewDataPreview;
+}
+
+export interface FailoverProcedure extends IncidentProcedure {
+  /** Whether the state has DNS records of an undone failover, which the last step may not write. */
+  readonly hasGivenUpRecords?: boolean;
 }
 
 /** Checks whether the run reads a backup whatever the cluster says, so that its options can be checked early. */
@@ -42,7 +48,7 @@ export function needsBackup({ standby }: StackConfig, options: FailoverCommandOp
 export async function planFailoverCommand(
   operations: FailoverCommandOperations,
   options: FailoverCommandOptions,
-): Promise<IncidentProcedure> {
+): Promise<FailoverProcedure> {
   if (options.endRehearsal) return await planRehearsalEnd(operations);
   const { config, cluster, plan, createPrimaryReader } = operations;
   const { resources: state = [] } = await operations.readState();
@@ -63,7 +69,8 @@ export async function planFailoverCommand(
     return { ...procedure, situation: [describeRestoredData(config, record), ...procedure.situation] };
   }
   const resources = await operations.listOldResources(state);
-  const restoration = await prepareFailover(config, standby, createPrimaryReader(), options, resources);
+  const program = { resources, previewNewData: operations.previewNewData };
+  const restoration = await prepareFailover(config, standby, createPrimaryReader(), options, program);
   if (restoration.volumes.restores.length > 0) requireSnapshotAddOns(plan, { isForeign: true });
   if (options.rehearse) return await planRehearsal(operations, restoration, options);
   const procedure = planFailover(operations, { ...restoration, podRoleNames: listPodRoleNames(state) }, options);
@@ -72,6 +79,7 @@ export async function planFailoverCommand(
     ...procedure,
     situation: [...procedure.situation, ...notes],
     afterwards: [...notes, ...procedure.afterwards],
+    hasGivenUpRecords: notes.length > 0,
   };
 }
 

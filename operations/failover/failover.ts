@@ -118,7 +118,7 @@ export function planFailover(
       },
     );
   }
-  const isWaiting = operations.config.standby?.stage === "waiting";
+  const needsCluster = operations.config.standby?.stage === "waiting" && !restoration.hasCurrentCluster;
   const deployCluster: ProcedureStep = {
     text: `Deploy the cluster of ${environment}, without workloads and DNS records`,
     run: () => operations.deploy("waiting"),
@@ -128,7 +128,7 @@ export function planFailover(
   return {
     situation: describeRestoration(restoration),
     steps: [
-      ...(isWaiting ? [deployCluster] : []),
+      ...(needsCluster ? [deployCluster] : []),
       planRecording(operations.cluster, environment, restoration),
       ...(rehearsal ? [rehearsal.begin] : []),
       ...planVolumes(operations, restoration),

@@ -1,10 +1,12 @@
 /** Decides what a failover restores, replaces and keeps, by comparing the standby's cluster with the backup. */
 import type { StackConfig } from "../../config/schema/schema";
+import { computeJsonDigest } from "../../model/change/settings";
 import { formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import { abbreviateList } from "../health-readings";
-import type { ProcedureStep } from "../incidents/procedure";
+import { isRecentRun, type ProcedureStep } from "../incidents/procedure";
 import type { KubernetesObjectClient } from "../kubernetes/objects";
+import { formatErrorMessage } from "../step-error";
 import { PERSISTENT_VOLUMES_API_PATH } from "../volumes/binding";
 import { describePvcDeletions, type PvcOutcome, requireUnchangedPvcs } from "../volumes/decisions";
 import {
@@ -19,6 +21,7 @@ import {
   type WantedPvcData,
 } from "../volumes/origin";
 import type { PersistentVolume, SavedPvc } from "../volumes/pvcs";
+import { checkNewData, type NewDataOptions, type NewDataResource } from "./new-data";
 import { type ExistingObjects, findExistingObjects, formatObjectName, type OldObjectsChoice } from "./old-objects";
 import { type FailoverRecord, findFailoverRecord, writeFailoverRecord } from "./record";
 import {
@@ -33,16 +36,26 @@ import {
 import type { FailoverPvcRestorePlan } from "./sources";
 import type { StandbyState } from "./standby-state";
 
-export interface FailoverPreparationOptions extends ResumptionOptions, PvcConsent {
+export interface FailoverPreparationOptions extends ResumptionOptions, PvcConsent, NewDataOptions {
   readonly oldObjects?: OldObjectsChoice;
   readonly keepDataStores?: true;
 }
 
 /** A resource of the program outside the cluster that is already in the standby's state. */
 export interface OldResource {
+  readonly urn: string;
   readonly title: string;
   /** Whether it may have the data of an earlier rehearsal or failover. */
   readonly needsConsent: boolean;
+}
+
+/** Previews the program. Returns undefined if it can't be previewed. */
+export type NewDataPreview = () => Promise<readonly NewDataResource[] | undefined>;
+
+/** What the program has outside the cluster, and what it will create. */
+interface ProgramData {
+  readonly resources: readonly OldResource[];
+  readonly previewNewData: NewDataPreview;
 }
 
 /** The Kubernetes objects and volumes that a failover restores. */
@@ -60,6 +73,8 @@ export interface FailoverRestoreData extends FailoverBackup {
   /** In a real failover, the pod roles that exist already. They may have a rehearsal's denial of S3 writes. */
   readonly podRoleNames?: readonly string[];
   readonly record: FailoverRecord;
+  /** Whether the run that this one continues has just deployed the cluster, with the same settings. */
+  readonly hasCurrentCluster: boolean;
 }
 
 const REHEARSAL_ADVICE = "delete it, or rehearse in another standby";
@@ -71,7 +86,7 @@ export async function prepareFailover(
   standby: StandbyState,
   primary: PrimaryReader,
   options: FailoverPreparationOptions,
-  resources: readonly OldResource[] = [],
+  { resources, previewNewData }: ProgramData = { resources: [], previewNewData: async () => [] },
 ): Promise<FailoverRestoreData> {
   const { environment } = config;
   const { cluster } = standby;
@@ -96,12 +111,24 @@ export async function prepareFailover(
       "Delete each so that the program creates it again, or add --keep-data-stores.",
     );
   }
+  // A repeated run was asked already. A store that may have old data gets the question above instead.
+  const previewed = resumed || isActive(config) ? [] : await previewNewData();
+  const newData = checkNewData(
+    previewed?.filter(({ urn }) => !stores.some((store) => store.urn === urn)),
+    options,
+  );
   if (problems.length > 0) {
     const earlier = resumed === undefined ? describeAbandonedRun(standby.record) : [];
-    throw new ExpectedError([...standby.situation, ...problems, ...earlier, `See ${RUNBOOK}`].join("\n"));
+    throw new ExpectedError([...standby.situation, ...problems, ...earlier, `See ${RUNBOOK}`, ...newData.problems].join("\n"));
   }
 
-  const volumes = await chooseSources(environment, primary, backup, pvcs.decisions, resumed, options);
+  const volumes = await chooseSources(environment, primary, backup, pvcs.decisions, resumed, options).catch(
+    (error: unknown) => {
+      if (newData.problems.length === 0) throw error;
+      throw new ExpectedError([formatErrorMessage(error), ...newData.problems].join("\n"), { cause: error });
+    },
+  );
+  if (newData.problems.length > 0) throw new ExpectedError(newData.problems.join("\n"));
   const chosen = Object.fromEntries(volumes.restores.map(({ claim, source }) => [claim.title, source.id]));
   const created = new Set(selectPvcsToCreate(pvcs.decisions));
   const outcomes = pvcs.decisions.map((decision) => ({
@@ -109,8 +136,10 @@ export async function prepareFailover(
     source: created.has(decision.claim) ? (chosen[decision.claim.title] ?? backup.id) : undefined,
   }));
   const fate = oldObjects === "keep" ? "STAY AS THEY ARE" : "ARE OVERWRITTEN";
+  const settings = computeJsonDigest(config);
   return {
     ...backup,
+    hasCurrentCluster: resumed?.settings === settings && !resumed.hasDeployed && isRecentRun(resumed),
     origin: `${environment}/${backup.id}`,
     volumes,
     outcomes,
@@ -131,6 +160,7 @@ export async function prepareFailover(
       ...(objects?.situation ?? []),
       ...(reused.length > 0 ? ["These resources of the program exist, and ARE USED AS THEY ARE, NOT RESTORED:"] : []),
       ...reused.map(({ title }) => `- ${title}`),
+      ...newData.situation,
     ],
     record: {
       kind: options.rehearse ? "rehearsal" : "failover",
@@ -144,6 +174,7 @@ export async function prepareFailover(
         ...collectUids(outcomes, "replace"),
       },
       fromSnapshots: (resumed ?? options).fromSnapshots === true,
+      settings,
       hasDeployed: resumed?.hasDeployed === true,
       keepsOldObjects: oldObjects === "keep",
       isFinished: false,

@@ -28,6 +28,8 @@ export interface FailoverRecord {
   readonly keepsOldObjects?: boolean;
   /** Whether the first run gave up the data that was newer than the snapshots. */
   readonly fromSnapshots?: boolean;
+  /** A digest of the standby's settings in the last run, which deployed its cluster before it wrote this record. */
+  readonly settings?: string;
   /** Whether a run has begun to deploy the workloads, and so has left the stage "waiting". */
   readonly hasDeployed?: boolean;
   /** Whether everything was restored and ready. The DNS records are written after that. */

@@ -10,6 +10,7 @@ jest.mock("../../cli/lib/environment", () => ({
     config: { environment: "standby", account: {}, protection: {}, standby: { stage: "active" } },
   }),
 }));
+jest.mock("../../config/read/stack-file", () => ({ listEnvironmentsInFolder: () => ["standby"] }));
 jest.mock("../../cli/stack-file/stack-text");
 jest.mock("../../cli/commands/failover/packs");
 jest.mock("../../cli/incident/procedure");
@@ -35,6 +36,10 @@ test("stops before any step if a listed policy pack doesn't start", async () => 
   jest.mocked(requirePacksToPass).mockRejectedValueOnce(new Error("does not start"));
   await expect(runFailoverCommand("standby", {})).rejects.toThrow("does not start");
   expect(confirmAndRunProcedure).not.toHaveBeenCalled();
+});
+
+test("names init and bootstrap if the standby has no stack file", async () => {
+  await expect(runFailoverCommand("prod2", {})).rejects.toThrow(/init prod2 --standby-of .* bootstrap prod2/);
 });
 
 test("rejects --allow-egress without --rehearse", async () => {

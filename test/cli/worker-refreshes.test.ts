@@ -115,6 +115,16 @@ test.each([
   expect(printed).toMatch(text);
 });
 
+test.each([
+  ["Cancelled", {}],
+  ["Successful", { stop: "the new workers have failed" }],
+])("a step of failover only warns of a stopped rollout whose refresh is %s", async (status, report) => {
+  [statuses, instance, reports] = [[status], ["Terminating:Wait", "1", "m7i.large"], [report]];
+  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date(), isStep: true })).toBe(0);
+  expect(sleep).not.toHaveBeenCalled();
+  expect(printed).toMatch(/^Warning: The workers are not all up to date/);
+});
+
 test("a group in an unavailable zone is not awaited", async () => {
   statuses = ["Failed"];
   const account = { ...config.account, unavailableZone: group?.zone ?? "" };

@@ -57,8 +57,8 @@ const GUARDED_BLOCKS = [...RUNBOOKS, ...GUIDES].flatMap((page) =>
   }),
 );
 
-it("finds the fence among the destructive blocks", () => {
-  expect(GUARDED_BLOCKS.map(({ command }) => command)).toContain("aws autoscaling update-auto-scaling-group");
+it("finds the deletion of volumes among the destructive blocks", () => {
+  expect(GUARDED_BLOCKS.map(({ command }) => command)).toContain("aws ec2 delete-volume");
 });
 
 describe.each(GUARDED_BLOCKS)("$page: $command", ({ page, block }) => {

@@ -11,7 +11,7 @@ import { getResourceNameFromUrn, type StateResource } from "../../model/state";
 import { type FailoverCommandOptions, planFailoverCommand } from "../../operations/failover/command";
 import { readFailoverObjectsFromBackup } from "../../operations/failover/contents";
 import { planFailover } from "../../operations/failover/failover";
-import { type FailoverPreparationOptions, prepareFailover } from "../../operations/failover/preparation";
+import { type FailoverPreparationOptions, type NewDataPreview, prepareFailover } from "../../operations/failover/preparation";
 import { findFailoverRecord, writeFailoverRecord } from "../../operations/failover/record";
 import { type ListedObject, listAllObjects } from "../../operations/kubernetes/all-objects";
 import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
@@ -117,7 +117,7 @@ describe("the commands", () => {
     };
   });
 
-  async function prepare(options: FailoverPreparationOptions) {
+  async function prepare(options: FailoverPreparationOptions, previewNewData: NewDataPreview = async () => []) {
     const { config, cluster } = operations;
     const contents = await readFailoverObjectsFromBackup(storeObjects(), []);
     const primary = {
@@ -125,7 +125,7 @@ describe("the commands", () => {
       chooseSources: async () => ({ restores: [], situation: [] }),
     };
     const standby = { cluster, record: await findFailoverRecord(cluster), situation: [] };
-    return await prepareFailover(config, standby, primary, options, listOldResources(state));
+    return await prepareFailover(config, standby, primary, options, { resources: listOldResources(state), previewNewData });
   }
 
   async function rehearse(): Promise<void> {
@@ -172,6 +172,51 @@ describe("the commands", () => {
     expect((await prepare({})).situation.join()).not.toContain("orders");
   });
 
+  test("deploy the cluster again in a resumed run only if its settings have changed", async () => {
+    const deploysCluster = async () =>
+      planFailover(operations, await prepare({}), {}).steps.some(({ text }) => text.startsWith("Deploy the cluster"));
+    expect(await deploysCluster()).toBe(true);
+    await writeFailoverRecord(operations.cluster, (await prepare({})).record);
+    expect(await deploysCluster()).toBe(false);
+    operations = { ...operations, config: { ...operations.config, workers: [] } };
+    expect(await deploysCluster()).toBe(true);
+  });
+
+  describe("with an empty store and a generated secret", () => {
+    const preview: NewDataPreview = async () => [
+      { urn: DATABASE.urn, title: "rds:Instance/orders", kind: "store" },
+      { urn: "", title: "random:RandomPassword/the key", kind: "secret" },
+    ];
+    const OPTIONS = { oldObjects: "replace", newData: ["rds:Instance/orders", "random:RandomPassword/the key"] } as const;
+    const LIST = /orders: STARTS EMPTY.*the key: IS GENERATED AGAIN/s;
+
+    test("fail over only if each is named, which a resumed run doesn't need again", async () => {
+      await expect(prepare({ oldObjects: "replace" }, preview)).rejects.toThrow(LIST);
+      await expect(prepare({ ...OPTIONS, newData: ["rds:Instance/orders"] }, preview)).rejects.toThrow(
+        /add:\n {2}--new-data 'random:RandomPassword\/the key'$/,
+      );
+      const { situation, record } = await prepare(OPTIONS, preview);
+      expect(situation.join()).toMatch(LIST);
+      await writeFailoverRecord(operations.cluster, record);
+      expect((await prepare({}, preview)).situation.join()).not.toContain("orders");
+    });
+
+    test("only list them in a rehearsal", async () => {
+      expect((await prepare({ rehearse: true }, preview)).situation.join()).toMatch(LIST);
+    });
+
+    test("ask about a store with old data as such, together with the secret", async () => {
+      state.push({ ...DATABASE, created: STARTED });
+      const { message } = await prepare({}, preview).catch((error) => error);
+      expect(message).toMatch(/--keep-data-stores.*--new-data 'random/s);
+      expect(message).not.toContain("STARTS EMPTY");
+    });
+
+    test("only warn if the program can't be previewed", async () => {
+      expect((await prepare({}, async () => undefined)).situation.join()).toContain("can't be previewed");
+    });
+  });
+
   test("only list what is imported, has no data, or was created with the waiting standby", async () => {
     state.push(
       buildResource("palisade:index:DestroyGuard", "guard", { custom: false, created: STARTED }),
@@ -213,7 +258,7 @@ describe("the commands", () => {
         readBackup: async () => ({ id: "b", description: "", contents }),
         chooseSources: async () => ({ restores: [], situation: [] }),
       });
-      const all = { ...operations, createPrimaryReader, listOldResources: async () => [] };
+      const all = { ...operations, createPrimaryReader, listOldResources: async () => [], previewNewData: async () => [] };
       for (const step of (await planFailoverCommand(all, options)).steps) await step.run(() => {});
     }
 

@@ -37,6 +37,11 @@ export function addFailoverCommand(program: Command): void {
     .option("--source <pvc=id>", "use this volume or snapshot for a PVC; repeatable", collectSource)
     .option("--allow-empty", "let the backup's PVCs that have no snapshot start empty")
     .option("--new-pvc <pvc>", "let a workload create this PVC, which the backup lacks; repeatable", collectPvc)
+    .option(
+      "--new-data <type/name>",
+      "let this data store of the program start empty, or this secret be generated again; repeatable",
+      (value: string, before: readonly string[] = []) => [...before, parseNonEmptyValue(value)],
+    )
     .option(...REPLACE_PVC_OPTION)
     .option(...KEEP_PVC_OPTION)
     .addOption(
@@ -59,10 +64,18 @@ export function addFailoverCommand(program: Command): void {
     .addOption(
       new Option(
         "--replace-primary",
-        "mark the primary as replaced first: its up then stops its workers, and leaves the DNS records alone (default: just before its records are overwritten)",
+        "mark the primary as replaced, and terminate its workers, first (default: when the DNS records move)",
       ).conflicts(["dns", "rehearse", "endRehearsal"]),
     )
-    .addOption(new Option("--keep-primary", "do not mark the primary as replaced").conflicts("replacePrimary"))
+    .addOption(new Option("--keep-primary", "do not mark or fence the primary").conflicts("replacePrimary"))
+    .addOption(
+      new Option("--only-fence", "only mark the primary as replaced, and terminate its workers").conflicts([
+        "keepPrimary",
+        "dns",
+        "rehearse",
+        "endRehearsal",
+      ]),
+    )
     .addOption(
       new Option(
         "--rehearse",
@@ -87,7 +100,7 @@ export function addFailoverCommand(program: Command): void {
     .option("--ignore-unready", "write them even if workloads are missing or not ready")
     .option(
       "--profile <name>",
-      "AWS profile that may read the backups (default: your own credentials)",
+      "AWS profile that may read the backups, and fence a primary in another account (default: your own credentials)",
       parseNonEmptyValue,
     )
     .option(...MFA_CODE_OPTION)
@@ -97,14 +110,15 @@ export function addFailoverCommand(program: Command): void {
       "after",
       `
 Run it as an administrator. It deploys the standby's cluster, restores the PVCs,
-starts the workloads, and writes the DNS records when they are ready. It records
-its progress in the stack file, as palisade:standby.stage.
+starts the workloads, writes the DNS records when they are ready, and fences the
+primary. It records its progress in the stack file, as palisade:standby.stage.
 ${renderIncidentHelp(
   "lost-region",
   `
   ${formatCliCommand("failover prod2 --identity ../snapshots.txt")} \\
     --secrets-identity ../secrets.txt --from-snapshots
   ${formatCliCommand("failover prod2 --identity ../snapshots.txt --only-volumes")}
+  ${formatCliCommand("failover prod2 --only-fence")}
   ${formatCliCommand("failover prod2 --end-rehearsal")}`,
 )}`,
     )

@@ -4,6 +4,8 @@
  * the standby's deploy role deploys the standby and restores the objects in its cluster.
  */
 import { join } from "node:path";
+import { validateEnvironmentName } from "../../../config/read/check";
+import { listEnvironmentsInFolder } from "../../../config/read/stack-file";
 import type { StackConfig } from "../../../config/schema/schema";
 import type { StandbyStage } from "../../../config/schema/standby-schema";
 import { omitUndefined } from "../../../model/optional-properties";
@@ -24,8 +26,8 @@ import { createVolumesForPvcs } from "../../../operations/volumes/new-volumes";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { addPulumiLockChecks } from "../../backend/lock";
 import { requirePulumiCli } from "../../backend/pulumi";
-import { confirmAndRunProcedure, createDeduplicatingLog, type IncidentOptions } from "../../incident/procedure";
-import { loadEnvironment } from "../../lib/environment";
+import { confirmAndRunProcedure, createDeduplicatingLog, type IncidentOptions, printClosingLines } from "../../incident/procedure";
+import { loadEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { readTextFile } from "../../lib/input-text";
 import { PROJECT_FOLDER } from "../../lib/root";
@@ -43,13 +45,16 @@ import { prepareStackEdit, saveStackFile } from "../../stack-file/step";
 import { reportAddOns } from "../diagnose/diagnose";
 import { runUpCommand, type UpOptions } from "../up/up";
 import { listOldResources } from "./old-resources";
+import { type OnlyFenceOptions, runOnlyFence } from "./only-fence";
 import { requirePacksToPass } from "./packs";
+import { previewNewData } from "./preview";
 import { createRehearsalOperations } from "./rehearsal";
 import { addPrimaryReplacement, type ReplacePrimaryOptions } from "./replace-primary";
 import { createPrimaryReader, type FailoverRestoreOptions, findPrimaryCluster } from "./restoration";
 
 export type FailoverOptions = IncidentOptions &
   ReplacePrimaryOptions &
+  OnlyFenceOptions &
   MfaOptions &
   FailoverRestoreOptions &
   FailoverCommandOptions;
@@ -62,9 +67,14 @@ const ADOPTION_VARIABLES = { PULUMI_K8S_UPSERT_EXISTING_OBJECTS: "true" };
 
 /** Fails over to the standby `environment`, or continues an unfinished failover. Returns the exit code. */
 export async function runFailoverCommand(environment: string, options: FailoverOptions): Promise<number> {
-  const loaded = loadEnvironment({ environment });
+  requireStackFile(environment);
+  const loaded = (options.onlyFence ? loadEnvironmentLeniently : loadEnvironment)({ environment });
   const { config } = loaded;
   requireStandby(config);
+  if (options.onlyFence) {
+    rejectProblems(checkGeneralOptions(environment, options));
+    return await runOnlyFence(config, options);
+  }
   const checksBackup = needsBackup(config, options);
   rejectProblems([
     ...checkGeneralOptions(environment, options),
@@ -140,6 +150,7 @@ export async function runFailoverCommand(environment: string, options: FailoverO
       return createPrimaryReader(config, primary, options);
     },
     listOldResources: async (state) => listOldResources(state),
+    previewNewData: () => previewNewData(loaded.stackFile),
   };
   try {
     const procedure = await withProgress(asDeployRole(() => planFailoverCommand(operations, options)));
@@ -150,21 +161,26 @@ export async function runFailoverCommand(environment: string, options: FailoverO
       });
     }
     const situation = [...procedure.situation, ...describeDifferencesForFailover(loaded, PROJECT_FOLDER)];
-    const code = await asDeployRole(() =>
-      confirmAndRunProcedure(
-        "failover",
-        config,
-        addPrimaryReplacement({ ...procedure, situation }, config, options),
-        options,
-      ),
-    );
+    const readState = async () => (await operations.readState()).resources ?? [];
+    const whole = addPrimaryReplacement({ ...procedure, situation }, config, options, readState);
+    const code = await asDeployRole(() => confirmAndRunProcedure("failover", config, whole, options));
     // The add-ons are checked last, so that a sensor doesn't delay the DNS records.
     const hasDeployed = procedure.steps.length > 0 && (code === ExitCode.passed || options.ignoreUnready);
     if (hasDeployed) await asDeployRole(() => reportAddOns(loaded));
+    printClosingLines(whole.lastLines);
     return code;
   } finally {
     await close();
   }
+}
+
+/** The usual advice for a missing stack file, to use another environment, would lead to the primary. */
+function requireStackFile(environment: string): void {
+  const environments = listEnvironmentsInFolder(PROJECT_FOLDER);
+  if (environments.includes(environment) || validateEnvironmentName(environment).length > 0) return;
+  throw new ExpectedError(`${environment}: has no stack file; the project has ${environments.join(", ") || "none"}`, {
+    next: `name the standby, or create it with ${formatCliCommand("init", environment, "--standby-of PRIMARY")} and ${formatCliCommand("bootstrap", environment)}`,
+  });
 }
 
 function requireStandby({ environment, standby }: StackConfig): void {

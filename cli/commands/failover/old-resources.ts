@@ -11,6 +11,7 @@ export function listOldResources(state: readonly StateResource[]): readonly OldR
     const { urn, importID, created = "" } = resource;
     const precedesCluster = Date.parse(created) < Date.parse(guard?.created ?? "");
     return {
+      urn,
       title: `${formatResource(resource)}, ${importID ? "imported" : "created"} on ${created.slice(0, 10) || "an unknown date"}`,
       needsConsent: isDataStore(urn) && !importID && !precedesCluster,
     };

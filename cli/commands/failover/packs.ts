@@ -1,7 +1,4 @@
 /** Runs the project's listed policy packs before a failover, so that none of them stops it between two steps. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { StackFile } from "../../../config/read/stack-file";
 import type { StandbyStage } from "../../../config/schema/standby-schema";
 import { getResourceNameFromUrn } from "../../../model/state";
@@ -10,13 +7,9 @@ import { DOES_NOT_START } from "../../evaluate/packs/analyze";
 import { PACKS_RUN_POLICY_NAME } from "../../evaluate/packs/findings";
 import { type MissingPackOptions, PACK_LIST_FILE, requireInstalledPacks } from "../../evaluate/packs/list";
 import { ExpectedError } from "../../lib/exit";
-import { readTextFile } from "../../lib/input-text";
-import { readProjectName } from "../../lib/project";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { printNotice } from "../../lib/terminal";
-import { evaluateEnvironments } from "../../review/environments";
-import type { EnvironmentOutcome } from "../../review/outcome";
-import { applyStackFileEdits } from "../../stack-file/stack-edits";
+import { previewAtStage } from "./preview";
 
 /**
  * Throws if a pack doesn't start, or rejects the standby at `stage`. Other failures only get a warning, because `up` may
@@ -30,13 +23,13 @@ export async function requirePacksToPass(
   if (requireInstalledPacks(PROJECT_FOLDER, options).length === 0) return;
   printNotice(`Running the packs of ${PACK_LIST_FILE}`);
   const warn = (reason: string): void => printNotice(`A policy pack may stop the failover: ${reason}.`, "Warning: ");
-  const outcome = await evaluateAtStage(stackFile, stage);
-  if (outcome?.status !== "evaluated")
+  const evaluation = await previewAtStage(stackFile, stage);
+  if (evaluation === undefined)
     return warn(
       `${stackFile.environment} could not be checked against the packs in ${PACK_LIST_FILE} in advance, because your Pulumi program could not be previewed without AWS access. This command continues, and its deployment runs the packs`,
     );
   const problems: string[] = [];
-  for (const { pack, policy, urn, message } of listBlockingFindings(outcome.result.evaluation)) {
+  for (const { pack, policy, urn, message } of listBlockingFindings(evaluation)) {
     if (pack !== undefined) problems.push(`${policy}: ${getResourceNameFromUrn(urn)}: ${message}`);
     else if (message.endsWith(DOES_NOT_START)) problems.push(message);
     else if (policy === PACKS_RUN_POLICY_NAME) warn(message);
@@ -45,16 +38,4 @@ export async function requirePacksToPass(
   const fix = `Correct these, or remove the pack from ${PACK_LIST_FILE} for the failover.`;
   const lines = problems.map((problem) => `  ${problem}`);
   throw new ExpectedError(["A policy pack would stop the failover, so nothing was changed:", ...lines, fix].join("\n"));
-}
-
-async function evaluateAtStage(stackFile: StackFile, stage: StandbyStage): Promise<EnvironmentOutcome | undefined> {
-  const { environment } = stackFile;
-  const name = `Pulumi.${environment}.yaml`;
-  const text = readTextFile(join(PROJECT_FOLDER, name));
-  const edits = [{ path: ["standby", "stage"], value: stage }] as const;
-  const folder = mkdtempSync(join(tmpdir(), "palisade-failover-"));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const file = join(folder, name);
-  writeFileSync(file, applyStackFileEdits(text, edits, stackFile, readProjectName()).text);
-  return (await evaluateEnvironments([{ environment, file }], undefined, { checksTypes: false }))[0];
 }

@@ -1,116 +1,146 @@
-/** Records in the primary's stack file that a failover has replaced it. That needs no call to the primary's region. */
-import { join } from "node:path";
-import { readProjectFile } from "../../../config/read/project-file";
-import { listEnvironmentsInFolder, parseStackFile, readStackFile } from "../../../config/read/stack-file";
+/** Decides when a failover marks its primary as replaced, and when it fences it. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { listGateways } from "../../../config/schema/gateways";
 import type { StackConfig } from "../../../config/schema/schema";
 import { REPLACED_PRIMARY_RUNBOOK } from "../../../model/replaced-primary";
+import type { StateResource } from "../../../model/state";
+import type { FailoverProcedure } from "../../../operations/failover/command";
+import { canWriteAllRecords, findLongestTtl, type IngressSettings } from "../../../operations/failover/dns-records";
 import type { IncidentProcedure, ProcedureStep } from "../../../operations/incidents/procedure";
 import { getErrorSummaryAndAdvice } from "../../../operations/step-error";
-import { tryOrUndefined } from "../../../pki/attempt";
-import { formatCliCommand } from "../../../policy/spelling";
-import { ExpectedError } from "../../lib/exit";
-import { readTextFile } from "../../lib/input-text";
-import { writeOutputFile } from "../../lib/output-files";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { printNotice } from "../../lib/terminal";
-import { applyStackFileEdits, readStackFileValue } from "../../stack-file/stack-edits";
+import { Primary } from "./primary";
 
 export interface ReplacePrimaryOptions {
   readonly replacePrimary?: true;
   readonly keepPrimary?: true;
+  readonly dns?: boolean;
+  readonly rehearse?: true;
+  readonly profile?: string;
+}
+
+export interface ProcedureWithPrimary extends IncidentProcedure {
+  /** What is left to do about the primary, in the form of `afterwards`. The steps add to it, and it is printed last. */
+  readonly lastLines: readonly string[];
 }
 
 type StandbyConfig = Pick<StackConfig, "environment" | "standby" | "applications"> & {
+  readonly account: Pick<StackConfig["account"], "id">;
   readonly network: Pick<StackConfig["network"], "loadBalancers">;
 };
 
-const KEY_PATH = ["protection", "replacedBy"] as const;
+/** The longest TTL for which the command waits. */
+const MAX_TTL_SECONDS = 600;
 
 /**
- * Adds the step that marks the primary as replaced, or else a warning that it isn't. Nothing about the primary's stack
- * file stops the failover.
+ * Adds the steps that mark the primary as replaced and fence it. Nothing about the primary fails the failover.
  *
- * The step comes just before the last one, which writes the DNS records, so that a failover that stops earlier leaves a
- * serving primary alone. With `--replace-primary` it comes first, and doesn't depend on the records.
+ * The mark comes just before the last step, which writes the DNS records, and the fence after it, so that a failover
+ * that stops earlier leaves a serving primary alone. With `--replace-primary`, both come first.
  */
 export function addPrimaryReplacement(
-  procedure: IncidentProcedure,
+  procedure: FailoverProcedure,
   config: StandbyConfig,
-  options: ReplacePrimaryOptions & { readonly dns?: boolean; readonly rehearse?: true },
+  options: ReplacePrimaryOptions,
+  readState: () => Promise<readonly StateResource[]>,
   folder: string = PROJECT_FOLDER,
-): IncidentProcedure {
-  const { environment, standby } = config;
-  if (options.dns === false || options.rehearse) return procedure;
-  const warn = (warning: string): IncidentProcedure => ({
-    ...procedure,
+): ProcedureWithPrimary {
+  const { environment, standby, account, applications, network } = config;
+  const lastLines: string[] = [];
+  const unchanged = { ...procedure, lastLines };
+  if (options.dns === false || options.rehearse) return unchanged;
+  const warn = (warning: string, ...commands: readonly string[]): ProcedureWithPrimary => ({
+    ...unchanged,
     situation: [...procedure.situation, warning],
-    afterwards: [...procedure.afterwards, warning],
+    afterwards: [...procedure.afterwards, warning, ...commands],
   });
-  const primary = listEnvironmentsInFolder(folder).find((name) => name === standby?.of);
+  const primary = Primary.find(standby?.of, environment, folder);
   if (primary === undefined) {
-    if (!options.replacePrimary) return procedure;
+    if (!options.replacePrimary) return unchanged;
     return warn(
-      `--replace-primary: NO PRIMARY IS MARKED AS REPLACED, because palisade:standby.of is not an environment of this project, got ${standby?.of ?? "none"}. Stop the old cluster yourself.`,
+      `--replace-primary: NO PRIMARY IS MARKED AS REPLACED OR FENCED, because palisade:standby.of is not an environment of this project, got ${standby?.of ?? "none"}. Stop the old cluster yourself.`,
     );
   }
-  const name = `Pulumi.${primary}.yaml`;
-  const read = (path: readonly [string, ...string[]]): unknown =>
-    readStackFileValue(readStackFile(folder, primary), path);
-  const nextSteps = [
-    `Commit ${name} too. As soon as its region answers, stop the workers of ${primary} (${REPLACED_PRIMARY_RUNBOOK}):`,
-    `  ${formatCliCommand("up", primary, "--refresh")}`,
-  ];
-  const afterwards = [...procedure.afterwards, ...nextSteps];
-  if (tryOrUndefined(() => read(KEY_PATH)) === environment) return { ...procedure, afterwards };
-  const unmarked = `${primary} IS NOT MARKED AS REPLACED: its up can start its workers and take the DNS records back.`;
-  const isTakingOver = (): boolean =>
-    overwritesDnsRecords(config, read(["applications"]) as StackConfig["applications"]);
-  if (!options.replacePrimary && (options.keepPrimary || !tryOrUndefined(isTakingOver)))
-    return warn(`${unmarked} Unless both clusters should serve, run this command with --replace-primary.`);
-  const step: ProcedureStep = {
-    text: `Mark ${primary} as replaced in ${name}: its next up stops its workers${options.replacePrimary ? "" : " (--keep-primary prevents this)"}`,
+  const name = primary.environment;
+  // In the standby's own account, `--profile` may only be able to read the backups.
+  const profile = primary.isInAccount(account.id) ? undefined : options.profile;
+  const fenceCommand = primary.formatFenceCommand(profile);
+  const keep = (reason: string): ProcedureWithPrimary =>
+    warn(
+      `${primary.isMarked() ? "" : `${primary.describeUnmarked()} `}This command leaves the workers of ${name} running, because ${reason}. When only ${environment} should serve, mark and fence ${name} with --only-fence.`,
+      fenceCommand,
+    );
+  const showNow = (lines: readonly string[]): void => {
+    if (lines[0] !== undefined) printNotice(lines[0], "Warning: ");
+    lastLines.push(...lines);
+  };
+  const mark: ProcedureStep = {
+    text: `Mark ${name} as replaced in ${primary.fileName}, so that its up starts no worker`,
     run: async () => {
-      // The result is printed at once, because the DNS step can move the records and still fail.
-      try {
-        writeOutputFile("stack file", join(folder, name), renderReplacedStackFile(folder, primary, environment));
-        printNotice(`Commit ${name}, even if the next step fails.`);
-      } catch (error) {
-        const warning = `${unmarked} Set palisade:protection.replacedBy to ${environment} in ${name} yourself (${getErrorSummaryAndAdvice(error).summary}).`;
-        printNotice(warning, "Warning: ");
-        afterwards.unshift(warning);
-      }
+      const warning = primary.mark();
+      showNow(warning);
+      // This is printed at once, because the DNS step can move the records and still fail.
+      if (warning.length === 0) printNotice(`Commit ${primary.fileName}, even if the next step fails.`);
     },
   };
-  return { ...procedure, steps: procedure.steps.toSpliced(options.replacePrimary ? 0 : -1, 0, step), afterwards };
-}
+  const marks = primary.isMarked() ? [] : [mark];
+  const fence = async (): Promise<void> => showNow(await primary.fence(profile));
+  const replace = (moment: string, steps: readonly ProcedureStep[], ...more: readonly string[]) => ({
+    ...unchanged,
+    situation: [
+      ...procedure.situation,
+      `${moment} ${primary.describeUndo()}`,
+      `Pause the pipelines that deploy ${name} or ${environment} until you have committed both stack files.`,
+    ],
+    steps,
+    afterwards: [
+      ...procedure.afterwards,
+      `Commit ${primary.fileName} too. In your pipelines, deploy ${environment} in place of ${name} (DEPLOY_ENVIRONMENTS), and push images to its region. To remove ${name} later, see ${REPLACED_PRIMARY_RUNBOOK}`,
+      ...more,
+    ],
+  });
 
-/**
- * Checks whether the standby writes a record that the primary owns, as the program does for a load balancer of its own.
- * With a shared record, both clusters must serve.
- */
-function overwritesDnsRecords(
-  { applications: standby, network }: StandbyConfig,
-  primary: StackConfig["applications"],
-): boolean {
-  const listOwned = (applications: StackConfig["applications"]): readonly string[] =>
-    listGateways(applications)
-      .flatMap(({ dnsRecord, names }) => (dnsRecord === "owned" ? names : []))
-      .flatMap(({ name, hostedZoneId }) => (hostedZoneId === undefined ? [] : `${hostedZoneId} ${name}`));
-  const isShared = [standby, primary]
-    .flatMap((one) => listGateways(one))
-    .some(({ dnsRecord }) => dnsRecord === "shared");
-  const hasOwnRecords = (network.loadBalancers ?? []).length > 0;
-  return !isShared && (hasOwnRecords || listOwned(standby).some((record) => listOwned(primary).includes(record)));
-}
+  if (options.replacePrimary) {
+    const first = { text: `Fence ${name}: terminate its workers`, run: fence };
+    return replace(`THE WORKERS OF ${name} ARE TERMINATED FIRST.`, [...marks, first, ...procedure.steps]);
+  }
+  if (options.keepPrimary) return keep("you passed --keep-primary");
+  const own = { applications, hasOwnLoadBalancers: (network.loadBalancers ?? []).length > 0 };
+  let theirs: IngressSettings;
+  try {
+    theirs = primary.readIngress();
+    const gateways = [own, theirs].flatMap((one) => listGateways(one.applications));
+    if (gateways.some(({ dnsRecord }) => dnsRecord === "shared")) return keep("a gateway has dnsRecord: shared");
+  } catch (error) {
+    return keep(`its stack file can't be read (${getErrorSummaryAndAdvice(error).summary})`);
+  }
 
-/** Returns the primary's edited stack file. Its other settings aren't validated, because they must not stop a failover. */
-function renderReplacedStackFile(folder: string, primary: string, standby: string): string {
-  const name = `Pulumi.${primary}.yaml`;
-  const project = readProjectFile(folder);
-  const parse = (text: string) => parseStackFile(name, primary, text, project);
-  const original = readTextFile(join(folder, name));
-  const { text } = applyStackFileEdits(original, [{ path: KEY_PATH, value: standby }], parse(original), project.name);
-  if (readStackFileValue(parse(text), KEY_PATH) === standby) return text;
-  throw new ExpectedError("palisade:protection is in a form that cannot be edited, such as JSON in a string");
+  const steps = procedure.steps.toSpliced(-1, 0, ...marks);
+  const describeLaterFence = (reason: string): readonly string[] => [
+    `${name} IS NOT FENCED by this command, because ${reason}. When it no longer gets requests, run:`,
+    fenceCommand,
+  ];
+  const unwritten = describeLaterFence("a DNS record may still point to it");
+  if (procedure.hasGivenUpRecords || !canWriteAllRecords(own, theirs)) {
+    const moment = `This command doesn't write every DNS record of ${name}, so its workers run until you fence it, or until its next up.`;
+    return replace(moment, steps, ...unwritten);
+  }
+  const last: ProcedureStep = {
+    text: `Fence ${name} when the TTL of the DNS records has passed: terminate its workers`,
+    run: async () => {
+      const start = Date.now();
+      const seconds = await readState().then(
+        (state) => findLongestTtl(state, own.hasOwnLoadBalancers),
+        () => undefined,
+      );
+      if (seconds === undefined) return showNow(unwritten);
+      if (seconds > MAX_TTL_SECONDS) return showNow(describeLaterFence(`a DNS record has a TTL of ${seconds} s`));
+      printNotice(`waiting: clients may use the old records for ${seconds} s`, "      ");
+      await sleep(Math.max(0, start + seconds * 1000 - Date.now()));
+      await fence();
+    },
+  };
+  const moment = `THE WORKERS OF ${name} ARE TERMINATED when the DNS records have moved and their TTL has passed, unless you add --keep-primary.`;
+  return replace(moment, [...steps, last]);
 }

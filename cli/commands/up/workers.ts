@@ -65,6 +65,11 @@ export async function waitForWorkerRollout(
       if (state.outdated !== last?.outdated) changedAt = Date.now();
       if (state.problem === undefined) healthyAt = Date.now();
       const failure = findFailure(state, changedAt, healthyAt);
+      // The cure would first replace all workers, while production is down.
+      if (failure !== undefined && options.isStep === true) {
+        printNotice(`The workers are not all up to date, because ${failure}`, "Warning: ");
+        return ExitCode.passed;
+      }
       if (failure !== undefined) {
         printNotice(`the stack file is not fully deployed, because ${failure}`, "Failed: ");
         return ExitCode.failed;

@@ -165,7 +165,7 @@ export function describeStandbyDifferences(loaded: LoadedEnvironment, folder: st
     if (differences.length === 0) return [];
     return [
       ...differences.map((difference) => `Differs from ${of}: ${describeDifference(difference, standby, primary)}`),
-      `${environment} lacks these changes until you run ${formatCliCommand("init", environment, "--standby-of", of)}. To keep a difference, add its key to standby.overrides.`,
+      `${environment} lacks these changes until you run ${formatCliCommand("init", environment, "--standby-of", of)} and ${formatCliCommand("bootstrap", environment)}. To keep a difference, add its key to standby.overrides.`,
     ];
   } catch (error) {
     if (!(error instanceof ConfigError || error instanceof ExpectedError)) throw error;

@@ -77,6 +77,7 @@ async function runFailover(options: FailoverCommandOptions): Promise<void> {
       readState: async () => ({ resources: [ENVIRONMENT, ADD_ON] }),
       destroyResources: async () => {},
       listOldResources: async () => [],
+      previewNewData: async () => [],
       createPrimaryReader: () => ({
         readBackup: async () => ({
           id: "b",

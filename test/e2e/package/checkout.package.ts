@@ -4,14 +4,14 @@
  * clone has the checkout's last commit, so commit first. The transcript goes to .palisade/checkout.txt.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { findReadmeStep, readBlocks, readPage } from "../../docs/pages";
 import { readWorkflows } from "../../repo/workflows/steps";
 import { commitAll, git } from "../../support/git";
-import { Account, type Ended, expectEnd, REGION } from "./account";
-import { installAwsCli, prepareDeployment } from "./deployment";
+import { Account, expectEnd, REGION } from "./account";
+import { prepareDeployment } from "./deployment";
 import { done, run } from "./team";
 
 const NPM_VERSIONS = ["10.9.11", "11.19.1"];
@@ -119,10 +119,6 @@ it("creates a standby outside the lost region, and another environment", async (
 });
 
 it("leaves no worker after the runbook's fence", async () => {
-  const PATH = [installAwsCli(), account.variables["PATH"]].join(delimiter);
-  const paste = (block: string): Promise<Ended> => account.run(["bash", "-c", block], { PATH });
-  const section = /^## Fence the primary\n.*?(?=^## )/ms.exec(readPage(RUNBOOK))?.[0] ?? "";
-  const [preview = "", fence = "", check = ""] = readBlocks(RUNBOOK, "sh").filter((block) => section.includes(block));
   const countRunning = async (role: string): Promise<number> => {
     const Filters = [
       { Name: "tag:palisade:role", Values: [role] },
@@ -131,13 +127,10 @@ it("leaves no worker after the runbook's fence", async () => {
     const { Reservations = [] } = await new EC2(account.moto.settings).describeInstances({ Filters });
     return Reservations.flatMap(({ Instances = [] }) => Instances).length;
   };
-  expectEnd(await paste(preview), 0);
-  expect((await paste(check)).stdout.match(/\bi-\w+/g)).toHaveLength(3);
-  const standby = await paste(`${fence.replace("=prod\n", "=prod2\n")}echo "the shell is open after $?"`);
-  expectEnd(standby, 0, `prod2 in ${STANDBY_REGION}`, "found no worker group", "the shell is open after 1");
+  const fence = readBlocks(RUNBOOK, "sh").find((block) => block.includes("--only-fence"))?.trim() ?? "";
+  expectEnd(await account.run(["bash", "-c", fence]), 2, "TERMINATES THE WORKERS OF prod", "add --yes");
   expect(await countRunning("worker")).toBe(3);
-  expectEnd(await paste(fence), 0, `prod in ${REGION}`);
-  expect((await paste(check)).stdout).not.toContain("i-");
+  await succeed(`${fence} --yes`, "prod is fenced");
   expect([await countRunning("worker"), await countRunning("control-plane")]).toEqual([0, 3]);
 });
 

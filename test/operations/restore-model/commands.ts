@@ -60,7 +60,7 @@ export function failOver(given: FailoverCommandOptions = {}): Command {
       chooseSources: (claims, wanted) => chooseVolumeOrSnapshotForEachPvc(config, claims, { ...choices, wanted }),
     };
     return await planFailoverCommand(
-      { ...operations, createPrimaryReader: () => primary, listOldResources: async () => [] },
+      { ...operations, createPrimaryReader: () => primary, listOldResources: async () => [], previewNewData: async () => [] },
       options,
     );
   };

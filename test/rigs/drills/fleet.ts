@@ -171,16 +171,24 @@ export class Fleet {
     for (const [name] of lost) await this.#site.terminate(name);
   }
 
-  /** Sets the size of every Auto Scaling group to zero outside Pulumi, and waits until the workers are gone. */
-  async emptyGroups(): Promise<void> {
+  /** Sets the size of every Auto Scaling group to zero outside Pulumi. Their workers stay. */
+  emptyGroups(): void {
     this.#site.maxWorkers = 0;
     const cloud = new Cloud(this.#folder);
     const sizes = { minSize: 0, maxSize: 0, desiredCapacity: 0 };
     for (const group of cloud.resources.filter(({ type }) => type === GROUP)) {
       const inputs = { ...group.inputs, ...sizes };
       cloud.put({ ...group, inputs, outputs: { ...group.outputs, ...sizes } });
-      await this.#changeGroup({ operation: "update", inputs });
     }
+  }
+
+  /** Terminates a worker through EC2, which no lifecycle hook delays. */
+  async terminateWorker(name: string): Promise<void> {
+    const [group] = [...this.workers].find(([, worker]) => worker === name) ?? [];
+    if (group === undefined) throw new Error(`${name} is not a worker`);
+    this.workers.delete(group);
+    this.inService.delete(name);
+    await this.#terminate(name);
   }
 
   /** On AWS, `up` waits for add-on pods, and so for Talos' bootstrap manifests. Mock charts have no pods. */
@@ -239,11 +247,7 @@ export class Fleet {
   }
 
   /** AWS scales and refreshes a group after `up` has moved on. Here `up` waits. */
-  async #changeGroup({
-    operation,
-    inputs,
-    before,
-  }: Pick<ResourceChange, "operation" | "inputs" | "before">): Promise<void> {
+  async #changeGroup({ operation, inputs, before }: ResourceChange): Promise<void> {
     const site = this.#site;
     const group = site.plan.workers.find(({ name }) => name === inputs["name"]);
     if (group === undefined || group.zone === this.#lostZone) return;

@@ -25,9 +25,11 @@ export async function updateStandby(drill: Drill, loss: RegionLoss): Promise<voi
   drill.site.fault = (call) => loss.answer(call) ?? searchCatalog(call);
   // Without a terminal, the command ends at its prompt.
   const failover = `${findCommand("lost-region", "palisade failover", "prod")} </dev/null`;
-  assert.match(await drill.execute(failover, { code: 2 }), /Differs from prod:\s+application:image/);
-  drill.say("check", "the prompt of failover says that the standby has an older image");
+  const prompt = (await drill.execute(failover, { code: 2 })).replaceAll(/\s+/g, " ");
+  assert.match(prompt, /Differs from prod: application:image.* run npx palisade init prod2 --standby-of prod and/);
+  drill.say("check", "the prompt of failover says that the standby has an older image, and what to run");
   assert.match(await drill.follow("lost-region", "--standby-of prod"), /application:image/);
+  await drill.follow("lost-region", "palisade bootstrap prod2");
 }
 
 /** Presses Ctrl-C when half of the volumes have been requested. */
@@ -60,7 +62,9 @@ export async function failOver(drill: Drill, loss: RegionLoss): Promise<void> {
     firstVisits.push(visit);
     drill.say("aws", `the gateway's DNS record is written. A request at this moment: ${visit.result ?? visit.error}`);
   };
-  await drill.follow("lost-region", "palisade failover", { show: PROGRESS });
+  const output = await drill.follow("lost-region", "palisade failover", { show: PROGRESS });
+  assert.doesNotMatch(output, /Deploy the cluster of/);
+  assert.match(output.slice(-1000), /prod IS NOT FENCED.*npx palisade failover prod2 --only-fence/s);
   const [visit] = firstVisits;
   assert.match(visit?.result ?? "", /^\d+ rows$/, "the application did not serve when the DNS record was written");
   const seconds = Math.round(((visit?.end ?? 0) - loss.time) / 1000);
@@ -116,8 +120,8 @@ export async function checkSurroundings(drill: Drill, loss: RegionLoss): Promise
   assert.ok(application.services.readRequests().includes(`200 GET ${registry}/v2/shop/application/blobs/`));
   const regions = new Set(project.fleet.listResources().map(({ region }) => region));
   assert.ok(regions.has(REGION) && !regions.has(loss.region), "the standby has a resource in the lost region");
-  assert.deepEqual(loss.calls, []);
-  drill.say("shop", `every pod has the newer image from ECR in ${REGION}, and no command has called the lost region`);
+  assert.deepEqual([...new Set(loss.calls.map((call) => call.split(" ")[0]))], ["sts:GetCallerIdentity"]);
+  drill.say("shop", `every pod has the newer image from ECR in ${REGION}, and only the fence has called the lost region`);
   assert.equal(await triggerCronJob(drill), "SuccessfulCreate");
   drill.say("shop", "a due CronJob starts its Job");
 }

@@ -1,39 +1,58 @@
 /** The old region returns: the primary's pipeline runs, and the team removes it, while the standby serves. */
 import assert from "node:assert/strict";
 import { getResourceNameFromUrn } from "../../../../model/state";
+import { until } from "../../lab/until";
 import { Cloud } from "../../mock-cloud/cloud";
 import { spellLogForwarderPatch } from "../application/application";
 import type { Drill, Place } from "../drill";
 import { readBlocks } from "../runbook";
-import { isGatewayRecord, listDataVolumes, REGION, waitForApi } from "./setup";
+import { serveFence } from "./fence";
+import { getObjects, isGatewayRecord, listDataVolumes, REGION, triggerCronJob, waitForApi } from "./setup";
 
 const GROUP = "aws:autoscaling/group:Group";
+const FENCE = "failover prod2 --only-fence";
+
+export async function tryFence(drill: Drill): Promise<void> {
+  assert.match(await drill.follow("lost-region", FENCE, { code: 1 }), /prod IS NOT FENCED/);
+  drill.say("check", "the fence fails while the region is lost");
+}
 
 /**
- * Each Site has a mock provider of its own, so this writes into the primary's what AWS would show it: the standby's DNS
- * record, and the Auto Scaling groups that the runbook's first step has emptied.
+ * The region's APIs return before its instances do, and the operator repeats the fence. Each Site has a mock provider of
+ * its own, so this also writes the standby's DNS record into the primary's, as AWS would show it.
  */
 export async function returnRegion(drill: Drill, primary: Place): Promise<void> {
   const { site, project } = primary;
   const aliases = drill.project.fleet.listResources().find(isGatewayRecord)?.inputs["aliases"];
   assert.ok(aliases !== undefined);
   const cloud = new Cloud(site.file("cloud"));
-  for (const one of cloud.resources.filter((resource) => resource.type === GROUP || isGatewayRecord(resource))) {
-    const changes = one.type === GROUP ? { minSize: 0, maxSize: 0, desiredCapacity: 0 } : { aliases };
-    cloud.put({ ...one, inputs: { ...one.inputs, ...changes }, outputs: { ...one.outputs, ...changes } });
-  }
-  for (const name of project.fleet.workers.values()) await site.terminate(name);
-  project.fleet.workers.clear();
+  for (const one of cloud.resources.filter(isGatewayRecord))
+    cloud.put({ ...one, inputs: { ...one.inputs, aliases }, outputs: { ...one.outputs, aliases } });
   project.fleet.onChange = async (change) => {
     assert.ok(!isGatewayRecord(change), "the old primary changes the standby's DNS record");
     assert.ok(change.type !== GROUP || change.inputs["maxSize"] === 0, "the old primary may start workers");
   };
 
+  drill.say("aws", `${site.plan.account.region} answers again`);
+  assert.ok(project.fleet.workers.size > 0);
+  drill.site.fault = serveFence(primary);
+  await drill.follow("lost-region", FENCE, { show: /fenced/i });
   drill.site.fault = undefined;
   drill.returnTo(primary);
   for (const name of site.instances.keys()) await site.cluster.lab.powerOn(name);
   await waitForApi(site);
-  drill.say("aws", `${site.plan.account.region} is back. Simulated: the operator stops its workers`);
+  drill.say("aws", `the instances that are left have power again: ${[...site.instances.keys()].join(", ")}`);
+}
+
+/** The old control plane still creates the Job, but no worker runs its pod. */
+export async function checkCronJob(drill: Drill): Promise<void> {
+  const phase = "--output=jsonpath={.items[*].status.phase}";
+  const listPhases = () => getObjects(drill.site, "pods", "--namespace=notes", "--selector=job-name", phase);
+  assert.equal(await triggerCronJob(drill), "SuccessfulCreate");
+  assert.ok(await until(async () => (await listPhases()) !== "", 60, 2));
+  await drill.pause(20);
+  assert.doesNotMatch(await listPhases(), /Running|Succeeded/);
+  drill.say("check", "a due CronJob of the old primary gets no running pod");
 }
 
 export async function runPipeline(drill: Drill): Promise<void> {

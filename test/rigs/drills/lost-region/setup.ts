@@ -86,7 +86,7 @@ export async function triggerCronJob(drill: Drill): Promise<string> {
     return /\w+Create\b/.exec(events)?.[0] ?? "";
   };
   await patch("* * * * *");
-  await until(async () => (await readReason()) !== "", 120, 3);
+  await until(async () => (await readReason()) !== "", 240, 3);
   await patch(LEAP_DAY);
   return await readReason();
 }

@@ -5,10 +5,12 @@ import { FolderVolumes } from "../../services/folder-volumes";
 import type { Drill, Place } from "../drill";
 import { snapshotVolumes } from "../replication";
 import { HOME_REGION } from "../runbook";
+import { serveFence } from "./fence";
 import { installApplication, readRows, writeRow } from "./rows";
 import { listDataVolumes, PROGRESS, REGION, STANDBY, searchCatalog, suspend } from "./setup";
 
 const RUNBOOK = "old-primary";
+const FAILOVER = "failover prod3 --identity";
 const FIRST_REGION = HOME_REGION;
 const THIRD_REGION = "eu-west-3";
 
@@ -37,18 +39,19 @@ export async function returnToFirstRegion(drill: Drill): Promise<void> {
     await createStandby(drill);
     const first: Place = { site: drill.site, project: drill.project };
     await volumes.serve(first.site);
-    assert.match(await drill.follow(RUNBOOK, "failover prod3", { code: 2 }), /still\s+attached/);
+    assert.match(await drill.follow(RUNBOOK, FAILOVER, { code: 2 }), /still\s+attached/);
     drill.say("check", `failover refuses to start while ${STANDBY} has the volume`);
 
     drill.returnTo(second);
     const saved = drill.writer.count;
     await drill.follow(RUNBOOK, "backups prod2 --now");
-    rows.push(...(await fenceWhileWriting(drill)));
     const fenceTime = Date.now();
+    rows.push(...(await fenceWhileWriting(drill)));
     await suspend(second.site);
 
     drill.returnTo(first);
-    await drill.follow(RUNBOOK, "failover prod3", { show: PROGRESS });
+    first.site.fault = serveFence(second);
+    assert.doesNotMatch(await drill.follow(RUNBOOK, FAILOVER, { show: PROGRESS }), /NOT FENCED|be\s+previewed/);
     drill.mayLose = [saved, drill.writer.count];
     await drill.reconnect();
     await checkResult(drill, rows, fenceTime);
@@ -83,9 +86,10 @@ async function fenceWhileWriting(drill: Drill): Promise<readonly string[]> {
   const write = async (): Promise<void> => {
     for (let added = rows; added.length > 0; rows.push(...added)) added = [...(await writeRow(site))];
   };
-  drill.step(`simulated: sets the Auto Scaling groups of ${STANDBY} to zero with the AWS CLI`);
+  site.fault = serveFence({ site, project });
   project.fleet.shutsDown = true;
-  await Promise.all([write(), project.fleet.emptyGroups()]);
+  await Promise.all([write(), drill.follow(RUNBOOK, "failover prod3 --only-fence", { show: /fenced/i })]);
+  assert.deepEqual([...site.instances.keys()], ["control-plane-a"]);
   drill.say("shop", `has acknowledged ${rows.length} rows since the last backup, and is down`);
   return rows;
 }

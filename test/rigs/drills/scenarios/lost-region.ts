@@ -10,7 +10,7 @@ import {
   interruptFailover,
   updateStandby,
 } from "../lost-region/failover";
-import { removePrimary, returnRegion, runPipeline } from "../lost-region/old-primary";
+import { checkCronJob, removePrimary, returnRegion, runPipeline, tryFence } from "../lost-region/old-primary";
 import { RegionLoss } from "../lost-region/region-loss";
 import { createStandby, endRehearsal, rehearse, releaseNewImage } from "../lost-region/rehearsal";
 import { backUp, REGION, resume, STANDBY, suspend } from "../lost-region/setup";
@@ -65,9 +65,11 @@ export async function run(drill: Drill): Promise<void> {
   await drill.reconnect();
   await checkData(drill, newer, [rehearsalStart, rehearsalEnd], loss);
   await checkSurroundings(drill, loss);
+  await tryFence(drill);
 
   const { requests } = await application.measure("the old region's return and removal", async () => {
     await returnRegion(drill, primary);
+    await checkCronJob(drill);
     await runPipeline(drill);
     await removePrimary(drill);
   });
