@@ -34,10 +34,17 @@ export async function waitUntilDeployed(resources: readonly pulumi.Resource[]): 
   );
 }
 
-/** Returns the options of a component with a transformation that adds the component's resources to `list`. */
+/**
+ * Returns the options of a component with a transformation that adds the component's resources to `list`. Components
+ * are left out, so that an error names the resource that has failed.
+ */
 export function collectResources(
   list: pulumi.Resource[],
   opts: pulumi.ComponentResourceOptions,
 ): pulumi.ComponentResourceOptions {
-  return pulumi.mergeOptions(opts, { transformations: [({ resource }) => void list.push(resource)] });
+  const collect: pulumi.ResourceTransformation = ({ resource }) => {
+    if (!(resource instanceof pulumi.ComponentResource)) list.push(resource);
+    return undefined;
+  };
+  return pulumi.mergeOptions(opts, { transformations: [collect] });
 }
