@@ -106,7 +106,9 @@ export function addStandbyWarnings(
     .filter((resource) => !isFromStackFile(resource.urn) && !("external" in resource && resource.external === true))
     .map(toResourceViewWithInputs)
     .filter(({ isComponent, type }) => isComponent !== true || type.startsWith("kubernetes:"));
-  const imported = new Set(state.deployment.resources.flatMap((resource) => ("importID" in resource ? resource.urn : [])));
+  const imported = new Set(
+    state.deployment.resources.flatMap((resource) => ("importID" in resource ? resource.urn : [])),
+  );
   const standby: StandbyContext = {
     config,
     plan,

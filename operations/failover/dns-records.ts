@@ -20,10 +20,14 @@ export function canWriteAllRecords(standby: IngressSettings, primary: IngressSet
   const written = listGateways(standby.applications)
     .flatMap(({ dnsRecord, names }) => (dnsRecord === "owned" ? names : []))
     .filter(({ hostedZoneId }) => hostedZoneId !== undefined);
-  const names = [standby, primary].flatMap(({ applications }) => listGateways(applications).flatMap((one) => one.names));
+  const names = [standby, primary].flatMap(({ applications }) =>
+    listGateways(applications).flatMap((one) => one.names),
+  );
   return (
     (standby.hasOwnLoadBalancers || (written.length > 0 && !primary.hasOwnLoadBalancers)) &&
-    names.every(({ name, hostedZoneId }) => written.some((one) => one.name === name && one.hostedZoneId === hostedZoneId))
+    names.every(({ name, hostedZoneId }) =>
+      written.some((one) => one.name === name && one.hostedZoneId === hostedZoneId),
+    )
   );
 }
 
@@ -39,7 +43,10 @@ export function findLongestTtl(state: readonly StateResource[], hasOwnLoadBalanc
   const own = balancers.filter(({ urn }) => !isFromStackFile(urn));
   if (hasOwnLoadBalancers && (own.length === 0 || own.some((balancer) => listRecords(balancer).length === 0)))
     return undefined;
-  return Math.max(ALIAS_TTL_SECONDS, ...balancers.flatMap(listRecords).map(({ inputs }) => Number(inputs?.["ttl"] ?? 0)));
+  return Math.max(
+    ALIAS_TTL_SECONDS,
+    ...balancers.flatMap(listRecords).map(({ inputs }) => Number(inputs?.["ttl"] ?? 0)),
+  );
 }
 
 function listTargets({ inputs }: StateResource): readonly string[] {

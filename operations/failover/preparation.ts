@@ -119,7 +119,9 @@ export async function prepareFailover(
   );
   if (problems.length > 0) {
     const earlier = resumed === undefined ? describeAbandonedRun(standby.record) : [];
-    throw new ExpectedError([...standby.situation, ...problems, ...earlier, `See ${RUNBOOK}`, ...newData.problems].join("\n"));
+    throw new ExpectedError(
+      [...standby.situation, ...problems, ...earlier, `See ${RUNBOOK}`, ...newData.problems].join("\n"),
+    );
   }
 
   const volumes = await chooseSources(environment, primary, backup, pvcs.decisions, resumed, options).catch(

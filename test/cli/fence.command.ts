@@ -92,7 +92,12 @@ it("marks the primary, and terminates only its workers in its region", async () 
   await createGroup("staging", "general");
   const { ec2, scaling } = connect(REGION);
   const TagSpecifications = [{ ResourceType: "instance" as const, Tags: toTags(primary, "control-plane") }];
-  const node = await ec2.runInstances({ ImageId: "ami-00000000000000000", MinCount: 1, MaxCount: 1, TagSpecifications });
+  const node = await ec2.runInstances({
+    ImageId: "ami-00000000000000000",
+    MinCount: 1,
+    MaxCount: 1,
+    TagSpecifications,
+  });
   expect(await fence()).toBe(0);
   expect(await listRunning(primary)).toEqual([node.Instances?.[0]?.InstanceId]);
   expect([(await listRunning(primary, OTHER_REGION)).length, (await listRunning("staging")).length]).toEqual([2, 2]);
@@ -133,7 +138,11 @@ it("keeps an isolated worker, even if it is still in its group", async () => {
 
 it.each<[string, () => unknown, RegExp]>([
   ["another account", () => writePrimary({ id: "444455556666", region: REGION }), /credentials are for account 1111/],
-  ["no group", () => writePrimary({ id: ACCOUNT, region: "eu-west-3" }), /no Auto Scaling group of prod\d+ in eu-west-3/],
+  [
+    "no group",
+    () => writePrimary({ id: ACCOUNT, region: "eu-west-3" }),
+    /no Auto Scaling group of prod\d+ in eu-west-3/,
+  ],
   [
     "a denial",
     () => {

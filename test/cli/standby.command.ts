@@ -1,9 +1,11 @@
 /** A standby as its users get it: `init --standby-of` in a project, and then its preview and gate. */
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PALISADE_ROOT } from "../../cli/lib/root";
 import { copyExampleProject, PALISADE_NODE_ARGS } from "../../dev/example-project";
+import type { NewDataResource } from "../../operations/failover/new-data";
 import { formatUtcDay } from "../../policy/suppressions";
 import { locateReleasedSample } from "../support/stack/released-samples";
 
@@ -30,6 +32,20 @@ function listWarnings(command: string): readonly string[] {
   return warnings.map((warning) => warning.split(". ")[0] ?? "");
 }
 
+/** Returns what the gate's worker reports to `failover`. */
+async function listNewData(environment: string): Promise<readonly string[]> {
+  const worker = spawn(process.execPath, [...PALISADE_NODE_ARGS, "gate", "--worker", environment], {
+    cwd: project,
+    serialization: "advanced",
+    stdio: ["ignore", "ignore", "inherit", "ipc"],
+  });
+  for (;;) {
+    const [{ outcome }] = await once(worker, "message");
+    if (outcome === undefined) worker.send({});
+    else return outcome.result.evaluation.newData.map(({ kind, title }: NewDataResource) => `${kind} ${title}`).sort();
+  }
+}
+
 function readInputs(environment: string, type: string): readonly object[] {
   const { deployment } = JSON.parse(read(`.palisade/${environment}/state.json`)) as {
     readonly deployment: { readonly resources: readonly { readonly urn: string; readonly inputs: object }[] };
@@ -51,7 +67,7 @@ test("the standby of the prod sample passes without a third region, and lacks it
   expect(output).toContain("Its own backups are copied to no other region");
 });
 
-test("the shop's standby starts from the replicas, and replicates again once it is active", () => {
+test("the shop's standby starts from the replicas, and replicates again once it is active", async () => {
   project = copyExampleProject("shop");
   run("init staging2 --standby-of staging --offline");
   expect(listWarnings("preview staging2 --json")).toEqual([
@@ -59,6 +75,7 @@ test("the shop's standby starts from the replicas, and replicates again once it 
     UNSEEN,
   ]);
   expect(readInputs("staging2", "s3/bucket")).toEqual([]);
+  expect(await listNewData("staging2")).toEqual([]);
   expect(readInputs("staging2", "rds/instance")).toMatchObject([
     { restoreToPointInTime: { useLatestRestorableTime: true } },
   ]);
@@ -95,6 +112,7 @@ export = async () => {
   new aws.s3.Bucket("uploads", { bucket: "example-uploads" }, opts);
   new aws.s3.Bucket("exports", { bucket: \`example-exports-\${pulumi.getStack()}\` }, opts);
   new aws.efs.FileSystem("images", {}, opts);
+  new aws.sqs.Queue("kept", { sqsManagedSseEnabled: true }, { ...opts, import: "https://sqs.example/kept" });
   new (class extends pulumi.CustomResource {})("random:index/randomPassword:RandomPassword", "db", { length: 20 });
   const inCluster = { ...cluster.kubernetes, dependsOn: new ApplicationNamespace("shop", { cluster }) };
   const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
@@ -115,7 +133,7 @@ export = async () => {
 };
 `;
 
-test("the gate names what an unprepared program would lack, and applies the primary's suppression", () => {
+test("the gate names what an unprepared program would lack, and applies the primary's suppression", async () => {
   project = copyExampleProject("production");
   writeFileSync(join(project, "index.ts"), UNPREPARED);
   const registry = "111122223333.dkr.ecr.eu-central-1.amazonaws.com";
@@ -147,6 +165,14 @@ test("the gate names what an unprepared program would lack, and applies the prim
     "Standby: Can't be previewed before the cluster exists: more (yaml:ConfigGroup)",
     UNSEEN,
   ]);
+  expect(await listNewData("prod2")).toEqual(
+    [
+      "store s3:Bucket/uploads",
+      "store s3:Bucket/exports",
+      "store efs:FileSystem/images",
+      "secret random:RandomPassword/db",
+    ].sort(),
+  );
   edit("Pulumi.prod2.yaml", "stage: waiting", "stage: active");
   // The region that the program names is now that of an earlier primary.
   edit("Pulumi.prod2.yaml", "region: eu-central-1", "earlierPrimaries: [{ region: eu-central-1 }]");

@@ -11,7 +11,11 @@ import { getResourceNameFromUrn, type StateResource } from "../../model/state";
 import { type FailoverCommandOptions, planFailoverCommand } from "../../operations/failover/command";
 import { readFailoverObjectsFromBackup } from "../../operations/failover/contents";
 import { planFailover } from "../../operations/failover/failover";
-import { type FailoverPreparationOptions, type NewDataPreview, prepareFailover } from "../../operations/failover/preparation";
+import {
+  type FailoverPreparationOptions,
+  type NewDataPreview,
+  prepareFailover,
+} from "../../operations/failover/preparation";
 import { findFailoverRecord, writeFailoverRecord } from "../../operations/failover/record";
 import { type ListedObject, listAllObjects } from "../../operations/kubernetes/all-objects";
 import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
@@ -125,7 +129,10 @@ describe("the commands", () => {
       chooseSources: async () => ({ restores: [], situation: [] }),
     };
     const standby = { cluster, record: await findFailoverRecord(cluster), situation: [] };
-    return await prepareFailover(config, standby, primary, options, { resources: listOldResources(state), previewNewData });
+    return await prepareFailover(config, standby, primary, options, {
+      resources: listOldResources(state),
+      previewNewData,
+    });
   }
 
   async function rehearse(): Promise<void> {
@@ -187,7 +194,10 @@ describe("the commands", () => {
       { urn: DATABASE.urn, title: "rds:Instance/orders", kind: "store" },
       { urn: "", title: "random:RandomPassword/the key", kind: "secret" },
     ];
-    const OPTIONS = { oldObjects: "replace", newData: ["rds:Instance/orders", "random:RandomPassword/the key"] } as const;
+    const OPTIONS = {
+      oldObjects: "replace",
+      newData: ["rds:Instance/orders", "random:RandomPassword/the key"],
+    } as const;
     const LIST = /orders: STARTS EMPTY.*the key: IS GENERATED AGAIN/s;
 
     test("fail over only if each is named, which a resumed run doesn't need again", async () => {
@@ -258,7 +268,12 @@ describe("the commands", () => {
         readBackup: async () => ({ id: "b", description: "", contents }),
         chooseSources: async () => ({ restores: [], situation: [] }),
       });
-      const all = { ...operations, createPrimaryReader, listOldResources: async () => [], previewNewData: async () => [] };
+      const all = {
+        ...operations,
+        createPrimaryReader,
+        listOldResources: async () => [],
+        previewNewData: async () => [],
+      };
       for (const step of (await planFailoverCommand(all, options)).steps) await step.run(() => {});
     }
 

@@ -30,7 +30,8 @@ export async function runOnlyFence(
   printNotice(
     `This ${isMarked ? "" : `marks ${name} as replaced in ${fileName}, and `}TERMINATES THE WORKERS OF ${name} (account ${id}, ${region}). Its PVCs keep their volumes.`,
   );
-  if (!isActive) printNotice(`${config.environment} is not active yet, so THE APPLICATIONS ARE DOWN UNTIL THE FAILOVER.`);
+  if (!isActive)
+    printNotice(`${config.environment} is not active yet, so THE APPLICATIONS ARE DOWN UNTIL THE FAILOVER.`);
   printNotice(primary.describeUndo());
   if (!options.yes) await confirmByEnvironmentName(name);
   if (options.mfaCode !== undefined)

@@ -88,7 +88,9 @@ export class Primary {
   async fence(profile: string | undefined): Promise<readonly string[]> {
     const report = (text: string): void => printNotice(text, "      ");
     try {
-      await withCredentials(undefined, () => fenceWorkers(this.environment, { ...this.readAccount(), profile }, report));
+      await withCredentials(undefined, () =>
+        fenceWorkers(this.environment, { ...this.readAccount(), profile }, report),
+      );
       return [];
     } catch (error) {
       const id = tryOrUndefined(() => this.readAccount().id);

@@ -127,7 +127,10 @@ it("leaves no worker after the runbook's fence", async () => {
     const { Reservations = [] } = await new EC2(account.moto.settings).describeInstances({ Filters });
     return Reservations.flatMap(({ Instances = [] }) => Instances).length;
   };
-  const fence = readBlocks(RUNBOOK, "sh").find((block) => block.includes("--only-fence"))?.trim() ?? "";
+  const fence =
+    readBlocks(RUNBOOK, "sh")
+      .find((block) => block.includes("--only-fence"))
+      ?.trim() ?? "";
   expectEnd(await account.run(["bash", "-c", fence]), 2, "TERMINATES THE WORKERS OF prod", "add --yes");
   expect(await countRunning("worker")).toBe(3);
   await succeed(`${fence} --yes`, "prod is fenced");

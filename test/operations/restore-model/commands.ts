@@ -60,7 +60,12 @@ export function failOver(given: FailoverCommandOptions = {}): Command {
       chooseSources: (claims, wanted) => chooseVolumeOrSnapshotForEachPvc(config, claims, { ...choices, wanted }),
     };
     return await planFailoverCommand(
-      { ...operations, createPrimaryReader: () => primary, listOldResources: async () => [], previewNewData: async () => [] },
+      {
+        ...operations,
+        createPrimaryReader: () => primary,
+        listOldResources: async () => [],
+        previewNewData: async () => [],
+      },
       options,
     );
   };

@@ -121,7 +121,10 @@ export async function checkSurroundings(drill: Drill, loss: RegionLoss): Promise
   const regions = new Set(project.fleet.listResources().map(({ region }) => region));
   assert.ok(regions.has(REGION) && !regions.has(loss.region), "the standby has a resource in the lost region");
   assert.deepEqual([...new Set(loss.calls.map((call) => call.split(" ")[0]))], ["sts:GetCallerIdentity"]);
-  drill.say("shop", `every pod has the newer image from ECR in ${REGION}, and only the fence has called the lost region`);
+  drill.say(
+    "shop",
+    `every pod has the newer image from ECR in ${REGION}, and only the fence has called the lost region`,
+  );
   assert.equal(await triggerCronJob(drill), "SuccessfulCreate");
   drill.say("shop", "a due CronJob starts its Job");
 }
