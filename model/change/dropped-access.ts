@@ -23,6 +23,7 @@ const ACCESS_TYPES: readonly string[] = [
   "kubernetes:rbac.authorization.k8s.io/v1:RoleBinding",
   "kubernetes:networking.k8s.io/v1:NetworkPolicy",
   "kubernetes:cilium.io/v2:CiliumNetworkPolicy",
+  "kubernetes:cilium.io/v2:CiliumClusterwideNetworkPolicy",
 ];
 
 export interface DroppedAccess {

@@ -35,7 +35,7 @@ export interface FailoverCommandOperations extends RehearsalOperations {
 }
 
 export interface FailoverProcedure extends IncidentProcedure {
-  /** Whether the state has DNS records of an undone failover, which the last step may not write. */
+  /** Whether the last step may not write all DNS records, because the state had them from an undone failover. */
   readonly hasGivenUpRecords?: boolean;
 }
 
@@ -66,20 +66,28 @@ export async function planFailoverCommand(
   if (isActive && record !== undefined) await requireCurrentFailover(config, record, createPrimaryReader, options);
   if (isFinished) {
     const procedure = planFailover(operations, undefined, options);
-    return { ...procedure, situation: [describeRestoredData(config, record), ...procedure.situation] };
+    const situation = [describeRestoredData(config, record), ...procedure.situation];
+    return { ...procedure, situation, hasGivenUpRecords: record?.hasGivenUpRecords === true };
   }
   const resources = await operations.listOldResources(state);
   const program = { resources, previewNewData: operations.previewNewData };
   const restoration = await prepareFailover(config, standby, createPrimaryReader(), options, program);
   if (restoration.volumes.restores.length > 0) requireSnapshotAddOns(plan, { isForeign: true });
   if (options.rehearse) return await planRehearsal(operations, restoration, options);
-  const procedure = planFailover(operations, { ...restoration, podRoleNames: listPodRoleNames(state) }, options);
-  const notes = options.dns === false ? [] : describeGivenUpDnsRecords(config.environment, state);
+  const givenUp = describeGivenUpDnsRecords(config.environment, state);
+  // The next `up` removes the sign from the state, so the record keeps it for repeated runs.
+  const hasGivenUpRecords = givenUp.length > 0 || restoration.record.hasGivenUpRecords === true;
+  const procedure = planFailover(
+    operations,
+    { ...restoration, record: { ...restoration.record, hasGivenUpRecords }, podRoleNames: listPodRoleNames(state) },
+    options,
+  );
+  const notes = options.dns === false ? [] : givenUp;
   return {
     ...procedure,
     situation: [...procedure.situation, ...notes],
     afterwards: [...notes, ...procedure.afterwards],
-    hasGivenUpRecords: notes.length > 0,
+    hasGivenUpRecords,
   };
 }
 
@@ -87,6 +95,8 @@ export async function planFailoverCommand(
 function describeGivenUpDnsRecords(environment: string, state: readonly StateResource[]): readonly string[] {
   const names = state
     .filter(({ type, external, retainOnDelete }) => DNS_WRITING_TYPES.includes(type) && retainOnDelete && !external)
+    // A certificate's validation record is always retained, and gets no requests.
+    .filter(({ inputs }) => !String(inputs?.["name"]).startsWith("_"))
     .map(({ urn }) => getResourceNameFromUrn(urn));
   if (names.length === 0) return [];
   return [

@@ -7,8 +7,8 @@ import { isFromStackFile } from "../../policy/stack/origin";
 /** The settings with which an environment gets requests. */
 export interface IngressSettings {
   readonly applications?: PartialApplicationsConfig | undefined;
-  /** Whether `network.loadBalancers` has an entry. The program creates those load balancers and their DNS records. */
-  readonly hasOwnLoadBalancers: boolean;
+  /** The entries of `network.loadBalancers`. The program creates those load balancers and their DNS records. */
+  readonly loadBalancers: readonly { readonly name?: string }[];
 }
 
 /** An alias record has the TTL of its target, which is 60 seconds for a load balancer. */
@@ -24,7 +24,8 @@ export function canWriteAllRecords(standby: IngressSettings, primary: IngressSet
     listGateways(applications).flatMap((one) => one.names),
   );
   return (
-    (standby.hasOwnLoadBalancers || (written.length > 0 && !primary.hasOwnLoadBalancers)) &&
+    written.length + standby.loadBalancers.length > 0 &&
+    primary.loadBalancers.every(({ name }) => standby.loadBalancers.some((one) => one.name === name)) &&
     names.every(({ name, hostedZoneId }) =>
       written.some((one) => one.name === name && one.hostedZoneId === hostedZoneId),
     )
@@ -33,7 +34,8 @@ export function canWriteAllRecords(standby: IngressSettings, primary: IngressSet
 
 /**
  * Returns the longest TTL of the records that point to the standby's load balancers, in seconds. Returns undefined if a
- * load balancer of the program has no record in the state, because something else then sends its requests.
+ * load balancer of the program has no record that replaces the primary's, because something else then sends its
+ * requests.
  */
 export function findLongestTtl(state: readonly StateResource[], hasOwnLoadBalancers: boolean): number | undefined {
   const records = state.filter(({ type, external }) => type === "aws:route53/record:Record" && !external);
@@ -41,12 +43,17 @@ export function findLongestTtl(state: readonly StateResource[], hasOwnLoadBalanc
     records.filter((record) => listTargets(record).includes(normalizeName(outputs?.["dnsName"])));
   const balancers = state.filter(({ type }) => LOAD_BALANCER_TYPE.test(type));
   const own = balancers.filter(({ urn }) => !isFromStackFile(urn));
-  if (hasOwnLoadBalancers && (own.length === 0 || own.some((balancer) => listRecords(balancer).length === 0)))
+  if (hasOwnLoadBalancers && (own.length === 0 || own.some((balancer) => !listRecords(balancer).some(isOverwriting))))
     return undefined;
   return Math.max(
     ALIAS_TTL_SECONDS,
     ...balancers.flatMap(listRecords).map(({ inputs }) => Number(inputs?.["ttl"] ?? 0)),
   );
+}
+
+/** A name that only the standby has needs no `allowOverwrite`, and a record with a `setIdentifier` shares its name. */
+function isOverwriting({ inputs }: StateResource): boolean {
+  return inputs?.["allowOverwrite"] === true && !inputs["setIdentifier"];
 }
 
 function listTargets({ inputs }: StateResource): readonly string[] {

@@ -177,6 +177,7 @@ export async function prepareFailover(
       },
       fromSnapshots: (resumed ?? options).fromSnapshots === true,
       settings,
+      hasGivenUpRecords: resumed?.hasGivenUpRecords === true,
       hasDeployed: resumed?.hasDeployed === true,
       keepsOldObjects: oldObjects === "keep",
       isFinished: false,

@@ -1,6 +1,7 @@
 /** Chooses the EBS volume or snapshot from which a failover restores each PVC, before anything is created. */
 import type { StackConfig } from "../../config/schema/schema";
 import { omitUndefined } from "../../model/optional-properties";
+import { formatCliCommand } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import { getErrorSummaryAndAdvice } from "../step-error";
 import type { PvcWithRestoreSource } from "../volumes/choice";
@@ -69,8 +70,10 @@ export async function chooseVolumeOrSnapshotForEachPvc(
     else problems.push(error.message);
   }
   if (attached.length > 0) {
+    const fence =
+      choices.from === undefined ? "" : ` (${formatCliCommand("failover", config.environment, "--only-fence")})`;
     problems.push(
-      `${attached.join(", ")}: ${attached.length === 1 ? "the PVC's EBS volume is still attached to an instance, and has" : "the PVCs' EBS volumes are still attached to instances, and have"} newer data than any snapshot; stop the old workloads, or add --from-snapshots to give that data up`,
+      `${attached.join(", ")}: ${attached.length === 1 ? "the PVC's EBS volume is still attached to an instance, and has" : "the PVCs' EBS volumes are still attached to instances, and have"} newer data than any snapshot; stop the old workloads${fence}, or add --from-snapshots to give that data up`,
     );
   }
   if (missing.length > 0 && !allowEmpty) {

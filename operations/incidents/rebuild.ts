@@ -109,7 +109,7 @@ export async function planRebuild(operations: RebuildOperations, options: Rebuil
   if (!isWiped && !canSave && !options.discardUnsaved) rejectUnresponsiveNodes(observation);
   const chosen = await chooseRebuildSnapshot(operations, survivor, options, progress);
   const needsFile = disks.length > 0 || (canSave && !operations.hasBackups);
-  if (needsFile && operations.keep === undefined && (chosen === undefined || !options.discardUnsaved))
+  if (needsFile && operations.keep === undefined)
     throw createMissingIdentityError(disks.length > 0 ? "a member has restarted without a quorum" : "backups are off");
 
   const notes: string[] = [];

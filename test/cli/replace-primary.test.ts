@@ -30,7 +30,7 @@ const PROCEDURE = {
 };
 const FIRST = { replacePrimary: true } as const;
 
-const OWN_BALANCERS = { network: { loadBalancers: [{}] } };
+const OWN_BALANCERS = { network: { loadBalancers: [{ name: "web" }] } };
 
 let state: readonly StateResource[];
 
@@ -56,7 +56,8 @@ const buildResource = (type: string, name: string, values: object): StateResourc
 });
 const buildBalancer = (name: string) =>
   buildResource("aws:lb/loadBalancer:LoadBalancer", name, { outputs: { dnsName: `${name}.elb.example` } });
-const buildRecord = (inputs: object) => buildResource("aws:route53/record:Record", "record", { inputs });
+const buildRecord = (inputs: object) =>
+  buildResource("aws:route53/record:Record", "record", { inputs: { allowOverwrite: true, ...inputs } });
 
 const listVerbs = ({ steps }: IncidentProcedure): string => steps.map(({ text }) => text.split(" ")[0]).join(" ");
 
@@ -117,6 +118,25 @@ it("fences a primary in another account with --profile", async () => {
   expect(fenceWorkers).toHaveBeenCalledWith("prod", { ...ACCOUNT, profile: "old" }, expect.anything());
 });
 
+it("doesn't use or print the profile of the backups' second account", async () => {
+  jest.mocked(fenceWorkers).mockRejectedValue(new Error("another account"));
+  const options = { ...FIRST, profile: "vault", secondAccount: true };
+  expect((await run(plan(options, {}, { account: { id: "444455556666" } }))).at(-1)).toBe(FENCE_COMMAND);
+  expect(fenceWorkers).toHaveBeenCalledWith("prod", ACCOUNT, expect.anything());
+});
+
+it("ends with the fence's command if the step of the DNS records fails", async () => {
+  const procedure = plan({}, {}, {}, { steps: [{ text: "Write", run: () => Promise.reject(new Error("unready")) }] });
+  await expect(run(procedure)).rejects.toThrow("unready");
+  expect(procedure.lastLines).toEqual([expect.stringContaining("IS NOT FENCED"), FENCE_COMMAND]);
+  expect(fenceWorkers).not.toHaveBeenCalled();
+});
+
+it("doesn't fence a primary that has a load balancer which the standby lacks", () => {
+  writeFileSync(PRIMARY_FILE, `${PRIMARY}  palisade:network: { loadBalancers: [{ name: mqtt }] }\n`);
+  expect(listVerbs(plan({}, {}, OWN_BALANCERS))).toBe("Deploy Mark Write");
+});
+
 it.each([{}, FIRST])("with %j, ends with the command if the fence fails", async (options) => {
   jest.mocked(fenceWorkers).mockRejectedValue(new Error("no answer"));
   expect(await run(plan(options))).toEqual(["prod IS NOT FENCED: no answer.", expect.any(String), FENCE_COMMAND]);
@@ -158,6 +178,8 @@ describe("with load balancers of the program, and no section palisade:applicatio
   it.each([
     ["one has no record", [buildBalancer("web"), buildBalancer("mqtt"), alias]],
     ["they are in another stack", []],
+    ["a record has a name of its own", [buildBalancer("web"), buildRecord({ ...alias.inputs, allowOverwrite: false })]],
+    ["a record is weighted", [buildBalancer("web"), buildRecord({ ...alias.inputs, setIdentifier: "prod2" })]],
     ["a TTL is an hour", [buildBalancer("web"), buildRecord({ records: ["web.elb.example"], ttl: 3600 })]],
   ])("leaves the fence to the user if %s", async (_, resources) => {
     expect(await failOver(resources)).toEqual([expect.stringContaining("IS NOT FENCED"), FENCE_COMMAND]);

@@ -29,7 +29,9 @@ it("selects Palisade's dropped rules and roles, but not the program's, other typ
   const podRole = { urn: `urn:pulumi:prod2::shop::palisade:kubernetes:PodRole$${ROLE}::web`, type: ROLE };
   const dropped = [buildResource(ROLE, "tunnel"), policy("allow-mail"), policy("default-deny"), podRole];
   const bucket = buildResource("aws:s3/bucket:Bucket", "logs");
-  expect(find([buildResource(ROLE, "worker")], [...dropped, bucket]).deleted).toEqual(["tunnel", "allow-mail"]);
+  const scraper = buildResource("kubernetes:cilium.io/v2:CiliumClusterwideNetworkPolicy", "scraper");
+  const { deleted } = find([buildResource(ROLE, "worker")], [...dropped, bucket, scraper]);
+  expect(deleted).toEqual(["tunnel", "allow-mail", "scraper"]);
 });
 
 it("selects nothing if the run has not registered the whole environment", () => {

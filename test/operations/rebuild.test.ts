@@ -227,7 +227,6 @@ describe("without an age identity", () => {
     ["survivor:11 silent", {}, "save a, wipe a, wipe b, restore a"],
     ["voter", REPLACE, "save live, wipe a, restore old"],
     ["empty", {}, "restore old"],
-    ["restarted", { backup: "old", ...DISCARD }, "wipe a, restore old"],
   ])("rebuilds %s with %j", async (state, options, expected) => {
     nodes = state.split(" ");
     expect(await rebuild(options, undefined, effects)).toBe("");
@@ -239,6 +238,7 @@ describe("without an age identity", () => {
     ["restarted:11", DISCARD, true],
     ["survivor:12 restarted:11", {}, true],
     ["restarted:11", { backup: "old" }, true],
+    ["restarted:11", { backup: "old", ...DISCARD }, true],
     ["survivor:11", {}, false],
   ])("asks for one before the prompt for %s with %j (backups: %s)", async (state, options, hasBackups) => {
     nodes = state.split(" ");

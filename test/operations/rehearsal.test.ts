@@ -185,7 +185,7 @@ describe("the commands", () => {
     expect(await deploysCluster()).toBe(true);
     await writeFailoverRecord(operations.cluster, (await prepare({})).record);
     expect(await deploysCluster()).toBe(false);
-    operations = { ...operations, config: { ...operations.config, workers: [] } };
+    operations = { ...operations, config: { ...operations.config, registryMirrors: {} } };
     expect(await deploysCluster()).toBe(true);
   });
 
@@ -262,7 +262,7 @@ describe("the commands", () => {
 
     afterEach(() => jest.restoreAllMocks());
 
-    async function run(options: FailoverCommandOptions): Promise<void> {
+    async function run(options: FailoverCommandOptions) {
       const contents = await readFailoverObjectsFromBackup(storeObjects(), []);
       const createPrimaryReader = () => ({
         readBackup: async () => ({ id: "b", description: "", contents }),
@@ -274,8 +274,24 @@ describe("the commands", () => {
         listOldResources: async () => [],
         previewNewData: async () => [],
       };
-      for (const step of (await planFailoverCommand(all, options)).steps) await step.run(() => {});
+      const procedure = await planFailoverCommand(all, options);
+      for (const step of procedure.steps) await step.run(() => {});
+      return procedure;
     }
+
+    test.each([
+      ["shop.example.com", true],
+      ["_0123.shop.example.com", false],
+    ])("remember in every run whether the retained record %s may not have moved", async (name, isGivenUp) => {
+      state.push(buildResource("aws:route53/record:Record", "shop", { retainOnDelete: true, inputs: { name } }));
+      await run({ dns: false });
+      state.pop();
+      operations = { ...operations, config: atStage("workloads") };
+      state[0] = { ...ENVIRONMENT, outputs: { standbyStage: "workloads" } };
+      expect((await run({})).hasGivenUpRecords).toBe(isGivenUp);
+      operations = { ...operations, config: atStage("active") };
+      expect((await run({})).hasGivenUpRecords).toBe(isGivenUp);
+    });
 
     test("let the pod roles write to S3 before a real failover starts any pod", async () => {
       await run({ dns: false });

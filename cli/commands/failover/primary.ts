@@ -59,7 +59,7 @@ export class Primary {
   readIngress(): IngressSettings {
     return {
       applications: (this.#read("applications") ?? undefined) as PartialApplicationsConfig | undefined,
-      hasOwnLoadBalancers: [this.#read("network", "loadBalancers") ?? []].flat().length > 0,
+      loadBalancers: [this.#read("network", "loadBalancers") ?? []].flat() as IngressSettings["loadBalancers"],
     };
   }
 

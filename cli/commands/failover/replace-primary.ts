@@ -18,6 +18,7 @@ export interface ReplacePrimaryOptions {
   readonly dns?: boolean;
   readonly rehearse?: true;
   readonly profile?: string;
+  readonly secondAccount?: true;
 }
 
 export interface ProcedureWithPrimary extends IncidentProcedure {
@@ -63,8 +64,8 @@ export function addPrimaryReplacement(
     );
   }
   const name = primary.environment;
-  // In the standby's own account, `--profile` may only be able to read the backups.
-  const profile = primary.isInAccount(account.id) ? undefined : options.profile;
+  // `--profile` is for reading the backups. It also fences only if it is the way into the primary's account.
+  const profile = options.secondAccount || primary.isInAccount(account.id) ? undefined : options.profile;
   const fenceCommand = primary.formatFenceCommand(profile);
   const keep = (reason: string): ProcedureWithPrimary =>
     warn(
@@ -106,7 +107,7 @@ export function addPrimaryReplacement(
     return replace(`THE WORKERS OF ${name} ARE TERMINATED FIRST.`, [...marks, first, ...procedure.steps]);
   }
   if (options.keepPrimary) return keep("you passed --keep-primary");
-  const own = { applications, hasOwnLoadBalancers: (network.loadBalancers ?? []).length > 0 };
+  const own = { applications, loadBalancers: network.loadBalancers ?? [] };
   let theirs: IngressSettings;
   try {
     theirs = primary.readIngress();
@@ -116,12 +117,23 @@ export function addPrimaryReplacement(
     return keep(`its stack file can't be read (${getErrorSummaryAndAdvice(error).summary})`);
   }
 
-  const steps = procedure.steps.toSpliced(-1, 0, ...marks);
   const describeLaterFence = (reason: string): readonly string[] => [
     `${name} IS NOT FENCED by this command, because ${reason}. When it no longer gets requests, run:`,
     fenceCommand,
   ];
   const unwritten = describeLaterFence("a DNS record may still point to it");
+  // The last step can move the records and still fail, which skips everything after it.
+  const dnsSteps = procedure.steps.slice(-1).map(
+    (step): ProcedureStep => ({
+      ...step,
+      run: (reportFailure) =>
+        step.run(reportFailure).catch((error: unknown) => {
+          lastLines.push(...unwritten);
+          throw error;
+        }),
+    }),
+  );
+  const steps = [...procedure.steps.slice(0, -1), ...marks, ...dnsSteps];
   if (procedure.hasGivenUpRecords || !canWriteAllRecords(own, theirs)) {
     const moment = `This command doesn't write every DNS record of ${name}, so its workers run until you fence it, or until its next up.`;
     return replace(moment, steps, ...unwritten);
@@ -131,7 +143,7 @@ export function addPrimaryReplacement(
     run: async () => {
       const start = Date.now();
       const seconds = await readState().then(
-        (state) => findLongestTtl(state, own.hasOwnLoadBalancers),
+        (state) => findLongestTtl(state, own.loadBalancers.length > 0),
         () => undefined,
       );
       if (seconds === undefined) return showNow(unwritten);
