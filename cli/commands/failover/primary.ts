@@ -6,7 +6,6 @@ import { listEnvironmentsInFolder, parseStackFile, readStackFile } from "../../.
 import type { PartialApplicationsConfig } from "../../../config/schema/gateways";
 import { UNDO_RUNBOOK } from "../../../model/change/standby-stage";
 import { withCredentials } from "../../../operations/aws-client";
-import type { IngressSettings } from "../../../operations/failover/dns-records";
 import { fenceWorkers } from "../../../operations/failover/fence";
 import { getErrorSummaryAndAdvice } from "../../../operations/step-error";
 import { tryOrUndefined } from "../../../pki/attempt";
@@ -16,6 +15,7 @@ import { readTextFile } from "../../lib/input-text";
 import { writeOutputFile } from "../../lib/output-files";
 import { printNotice } from "../../lib/terminal";
 import { applyStackFileEdits, readStackFileValue } from "../../stack-file/stack-edits";
+import type { IngressSettings } from "./dns-records";
 
 const KEY_PATH = ["protection", "replacedBy"] as const;
 

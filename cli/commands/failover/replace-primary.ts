@@ -5,11 +5,11 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { REPLACED_PRIMARY_RUNBOOK } from "../../../model/replaced-primary";
 import type { StateResource } from "../../../model/state";
 import type { FailoverProcedure } from "../../../operations/failover/command";
-import { canWriteAllRecords, findLongestTtl, type IngressSettings } from "../../../operations/failover/dns-records";
 import type { IncidentProcedure, ProcedureStep } from "../../../operations/incidents/procedure";
 import { getErrorSummaryAndAdvice } from "../../../operations/step-error";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { printNotice } from "../../lib/terminal";
+import { canWriteAllRecords, findLongestTtl, type IngressSettings } from "./dns-records";
 import { Primary } from "./primary";
 
 export interface ReplacePrimaryOptions {

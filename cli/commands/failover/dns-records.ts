@@ -1,8 +1,8 @@
 /** Finds out whether a failover sends all requests to the standby, and how long clients may still use the primary. */
-import { getOwnProperty } from "../../config/read/schema-walk";
-import { listGateways, type PartialApplicationsConfig } from "../../config/schema/gateways";
-import type { StateResource } from "../../model/state";
-import { isFromStackFile } from "../../policy/stack/origin";
+import { getOwnProperty } from "../../../config/read/schema-walk";
+import { listGateways, type PartialApplicationsConfig } from "../../../config/schema/gateways";
+import type { StateResource } from "../../../model/state";
+import { isFromStackFile } from "../../../policy/stack/origin";
 
 /** The settings with which an environment gets requests. */
 export interface IngressSettings {
