@@ -57,10 +57,11 @@ describe("the roles that run Pulumi, before a new key's tag counts for their IAM
     expect(use(OPERATOR, "kms:Decrypt")).toBe("not allowed");
   });
 
-  it("use no other key than those of volumes, their snapshots and secrets", () => {
+  it("use no other key than those of volumes, their snapshots and secrets, except to open file keys", () => {
+    const exceptions = ["Administration", "OpenFileKeys"];
     const used = planKmsKeys(prodConfig).filter(({ policy }) =>
       byName(policy).Statement.some(
-        ({ Sid, Principal: to }) => Sid !== "Administration" && JSON.stringify(to ?? "").includes(DEPLOY),
+        ({ Sid = "", Principal: to }) => !exceptions.includes(Sid) && JSON.stringify(to ?? "").includes(DEPLOY),
       ),
     );
     expect(used.map(({ purpose }) => purpose)).toEqual(["volumes", "secrets", "machine-configs", "forensics"]);
