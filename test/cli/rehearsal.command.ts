@@ -6,6 +6,7 @@ import { copyExampleProject, PALISADE_NODE_ARGS } from "../../dev/example-projec
 import { readDeployedStandby } from "../../model/change/standby-stage";
 import type { ExportedState } from "../../model/state";
 import { formatResource, groupResources, isOutsideCluster } from "../../operations/rehearsal/resources";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const project = copyExampleProject("shop");
 afterAll(() => rmSync(project, { recursive: true }));
@@ -39,5 +40,8 @@ test("the shop's rehearsal only reads the replica bucket, and its end deletes on
     "web (aws:iam/role:Role)": expect.anything(),
     "web (aws:iam/rolePolicy:RolePolicy)": expect.anything(),
   });
-  expect(JSON.stringify(inputs).match(/s3:[A-Z*]\w*/g)).toEqual(["s3:GetObject"]);
+  const policy = JSON.parse(String(inputs["web (aws:iam/rolePolicy:RolePolicy)"]?.["policy"]));
+  const resource = "arn:aws:s3:::example-shop-uploads-eu-west-1/photo";
+  const results = ["s3:GetObject", "s3:PutObject"].map((action) => simulateSinglePolicy(policy, { action, resource }));
+  expect(results).toEqual(["allowed", "denied"]);
 });

@@ -185,7 +185,7 @@ describe("the commands", () => {
     expect(await deploysCluster()).toBe(true);
     await writeFailoverRecord(operations.cluster, (await prepare({})).record);
     expect(await deploysCluster()).toBe(false);
-    operations = { ...operations, config: { ...operations.config, registryMirrors: {} } };
+    operations = { ...operations, config: { ...operations.config, standby: { stage: "waiting", of: "other" } } };
     expect(await deploysCluster()).toBe(true);
   });
 
