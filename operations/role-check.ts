@@ -13,8 +13,6 @@ import { isAwsErrorOfKind } from "./aws-error";
 import { readManagedPolicy, readRolePolicies } from "./role-policies";
 import { formatErrorMessage } from "./step-error";
 
-export const SKIP_ROLE_CHECK_VARIABLE = "PALISADE_SKIP_ROLE_CHECK";
-
 const MAX_LISTED_PERMISSIONS = 8;
 const RECORD_NAMES_KEY = "route53:changeresourcerecordsetsnormalizedrecordnames";
 

@@ -2,7 +2,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text as readText } from "node:stream/consumers";
-import type { Accident } from "../model/change/accidents";
 import { type ExportedState, isExportedState } from "../model/state";
 import { ExpectedError } from "./expected-error";
 
@@ -95,22 +94,4 @@ export function parseExportedState(text: string, name: string): ExportedState {
   if (!isExportedState(value))
     throw new ExpectedError(`${name}: is not an exported state`, { next: INVALID_STATE_FILE_ADVICE });
   return value;
-}
-
-/**
- * The environment variable that lists stack file keys, separated by commas, whose changes the run accepts although it
- * would normally reject them. It is for cases where the Pulumi state no longer matches AWS, such as after a manual
- * repair. It can also list `ACCIDENTS`, `state` and `policies`.
- */
-export const FORCE_ACCEPT_CHANGES_ENV_VAR = "PALISADE_ACCEPT_CHANGES";
-
-export function readAcceptedKeys(): readonly string[] {
-  return (process.env[FORCE_ACCEPT_CHANGES_ENV_VAR] ?? "")
-    .split(",")
-    .map((key) => key.trim().replace(/^palisade:/, ""));
-}
-
-/** Returns the variable for a run of Pulumi that accepts these accidents, in addition to what the user accepts. */
-export function acceptAccidents(...accidents: readonly Accident[]): NodeJS.ProcessEnv {
-  return { [FORCE_ACCEPT_CHANGES_ENV_VAR]: [...readAcceptedKeys(), ...accidents].join(",") };
 }

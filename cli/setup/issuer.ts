@@ -18,12 +18,13 @@ import { type DeployedResource, readDeployedEnvironment } from "../../model/chan
 import { getBaseTags, getPhysicalName } from "../../model/names";
 import { getIssuerBucketHost, getTokenIssuerUrl, hasCloudFrontIssuer, toIssuerSetting } from "../../model/token-issuer";
 import { AwsError, isAwsErrorOfKind } from "../../operations/aws-error";
-import { readAcceptedKeys } from "../../operations/state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR, readAcceptedKeys } from "../../operations/skipped-checks";
 import { tryOrUndefined } from "../../pki/attempt";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { collectPageItems, createRetryingAwsClient } from "../lib/aws/client";
 import { ExpectedError } from "../lib/exit";
 import { PROJECT_FOLDER } from "../lib/root";
+import { printNotice } from "../lib/terminal";
 import { readStackFileValue } from "../stack-file/stack-edits";
 import { type BootstrapStep, planBootstrapStepIfNeeded } from "./step";
 
@@ -161,7 +162,11 @@ export function rejectChangedIssuer(state: readonly DeployedResource[], url: str
   const { hasCluster, configuration } = readDeployedEnvironment(state);
   const deployed = configuration.settings[KEY];
   const planned = toIssuerSetting(url);
-  if (!hasCluster || deployed === undefined || deployed === planned || readAcceptedKeys().includes(KEY)) return;
+  if (!hasCluster || deployed === undefined || deployed === planned) return;
+  if (readAcceptedKeys().includes(KEY)) {
+    printNotice(`${FORCE_ACCEPT_CHANGES_ENV_VAR} is set: this run allows destructive changes to ${KEY}`, "Warning: ");
+    return;
+  }
   throw new ExpectedError(
     `${KEY}: can't change in a deployed environment, got ${planned ?? "the default issuer"} instead of ${deployed ?? "the default issuer"}`,
     {

@@ -11,9 +11,9 @@ import type { SettingChange } from "../../config/schema/change-conditions";
 import { compareConfigurations, listRejectedChanges } from "../../model/change/compare";
 import { buildConfigSnapshot, type ConfigSnapshot } from "../../model/change/config-snapshot";
 import { type ChangeEffect, joinWithAnd } from "../../model/change/effect";
-import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import { listSettingChanges } from "../../model/change/settings";
 import type { TalosAndKubernetesVersions } from "../../model/change/upgrade-step";
+import { isCheckSkipped } from "../../operations/skipped-checks";
 import { type LoadedEnvironment, validateAndPlanEnvironment } from "../lib/environment";
 import { ExitCode, ExpectedError } from "../lib/exit";
 import { readTextFile } from "../lib/input-text";
@@ -101,7 +101,7 @@ export function prepareStackEdit(
   }
   const before = toComparableConfiguration(source);
   const after = toComparableConfiguration(result);
-  const problems = listRejectedChanges(before, after, process.env[SKIP_BACKUP_ENV_VAR] === "true" ? ["backups"] : []);
+  const problems = listRejectedChanges(before, after, isCheckSkipped("backup") ? ["backups"] : []);
   if (problems.length > 0 && !source.isNew) return { problems };
   return {
     ...edited,

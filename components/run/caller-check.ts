@@ -3,11 +3,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { loadConfig, pulumiConfigSource } from "../../config/load";
 import { listDeployRoleArns } from "../../model/arns";
 import type { DeployedEnvironment } from "../../model/change/deployed";
+import { formatSkipSetting } from "../../model/change/skippable-checks";
 import { type AwsResourceIdentity, identifyAwsResource, listNewResources } from "../../model/deploy-role/creations";
 import { createClient } from "../../operations/aws-client";
 import { toAwsError } from "../../operations/aws-error";
 import { isCallerDeployRole, requireCallerInAccount } from "../../operations/aws-identity";
-import { findRoleProblems, type RoleProblem, SKIP_ROLE_CHECK_VARIABLE } from "../../operations/role-check";
+import { findRoleProblems, type RoleProblem } from "../../operations/role-check";
+import { isCheckSkipped } from "../../operations/skipped-checks";
 import { formatErrorMessage } from "../../operations/step-error";
 import { formatCliCommand } from "../../policy/spelling";
 import { throwIfDeploymentRejected } from "./cluster-watch";
@@ -34,8 +36,7 @@ export function startCallerCheck(
   getDeployed: () => Promise<DeployedEnvironment | undefined>,
   hasDefaultCredentials: boolean,
 ): CallerCheck | undefined {
-  if (process.env["PULUMI_NODEJS_MONITOR"] === undefined || process.env[SKIP_ROLE_CHECK_VARIABLE] === "true")
-    return undefined;
+  if (process.env["PULUMI_NODEJS_MONITOR"] === undefined || isCheckSkipped("role")) return undefined;
   const planned: AwsResourceIdentity[] = [];
   const record: pulumi.ResourceTransformation = ({ type, props, opts }) => {
     if (opts.id === undefined) planned.push(...identifyAwsResource(type, props));
@@ -54,7 +55,7 @@ export function startCallerCheck(
       else await pulumi.log.warn(message);
     }
     if (reasons.length > 0)
-      throwIfDeploymentRejected([...reasons, `To skip this check, set ${SKIP_ROLE_CHECK_VARIABLE}=true.`]);
+      throwIfDeploymentRejected([...reasons, `To skip this check, set ${formatSkipSetting("role")}.`]);
   });
   const dependsOn = passed.then((): pulumi.Resource[] => []);
   return { passed, options: { transformations: [record], dependsOn } };

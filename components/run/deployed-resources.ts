@@ -4,7 +4,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { formatResourceLabel, UNDEPLOYED_RESOURCE_TEXT } from "../../model/change/accidents";
-import { readAcceptedKeys } from "../../operations/state";
+import { readAcceptedKeys } from "../../operations/skipped-checks";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { isKnown } from "../when-resolved";
 

@@ -7,7 +7,7 @@ import { AsyncResource } from "node:async_hooks";
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { BACKEND_KEYS, qualifyStackName } from "../../model/backend";
-import { ACCIDENTS } from "../../model/change/accidents";
+import { NOTHING_CHANGED_TEXT } from "../../model/change/accidents";
 import { listOutageWarnings, listRejectedChanges } from "../../model/change/compare";
 import {
   buildConfigSnapshotFromPlan,
@@ -15,15 +15,10 @@ import {
   withResolvedControlPlaneAmi,
 } from "../../model/change/config-snapshot";
 import { type DeployedEnvironment, type DeployedResource, readDeployedEnvironment } from "../../model/change/deployed";
-import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import type { Plan } from "../../model/plan";
 import { type ExportedState, LOST_STATE_RUNBOOK } from "../../model/state";
-import {
-  exportPulumiStackState,
-  FORCE_ACCEPT_CHANGES_ENV_VAR,
-  readAcceptedKeys,
-  StateExportError,
-} from "../../operations/state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR, isCheckSkipped, readAcceptedKeys } from "../../operations/skipped-checks";
+import { exportPulumiStackState, StateExportError } from "../../operations/state";
 import { formatCliCommand } from "../../policy/spelling";
 
 /**
@@ -31,13 +26,7 @@ import { formatCliCommand } from "../../policy/spelling";
  * `PALISADE_ACCEPT_CHANGES` lists `state`. Then this returns undefined, with a warning.
  */
 export async function readDeployedState(): Promise<DeployedEnvironment | undefined> {
-  // An accepted stop gets a warning only if the run meets it.
-  const keys = readAcceptedKeys().filter((key) => !["", "state", "policies", ...ACCIDENTS].includes(key));
-  if (keys.length > 0)
-    await pulumi.log.warn(
-      `${FORCE_ACCEPT_CHANGES_ENV_VAR} is set: this run allows destructive changes to ${keys.join(", ")}`,
-    );
-  return await readState("destructive changes", "nothing was changed", ({ resources = [], pending_operations }) =>
+  return await readState("destructive changes", NOTHING_CHANGED_TEXT, ({ resources = [], pending_operations }) =>
     readDeployedEnvironment(resources, pending_operations),
   );
 }
@@ -101,7 +90,7 @@ export function listUndeployableChanges(
   hasSecretsBundle = false,
   ami?: string,
 ): readonly string[] {
-  const accepted = [...readAcceptedKeys(), ...(process.env[SKIP_BACKUP_ENV_VAR] === "true" ? ["backups"] : [])];
+  const accepted = [...readAcceptedKeys(), ...(isCheckSkipped("backup") ? ["backups"] : [])];
   return listRejectedChanges(
     configuration,
     withResolvedControlPlaneAmi(buildConfigSnapshotFromPlan(plan, hasSecretsBundle), ami),

@@ -2,24 +2,20 @@
 import * as pulumi from "@pulumi/pulumi";
 import { formatProblem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
+import { formatSkipSetting } from "../../model/change/skippable-checks";
 import type { Plan } from "../../model/plan";
 import { createClient } from "../../operations/aws-client";
 import { requireCallerInAccount } from "../../operations/aws-identity";
 import { ExpectedError } from "../../operations/expected-error";
+import { isCheckSkipped } from "../../operations/skipped-checks";
 import { throwIfDeploymentRejected } from "./cluster-watch";
-
-/**
- * The environment variable that skips the check of the existing VPC, for a repair that can't wait for the VPC's owner.
- */
-const SKIP_VPC_CHECK = "PALISADE_SKIP_VPC_CHECK";
 
 /**
  * Compares the stack file with its existing VPC in AWS, and rejects the run if they don't match. If an `ExpectedError`
  * keeps the check from running, it only warns, so that it doesn't block a recovery.
  */
 export async function checkExistingVpc(config: StackConfig, plan: Plan): Promise<void> {
-  const unchecked = `The stack file is not compared with ${config.network.vpcId}`;
-  if (process.env[SKIP_VPC_CHECK] === "true") return await pulumi.log.warn(`${unchecked}: ${SKIP_VPC_CHECK} is set`);
+  if (isCheckSkipped("vpc")) return;
   // The EC2 client is loaded only when it is needed, because it is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
   const { checkVpcAgainstStackFile } =
@@ -34,11 +30,11 @@ export async function checkExistingVpc(config: StackConfig, plan: Plan): Promise
     if (problems.length === 0) return;
     throwIfDeploymentRejected([
       ...problems.map(formatProblem),
-      `For a repair that can't wait, set ${SKIP_VPC_CHECK}=true.`,
+      `For a repair that can't wait, set ${formatSkipSetting("vpc")}.`,
     ]);
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
-    await pulumi.log.warn(`${unchecked}: ${error.message}`);
+    await pulumi.log.warn(`The stack file is not compared with ${config.network.vpcId}: ${error.message}`);
   } finally {
     client.destroy();
   }

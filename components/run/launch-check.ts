@@ -1,13 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { buildConfigSnapshotFromPlan, withResolvedControlPlaneAmi } from "../../model/change/config-snapshot";
 import { listPlannedInstanceChanges } from "../../model/change/instance-effects";
+import { formatSkipSetting } from "../../model/change/skippable-checks";
 import type { Plan } from "../../model/plan";
 import { createClient, SLOW_CALL_OPTIONS } from "../../operations/aws-client";
 import { ExpectedError } from "../../operations/expected-error";
+import { isCheckSkipped } from "../../operations/skipped-checks";
 import { fetchAmiId } from "../nodes/instance";
 import { type ClusterWatch, throwIfDeploymentRejected } from "./cluster-watch";
-
-const SKIP_LAUNCH_CHECK_VARIABLE = "PALISADE_SKIP_LAUNCH_CHECK";
 
 /**
  * Checks that EC2 can launch each control plane instance that the run would stop or replace, in its planned zone, and
@@ -20,13 +20,7 @@ export async function checkControlPlaneCanLaunch(
   opts: pulumi.InvokeOptions,
 ): Promise<void> {
   const deployed = watch.deployed?.configuration.controlPlane;
-  if (
-    deployed === undefined ||
-    !watch.roll.clusterExists ||
-    watch.single ||
-    process.env[SKIP_LAUNCH_CHECK_VARIABLE] === "true"
-  )
-    return;
+  if (deployed === undefined || !watch.roll.clusterExists || watch.single || isCheckSkipped("launch")) return;
   const ami = await fetchAmiId(plan.controlPlane.image, plan.controlPlane.architecture, opts);
   const plannedNodes = withResolvedControlPlaneAmi(buildConfigSnapshotFromPlan(plan, false), ami).controlPlane ?? [];
   const changedIdentities = listPlannedInstanceChanges("control-plane", deployed, plannedNodes)
@@ -56,5 +50,5 @@ export async function checkControlPlaneCanLaunch(
   ).finally(() => client.destroy());
   const problems = new Set(results.filter((result) => typeof result === "string"));
   if (problems.size > 0)
-    throwIfDeploymentRejected([...problems, `To skip this check, set ${SKIP_LAUNCH_CHECK_VARIABLE}=true.`]);
+    throwIfDeploymentRejected([...problems, `To skip this check, set ${formatSkipSetting("launch")}.`]);
 }

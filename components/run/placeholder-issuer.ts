@@ -3,11 +3,11 @@ import { NEW_CLOUDFRONT_ISSUER } from "../../config/schema/issuer-schema";
 import type { Plan } from "../../model/plan";
 import { PLACEHOLDER_ISSUER_URL } from "../../model/token-issuer";
 import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
-import { PalisadeError } from "../palisade-error";
+import { throwIfDeploymentRejected } from "./cluster-watch";
 
 export function rejectPlaceholderIssuer({ environment, machines }: Plan): void {
   if (machines.cluster.issuer !== PLACEHOLDER_ISSUER_URL) return;
-  throw new PalisadeError(
+  throwIfDeploymentRejected([
     `palisade:access.serviceAccountIssuer: the OIDC issuer has no URL yet, got the placeholder "${NEW_CLOUDFRONT_ISSUER}"; run ${formatCliCommand("bootstrap", environment)} to create its CloudFront distribution, or see ${formatDocsPath("docs/guides/oidc-issuer.md")}`,
-  );
+  ]);
 }

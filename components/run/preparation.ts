@@ -16,13 +16,14 @@ import { describeSampleOverDeployment, isSample } from "../../model/sample-stack
 import { toIssuerSetting } from "../../model/token-issuer";
 import { getLambdaBundlePath } from "../../operations/bundle-file";
 import { isChartIntact } from "../../operations/downloads";
-import { readAcceptedKeys } from "../../operations/state";
+import { describeSkippedChecks, isCheckSkipped, readAcceptedKeys } from "../../operations/skipped-checks";
+import { formatErrorMessage } from "../../operations/step-error";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
 import { reportWarnings } from "../warnings";
 import { listAccidents } from "./accidents";
 import { type CallerCheck, startCallerCheck } from "./caller-check";
-import { ClusterWatch, SKIP_CLUSTER_CHECK_ENV_VAR, throwIfDeploymentRejected } from "./cluster-watch";
+import { ClusterWatch, throwIfDeploymentRejected } from "./cluster-watch";
 import { checkClusterAccess, downloadHelmCharts, getCliEntryPath, waitForKubernetesApi } from "./commands";
 import {
   listEmptyPulumiStateErrors,
@@ -37,7 +38,7 @@ import { rejectOldPulumiCli, rejectOldPulumiSdks } from "./old-pulumi";
 import { rejectPlaceholderIssuer } from "./placeholder-issuer";
 import { listMissingPolicyPackErrors } from "./policy-pack-check";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
-import { SKIP_BACKUP_ENV_VAR, SoleControlPlaneNodeUpdater } from "./single-node";
+import { SoleControlPlaneNodeUpdater } from "./single-node";
 import { warnIfTalosChangesWithoutNewAmis } from "./unchanged-amis";
 import { failIfProcessExitsBeforeDone } from "./unfinished";
 import { checkUnknownInstanceTypes } from "./unknown-instance-types";
@@ -60,6 +61,7 @@ export async function prepareDeployment(
   // The Pulumi engine sets this variable for a program that it runs. Offline previews and tests with mocks have no
   // engine, so they skip the downloads and checks below.
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
+  if (hasEngine) for (const warning of describeSkippedChecks()) await pulumi.log.warn(warning);
   if (hasEngine) throwIfDeploymentRejected(listSettingsFromEsc(pulumiConfigSource()));
   await rejectOldPulumiCli();
   const missingCharts = hasEngine ? listDownloads(plan).filter((chart) => !isChartIntact(chart)) : [];
@@ -94,8 +96,13 @@ export async function prepareDeployment(
     await warnAboutOutages(deployed, plan);
   }
   if (deployed !== undefined) throwIfDeploymentRejected(await listAccidents(plan, deployed, hasEnvironmentStarted));
-  if (hasEngine && !pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment);
+  if (hasEngine && !pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment).catch(rejectDeployment);
   return deployed;
+}
+
+/** Throws the error of a failed check as a reason to reject the run. */
+function rejectDeployment(error: unknown): void {
+  throwIfDeploymentRejected(formatErrorMessage(error).split("\n"));
 }
 
 /** Starts the `ClusterWatch` of this run. Fails if the change can't be deployed to the running cluster. */
@@ -114,9 +121,8 @@ export async function startClusterWatch(
       const ami = await fetchAmiId(plan.controlPlane.image, plan.controlPlane.architecture, opts);
       return listUndeployableChanges(deployed.configuration, plan, hasSecretsBundle, ami);
     },
-    skipCheck: process.env[SKIP_CLUSTER_CHECK_ENV_VAR] === "true",
-    openSingle: (status) =>
-      SoleControlPlaneNodeUpdater.open(plan, status, opts, process.env[SKIP_BACKUP_ENV_VAR] === "true"),
+    skipCheck: isCheckSkipped("cluster"),
+    openSingle: (status) => SoleControlPlaneNodeUpdater.open(plan, status, opts, isCheckSkipped("backup")),
   });
   await checkControlPlaneCanLaunch(plan, watch, opts);
   return watch;

@@ -6,13 +6,14 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
+import { NOTHING_CHANGED_TEXT } from "../../model/change/accidents";
 import { listRejectedChanges } from "../../model/change/compare";
 import {
   buildConfigSnapshotFromPlan,
   type InstanceConfigSnapshot,
   withResolvedControlPlaneAmi,
 } from "../../model/change/config-snapshot";
-import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
+import { formatSkipSetting } from "../../model/change/skippable-checks";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
 import { formatReconcileLambdaFailure } from "../../model/control-plane/rolling-update";
 import {
@@ -26,9 +27,6 @@ import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
 import { computeControlPlaneConfigDigests } from "../nodes/machine-configs";
 import { waitUntilDeployed } from "./deployed-resources";
-
-/** The environment variable that skips the backup, for a change that repairs a node which can't be backed up. */
-export { SKIP_BACKUP_ENV_VAR };
 
 const POLL_INTERVAL_MILLISECONDS = 5_000;
 /**
@@ -102,7 +100,7 @@ export class SoleControlPlaneNodeUpdater {
     // A failed inspection is tolerated here, because the `reconcile` Lambda function of Palisade 0.1.0 (commit 27369fb)
     // rejects the request. The method `change` inspects the node again after the Lambda function has been updated.
     const report = await single.invokeStep("inspect");
-    single.assertChangeIsPossible(typeof report === "string" ? undefined : report, "nothing was changed");
+    single.assertChangeIsPossible(typeof report === "string" ? undefined : report, NOTHING_CHANGED_TEXT);
     // A node in maintenance mode needs no update in place, because it gets the stored configuration from the `rebuild`
     // command.
     return node.state === "waiting" ? undefined : single;
@@ -128,7 +126,7 @@ export class SoleControlPlaneNodeUpdater {
       await pulumi.log.info("backing up etcd before the only control plane node restarts");
       await this.retryStep(
         "backup",
-        `${UNCHANGED_OUTCOME}, because the backup failed (${SKIP_BACKUP_ENV_VAR}=true skips it)`,
+        `${UNCHANGED_OUTCOME}, because the backup failed (${formatSkipSetting("backup")} skips it)`,
         STEP_TIMEOUT_MINUTES,
       );
     }

@@ -20,6 +20,9 @@ export type Accident = (typeof ACCIDENTS)[number];
 /** Follows a resource's label in the error that ends a wait. Pulumi has reported the cause in an error of its own. */
 export const UNDEPLOYED_RESOURCE_TEXT = "was not deployed, so this run can't go on";
 
+/** Begins the error of a check that stops a run before its first change. `up` doesn't report that as a failed run. */
+export const NOTHING_CHANGED_TEXT = "nothing was changed";
+
 export const SECURITY_GROUP_TYPE = "aws:ec2/securityGroup:SecurityGroup";
 const FUNCTION_TYPE = "aws:lambda/function:Function";
 const NAT_GATEWAY_TYPE = "aws:ec2/natGateway:NatGateway";

@@ -8,6 +8,7 @@ import { groupByKey } from "../grouping";
 import type { ConfigComparison } from "./comparison";
 import type { InstanceConfigSnapshot } from "./config-snapshot";
 import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
+import { formatSkipSetting } from "./skippable-checks";
 
 interface InstancePair {
   readonly old: InstanceConfigSnapshot;
@@ -17,8 +18,6 @@ interface InstancePair {
 /** The properties whose change replaces an instance. */
 const REPLACING_PROPERTIES = ["place", "image", "configuration", "userData"] as const;
 const SINGLE_NODE_DOCS = formatDocsPath("docs/guides/upgrades.md#a-single-node");
-/** The name of the environment variable that lets a single control plane node restart without a backup. */
-export const SKIP_BACKUP_ENV_VAR = "PALISADE_SKIP_BACKUP";
 
 /**
  * Returns whether a property of an instance changes. A value that is unknown on either side doesn't count as a change.
@@ -193,6 +192,6 @@ function compareSingleNode(comparison: ConfigComparison, pair: InstancePair): re
   };
   if (comparison.after.settings["backups"] !== null) return [restart];
   const text = "restarts the only control plane node, which needs a backup";
-  const fix = `first add backups, and deploy that, or set ${SKIP_BACKUP_ENV_VAR}=true`;
+  const fix = `first add backups, and deploy that, or set ${formatSkipSetting("backup")}`;
   return [{ kind: "rejected", key: "backups", causes, text, fix }, restart];
 }

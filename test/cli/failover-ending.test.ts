@@ -4,6 +4,7 @@ import { requirePacksToPass } from "../../cli/commands/failover/packs";
 import { runUpCommand } from "../../cli/commands/up/up";
 import { confirmAndRunProcedure } from "../../cli/incident/procedure";
 import { planFailoverCommand } from "../../operations/failover/command";
+import { describeSkippedChecks, isCheckSkipped, readAcceptedKeys } from "../../operations/skipped-checks";
 
 jest.mock("../../cli/lib/environment", () => ({
   loadEnvironment: () => ({
@@ -46,12 +47,20 @@ test("rejects --allow-egress without --rehearse", async () => {
   await expect(runFailoverCommand("standby", { allowEgress: ["shop"] })).rejects.toThrow("add --rehearse");
 });
 
-test("deploys with a warning in place of the stop for pending creations", async () => {
+test.each([
+  [{}, "failover skips the stops for pending-creations, old-pulumi"],
+  [
+    { ignoreUnready: true },
+    "failover skips the check of the caller's permissions, and the stops for pending-creations, old-pulumi",
+  ],
+] as const)("with %j, deploys with a warning in place of some stops", async (options, warning) => {
   jest.mocked(confirmAndRunProcedure).mockResolvedValueOnce(1);
-  await runFailoverCommand("standby", {});
+  await runFailoverCommand("standby", options);
   await jest.mocked(planFailoverCommand).mock.lastCall?.[0].deploy("active");
-  const variables = jest.mocked(runUpCommand).mock.lastCall?.[2].asStep?.variables;
-  expect(variables?.["PALISADE_ACCEPT_CHANGES"]?.split(",")).toContain("pending-creations");
+  jest.replaceProperty(process, "env", { ...jest.mocked(runUpCommand).mock.lastCall?.[2].asStep?.variables });
+  expect(readAcceptedKeys()).toContain("pending-creations");
+  expect(isCheckSkipped("role")).toBe("ignoreUnready" in options);
+  expect(describeSkippedChecks()).toEqual([warning]);
 });
 
 test.each([undefined, true] as const)("skips a missing policy pack only with --end-rehearsal: %s", async (isEnding) => {

@@ -27,6 +27,7 @@ const PULUMI = `#!/bin/sh
 [ "$1" = stack ] && echo '{"deployment":{"resources":['"$RESOURCE"']}}' && exit
 [ "$1" = refresh ] && echo "$*" >"$(dirname "$0")/refreshed" && exit
 [ "$1" = up ] || exit 1
+printf %s "$PALISADE_COMMAND_SKIPS" >"$(dirname "$0")/skips"
 while [ "$1" != --event-log ]; do shift; done
 printf %s "$EVENTS" >"$2"
 exit "$CODE"
@@ -257,9 +258,13 @@ describe("with an empty state, in a region that a service control policy denies"
   });
 
   it("starts Pulumi with --target, or if the check is skipped", async () => {
+    const readSkips = (): object =>
+      Object.fromEntries(new URLSearchParams(readFileSync(join(PROJECT_FOLDER, "skips"), "utf8")));
     expect(await runUpCommand("staging", ["--target=urn"], { yes: true })).toBe(7);
+    expect(readSkips()).toEqual({ account: "up --target", role: "up --target" });
     process.env["PALISADE_SKIP_ACCOUNT_CHECK"] = "true";
     expect(await runUpCommand("staging", [], { yes: true })).toBe(7);
+    expect(readSkips()).toEqual({});
   });
 });
 

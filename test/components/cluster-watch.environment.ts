@@ -7,7 +7,7 @@ import { ACCIDENTS } from "../../model/change/accidents";
 import { readDeployedEnvironment } from "../../model/change/deployed";
 import type { ClusterStatus, ControlPlaneNodeState } from "../../model/control-plane/cluster-target";
 import { buildPlan } from "../../model/plan";
-import { acceptAccidents } from "../../operations/state";
+import { addCommandSkips } from "../../operations/skipped-checks";
 import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../components/run/unfinished", () => ({
@@ -496,7 +496,7 @@ describe.each(["failed", "skipped"])("a resource that is %s", (name) => {
   });
 
   it("ends no wait of destroy, which accepts every accident", async () => {
-    jest.replaceProperty(process, "env", { ...process.env, ...acceptAccidents(...ACCIDENTS) });
+    jest.replaceProperty(process, "env", { ...process.env, ...addCommandSkips("destroy", ACCIDENTS) });
     const [watch, done] = [await begin(), jest.fn()];
     expect(await failure(watch.asPlanned([good()], new TestResource(name)).then(done), 0.2)).toBeUndefined();
     expect(done).toHaveBeenCalled();

@@ -28,5 +28,11 @@ it.each(["staging", "prod"])("stops %s before the program creates a resource", a
 
   // Whoever fills in the placeholders by hand is still stopped by the settings that can't change.
   expect(() => rejectChangedIssuer(resources, plan.machines.cluster.issuer)).toThrow("can't change");
+
+  jest.replaceProperty(process, "env", { ...process.env, PALISADE_ACCEPT_CHANGES: "access.serviceAccountIssuer" });
+  const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+  rejectChangedIssuer(resources, plan.machines.cluster.issuer);
+  expect(write.mock.calls.join()).toContain("PALISADE_ACCEPT_CHANGES is set");
+  jest.restoreAllMocks();
   expect(listUndeployableChanges(deployed.configuration, plan).join("\n")).toMatch(/access\.serviceAccountIssuer/);
 });

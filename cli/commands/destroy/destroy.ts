@@ -14,8 +14,7 @@ import { type ExportedState, getResourceNameFromUrn, type StateResource } from "
 import { hasCloudFrontIssuer } from "../../../model/token-issuer";
 import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
 import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
-import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
-import { acceptAccidents } from "../../../operations/state";
+import { addCommandSkips } from "../../../operations/skipped-checks";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ENVIRONMENT_COMPONENT_TYPE } from "../../../policy/stack/environment";
@@ -123,8 +122,7 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
         // accidents that only matter to an update.
         variables: {
           ...backend.variables,
-          [SKIP_ROLE_CHECK_VARIABLE]: "true",
-          ...acceptAccidents(...ACCIDENTS),
+          ...addCommandSkips("destroy", ["role", ...ACCIDENTS]),
           ...variables,
         },
         ...rest,

@@ -3,18 +3,13 @@
  * AMIs, and the zones of endpoint services.
  */
 import { EC2 } from "@aws-sdk/client-ec2";
+import { formatSkipSetting } from "../../../model/change/skippable-checks";
 import type { Plan } from "../../../model/plan";
 import { AwsError } from "../../../operations/aws-error";
 import { findNewestAmi } from "../../lib/aws/catalog";
 import { createRetryingAwsClient } from "../../lib/aws/client";
 import { listPlannedInstances } from "../../lib/instances";
-import {
-  collectDoctorResults,
-  type DoctorContext,
-  type DoctorResults,
-  SKIP_ACCOUNT_CHECK_VARIABLE,
-  toDoctorResults,
-} from "./result";
+import { collectDoctorResults, type DoctorContext, type DoctorResults, toDoctorResults } from "./result";
 
 /**
  * Checks that the account's EC2 settings allow the plan. A setting that can't be read only causes a warning, because
@@ -65,7 +60,7 @@ async function checkVpcBlockPublicAccess(
   const owner = options?.ManagedBy === "declarative-policy" ? "the organization's" : "the account's";
   return toDoctorResults(
     blocksEgress && isCertain ? "fail" : "warn",
-    `VPC Block Public Access (${mode}) ${isCertain ? "drops" : "may drop"} ${blocked.join(" and ")}; ask ${owner} administrators to set it to ${needsIngress ? "off" : "block-ingress"}, or to give the VPC an exclusion with ${needsIngress ? "allow-bidirectional" : "allow-egress"} once it exists. With ${SKIP_ACCOUNT_CHECK_VARIABLE}=true, up creates the VPC`,
+    `VPC Block Public Access (${mode}) ${isCertain ? "drops" : "may drop"} ${blocked.join(" and ")}; ask ${owner} administrators to set it to ${needsIngress ? "off" : "block-ingress"}, or to give the VPC an exclusion with ${needsIngress ? "allow-bidirectional" : "allow-egress"} once it exists. With ${formatSkipSetting("account")}, up creates the VPC`,
   );
 }
 

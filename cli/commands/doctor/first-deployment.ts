@@ -1,14 +1,16 @@
 /** Runs `doctor`'s checks of the account before an environment's first deployment. */
 
 import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { formatSkipSetting } from "../../../model/change/skippable-checks";
 import { MISSING_STATE_ADVICE } from "../../../model/state";
 import { type TemporaryCredentials, withCredentials } from "../../../operations/aws-client";
+import { isCheckSkipped } from "../../../operations/skipped-checks";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { renderCheckRow } from "../../lib/render/diagnosis";
 import { printNotice, showProgressLine, withProgress } from "../../lib/terminal";
 import { listAccountChecks } from "./account-checks";
-import { collectDoctorResults, type DoctorResults, SKIP_ACCOUNT_CHECK_VARIABLE } from "./result";
+import { collectDoctorResults, type DoctorResults } from "./result";
 
 /**
  * Prints the problems of the account, and throws if one is certain to fail a run with an empty state.
@@ -19,7 +21,7 @@ export async function requireDeployableAccount(
   loaded: LoadedEnvironment,
   role: TemporaryCredentials | undefined,
 ): Promise<void> {
-  if (process.env[SKIP_ACCOUNT_CHECK_VARIABLE] === "true") return;
+  if (isCheckSkipped("account")) return;
   showProgressLine("Checking the account");
   const checks = Object.entries(listAccountChecks(loaded, async () => new Set())).map(async ([check, run]) => {
     // A service control policy can exempt either identity, so only the role's access to a region counts.
@@ -46,7 +48,7 @@ export async function requireDeployableAccount(
   throw new ExpectedError(
     `nothing was created: the deployment would fail in this account (${[...failed].join(", ")})`,
     {
-      next: `fix the rows that say fail, or set ${SKIP_ACCOUNT_CHECK_VARIABLE}=true to deploy anyway`,
+      next: `fix the rows that say fail, or set ${formatSkipSetting("account")} to deploy anyway`,
     },
   );
 }

@@ -8,9 +8,6 @@ import { StateExportError } from "../../../operations/state";
 import { formatErrorMessage } from "../../../operations/step-error";
 import { ExpectedError } from "../../lib/exit";
 
-/** The environment variable that lets the first `up` run without the checks of the account. */
-export const SKIP_ACCOUNT_CHECK_VARIABLE = "PALISADE_SKIP_ACCOUNT_CHECK";
-
 export interface DoctorResult {
   /** The outcome of the check. With "warn", `up` can still succeed. "unknown" means that the check could not run. */
   readonly status: "pass" | "warn" | "fail" | "unknown";

@@ -20,8 +20,7 @@ import {
 } from "../../../operations/failover/command";
 import { type FailoverOperations, PulumiUpFailedError } from "../../../operations/failover/failover";
 import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
-import { SKIP_ROLE_CHECK_VARIABLE } from "../../../operations/role-check";
-import { acceptAccidents } from "../../../operations/state";
+import { addCommandSkips } from "../../../operations/skipped-checks";
 import { createVolumesForPvcs } from "../../../operations/volumes/new-volumes";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { addPulumiLockChecks } from "../../backend/lock";
@@ -132,9 +131,12 @@ export async function runFailoverCommand(environment: string, options: FailoverO
         deployStage(environment, next, {
           ...packOptions,
           variables: {
-            ...acceptAccidents("pending-creations", "old-pulumi"),
+            ...addCommandSkips("failover", [
+              "pending-creations",
+              "old-pulumi",
+              ...(options.ignoreUnready ? (["role"] as const) : []),
+            ]),
             ...(adopts && ADOPTION_VARIABLES),
-            ...(options.ignoreUnready && { [SKIP_ROLE_CHECK_VARIABLE]: "true" }),
           },
         }),
       );

@@ -8,7 +8,7 @@ import {
   warnOfOldFunctionCode,
 } from "../../../model/change/accidents";
 import type { StateResource } from "../../../model/state";
-import { readAcceptedKeys } from "../../../operations/state";
+import { readAcceptedKeys } from "../../../operations/skipped-checks";
 import { ExpectedError } from "../../lib/exit";
 import { printNotice } from "../../lib/terminal";
 import { type DeployRoleProcessOptions, runAsDeployRole } from "../../session/role-process";

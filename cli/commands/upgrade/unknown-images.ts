@@ -1,7 +1,7 @@
 /** Decides whether `upgrade` may write a Talos release whose images Palisade doesn't know. */
 import type { StackConfig } from "../../../config/schema/schema";
 import { COMPARE_IMAGES_ADVICE, describeUnknownImages } from "../../../model/change/unknown-images";
-import { FORCE_ACCEPT_CHANGES_ENV_VAR, readAcceptedKeys } from "../../../operations/state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR, readAcceptedKeys } from "../../../operations/skipped-checks";
 
 /** What keeps an isolated environment from a release. Both lists are empty if Palisade knows its images. */
 export interface UnknownImagesCheck {

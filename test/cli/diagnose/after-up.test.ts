@@ -108,6 +108,38 @@ test.each([
   expect(await end(code, events)).toBe("");
 });
 
+describe("an error of the program", () => {
+  const STACK = "urn:pulumi:dev::shop::pulumi:pulumi:Stack::shop-dev";
+  const REJECTION = "nothing was changed:\n  palisade:network.podCidr: can't change";
+  const fail = (message: string, urn?: string): object => ({ diagnosticEvent: { severity: "error", message, urn } });
+
+  test.each([
+    ["a rejection in the preview", [fail(REJECTION), PREVIEW]],
+    ["a rejection in the update", [fail(REJECTION), UPDATE]],
+    ["a rejection that Pulumi attributes to the stack", [fail(REJECTION, STACK), UPDATE]],
+    ["a rejection that quotes a denial", [fail("nothing was changed: the export got AccessDenied"), PREVIEW]],
+    ["a component's wrong arguments", [fail("PodRole shop: has no statements"), PREVIEW]],
+  ])("is no failed run, and keeps the record of the last one: %s", async (_, events) => {
+    const last = { ended: new Date().toISOString(), errors: [{ message: "earlier" }] };
+    saveFailedRun(environment, last);
+    expect(await end(255, events)).toBe("");
+    expect(loadFailedRun(environment)).toEqual(last);
+  });
+
+  test.each([
+    ["a cluster that doesn't answer", [fail("no node or secret was changed: waited for the cluster's status"), UPDATE]],
+    ["a late stop", [fail("no node or secret was changed:\n  set PALISADE_ACCEPT_CHANGES=old-state."), UPDATE]],
+    ["a rejection beside a failed resource", [fail(REJECTION), ERROR, UPDATE]],
+    ["a crash", [fail("Running program 'index.ts' failed with an unhandled exception:\nTypeError"), PREVIEW]],
+    ["a killed program", [fail("an unhandled error occurred: Program exited with non-zero exit code: -1"), PREVIEW]],
+    ["a denied call", [fail("AccessDenied: not authorized to perform: kms:Decrypt"), PREVIEW]],
+  ])("is diagnosed and recorded: %s", async (_, events) => {
+    saveFailedRun(environment, undefined);
+    expect(await end(255, events)).toContain("First problem: no route");
+    expect(loadFailedRun(environment)).toBeDefined();
+  });
+});
+
 test.each([
   ["fail", "An add-on is not ready: falco"],
   ["pending", "An add-on is not ready: falco"],

@@ -2,7 +2,7 @@
 import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { listPendingOperations } from "../../../cli/commands/recovery/pending";
-import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/skipped-checks";
 import { repairState } from "../../rigs/lifecycle/recovery";
 import { AccidentSite } from "./accident-site";
 import { removeStacks, succeeded } from "./engine-run";

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/skipped-checks";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { engineVariables } from "../../rigs/engine/engine-variables";
 import { netChanges } from "../../rigs/engine/operations";

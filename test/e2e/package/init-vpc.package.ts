@@ -251,7 +251,7 @@ describe("pulumi preview", () => {
     expect(account.listWrites()).toEqual([]);
   });
 
-  it("only warns if the check can't run, or is turned off", async () => {
+  it("only warns if the check can't run, and doesn't stop if it is skipped", async () => {
     const { config, plan } = load("prod");
     const warn = jest.mocked(log.warn);
     account.intercept = (call) => (call.action.endsWith("Vpcs") ? reject(call, "UnauthorizedOperation") : undefined);
@@ -264,7 +264,6 @@ describe("pulumi preview", () => {
     expect(warn.mock.calls.map(([text]) => text)).toEqual([
       expect.stringContaining(`is not compared with ${full.vpcId}: AWS denied ec2:DescribeVpcs`),
       expect.stringContaining(`the AWS credentials are for account ${ID}`),
-      expect.stringContaining("PALISADE_SKIP_VPC_CHECK is set"),
     ]);
   });
 });

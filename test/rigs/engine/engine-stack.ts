@@ -20,7 +20,7 @@ import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
 import type { StackFile } from "../../../config/read/stack-file";
 import { omitUndefined } from "../../../model/optional-properties";
 import type { ExportedState } from "../../../model/state";
-import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/state";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR } from "../../../operations/skipped-checks";
 import { Cloud } from "../mock-cloud/cloud";
 import { FAILED_CALL } from "../mock-cloud/failed-call";
 import { INTERRUPTION, type Interruption } from "../mock-cloud/interruption";
