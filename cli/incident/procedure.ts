@@ -5,7 +5,6 @@
 
 import { randomBytes } from "node:crypto";
 import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
-import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { StackConfig } from "../../config/schema/schema";
 import { getIncidentsBucketName, INCIDENTS_S3_PREFIX } from "../../model/arns";
 import { getErrorName } from "../../operations/aws-call";
@@ -20,7 +19,7 @@ import { loadEnvironmentLeniently } from "../lib/environment";
 import { ExitCode } from "../lib/exit";
 import { type ConfigFileOption, toEnvironmentSelection } from "../lib/options";
 import { confirmByEnvironmentName } from "../lib/prompt";
-import { printNotice, withProgress } from "../lib/terminal";
+import { printClosingLines, printNotice, withProgress } from "../lib/terminal";
 import { withDeployedEnvironment } from "../session/deployed";
 
 export interface IncidentOptions extends ConfigFileOption {
@@ -111,14 +110,6 @@ async function runSteps({ steps, afterwards, notes = [] }: IncidentProcedure, re
     printClosingLines([...notes, ...afterwards]);
   }
   return hasNoFailures ? ExitCode.passed : ExitCode.failed;
-}
-
-/** Prints lines in the form of a procedure's `afterwards`. */
-export function printClosingLines(lines: readonly string[]): void {
-  for (const line of lines) {
-    if (line.startsWith(" ")) process.stderr.write(`${escapeControlCharacters(line)}\n`);
-    else printNotice(line);
-  }
 }
 
 /**

@@ -7,6 +7,7 @@ import { createReadStream, existsSync, mkdirSync, readFileSync, rmSync, writeFil
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { z } from "zod";
+import { DEFERRED_WORKERS_TEXT } from "../../model/change/accidents";
 import { omitUndefined } from "../../model/optional-properties";
 import type { FailedPulumiRun, PulumiRunError } from "../../operations/diagnose/run-errors";
 import { tryOrUndefined } from "../../pki/attempt";
@@ -23,6 +24,8 @@ export interface PulumiRunSummary {
   readonly isCancelled: boolean;
   readonly violatesPolicy: boolean;
   readonly isPreview: boolean;
+  /** Whether the run left the workers as they were, as it does while a control plane node is down. */
+  readonly defersWorkers: boolean;
   /** The names of the Auto Scaling groups that the run created with a minimum size, or whose minimum size it raised. */
   readonly enlargedGroups: readonly string[];
   /** The URNs of the resources that the program has registered. A targeted run reports only some. */
@@ -63,13 +66,14 @@ export async function readPulumiEventLog(file: string): Promise<PulumiRunSummary
   const errors: PulumiRunError[] = [];
   const enlargedGroups: string[] = [];
   const registeredUrns = new Set<string>();
-  const flags = { isCancelled: false, violatesPolicy: false, isPreview: false };
+  const flags = { isCancelled: false, violatesPolicy: false, isPreview: false, defersWorkers: false };
   for await (const line of existsSync(file) ? createInterface({ input: createReadStream(file) }) : []) {
     const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent, resourcePreEvent, resOutputsEvent } =
       parseJson(engineEventSchema, line) ?? {};
     flags.isCancelled ||= stdoutEvent?.message.includes("received; cancelling") === true;
     flags.violatesPolicy ||= policyEvent?.enforcementLevel === "mandatory" && !policyEvent.exceptions?.length;
     flags.isPreview ||= summaryEvent?.isPreview === true;
+    flags.defersWorkers ||= diagnosticEvent?.message.includes(DEFERRED_WORKERS_TEXT) === true;
     // A refresh also has a step for each resource that the program no longer registers.
     if (resourcePreEvent && resourcePreEvent.metadata.op !== "refresh")
       registeredUrns.add(resourcePreEvent.metadata.urn);

@@ -210,6 +210,14 @@ export function printNotice(text: string, lead = ""): void {
   );
 }
 
+/** Prints paragraphs on standard error. A line that begins with a space is a command, and is not wrapped. */
+export function printClosingLines(lines: readonly string[]): void {
+  for (const line of lines) {
+    if (line.startsWith(" ")) process.stderr.write(`${escapeControlCharacters(line)}\n`);
+    else printNotice(line);
+  }
+}
+
 /** Awaits `work`, and shows the elapsed seconds on the terminal meanwhile. */
 export async function withProgress<T>(work: Promise<T>): Promise<T> {
   const start = Date.now();

@@ -17,6 +17,9 @@ export const ACCIDENTS = [
 ] as const;
 export type Accident = (typeof ACCIDENTS)[number];
 
+/** Is part of the warning of a run that defers changes to nodes, as it does while a control plane node is down. */
+export const DEFERRED_WORKERS_TEXT = "the workers' launch templates. Reason:";
+
 /** Follows a resource's label in the error that ends a wait. Pulumi has reported the cause in an error of its own. */
 export const UNDEPLOYED_RESOURCE_TEXT = "was not deployed, so this run can't go on";
 

@@ -40,11 +40,13 @@ export interface DrainTurn {
  *
  * @param queue The waiting workers, in the order in which each zone drains them.
  * @param observedAt When the caller began to list them, in milliseconds since the epoch.
+ * @param freesBudget Whether a dead worker is leaving. The batch may have waited for its pods, so that is progress too.
  */
 export async function takeDrainTurn(
   api: KubernetesApiConnection,
   queue: readonly TerminatingWorker[],
   observedAt: number,
+  freesBudget: boolean,
 ): Promise<DrainTurn> {
   const lease = await readLease(api, LEASE_NAME);
   const { annotations = {} } = lease?.metadata ?? {};
@@ -53,7 +55,7 @@ export async function takeDrainTurn(
   if (Date.parse(acquireTime) > observedAt - MARGIN_MILLISECONDS) return { batch: [] };
   const instances = annotations[INSTANCES_ANNOTATION]?.split(",") ?? [];
   const unfinished = queue.filter(({ worker }) => instances.includes(worker.id));
-  if (unfinished.length > 0 && countPods(unfinished) >= Number(annotations[PODS_ANNOTATION]))
+  if (unfinished.length > 0 && countPods(unfinished) >= Number(annotations[PODS_ANNOTATION]) && !freesBudget)
     return { batch: unfinished, since: Date.parse(renewTime) };
 
   const batch = unfinished.length > 0 ? unfinished : selectNextBatch(queue, holderIdentity);

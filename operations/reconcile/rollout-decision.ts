@@ -2,12 +2,14 @@
  * Tells why workers are NotReady during a rollout: because they are dead, because the new configuration fails, or
  * because the kubelets have lost the control plane. The functions read nothing but the clock.
  */
-import { groupByKey } from "../../model/grouping";
-import { getNodeInternalIp, hasReadyCondition, type KubernetesNode } from "../kubernetes/api";
+import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/cluster-target";
+import { hasLasted } from "../elapsed";
+import { type InstanceRefresh, isRefreshRunning } from "../instance-refreshes";
+import { hasReadyCondition } from "../kubernetes/api";
 import { DEAD_NODE_MINUTES } from "../kubernetes/drain";
-import type { WorkerInstance } from "./cloud";
-import type { InstanceRefresh, WorkerGroup } from "./worker-groups";
+import type { WorkerGroup } from "./worker-groups";
 import { isWideFailure } from "./worker-healing-decision";
+import { isInService, type PairedWorker, readLastTransition, readNotReadySince } from "./worker-nodes";
 
 /** How long a successor must be NotReady to have failed. A kubelet that restarts is back sooner. */
 const FAILED_MINUTES = 1;
@@ -15,6 +17,8 @@ const FAILED_MINUTES = 1;
 const RECOVERY_MINUTES = 2;
 /** A Node that turns Ready later than this after its creation has recovered, instead of started. */
 const STARTUP_MINUTES = 5;
+/** A Node's condition that changed sooner than this after its creation is the one that it was registered with. */
+const REGISTRATION_SECONDS = 30;
 /** How soon after its launch a worker must fail for its own configuration to be the likely cause. */
 const EARLY_FAILURE_HOURS = 6;
 
@@ -24,35 +28,41 @@ export interface RolloutGroup extends WorkerGroup {
 }
 
 /** A worker that has joined the cluster. Its times are in milliseconds since the epoch. */
-export interface RolloutWorker {
-  readonly instance: WorkerInstance;
-  readonly group: RolloutGroup;
-  readonly nodes: readonly KubernetesNode[];
+export interface RolloutWorker extends PairedWorker<RolloutGroup> {
+  readonly joinedAt: number;
+  /** Exactly one of these two is set. */
   readonly notReadySince: number | undefined;
-  readonly recoveredAt: number | undefined;
+  readonly readySince: number | undefined;
 }
 
-/** Pairs the instances that are in service or terminating with their Nodes, and omits those that have none. */
-export function listRolloutWorkers(
-  groups: readonly RolloutGroup[],
-  instances: readonly WorkerInstance[],
-  allNodes: readonly KubernetesNode[],
-): readonly RolloutWorker[] {
-  const byAddress = groupByKey(allNodes, getNodeInternalIp);
-  return instances.flatMap((instance) => {
-    const group = groups.find(({ name }) => name === instance.group);
-    const nodes = byAddress.get(instance.address);
-    if (group === undefined || nodes === undefined || group.arriving.includes(instance.id)) return [];
-    // One Ready Node is enough, because a kubelet can claim the address of another worker.
+/** Returns the workers that are in service or terminating, and have a Node. */
+export function listRolloutWorkers(paired: readonly PairedWorker<RolloutGroup>[]): readonly RolloutWorker[] {
+  return paired.flatMap((worker) => {
+    const { instance, group, nodes } = worker;
+    if (nodes.length === 0 || group.arriving.includes(instance.id)) return [];
     const ready = nodes.find(hasReadyCondition);
-    if (ready === undefined) {
-      const notReadySince = Math.max(instance.launched.getTime(), ...nodes.map(readLastTransition));
-      return { instance, group, nodes, notReadySince, recoveredAt: undefined };
-    }
-    const readyAt = readLastTransition(ready);
-    const hasRecovered = readyAt - Date.parse(ready.metadata.creationTimestamp) > STARTUP_MINUTES * 60_000;
-    return { instance, group, nodes, notReadySince: undefined, recoveredAt: hasRecovered ? readyAt : undefined };
+    const times = { notReadySince: readNotReadySince(worker), readySince: ready && readLastTransition(ready) };
+    return { ...worker, joinedAt: readJoinTime(worker), ...times };
   });
+}
+
+/** A Node can be older than its instance, if an earlier instance had the same address. */
+function readJoinTime({ instance, nodes }: PairedWorker): number {
+  return Math.max(instance.launched.getTime(), ...nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp)));
+}
+
+/** Returns for how long a worker has been in the cluster, or had been when it turned NotReady. */
+export function countServedMinutes({ joinedAt, notReadySince = Date.now() }: RolloutWorker): number {
+  return (notReadySince - joinedAt) / 60_000;
+}
+
+/** Returns whether a worker has never been Ready, and still has the time that the launch lifecycle hook would give it. */
+export function isStarting(worker: PairedWorker): boolean {
+  const notReadySince = readNotReadySince(worker) ?? Infinity;
+  return (
+    notReadySince - readJoinTime(worker) < REGISTRATION_SECONDS * 1000 &&
+    !hasLasted(worker.instance.launched.getTime(), WORKER_READY_TIMEOUT_SECONDS / 60)
+  );
 }
 
 /**
@@ -127,36 +137,52 @@ function isBeingReverted(worker: RolloutWorker, workers: readonly RolloutWorker[
   return (
     isOutdated(worker) &&
     notReadySince - instance.launched.getTime() < EARLY_FAILURE_HOURS * 60 * 60_000 &&
-    workers.some((other) => other.group === group && isSuccessor(other) && other.notReadySince === undefined)
+    hasSteadySuccessor(group, workers)
+  );
+}
+
+/**
+ * Returns the dead workers that a running refresh is to replace first. It might otherwise reach them last, and be
+ * blocked before by a PodDisruptionBudget that misses their pods.
+ */
+export function listDeadOldWorkers(workers: readonly RolloutWorker[], { dead }: Diagnosis): readonly RolloutWorker[] {
+  return workers.filter(
+    (worker) =>
+      dead.has(worker.instance.id) &&
+      worker.instance.isIsolated !== true &&
+      isOutdated(worker) &&
+      isInService(worker) &&
+      isRefreshRunning(worker.group.refresh) &&
+      hasSteadySuccessor(worker.group, workers),
+  );
+}
+
+/** Returns whether a successor has been Ready for so long that the group's other kubelets would have returned too. */
+function hasSteadySuccessor(group: RolloutGroup, workers: readonly RolloutWorker[]): boolean {
+  return workers.some(
+    (other) => other.group === group && isSuccessor(other) && hasLasted(other.readySince, RECOVERY_MINUTES),
   );
 }
 
 /** Returns whether a worker is up to date, in service and running. */
 export function isSuccessor(worker: RolloutWorker): boolean {
-  return !isOutdated(worker) && worker.group.inService.includes(worker.instance.id) && isRunning(worker);
+  return !isOutdated(worker) && isInService(worker) && isRunning(worker);
 }
 
 function isRunning({ instance }: RolloutWorker): boolean {
   return instance.isStopped !== true && instance.isIsolated !== true;
 }
 
-function isOutdated({ instance, group }: RolloutWorker): boolean {
+export function isOutdated({ instance, group }: RolloutWorker): boolean {
   return group.outdated.includes(instance.id);
 }
 
-export function hasLasted(since: number | undefined, minutes: number): boolean {
-  return since !== undefined && Date.now() - since >= minutes * 60_000;
-}
-
-function isInOutage({ notReadySince, recoveredAt = 0 }: RolloutWorker): boolean {
-  return notReadySince !== undefined || !hasLasted(recoveredAt, RECOVERY_MINUTES);
+function isInOutage({ joinedAt, readySince }: RolloutWorker): boolean {
+  if (readySince === undefined) return true;
+  const hasRecovered = readySince - joinedAt > STARTUP_MINUTES * 60_000;
+  return hasRecovered && !hasLasted(readySince, RECOVERY_MINUTES);
 }
 
 function isMost(workers: readonly RolloutWorker[], isCounted: (worker: RolloutWorker) => boolean): boolean {
   return 2 * workers.filter(isCounted).length > workers.length;
-}
-
-function readLastTransition({ metadata, status }: KubernetesNode): number {
-  const ready = status?.conditions?.find(({ type }) => type === "Ready");
-  return Date.parse(ready?.lastTransitionTime ?? metadata.creationTimestamp) || 0;
 }

@@ -2,18 +2,37 @@
  * Stops a rollout whose successors fail, and keeps the old workers that it has already taken out of service.
  *
  * The stop is recorded in a Lease, because its evidence doesn't last: Auto Scaling may replace a failed successor with
- * one that is Ready for a few minutes. It ends for a group when the group gets another launch template version, or
- * starts another instance refresh.
+ * one that is Ready for a few minutes. It ends for a group that starts another instance refresh of the same launch
+ * template version. A group that gets another version is on trial instead: its refresh runs, but it keeps its old
+ * workers until a successor of its pool has outlived those that failed.
  */
 import { z } from "zod";
 import { tryOrUndefined } from "../../pki/attempt";
+import { hasLasted } from "../elapsed";
 import { abbreviateList } from "../health-readings";
+import { isRefreshRunning } from "../instance-refreshes";
 import type { KubernetesApiConnection } from "../kubernetes/api";
 import { type Lease, readLease, writeLease } from "../kubernetes/leases";
-import { isPatchFailing, listFailedSuccessors, type RolloutGroup, type RolloutWorker } from "./rollout-decision";
+import {
+  countServedMinutes,
+  isOutdated,
+  isPatchFailing,
+  isSuccessor,
+  listFailedSuccessors,
+  type RolloutGroup,
+  type RolloutWorker,
+} from "./rollout-decision";
+import { listReplacedWorkers } from "./worker-groups";
+import { isInService } from "./worker-nodes";
 
 const LEASE_NAME = "palisade-rollout";
 const STOP_ANNOTATION = "palisade/stop";
+
+/** How much longer than the failed workers a successor must stay Ready. They don't all fail at the same age. */
+const TRIAL_MARGIN_MINUTES = 2;
+const MAX_TRIAL_MINUTES = 60;
+/** How much longer a trial may take before it becomes a stop. Auto Scaling retries a refresh's launches for as long. */
+const LAUNCH_MINUTES = 60;
 
 const groupRecordSchema = z.object({
   /** The launch template version that the group was being updated to. */
@@ -22,13 +41,22 @@ const groupRecordSchema = z.object({
   departed: z.array(z.string()),
   /** How many successors were launched in advance. Auto Scaling may still terminate as many old workers. */
   surplus: z.number(),
+  /** When the first successor was launched, in milliseconds since the epoch. No later worker is worth holding. */
+  firstLaunchAt: z.number().optional(),
+  /** During a trial, when a successor was first seen in service, in milliseconds since the epoch. */
+  servingSince: z.number().optional(),
 });
 const recordSchema = z.object({
   /** When the rollout was stopped, in milliseconds since the epoch. */
   at: z.number(),
   /** The instance IDs of the successors that have failed. */
   failed: z.array(z.string()),
+  /** The groups that are stopped or on trial. */
   groups: z.record(z.string(), groupRecordSchema),
+  /** The most minutes for which a failed successor had served. */
+  lifetime: z.number().default(0),
+  /** When a group last left `groups`, in milliseconds since the epoch. */
+  releasedAt: z.number().default(0),
 });
 type GroupRecord = z.infer<typeof groupRecordSchema>;
 type StopRecord = z.infer<typeof recordSchema>;
@@ -45,6 +73,10 @@ export interface RolloutStop {
   readonly failed: readonly string[];
   /** The instance IDs of the old workers that keep their pods. */
   readonly held: readonly string[];
+  /** For how many minutes a successor must stay Ready, if a group is on trial. */
+  readonly trialMinutes: number | undefined;
+  /** When workers were last held, in milliseconds since the epoch. A drain can't have been blocked before that. */
+  readonly releasedAt: number;
   /** Writes the record if it has changed. */
   save(): Promise<void>;
 }
@@ -59,8 +91,9 @@ export async function assessRolloutStop(
   const stored = parseRecord(lease);
   const record = updateRecord(stored, allGroups, workers);
   const groups = allGroups.filter((group) => isStopped(group, record));
+  const onTrial = allGroups.filter((group) => hasNextVersion(group, record));
   const pools = [...new Set(groups.map(({ pool }) => pool))];
-  const failed = record?.failed ?? [];
+  const { failed = [], lifetime = 0, releasedAt = 0 } = record ?? {};
   return {
     groups,
     reason:
@@ -69,7 +102,9 @@ export async function assessRolloutStop(
         : `the new workers ${abbreviateList(failed)} were Ready and then failed, which has stopped the rollout of ${pools.join(", ")}`,
     isRecorded: groups.some((group) => isStopped(group, stored)),
     failed,
-    held: groups.flatMap((group) => listHeldWorkers(group, record?.groups[group.name]?.departed ?? [])),
+    held: record === undefined ? [] : [...groups, ...onTrial].flatMap((one) => listHeldWorkers(one, record, workers)),
+    trialMinutes: onTrial.length === 0 ? undefined : computeTrialMinutes(lifetime),
+    releasedAt,
     save: async () => {
       const text = JSON.stringify(record);
       if (text === JSON.stringify(stored)) return;
@@ -91,47 +126,102 @@ function updateRecord(
   groups: readonly RolloutGroup[],
   workers: readonly RolloutWorker[],
 ): StopRecord | undefined {
-  const failed = listFailedSuccessors(workers);
-  const isNew = isPatchFailing(
-    failed.filter(({ group }) => !isStopped(group, stored)),
-    workers,
-  );
+  const failing = listFailedSuccessors(workers);
+  const unready = workers.filter(({ notReadySince }) => notReadySince !== undefined);
+  const earlier = unready.filter(({ instance }) => stored?.failed.includes(instance.id));
+  const known = groups.filter((group) => isStopped(group, stored) || hasNextVersion(group, stored));
+  const knownLifetime = known.length === 0 ? 0 : Math.max(stored?.lifetime ?? 0, ...earlier.map(countServedMinutes));
+  const minutes = computeTrialMinutes(knownLifetime);
+  // A worker may begin to fail only under load, so the time that it has spent in the launch lifecycle hook doesn't count.
+  const hasOutlived = (pool: string): boolean =>
+    workers.filter(isSuccessor).some(({ group, readySince = Infinity }) => {
+      const { servingSince = Infinity } = stored?.groups[group.name] ?? {};
+      return group.pool === pool && hasLasted(Math.max(readySince, servingSince), minutes);
+    });
+  const kept = known.filter((group) => isStopped(group, stored) || !hasOutlived(group.pool));
+  // After a stop, one failure is no longer taken for chance.
+  const hasFailedTrial = (group: RolloutGroup): boolean =>
+    hasNextVersion(group, stored) &&
+    (failing.some((worker) => worker.group === group) ||
+      hasLasted(Math.max(stored?.at ?? 0, group.refresh?.startedAt ?? 0), minutes + LAUNCH_MINUTES));
+  const unexplained = failing.filter(({ group }) => !isStopped(group, stored));
+  const isNew = isPatchFailing(unexplained, workers) || kept.some(hasFailedTrial);
   const at = isNew ? Date.now() : stored?.at;
   if (at === undefined) return undefined;
+
   // A stop applies to all pools, because they share the image and most of the configuration.
-  const entries = groups.flatMap((group) => {
-    const known = isStopped(group, stored) ? stored?.groups[group.name] : undefined;
-    return known === undefined && !isNew ? [] : [[group.name, updateGroupRecord(known, group)] as const];
+  const entries = (isNew ? groups : kept).map((group) => {
+    const earlierEntry = known.includes(group) ? stored?.groups[group.name] : undefined;
+    const entry = updateGroupRecord(isNew && !isStopped(group, stored) ? undefined : earlierEntry, group);
+    const successors = workers.filter((worker) => worker.group === group && !isOutdated(worker));
+    const suspects = [...successors, ...earlier.filter((worker) => worker.group === group)];
+    const firstLaunchAt =
+      earlierEntry?.firstLaunchAt ?? Math.min(at, ...suspects.map(({ instance }) => instance.launched.getTime()));
+    return [group.name, { ...entry, firstLaunchAt }] as const;
   });
-  const unready = workers.filter(({ notReadySince }) => notReadySince !== undefined).map(({ instance }) => instance.id);
-  const current = failed.filter(({ group }) => isNew || isStopped(group, stored)).map(({ instance }) => instance.id);
-  const remaining = [...new Set([...(stored?.failed ?? []).filter((id) => unready.includes(id)), ...current])];
-  // The last names are kept for the message while a group is stopped.
-  const names = remaining.length === 0 && entries.length > 0 ? (stored?.failed ?? []) : remaining;
-  return { at, failed: names, groups: Object.fromEntries(entries) };
+  const current = isNew ? failing : failing.filter(({ group }) => isStopped(group, stored));
+  const failed = [...new Set([...earlier, ...current].map(({ instance }) => instance.id))];
+  const hasReleased = !isNew && entries.length < Object.keys(stored?.groups ?? {}).length;
+  return {
+    at,
+    // The last names are kept for the message while a group is stopped.
+    failed: failed.length === 0 && entries.length > 0 ? (stored?.failed ?? []) : failed,
+    groups: Object.fromEntries(entries),
+    lifetime: Math.max(knownLifetime, ...current.map(countServedMinutes)),
+    releasedAt: hasReleased ? Date.now() : (stored?.releasedAt ?? 0),
+  };
 }
 
 function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup): GroupRecord {
-  const { version, departing, outdated, inService, arriving, desiredCapacity, refresh } = group;
-  const old = departing.filter((id) => outdated.includes(id));
+  const { inService, arriving, desiredCapacity, refresh } = group;
+  const { version } = known ?? group;
+  const old = listReplacedWorkers(group);
   const surplus = Math.max(0, inService.length + arriving.length - desiredCapacity);
-  if (known === undefined || refresh?.isRunning === true) return { version, departed: old, surplus };
+  if (known === undefined) return { version, departed: [...old], surplus };
+  // The workers that are held already stay first.
+  const departed = [...new Set([...known.departed.filter((id) => old.includes(id)), ...old])];
+  if (version !== group.version) {
+    const isServing = inService.some((id) => !group.outdated.includes(id));
+    return { version, departed, surplus, servingSince: isServing ? (known.servingSince ?? Date.now()) : undefined };
+  }
+  if (isRefreshRunning(refresh)) return { version, departed, surplus };
   const late = old.filter((id) => !known.departed.includes(id)).slice(0, known.surplus);
   return { version, departed: [...known.departed, ...late], surplus: Math.min(surplus, known.surplus - late.length) };
 }
 
-function isStopped({ name, version, outdated, isRemoved, refresh }: RolloutGroup, record?: StopRecord): boolean {
-  return (
-    record?.groups[name]?.version === version &&
-    (refresh?.startedAt ?? 0) <= record.at &&
-    outdated.length > 0 &&
-    !isRemoved
-  );
+function computeTrialMinutes(lifetime: number): number {
+  return Math.min(Math.ceil(lifetime) + TRIAL_MARGIN_MINUTES, MAX_TRIAL_MINUTES);
 }
 
-/** A group keeps no more old workers than its desired capacity, so that it can still be scaled in. */
-function listHeldWorkers(group: RolloutGroup, departed: readonly string[]): readonly string[] {
-  const { desiredCapacity, inService, outdated, leaving } = group;
-  const room = desiredCapacity - inService.filter((id) => outdated.includes(id)).length;
-  return departed.filter((id) => leaving.includes(id)).slice(0, Math.max(0, room));
+function isStopped(group: RolloutGroup, record: StopRecord | undefined): boolean {
+  const { name, version, refresh } = group;
+  return record?.groups[name]?.version === version && (refresh?.startedAt ?? 0) <= record.at && hasOldWorkers(group);
+}
+
+function hasNextVersion(group: RolloutGroup, record: StopRecord | undefined): boolean {
+  return (record?.groups[group.name]?.version ?? group.version) !== group.version && hasOldWorkers(group);
+}
+
+function hasOldWorkers({ outdated, isRemoved }: RolloutGroup): boolean {
+  return outdated.length > 0 && !isRemoved;
+}
+
+/**
+ * A group keeps no more Ready workers from before the rollout than its desired capacity, so that it can still be scaled
+ * in. Those that are NotReady come last, because they may only have lost the control plane.
+ */
+function listHeldWorkers(
+  group: RolloutGroup,
+  { groups }: StopRecord,
+  workers: readonly RolloutWorker[],
+): readonly string[] {
+  const { departed = [], firstLaunchAt = Infinity } = groups[group.name] ?? {};
+  const original = workers.filter(
+    (worker) => worker.group === group && isOutdated(worker) && worker.instance.launched.getTime() < firstLaunchAt,
+  );
+  const ready = original.filter(({ notReadySince }) => notReadySince === undefined);
+  const select = (from: readonly RolloutWorker[]): readonly string[] =>
+    departed.filter((id) => group.leaving.includes(id) && from.some(({ instance }) => instance.id === id));
+  const room = group.desiredCapacity - ready.filter(isInService).length;
+  return [...new Set([...select(ready), ...select(original)])].slice(0, Math.max(0, room));
 }

@@ -6,7 +6,6 @@ import {
   AutoScalingClient,
   type AutoScalingGroup,
   CancelInstanceRefreshCommand,
-  DescribeInstanceRefreshesCommand,
   type LaunchTemplateSpecification,
   paginateDescribeAutoScalingGroups,
   RecordLifecycleActionHeartbeatCommand,
@@ -15,12 +14,12 @@ import {
 import { type ClusterTarget, listGatewayTargetGroupNames } from "../../model/control-plane/cluster-target";
 import { callAwsWithErrorContext, getEc2Tag, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
+import { type InstanceRefresh, readInstanceRefresh } from "../instance-refreshes";
 import { AwsTargetGroups } from "./api-targets";
 import type { TargetGroupHealth, TargetGroupsClient } from "./cloud";
 
 /** The Auto Scaling processes that take part in the replacement of an unhealthy instance. */
 const REPLACEMENT_PROCESSES = ["HealthCheck", "Launch", "ReplaceUnhealthy", "Terminate"];
-const FINISHED_REFRESH_STATUSES = ["Cancelled", "Failed", "RollbackFailed", "RollbackSuccessful", "Successful"];
 
 /** An Auto Scaling group of workers, with its instances by their state. */
 export interface WorkerGroup {
@@ -47,13 +46,9 @@ export interface WorkerGroup {
   readonly version: string;
   /** The IDs of the instances that an instance refresh replaces, because of their version or their instance type. */
   readonly outdated: readonly string[];
+  /** The IDs of the instances that an instance refresh skips: those in Standby, or protected from scale-in. */
+  readonly skipped?: readonly string[];
   readonly targetGroupArns: readonly string[];
-}
-
-export interface InstanceRefresh {
-  readonly isRunning: boolean;
-  /** In milliseconds since the epoch. */
-  readonly startedAt: number;
 }
 
 /** The operations on the workers' Auto Scaling groups and on the gateways' target groups. */
@@ -99,15 +94,10 @@ export function createWorkerGroupsClient({ region, environment, clusterName }: C
       const call = client.send(new CancelInstanceRefreshCommand(input));
       return change("CancelInstanceRefresh", "ActiveInstanceRefreshNotFound", call);
     },
-    readRefresh: (AutoScalingGroupName) =>
-      callAwsWithErrorContext("drain", undefined, "autoscaling:DescribeInstanceRefreshes", async () => {
-        const command = new DescribeInstanceRefreshesCommand({ AutoScalingGroupName, MaxRecords: 1 });
-        const { Status, StartTime } = (await client.send(command)).InstanceRefreshes?.[0] ?? {};
-        if (Status === undefined) return undefined;
-        const isRunning = !FINISHED_REFRESH_STATUSES.includes(Status);
-        // A refresh has no start time while it is pending.
-        return { isRunning, startedAt: StartTime?.getTime() ?? (isRunning ? Date.now() : 0) };
-      }),
+    readRefresh: (group) =>
+      callAwsWithErrorContext("drain", undefined, "autoscaling:DescribeInstanceRefreshes", () =>
+        readInstanceRefresh(client, group),
+      ),
     markUnhealthy: (InstanceId) =>
       callAwsWithErrorContext("heal-worker", undefined, "autoscaling:SetInstanceHealth", async () => {
         await client.send(new SetInstanceHealthCommand({ InstanceId, HealthStatus: "Unhealthy" }));
@@ -161,8 +151,17 @@ function toWorkerGroup(group: AutoScalingGroup): WorkerGroup {
     departing,
     version,
     outdated: outdated.map(({ InstanceId = "" }) => InstanceId),
+    skipped: Instances.filter(
+      ({ LifecycleState, ProtectedFromScaleIn }) =>
+        ProtectedFromScaleIn === true || LifecycleState?.endsWith("Standby"),
+    ).map(({ InstanceId = "" }) => InstanceId),
     targetGroupArns: TargetGroupARNs,
   };
+}
+
+/** Returns the IDs of the outdated instances that are terminating. One that is up to date belongs to a scale-in. */
+export function listReplacedWorkers({ departing, outdated }: WorkerGroup): readonly string[] {
+  return departing.filter((id) => outdated.includes(id));
 }
 
 /** Returns the gateway target groups of an Auto Scaling group that have a target other than `instance`. */

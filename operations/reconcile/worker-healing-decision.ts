@@ -9,6 +9,7 @@ import { findHealingObstacle, isEtcdMemberHealthy } from "./healing-decision";
 import type { HealingRecord } from "./healing-record";
 import type { ControlPlaneObservation } from "./observation";
 import type { WorkerGroup } from "./worker-groups";
+import { isInService, type PairedWorker, pairWorkers, readNotReadySince } from "./worker-nodes";
 
 /** How long a worker must be NotReady before it is replaced. EKS' automatic node repair waits as long. */
 export const NOT_READY_MINUTES = 30;
@@ -55,26 +56,19 @@ export interface WorkerHealingSituation extends WorkerObservation {
   readonly history: readonly HealingRecord[];
 }
 
-/** A worker that is in service in its Auto Scaling group. */
-export interface ServingWorker {
-  readonly instance: WorkerInstance;
-  readonly group: WorkerGroup;
-  /** The Nodes that have the instance's address. There can be several, for example after a restore. */
-  readonly nodes: readonly KubernetesNode[];
-}
-
 /** What happens to an unhealthy worker now, and why. */
 export interface WorkerHealingDecision {
   readonly do: "worker-notice" | "worker-replace" | "wait";
-  readonly worker: ServingWorker;
+  readonly worker: PairedWorker;
   readonly reason: string;
 }
 
 /** Returns the workers that are in service but have no Ready Node, those that have been NotReady the longest first. */
-export function listUnhealthyWorkers(observation: WorkerObservation): readonly ServingWorker[] {
+export function listUnhealthyWorkers(observation: WorkerObservation): readonly PairedWorker[] {
+  const readSince = (worker: PairedWorker): number => readNotReadySince(worker) ?? 0;
   return listServingWorkers(observation)
     .filter(isUnhealthy)
-    .toSorted((a, b) => getNotReadySince(a) - getNotReadySince(b) || a.instance.id.localeCompare(b.instance.id));
+    .toSorted((a, b) => readSince(a) - readSince(b) || a.instance.id.localeCompare(b.instance.id));
 }
 
 /** Returns a decision for each unhealthy worker. At most one of them is not "wait". */
@@ -102,37 +96,20 @@ export function listRecentReplacements(history: readonly HealingRecord[], now: D
   });
 }
 
-function listServingWorkers({ groups, instances, nodes }: WorkerObservation): readonly ServingWorker[] {
-  return groups.flatMap((group) =>
-    instances
-      .filter(({ id }) => group.inService.includes(id))
-      .map((instance) => ({ instance, group, nodes: listNodesAt(instance.address, nodes) })),
-  );
+function listServingWorkers({ groups, instances, nodes }: WorkerObservation): readonly PairedWorker[] {
+  return pairWorkers(groups, instances, nodes).filter(isInService);
 }
 
 function listNodesAt(address: string, nodes: readonly KubernetesNode[]): readonly KubernetesNode[] {
   return nodes.filter((node) => getNodeInternalIp(node) === address);
 }
 
-/**
- * Returns whether none of a worker's Nodes is Ready. One Ready Node is enough, because a kubelet can claim the address
- * of another worker, and must not get that worker replaced.
- */
-function isUnhealthy({ nodes }: ServingWorker): boolean {
-  return !nodes.some(hasReadyCondition);
-}
-
-/** Returns when a worker was last Ready, or else when it was launched, in milliseconds since the epoch. */
-function getNotReadySince({ instance, nodes }: ServingWorker): number {
-  const transitions = nodes.map(({ metadata, status }) => {
-    const ready = status?.conditions?.find(({ type }) => type === "Ready");
-    return Date.parse(ready?.lastTransitionTime ?? metadata.creationTimestamp) || 0;
-  });
-  return Math.max(instance.launched.getTime(), ...transitions);
+function isUnhealthy(worker: PairedWorker): boolean {
+  return readNotReadySince(worker) !== undefined;
 }
 
 /** Returns why this worker is left alone whatever the state of the cluster is. */
-function findExemption({ instance, group, nodes }: ServingWorker, pools: readonly string[]): string | undefined {
+function findExemption({ instance, group, nodes }: PairedWorker, pools: readonly string[]): string | undefined {
   if (instance.isIsolated === true) return "it is isolated";
   if (!pools.includes(group.pool)) return `autoHeal is off for the pool ${group.pool}`;
   if (group.isRemoved) return `${group.name} is being emptied`;
@@ -214,8 +191,8 @@ function findReplacementObstacle(situation: WorkerHealingSituation): string | un
  * Describes the failure of many workers in the cluster, or in this worker's zone or pool. They probably share a cause,
  * such as a network partition, that new instances would have too.
  */
-function findWideFailure({ group }: ServingWorker, serving: readonly ServingWorker[]): string | undefined {
-  const scopes: readonly (readonly [name: string, workers: readonly ServingWorker[]])[] = [
+function findWideFailure({ group }: PairedWorker, serving: readonly PairedWorker[]): string | undefined {
+  const scopes: readonly (readonly [name: string, workers: readonly PairedWorker[]])[] = [
     ["the cluster", serving],
     [group.zone, serving.filter((other) => other.group.zone === group.zone)],
     [`the pool ${group.pool}`, serving.filter((other) => other.group.pool === group.pool)],
@@ -233,8 +210,8 @@ export function isWideFailure(unhealthy: number, total: number): boolean {
 }
 
 /** Decides for a worker whose replacement nothing withholds: it gets time to recover, and then a notice. */
-function decideByTime(worker: ServingWorker, history: readonly HealingRecord[], now: Date): WorkerHealingDecision {
-  const since = new Date(getNotReadySince(worker));
+function decideByTime(worker: PairedWorker, history: readonly HealingRecord[], now: Date): WorkerHealingDecision {
+  const since = new Date(readNotReadySince(worker) ?? now);
   const reason = `it has not been Ready since ${since.toISOString()}`;
   if (countMinutes(since, now) < NOT_READY_MINUTES - NOTICE_MINUTES)
     return { do: "wait", worker, reason: `${reason}, and gets ${NOT_READY_MINUTES} minutes to recover` };

@@ -3,6 +3,7 @@
  * then drain it (worker-departure.ts) and admit its successor (worker-arrival.ts).
  */
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { isRefreshRunning } from "../instance-refreshes";
 import { listKubernetesNodes } from "../kubernetes/api";
 import { formatErrorMessage } from "../step-error";
 import { addHealingRecord, type HealingJournal, readHealingJournal } from "./healing-journal";
@@ -99,7 +100,7 @@ async function assessWorkers(
   if (listUnhealthyWorkers(first).length === 0) return { journal, decisions: [] };
   const controlPlane = await observeControlPlaneReadiness(session);
   const refreshing: string[] = [];
-  for (const { name } of first.groups) if ((await client.readRefresh(name))?.isRunning === true) refreshing.push(name);
+  for (const { name } of first.groups) if (isRefreshRunning(await client.readRefresh(name))) refreshing.push(name);
   // The workers are read again, because one may have recovered, or been cordoned or isolated, during the slow calls.
   const decisions = decideWorkerHealing({
     ...(await observeWorkers(session, client)),

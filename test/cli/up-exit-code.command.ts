@@ -55,6 +55,7 @@ beforeAll(async () => {
       const prefix = parameters.get("prefix") ?? "";
       return nest("ListBucketResult", prefix.endsWith("staging.json") ? nest("Contents Key", prefix) : "");
     },
+    lambda: () => ({ departing: 0, unready: [] }),
     "autoscaling:DescribeInstanceRefreshes": () => nest("Response DescribeInstanceRefreshesResult", ""),
     "autoscaling:DescribeAutoScalingGroups": () =>
       nest(

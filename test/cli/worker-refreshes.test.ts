@@ -1,6 +1,6 @@
 /** The AWS SDK against a loopback Auto Scaling and Lambda. test/operations/rollout-stop.environment.ts has whole rollouts. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { waitForWorkerRollout } from "../../cli/commands/up/workers";
+import { type RolloutOptions, waitForWorkerRollout } from "../../cli/commands/up/workers";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { buildPlan } from "../../model/plan";
 import { AwsApi, awsVariables, nest, reject } from "../rigs/aws-api/aws-api";
@@ -12,13 +12,20 @@ const { config, plan } = validateAndPlanEnvironment(readTestStackFile("prod"));
 const [group] = plan.workers;
 /** Of the first group's latest refresh, one for each look. The other groups never had one. */
 let statuses: string[];
-/** The lifecycle state, the launch template version and the type of the first group's only instance. */
-let instance: readonly [string, string, string];
+/** The first group's instances i-0, i-1 and so on: the lifecycle state, the launch template version, and more XML. */
+let instances: (readonly [state: string, version: string, more?: string])[];
 /** The function's answers, one for each look. */
 let reports: object[];
 let keys: string[];
 let printed: string;
 let server: AwsApi;
+
+const CURRENT = ["InService", "2"] as const;
+const OUTDATED = ["InService", "1"] as const;
+const COMMAND = `npx palisade shell prod -- aws autoscaling start-instance-refresh --auto-scaling-group-name ${group?.name} --preferences MinHealthyPercentage=100,`;
+
+const wait = (options: Partial<RolloutOptions> = {}, planned = plan) =>
+  waitForWorkerRollout(planned, undefined, { waits: true, startedAt: new Date(Date.now() + 1000), ...options });
 
 beforeAll(async () => {
   server = await AwsApi.start({
@@ -31,27 +38,39 @@ beforeAll(async () => {
       return nest("Response DescribeInstanceRefreshesResult InstanceRefreshes", members);
     },
     "autoscaling:DescribeAutoScalingGroups": () => {
-      const [state, version, type] = instance;
       const template = (number: string) => nest("LaunchTemplateId", "lt-1") + nest("Version", number);
+      const members = instances.map(([state, version, more = nest("InstanceType", "m7i.large")], index) =>
+        nest(
+          "member",
+          nest("InstanceId", `i-${index}`) +
+            nest("LifecycleState", state) +
+            nest("LaunchTemplate", template(version)) +
+            more,
+        ),
+      );
       const member = [
         nest("AutoScalingGroupName", group?.name ?? ""),
+        nest("Tags member", nest("Key", "palisade:pool") + nest("Value", "general")),
         nest(
           "MixedInstancesPolicy LaunchTemplate",
           nest("LaunchTemplateSpecification", template("2")) + nest("Overrides member InstanceType", "m7i.large"),
         ),
-        nest(
-          "Instances member",
-          nest("LifecycleState", state) + nest("InstanceType", type) + nest("LaunchTemplate", template(version)),
-        ),
+        nest("Instances", members.join("")),
       ];
       return nest("Response DescribeAutoScalingGroupsResult AutoScalingGroups member", member.join(""));
     },
-    lambda: () => ({ departing: 0, unready: [], ...reports.shift() }),
+    lambda: () => {
+      // The last answer is repeated.
+      const report = reports.length > 1 ? reports.shift() : reports[0];
+      return { departing: 0, unready: [], ...report };
+    },
   });
 });
 beforeEach(() => {
-  [keys, printed, instance, reports] = [[], "", ["InService", "2", "m7i.large"], []];
-  jest.mocked(sleep).mockClear();
+  [keys, printed, instances, reports, statuses] = [[], "", [CURRENT], [], []];
+  jest.mocked(sleep).mockReset();
+  const start = Date.now();
+  jest.spyOn(Date, "now").mockImplementation(() => start + 30_000 * jest.mocked(sleep).mock.calls.length);
   const { AWS_PROFILE: _, ...variables } = process.env;
   jest.replaceProperty(process, "env", { ...variables, ...awsVariables(server.url) });
   jest.spyOn(process.stderr, "write").mockImplementation((text) => {
@@ -63,42 +82,112 @@ afterEach(() => jest.restoreAllMocks());
 afterAll(() => server.stop());
 
 test.each([
-  [[], 0, 0],
-  [["Successful"], 0, 0],
-  [["Pending", "InProgress", "InProgress", "Successful"], 0, 3],
-  [["InProgress", "Failed"], 1, 1],
-  // The retry, in which Pulumi has nothing to do.
-  [["Failed"], 1, 0],
-  [["Cancelled"], 1, 0],
-])("after the refresh states %j, up exits with %i", async (states, code, pauses) => {
+  [[], 0],
+  [["Successful"], 0],
+  [["Pending", "InProgress", "InProgress", "Successful"], 3],
+  [["Failed"], 0],
+  [["Cancelled"], 0],
+])("with current workers, up exits with 0 after the refresh states %j", async (states, pauses) => {
   statuses = [...states];
-  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date() })).toBe(code);
+  expect(await wait()).toBe(0);
   expect(sleep).toHaveBeenCalledTimes(pauses);
-  expect(/not fully deployed.*#(.*)/.exec(printed)?.[1]?.trim()).toBe(
-    { Failed: "a-failed-instance-refresh", Cancelled: "a-blocked-drain" }[states.at(-1) ?? ""],
-  );
-  expect(printed.includes(`${group?.key} ${states[0]}`)).toBe(code + pauses > 0);
+  expect(printed.includes(`${group?.key} ${states[0]}`)).toBe(pauses > 0);
 });
 
 test.each([
-  ["InProgress", 0],
-  ["Failed", 1],
-])("with --no-wait and a refresh that is %s, up exits with %i", async (status, code) => {
-  statuses = [status];
-  expect(await waitForWorkerRollout(plan, undefined, { waits: false, startedAt: new Date() })).toBe(code);
-  expect(sleep).not.toHaveBeenCalled();
-  expect(printed).toContain(status);
+  [[], "To replace the outdated workers, run:"],
+  [["Successful"], "To replace the outdated workers, run:"],
+  [["InProgress", "Failed"], "#a-failed-instance-refresh), and then run:"],
+  [["Cancelled"], "#a-blocked-drain), and then run:"],
+])("with an outdated worker, up exits with 1 after the refresh states %j", async (states, cure) => {
+  [statuses, instances] = [[...states], [CURRENT, OUTDATED]];
+  expect(await wait()).toBe(1);
+  expect(printed).toContain(
+    "Failed: Pulumi's changes are deployed, but nothing is replacing the outdated workers i-1.",
+  );
+  expect(printed.replaceAll(/ +/g, " ")).toContain(`${cure} ${COMMAND}`);
 });
 
-test.each<[typeof instance, number]>([
-  [["Terminating", "1", "m7i.large"], 2],
-  [["Terminating:Wait", "1", "m7i.large"], 2],
-  [["Terminating:Wait", "2", "m6i.large"], 2],
+test.each<[string, string, string]>([
+  ["Standby", "1", nest("InstanceType", "m7i.large")],
+  ["InService", "1", nest("InstanceType", "m7i.large") + nest("ProtectedFromScaleIn", "true")],
+])("up names an outdated worker that a refresh has skipped: %s", async (...skipped) => {
+  [statuses, instances] = [["Successful"], [CURRENT, skipped]];
+  expect(await wait()).toBe(1);
+  expect(printed).toContain("An instance refresh skips i-1");
+});
+
+test.each([
+  ["two of three are down", { down: ["i-0", "i-1"] }, 1],
+  ["one of three is down", { down: ["i-0"] }, 0],
+  ["one is down, and the others are starting", { down: ["i-0"], starting: ["i-1", "i-2"] }, 1],
+  ["all are starting", { starting: ["i-0", "i-1", "i-2"] }, 0],
+  ["one is down, and one is isolated", { down: ["i-0"], isolated: ["i-1"] }, 0],
+])("without a rollout, if %s of a pool's workers, up exits accordingly", async (_, report, code) => {
+  [instances, reports] = [[CURRENT, CURRENT, CURRENT], [report]];
+  expect(await wait()).toBe(code);
+  expect(/are deployed, but \d of \d workers of the pool general are not Ready: i-0.*revert/.test(printed)).toBe(
+    code > 0,
+  );
+});
+
+test("kubelets get two minutes to return", async () => {
+  reports = [{ down: ["i-0"] }, { down: ["i-0"] }, {}];
+  expect([await wait(), jest.mocked(sleep).mock.calls.length]).toEqual([0, 2]);
+});
+
+test("an isolated worker may be outdated", async () => {
+  [instances, reports] = [[CURRENT, OUTDATED, ["Terminating:Wait", "1"]], [{ isolated: ["i-1", "i-2"] }]];
+  expect([await wait(), printed]).toEqual([0, ""]);
+});
+
+describe.each([{ waits: false }, { isTargeted: true }, { isStep: true }])("with %j", (options) => {
+  test.each([
+    ["an outdated worker", [OUTDATED], {}],
+    ["a stopped rollout", [["Terminating:Wait", "1"]], { stop: "the new workers have failed" }],
+  ] as const)("up only warns of %s, at once", async (_, given, report) => {
+    [statuses, instances, reports] = [["Cancelled"], [...given], [report]];
+    expect(await wait(options)).toBe(0);
+    expect(sleep).not.toHaveBeenCalled();
+    expect(printed).toMatch(/^Warning: Pulumi's changes are deployed, but .* start-instance-refresh/);
+  });
+});
+
+test.each([
+  [{ waits: false }, true],
+  [{ isTargeted: true }, true],
+  [{ defersWorkers: true }, true],
+  [{ isStep: true }, false],
+])("with %j, an unready pool doesn't fail up", async (options, warns) => {
+  reports = [{ down: ["i-0"] }];
+  expect([await wait(options), /^Warning: .*1 of 1 workers/.test(printed)]).toEqual([0, warns]);
+  expect(sleep).not.toHaveBeenCalled();
+});
+
+test("an outdated worker fails an up that began with a control plane node down", async () => {
+  instances = [OUTDATED];
+  expect(await wait({ defersWorkers: true })).toBe(1);
+});
+
+test("with --no-wait, up names a running refresh", async () => {
+  [statuses, instances] = [["InProgress"], [OUTDATED]];
+  expect(await wait({ waits: false })).toBe(0);
+  expect(sleep).not.toHaveBeenCalled();
+  expect(printed).toMatch(/^Replacing workers: \S+ InProgress/);
+});
+
+test.each<[(typeof instances)[number], number]>([
+  [["Terminating", "1"], 2],
+  [["Terminating:Wait", "1"], 2],
+  [["Terminating:Wait", "2", nest("InstanceType", "m6i.large")], 2],
   // A scale-in.
-  [["Terminating:Wait", "2", "m7i.large"], 0],
+  [["Terminating:Wait", "2"], 0],
 ])("after an earlier refresh, with the instance %j, up waits %i times", async (given, pauses) => {
-  [statuses, instance, reports] = [Array(3).fill("Successful"), given, [{ departing: 24 }, { departing: 1 }]];
-  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date() })).toBe(0);
+  [statuses, instances, reports] = [Array(3).fill("Successful"), [given], [{ departing: 24 }, { departing: 1 }]];
+  jest.mocked(sleep).mockImplementation(async () => {
+    if (jest.mocked(sleep).mock.calls.length === 2) instances = [];
+  });
+  expect(await wait()).toBe(0);
   expect(sleep).toHaveBeenCalledTimes(pauses);
   expect(/24 old workers are leaving.*1 old worker is leaving/.test(printed)).toBe(pauses > 0);
 });
@@ -107,30 +196,28 @@ test.each([
   ["a refresh that makes no progress", {}, 12, /no old worker has left for 6 hours/],
   ["an answer that can't be read", { departing: "?" }, 1, /the workers can't be checked/],
 ])("up gives up on %s", async (_name, report, pauses, text) => {
-  [statuses, reports] = [Array(20).fill("InProgress"), Array(20).fill(report)];
+  [statuses, reports] = [Array(20).fill("InProgress"), [report]];
   const start = Date.now();
   jest.spyOn(Date, "now").mockImplementation(() => start + 30 * 60_000 * jest.mocked(sleep).mock.calls.length);
-  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date(start) })).toBe(1);
+  expect(await wait()).toBe(1);
   expect(sleep).toHaveBeenCalledTimes(pauses);
   expect(printed).toMatch(text);
 });
 
-test.each([
-  ["Cancelled", {}],
-  ["Successful", { stop: "the new workers have failed" }],
-])("a step of failover only warns of a stopped rollout whose refresh is %s", async (status, report) => {
-  [statuses, instance, reports] = [[status], ["Terminating:Wait", "1", "m7i.large"], [report]];
-  expect(await waitForWorkerRollout(plan, undefined, { waits: true, startedAt: new Date(), isStep: true })).toBe(0);
-  expect(sleep).not.toHaveBeenCalled();
-  expect(printed).toMatch(/^Warning: The workers are not all up to date/);
+test("without a rollout, up only warns if the function can't be asked", async () => {
+  [statuses, reports] = [["Successful"], [{ departing: "?" }]];
+  expect([await wait({ startedAt: new Date() }), printed]).toEqual([
+    0,
+    expect.stringMatching(/^Warning: the workers can't be checked/),
+  ]);
 });
 
-test("a group in an unavailable zone is not awaited", async () => {
-  statuses = ["Failed"];
-  const account = { ...config.account, unavailableZone: group?.zone ?? "" };
-  expect(
-    await waitForWorkerRollout(buildPlan({ ...config, account }), undefined, { waits: true, startedAt: new Date() }),
-  ).toBe(0);
+test.each([
+  ["a group in an unavailable zone", { account: { ...config.account, unavailableZone: group?.zone ?? "" } }],
+  ["a replaced primary", { protection: { ...config.protection, replacedBy: "prod2" } }],
+])("%s is left out", async (_, changes) => {
+  [statuses, instances, reports] = [["Failed"], [OUTDATED], [{ down: ["i-0"] }]];
+  expect([await wait({}, buildPlan({ ...config, ...changes })), printed]).toEqual([0, ""]);
 });
 
 test("a refresh that cannot be read is no success", async () => {
@@ -140,6 +227,7 @@ test("a refresh that cannot be read is no success", async () => {
 });
 
 test("the role's session is renewed before it ends", async () => {
+  jest.mocked(Date.now).mockRestore();
   statuses = ["InProgress", "InProgress", "Successful"];
   const issue = (accessKeyId: string, minutes: number) => ({
     ...{ accessKeyId, secretAccessKey: "test", sessionToken: "test" },
@@ -153,5 +241,5 @@ test("the role's session is renewed before it ends", async () => {
       { waits: true, startedAt: new Date() },
     ),
   ).toBe(0);
-  expect([keys, renew.mock.calls.length]).toEqual([["SECOND", "THIRD", "THIRD"], 2]);
+  expect([keys, renew.mock.calls.length]).toEqual([["THIRD", "THIRD", "THIRD"], 2]);
 });

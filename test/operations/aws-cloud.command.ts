@@ -1,4 +1,5 @@
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { isRefreshRunning } from "../../operations/instance-refreshes";
 import { AwsCloudOperations } from "../../operations/reconcile/aws-cloud";
 import { createWorkerGroupsClient } from "../../operations/reconcile/worker-groups";
 import { answerFrom } from "../rigs/aws-api/answers";
@@ -105,7 +106,8 @@ describe("the healing of workers", () => {
     ["InProgress", true],
     ["Cancelling", true],
   ])("takes an instance refresh with the status %s as unfinished: %s", async (status, expected) => {
-    expect((await createWorkerGroupsClient(TARGET as ClusterTarget).readRefresh(status))?.isRunning).toBe(expected);
+    const refresh = await createWorkerGroupsClient(TARGET as ClusterTarget).readRefresh(status);
+    expect(refresh && isRefreshRunning(refresh)).toBe(expected);
   });
 });
 

@@ -2,10 +2,10 @@
 import { MINUTE, sleep } from "./simulated-clock";
 import type { SimulatedFleet } from "./simulated-fleet";
 import { type RolloutOptions, SimulatedRollout } from "./simulated-rollout";
-import { runUp } from "./simulated-up";
+import { runPrintedCommands, runUp, slowDownEvictions } from "./simulated-up";
 
 const FREE = { name: "free", replicas: 48 };
-const PASSED = { code: 0, message: expect.not.stringContaining("Failed") };
+const PASSED = { code: 0, message: expect.not.stringContaining("Failed"), output: expect.any(String) };
 const createPools = (size: number, surge: number | undefined) => [{ name: "general", size, surge }];
 /** With and without `surge`, and whether a refresh waits for the termination hook. */
 const WAYS = [25, undefined].flatMap((surge) => [true, false].map((waits) => [surge, waits] as const));
@@ -22,19 +22,11 @@ async function roll(options: Partial<RolloutOptions>, scenario: (rollout: Simula
   expect([hasEnded, fleet.kubernetes.firstKillAt]).toEqual([true, undefined]);
 }
 
-/** Lets the workers of the first new version die some minutes after they were Ready. */
-function failSuccessors(fleet: SimulatedFleet, minutes = 4): void {
+/** Lets the workers of the new versions up to `lastVersion` die some minutes after they were Ready. */
+function failSuccessors(fleet: SimulatedFleet, minutes = 4, lastVersion = 2): void {
   fleet.onJoin = ({ id, version }) => {
-    if (version === 2) void sleep(minutes * MINUTE).then(() => fleet.kubernetes.setCondition(id, "dead"));
+    if (version <= lastVersion) void sleep(minutes * MINUTE).then(() => fleet.kubernetes.setCondition(id, "dead"));
   };
-}
-
-/** Only to save time: a pass repeats its evictions less often. */
-function slowDownEvictions(): void {
-  const { setTimeout } = globalThis;
-  Object.assign(globalThis, {
-    setTimeout: (wake: () => void, delay: number) => setTimeout(wake, delay === 1000 ? 40_000 : delay),
-  });
 }
 
 async function waitFor(isDone: () => boolean): Promise<void> {
@@ -60,10 +52,10 @@ describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge
       return roll(options, async (rollout) => {
         const { fleet } = rollout;
         failSuccessors(fleet);
-        expect(await runUp(rollout)).toEqual({
+        expect(await runUp(rollout)).toMatchObject({
           code: 1,
           message: expect.stringMatching(
-            /new workers general-.* then failed, .* of general. Revert .*#new-workers-that-fail$/,
+            /are deployed, but the new workers general-.* then failed, .* of general. Revert .*#new-workers-that-fail/,
           ),
         });
         await sleep(3 * MINUTE);
@@ -100,13 +92,11 @@ describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge
     const db = { name: "db", replicas: 24, maxUnavailable: 0, startSeconds: 120 };
     return roll({ pools: createPools(6, surge), applications: [db], waitsForHook }, async (rollout) => {
       const { fleet } = rollout;
-      expect(await runUp(rollout)).toEqual({
-        code: 1,
-        message: expect.stringMatching(/no pod has left the old workers for 30 minutes.*#a-blocked-drain$/),
-      });
+      const { code, message } = await runUp(rollout);
+      expect([code, message]).toEqual([1, expect.stringMatching(/no pod has left .* 30 minutes.*#a-blocked-drain/)]);
       await sleep(10 * MINUTE);
       db.maxUnavailable = 1;
-      fleet.startRefreshes(fleet.groups.filter(({ refresh }) => refresh === "Cancelled"));
+      runPrintedCommands(rollout, message);
       expect(await runUp(rollout)).toEqual(PASSED);
       expect(fleet.instances.filter(({ isOld }) => isOld)).toEqual([]);
     });
@@ -183,11 +173,72 @@ describe("a stopped rollout", () => {
       await sleep(6 * MINUTE);
       const successors = fleet.instances.filter(({ isOld }) => !isOld).map(({ id }) => id);
       for (const id of successors) fleet.kubernetes.setCondition(id, "cut off");
-      expect((await runUp(rollout)).code).toBe(1);
+      const { code, message } = await runUp(rollout);
       for (const id of successors) fleet.kubernetes.setCondition(id, "ready");
       await sleep(10 * MINUTE);
-      fleet.startRefreshes();
+      expect([code, runPrintedCommands(rollout, message)]).toEqual([1, 3]);
       expect(await runUp(rollout)).toEqual(PASSED);
+    }));
+
+  test.each([10, 45, 200])("doesn't cancel a revert that arrives %i ms into a pass", (offset) =>
+    roll({}, async (rollout) => {
+      slowDownEvictions();
+      failSuccessors(rollout.fleet);
+      await runUp(rollout);
+      await sleep(12 * MINUTE - (Date.now() % MINUTE) + offset);
+      rollout.fleet.deploy();
+      expect(await runUp(rollout)).toEqual(PASSED);
+    }),
+  );
+
+  test("is honored and can be reverted if its record has no lifetime, as that of 0.10.0", () =>
+    roll(options, async (rollout) => {
+      const { leases } = rollout.fleet.kubernetes;
+      await stop(rollout);
+      const held = listWaiting(rollout.fleet);
+      const { annotations = {} } = leases.get("palisade-rollout")?.metadata ?? {};
+      const { at, failed, groups } = JSON.parse(annotations["palisade/stop"] ?? "");
+      const text = JSON.stringify({ at, failed, groups }, (key, value) =>
+        key === "firstLaunchAt" ? undefined : value,
+      );
+      const age = () => Object.assign(annotations, { "palisade/stop": text });
+      age();
+      expect([(await runUp(rollout)).code, listWaiting(rollout.fleet)]).toEqual([1, held]);
+      age();
+      rollout.fleet.deploy();
+      expect(await runUp(rollout)).toEqual({ ...PASSED, output: expect.stringMatching(/Ready for (8|9|10) minutes/) });
+    }));
+
+  test("holds no scale-in, dead worker or removed pool while the next version is on trial", () =>
+    roll({ ...options, applications: [{ ...FREE, replicas: 96 }] }, async (rollout) => {
+      const { fleet } = rollout;
+      await stop(rollout);
+      fleet.deploy();
+      const [a, b, c] = fleet.groups;
+      const listHeld = (name = "") => listOriginal(fleet).filter((id) => id.startsWith(name));
+      const [dead = ""] = listWaiting(fleet).filter((id) => listHeld(a?.name).includes(id));
+      if (!a || !b || !c) throw new Error("a zone has no group");
+      const before = listHeld(c.name).length;
+      Object.assign(fleet.kubernetes.nodes.get(dead) ?? {}, {
+        notReadySince: new Date(Date.now() - 5 * MINUTE).toISOString(),
+      });
+      b.isRemoved = true;
+      const removed = listWaiting(fleet).filter((id) => listHeld(b.name).includes(id));
+      fleet.scaleIn(c);
+      await sleep(8 * MINUTE);
+      expect((await rollout.report()).trialMinutes).toBeGreaterThan(7);
+      expect(listWaiting(fleet).filter((id) => [dead, ...removed].includes(id))).toEqual([]);
+      expect(listHeld(c.name)).toHaveLength(before - 1);
+    }));
+
+  test("stops again if the next version gets no worker", () =>
+    roll(options, async (rollout) => {
+      const { fleet } = rollout;
+      await stop(rollout);
+      const kept = listOriginal(fleet);
+      for (const group of fleet.groups) group.version++;
+      await sleep(75 * MINUTE);
+      expect([(await rollout.report()).stop, listOriginal(fleet)]).toEqual([expect.stringContaining("stopped"), kept]);
     }));
 
   test("doesn't cancel a revert that reaches the groups one after the other", () =>
@@ -209,7 +260,7 @@ test.each<[string, (fleet: SimulatedFleet) => readonly { id: string }[]]>([
     const { fleet } = rollout;
     await waitFor(() => listWaiting(fleet).length > 0);
     for (const { id } of select(fleet)) fleet.kubernetes.setCondition(id, "dead");
-    expect(await runUp(rollout)).toEqual({
+    expect(await runUp(rollout)).toMatchObject({
       code: 1,
       message: expect.stringMatching(/these new workers are not Ready: general-/),
     });
@@ -232,6 +283,106 @@ test.each([[["a"]], [["a", "b", "c"]]])(
       },
     ),
 );
+
+describe.each(WAYS)("with surge %s and a refresh that waits (%s)", (surge, waitsForHook) => {
+  test("three further changes during a stop cost no healthy worker, and up shows the revert's wait", () =>
+    roll({ pools: createPools(24, surge), waitsForHook, displacesAfterCancel: true }, async (rollout) => {
+      const { fleet } = rollout;
+      slowDownEvictions();
+      failSuccessors(fleet, 6, 5);
+      await runUp(rollout);
+      await sleep(15 * MINUTE);
+      const kept = listOriginal(fleet);
+      const cordoned = kept.filter((id) => fleet.kubernetes.nodes.get(id)?.isCordoned);
+      for (let change = 0; change < 3; change++) {
+        fleet.deploy();
+        expect((await runUp(rollout)).message).toContain("Revert the change");
+        await sleep(15 * MINUTE);
+        expect(listOriginal(fleet)).toEqual(kept);
+        expect(Object.keys(fleet.listTargetGroups()[0]?.states ?? {})).toEqual(expect.arrayContaining(kept));
+        expect(kept.filter((id) => fleet.kubernetes.nodes.get(id)?.isCordoned)).toEqual(cordoned);
+      }
+      fleet.deploy();
+      const output = expect.stringMatching(/keep their pods until a new one has been Ready for [89] minutes/);
+      const up = runUp(rollout);
+      for (
+        let hasEnded = false;
+        !hasEnded;
+        hasEnded = await Promise.race([up.then(() => true), sleep(5000).then(() => false)])
+      )
+        expect(fleet.instances.filter(({ state, healthyAt }) => state.endsWith("Proceed") && healthyAt)).toEqual([]);
+      expect(await up).toEqual({ ...PASSED, output });
+    }));
+
+  test.each([12, 25])(
+    "a revert passes a budget although workers go on dying %i minutes after their start",
+    (minutes) => {
+      const applications = [FREE, { name: "db", replicas: 12, maxUnavailable: 1 }];
+      return roll({ pools: createPools(24, surge), applications, waitsForHook }, async (rollout) => {
+        slowDownEvictions();
+        failSuccessors(rollout.fleet, minutes);
+        expect((await runUp(rollout)).message).toMatch(/revert/i);
+        await sleep(3 * MINUTE);
+        rollout.fleet.deploy();
+        expect(await runUp(rollout)).toEqual(PASSED);
+      });
+    },
+  );
+});
+
+test("the wait for the next version has a limit, and is not taken for a blocked drain", () => {
+  const applications = [{ name: "db", replicas: 48, maxUnavailable: 1, startSeconds: 240 }];
+  return roll({ pools: createPools(24, undefined), applications }, async (rollout) => {
+    slowDownEvictions();
+    failSuccessors(rollout.fleet, 100);
+    expect((await runUp(rollout)).message).toContain("Revert the change");
+    rollout.fleet.deploy();
+    const { code, output } = await runUp(rollout);
+    expect([code, output]).toEqual([0, expect.stringContaining("Ready for 60 minutes")]);
+    expect(output).not.toMatch(/Warning|no pod has left/);
+  });
+});
+
+test.each([2, 3, 5, 7])("young workers keep their pods if the kubelets return one by one (seed %i)", (seed) => {
+  const applications = [{ name: "db", replicas: 96, maxUnavailable: 1 }];
+  return roll({ seed, applications, ageMinutes: 60 }, async ({ fleet }) => {
+    const { kubernetes } = fleet;
+    slowDownEvictions();
+    await waitFor(() =>
+      [...kubernetes.nodes.values()].some(({ annotations }) => annotations["palisade/draining-since"]),
+    );
+    const names = [...kubernetes.nodes.keys()];
+    for (const name of names) kubernetes.setCondition(name, "cut off");
+    // The last kubelets miss two passes.
+    await sleep(11 * MINUTE - (Date.now() % MINUTE) - 10_000);
+    for (const name of names) void sleep(fleet.random() * 90_000).then(() => kubernetes.setCondition(name, "ready"));
+    await sleep(5 * MINUTE);
+  });
+});
+
+test("a repeated up fails too if a small pool has died after its rollout, and both advise the revert", () =>
+  roll({ pools: createPools(3, undefined), applications: [{ name: "free", replicas: 6 }] }, async (rollout) => {
+    slowDownEvictions();
+    failSuccessors(rollout.fleet, 12);
+    await runUp(rollout);
+    await sleep(20 * MINUTE);
+    for (const _ of ["first", "second"]) {
+      const { code, message } = await runUp(rollout);
+      expect([code, message]).toEqual([1, expect.stringMatching(/are deployed, but .*not Ready: general-.*revert it/)]);
+    }
+    rollout.fleet.deploy();
+    expect(await runUp(rollout)).toEqual(PASSED);
+  }));
+
+test("up fails for a version that no refresh rolls out, and its commands cure that", () =>
+  roll({ pools: createPools(6, 25) }, async (rollout) => {
+    await runUp(rollout);
+    for (const group of rollout.fleet.groups) group.version++;
+    const { code, message } = await runUp(rollout);
+    expect([code, message]).toEqual([1, expect.stringContaining("nothing is replacing the outdated workers general-")]);
+    runPrintedCommands(rollout, message);
+    expect(await runUp(rollout)).toEqual(PASSED);
+  }));
 
 test("a revert goes on if the workers fail only after it has begun", () =>
   roll({ pools: createPools(12, 25) }, async (rollout) => {
@@ -266,7 +417,7 @@ test.each([true, false])(
     };
     const options = { seed: 1, pools: createPools(12, 25), applications, waitsForHook, isDisposable: true };
     const { fleet, alarms, alarmAt = Infinity } = await SimulatedRollout.run({ ...options, meanwhile, minutes: 760 });
-    expect(up).toEqual({ code: 1, message: expect.stringMatching(/has not ended after 6 hours.*#a-blocked-drain$/) });
+    expect(up).toMatchObject({ code: 1, message: expect.stringMatching(/ended after 6 hours.*#a-blocked-drain/) });
     expect([alarms[0], listRefreshes(fleet)]).toEqual([
       expect.stringContaining("has not ended after 6 hours"),
       [waitsForHook ? "Cancelled" : "Successful"],

@@ -134,7 +134,7 @@ export class SimulatedCommands {
       Object.assign(session, { readyKubernetes: async () => ({ nodes: workers.listNodes() }) });
       await healWorkers({ ...session.target, autoHealPools: ["general"] }, session, {
         list: async () => workers.listGroups(),
-        readRefresh: async () => ({ isRunning: workers.isRefreshing, startedAt: 0 }),
+        readRefresh: async () => ({ status: workers.isRefreshing ? "InProgress" : "Successful", startedAt: 0 }),
         markUnhealthy,
       });
     }

@@ -30,6 +30,8 @@ export interface FleetOptions {
   readonly brokenZone?: string;
   readonly zones?: readonly string[];
   readonly isDisposable?: boolean;
+  /** The old workers were launched between this time and twice this time ago. Default: a day. */
+  readonly ageMinutes?: number;
 }
 
 interface Group {
@@ -88,7 +90,7 @@ export class SimulatedFleet {
       for (let count = 0; count < group.size; count++) {
         const instance = this.#addInstance(group, true);
         if (this.#isGateway(group)) instance.healthyAt = 0;
-        this.kubernetes.addNode(instance.id, group.zone);
+        this.kubernetes.addNode(instance.id, group.zone, instance.launched);
       }
     }
     this.kubernetes.deploy(options.applications);
@@ -265,7 +267,9 @@ export class SimulatedFleet {
       get isOld() {
         return this.version !== group.version;
       },
-      launched: new Date(Date.now() - (isOld ? (1 + this.random()) * 24 * 60 * MINUTE : 0)),
+      launched: new Date(
+        Date.now() - (isOld ? (1 + this.random()) * (this.#options.ageMinutes ?? 24 * 60) * MINUTE : 0),
+      ),
       state: isOld ? "InService" : "Pending:Wait",
       hookEndsAt: Date.now() + WORKER_READY_TIMEOUT_SECONDS * 1000,
     };

@@ -58,6 +58,8 @@ export class SimulatedKubernetes {
   readonly leases = new Map<string, Body>();
   /** When a running pod was first terminated with its node, without having been evicted. */
   firstKillAt: number | undefined;
+  /** The nodes to which that has happened. */
+  readonly killedNodes: string[] = [];
   /** The most nodes of one Auto Scaling group, and of the cluster, that were losing their pods at once. */
   readonly mostDraining = { group: 0, cluster: 0 };
   /** The zone of each turn, in order. */
@@ -74,8 +76,8 @@ export class SimulatedKubernetes {
     this.#random = random;
   }
 
-  addNode(name: string, zone: string): void {
-    const created = new Date().toISOString();
+  addNode(name: string, zone: string, joined = new Date()): void {
+    const created = joined.toISOString();
     this.nodes.set(name, { name, zone, created, annotations: {}, pods: new Set(), isCordoned: false });
   }
 
@@ -85,7 +87,10 @@ export class SimulatedKubernetes {
     this.nodes.delete(name);
     if (node.pods.size > 0 && node.isExempt !== true) this.#violations.add(`${name} was terminated with pods`);
     const isAlive = node.notReadySince === undefined || node.isCutOff === true;
-    if (isAlive && [...node.pods].some(({ isEvicted }) => !isEvicted)) this.firstKillAt ??= Date.now();
+    if (isAlive && [...node.pods].some(({ isEvicted }) => !isEvicted)) {
+      this.firstKillAt ??= Date.now();
+      this.killedNodes.push(name);
+    }
     for (const pod of [...node.pods]) this.#replace(pod);
   }
 

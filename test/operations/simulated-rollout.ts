@@ -192,8 +192,8 @@ export class SimulatedRollout {
       cancelRefresh: (group) => call(() => fleet.cancelRefresh(group)),
       readRefresh: (group) =>
         call(() => {
-          const { refresh, refreshedAt = 0 } = fleet.groups.find(({ name }) => name === group) ?? {};
-          return { isRunning: refresh === "InProgress", startedAt: refreshedAt };
+          const { refresh = "Successful", refreshedAt = 0 } = fleet.groups.find(({ name }) => name === group) ?? {};
+          return { status: refresh, startedAt: refreshedAt };
         }),
       markUnhealthy: (id) => call(() => fleet.markUnhealthy(id)),
       gateways: {

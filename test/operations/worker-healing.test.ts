@@ -308,7 +308,7 @@ describe("the scheduled run", () => {
   });
 
   test("waits for an instance refresh, and for Auto Scaling to say whether there is one", async () => {
-    client.readRefresh.mockRejectedValueOnce(new Error("denied")).mockResolvedValue({ isRunning: true });
+    client.readRefresh.mockRejectedValueOnce(new Error("denied")).mockResolvedValue({ status: "InProgress" });
     await heal();
     await heal();
     expect(logged).toEqual(["failed: denied", "waits: an instance refresh of web-a is running"]);

@@ -1,5 +1,6 @@
 /** Declares the arguments, options and help of the `failover` command. */
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { DNS_LABEL_PATTERN } from "../../../config/schema/value-schema";
 import { formatCliCommand } from "../../../policy/spelling";
 import {
   addBackupSelectionOptions,
@@ -21,7 +22,7 @@ function collectSource(value: string, before: ReadonlyMap<string, string> = new 
 }
 
 function collectNamespace(value: string, before: readonly string[] = []): readonly string[] {
-  if (/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(value)) return [...before, value];
+  if (DNS_LABEL_PATTERN.test(value)) return [...before, value];
   throw new InvalidArgumentError("Must be the name of one namespace, such as shop. Repeat the option for several.");
 }
 

@@ -25,18 +25,13 @@ import { createVolumesForPvcs } from "../../../operations/volumes/new-volumes";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { addPulumiLockChecks } from "../../backend/lock";
 import { requirePulumiCli } from "../../backend/pulumi";
-import {
-  confirmAndRunProcedure,
-  createDeduplicatingLog,
-  type IncidentOptions,
-  printClosingLines,
-} from "../../incident/procedure";
+import { confirmAndRunProcedure, createDeduplicatingLog, type IncidentOptions } from "../../incident/procedure";
 import { loadEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { readTextFile } from "../../lib/input-text";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { printNotice, withProgress } from "../../lib/terminal";
+import { printClosingLines, printNotice, withProgress } from "../../lib/terminal";
 import {
   assumeDeployRole,
   createRenewingCredentialProvider,

@@ -2,11 +2,10 @@
 import type { StackConfig } from "../../../config/schema/schema";
 import { identifyCaller } from "../../../operations/aws-identity";
 import { formatCliCommand } from "../../../policy/spelling";
-import { printClosingLines } from "../../incident/procedure";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { confirmByEnvironmentName } from "../../lib/prompt";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { printNotice, withProgress } from "../../lib/terminal";
+import { printClosingLines, printNotice, withProgress } from "../../lib/terminal";
 import { type MfaOptions, startProcessWideMfaSession } from "../../session/role-session";
 import { Primary } from "./primary";
 

@@ -117,7 +117,10 @@ export class CalledFunction {
   }
 
   #aged(instance: InstanceFacts): InstanceFacts {
-    return { ...instance, launched: new Date(instance.launched.getTime() - this.minutesOlder * MINUTE) };
+    // An outdated worker was launched before its successors, whatever the order in the lab was.
+    const isOutdated = this.rollout !== undefined && this.leaving.includes(instance.id);
+    const minutes = this.minutesOlder + (isOutdated ? 24 * 60 : 0);
+    return { ...instance, launched: new Date(instance.launched.getTime() - minutes * MINUTE) };
   }
 }
 

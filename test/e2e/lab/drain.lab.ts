@@ -180,7 +180,7 @@ describe("a batch of two workers, with a budget that allows one disruption acros
     expect(await countRunning("budgeted")).toBe(1);
   });
 
-  test("if two successors fail, the rollout stops, and the old worker keeps its pods until the revert", async () => {
+  test("if two successors fail, the rollout stops, and the old worker keeps its pods also during the next version's trial", async () => {
     const successors = called.leaving.splice(0, Infinity, cluster.lab.nodes["worker-new"]?.instance ?? "");
     called.rollout = { version: 2, successors };
     called.released.length = 0;
@@ -198,6 +198,11 @@ describe("a batch of two workers, with a budget that allows one disruption acros
     expect([await countRunning("free"), called.released]).toEqual([1, []]);
 
     called.rollout = { version: 3, successors: [] };
+    expect(await pass()).toMatchObject({ BlockedDrains: 0, errors: [] });
+    expect([(await readReport()).trialMinutes, await countRunning("free")]).toEqual([expect.any(Number), 1]);
+
+    // Only the record holds the worker. rollout-stop.environment.ts has the end of the trial, which takes too long here.
+    await cluster.kubectl(["delete", "lease", "palisade-rollout", "--namespace=kube-system"]);
     expect(await pass()).toMatchObject({ BlockedDrains: 0, errors: [] });
     expect(await countRunning("free")).toBe(0);
   });

@@ -42,6 +42,7 @@ const ANSWERS = {
     return nest("Response GetCallerIdentityResult", nest("Arn", role) + nest("Account", ACCOUNT));
   },
   s3: () => nest("ListBucketResult Contents Key", ".pulumi/stacks/palisade/dev.json"),
+  lambda: () => ({ departing: 0, unready: [] }),
   "autoscaling:DescribeAutoScalingGroups": () => nest("Response DescribeAutoScalingGroupsResult AutoScalingGroups", ""),
   "autoscaling:DescribeInstanceRefreshes": () => nest("Response DescribeInstanceRefreshesResult InstanceRefreshes", ""),
 };

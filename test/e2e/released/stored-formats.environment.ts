@@ -27,7 +27,7 @@ import { digestClusterId } from "../../../operations/reconcile/cluster-identity"
 import { readHealingJournal } from "../../../operations/reconcile/healing-journal";
 import { parseEtcdMemberGuardRequest, parseReconcileRequest } from "../../../operations/reconcile/request";
 import { rolloutReportSchema } from "../../../operations/reconcile/rollout";
-import type { RolloutGroup } from "../../../operations/reconcile/rollout-decision";
+import type { RolloutGroup, RolloutWorker } from "../../../operations/reconcile/rollout-decision";
 import { assessRolloutStop } from "../../../operations/reconcile/rollout-stop";
 import { EtcdBootstrapRecordStore } from "../../../operations/reconcile/start-records";
 import { parseExportedState } from "../../../operations/state";
@@ -183,6 +183,7 @@ test.each(OLDEST_AND_NEWEST)("an answer of reconcile of %s has the nodes and the
 
 test("the record of a stopped rollout of 3c401613 keeps the group stopped, and holds its departed worker", async () => {
   jest.mocked(readLease).mockResolvedValue(JSON.parse(readStoredText("3c401613/rollout-lease.json")));
+  const stoppedAt = 1_799_424_520_694;
   const group: RolloutGroup = {
     name: "workers-general-a",
     pool: "general",
@@ -199,12 +200,24 @@ test("the record of a stopped rollout of 3c401613 keeps the group stopped, and h
     targetGroupArns: [],
     refresh: undefined,
   };
-  expect(await assessRolloutStop({} as KubernetesApiConnection, [group], [])).toMatchObject({
+  const listWorkers = (current: RolloutGroup) =>
+    [...group.inService, ...group.leaving].map((id): RolloutWorker => {
+      const joinedAt = stoppedAt - (id.startsWith("i-old") ? 60 : 10) * 60_000;
+      const instance = { id, address: id, group: group.name, launched: new Date(joinedAt) };
+      const notReadySince = id.startsWith("i-old") ? undefined : stoppedAt - 60_000;
+      return { instance, group: current, nodes: [], joinedAt, notReadySince, readySince: notReadySince ? undefined : joinedAt };
+    });
+  const assess = (current: RolloutGroup) =>
+    assessRolloutStop({} as KubernetesApiConnection, [current], listWorkers(current));
+  expect(await assess(group)).toMatchObject({
     groups: [group],
     isRecorded: true,
     failed: ["i-new1", "i-new2"],
     held: ["i-old1"],
   });
+  const refresh = { status: "InProgress", startedAt: Date.now() };
+  const reverted = { ...group, version: "lt-1:3", outdated: [...group.outdated, "i-new1", "i-new2"], refresh };
+  expect(await assess(reverted)).toMatchObject({ groups: [], trialMinutes: 11, held: ["i-old1"] });
 });
 
 test("an answer of reconcile of 3c401613 about a rollout has the stop and the workers", () => {

@@ -56,6 +56,8 @@ export class ClusterModel implements FunctionRunner {
   run(variables: Readonly<Record<string, string>>, payload: string): string {
     const target = JSON.parse(variables["PALISADE_CLUSTER"] ?? "") as ClusterTarget;
     const { request, step } = JSON.parse(payload) as { readonly request: string; readonly step?: string };
+    // The mock groups launch no worker.
+    if (request === "rollout") return JSON.stringify({ departing: 0, unready: [] });
     const instances = this.instances();
     const unreadable = this.isDenied() ? "AWS denied secretsmanager:GetSecretValue" : this.findMissingSecret(target);
     if (unreadable !== undefined) {

@@ -1,0 +1,148 @@
+/** Judges one look at the workers: whether they are being replaced, what is wrong with them, and what cures that. */
+import { groupByKey } from "../../../model/grouping";
+import {
+  BLOCKED_DRAIN_RUNBOOK,
+  FAILED_WORKERS_RUNBOOK,
+  INSTANCE_REFRESH_RUNBOOK,
+  OVERDUE_DRAIN_HOURS,
+} from "../../../model/monitoring/health";
+import { getRefreshWarmupSeconds, type WorkerGroupPlan } from "../../../model/nodes";
+import { hasLasted } from "../../../operations/elapsed";
+import { abbreviateList } from "../../../operations/health-readings";
+import { hasRefreshStopped, isRefreshRunning } from "../../../operations/instance-refreshes";
+import type { RolloutReport } from "../../../operations/reconcile/rollout";
+import type { RolloutGroup } from "../../../operations/reconcile/rollout-decision";
+import { listReplacedWorkers } from "../../../operations/reconcile/worker-groups";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+
+const UNHEALTHY_WORKERS_PAGE = formatDocsPath("docs/guides/monitoring.md#unhealthy-workers");
+/** How long a problem of a rollout may last that can end by itself, or whose cause the user has just removed. */
+const PATIENCE_MINUTES = 15;
+/** How long a pool may be NotReady. Kubelets need a moment to return after the control plane has restarted. */
+const RECONNECTION_MINUTES = 2;
+
+export interface PlannedGroup extends RolloutGroup {
+  readonly plan: Pick<WorkerGroupPlan, "key" | "surge">;
+}
+
+export interface WorkersLook {
+  readonly environment: string;
+  /** The groups that may have workers. */
+  readonly groups: readonly PlannedGroup[];
+  /** Is empty, except for `error`, if the `reconcile` Lambda function can't be asked. */
+  readonly report: RolloutReport & { readonly error?: string };
+  /** When the deployment began, in milliseconds since the epoch. */
+  readonly startedAt: number;
+  /** The names of the groups that have had a rollout during this command. */
+  readonly rolledGroups: ReadonlySet<string>;
+}
+
+export interface WorkerProblem {
+  /** What is wrong, and the cure. */
+  readonly text: string;
+  /** The commands to which the text leads. */
+  readonly commands?: readonly string[];
+  /** For how long the problem may last before it fails the command. */
+  readonly minutes: number;
+}
+
+/** Returns whether a group's workers are being replaced. A refresh can succeed before its workers have been drained. */
+export function isRolling(group: RolloutGroup, isolated: readonly string[]): boolean {
+  return isRefreshRunning(group.refresh) || listReplacedWorkers(group).some((id) => !isolated.includes(id));
+}
+
+/** Describes a rollout that is under way, or returns undefined. */
+export function describeProgress({ groups, report }: WorkersLook): string | undefined {
+  const { departing, trialMinutes, isolated } = report;
+  if (!groups.some((group) => isRolling(group, isolated))) return undefined;
+  if (trialMinutes !== undefined)
+    return `the last new workers failed, so the old ones keep their pods until a new one has been Ready for ${trialMinutes} minutes`;
+  const running = groups.filter(({ refresh }) => isRefreshRunning(refresh));
+  if (running.length > 0) return abbreviateList(running.map(({ plan, refresh }) => `${plan.key} ${refresh?.status}`));
+  return `${departing} old ${departing === 1 ? "worker is" : "workers are"} leaving`;
+}
+
+/** Finds what keeps a rollout from ending with current workers, or what one has left behind. */
+export function findRolloutProblem(look: WorkersLook): WorkerProblem | undefined {
+  const { environment, groups, report, startedAt, rolledGroups } = look;
+  const { stop, error, waitingSince = Infinity, isolated, down } = report;
+  const listStranded = ({ outdated, departing, refresh }: RolloutGroup): readonly string[] =>
+    isRefreshRunning(refresh) ? [] : outdated.filter((id) => !departing.includes(id) && !isolated.includes(id));
+  const idle = groups.filter((group) => listStranded(group).length > 0);
+  if (stop !== undefined) {
+    // Only a new refresh ends the stop of a group, even if all its old workers are already terminating.
+    const stopped = groups.filter(({ outdated }) => outdated.length > 0);
+    return {
+      text: `${stop}. Revert the change, and run up again (${FAILED_WORKERS_RUNBOOK}). If the change is not the cause, repair or terminate those workers, and continue the rollout:`,
+      commands: stopped.map((group) => formatRefreshCommand(environment, group)),
+      minutes: 0,
+    };
+  }
+  // A repeated command gets its own time, like a refresh that was started again.
+  const isOverdue = hasLasted(Math.max(waitingSince, startedAt), OVERDUE_DRAIN_HOURS * 60);
+  const blockage =
+    report.blockage ?? (isOverdue ? `a drain has not ended after ${OVERDUE_DRAIN_HOURS} hours` : undefined);
+  // Dead workers can block a drain, because their pods use up a PodDisruptionBudget.
+  const unready = down.length === 0 ? "" : ` These workers are not Ready: ${abbreviateList(down)}. ${UNREADY_CURE}`;
+  if (idle.length > 0) {
+    const stranded = idle.flatMap(listStranded);
+    return {
+      text: `nothing is replacing the outdated workers ${abbreviateList(stranded)}.${unready} ${describeObstacle(idle, stranded, blockage)}`,
+      commands: idle.map((group) => formatRefreshCommand(environment, group)),
+      minutes: 0,
+    };
+  }
+  if (rolledGroups.size === 0) return undefined;
+  if (error !== undefined) return { text: error, minutes: PATIENCE_MINUTES };
+  if (groups.some((group) => isRolling(group, isolated))) {
+    if (blockage === undefined) return undefined;
+    return { text: `${blockage}.${unready} See ${BLOCKED_DRAIN_RUNBOOK}`, minutes: PATIENCE_MINUTES };
+  }
+  const failed = report.unready.filter(({ group }) => rolledGroups.has(group)).map(({ id }) => id);
+  if (failed.length === 0) return undefined;
+  const text = `these new workers are not Ready: ${abbreviateList(failed)}. ${UNREADY_CURE} See ${UNHEALTHY_WORKERS_PAGE}`;
+  return { text, minutes: PATIENCE_MINUTES };
+}
+
+const UNREADY_CURE =
+  "If the last change of the workers is the cause, revert it, and run up again. Otherwise, repair or terminate them.";
+
+/** Says why no refresh is running, and what to do before the next one. */
+function describeObstacle(
+  idle: readonly PlannedGroup[],
+  stranded: readonly string[],
+  blockage: string | undefined,
+): string {
+  const skipped = idle.flatMap((group) => group.skipped ?? []).filter((id) => stranded.includes(id));
+  if (skipped.length > 0)
+    return `An instance refresh skips ${abbreviateList(skipped)}, because of scale-in protection or the state Standby. End that, and then run:`;
+  const stopped = idle.flatMap(({ plan, refresh }) => (refresh && hasRefreshStopped(refresh) ? { plan, refresh } : []));
+  if (stopped.length === 0) return "To replace the outdated workers, run:";
+  // It is the `reconcile` Lambda function that cancels a refresh, and it would cancel the next one for the same cause.
+  const isCancelled = stopped.some(({ refresh }) => refresh.status === "Cancelled");
+  const statuses = abbreviateList(stopped.map(({ plan, refresh }) => `${plan.key} ${refresh.status}`));
+  return `An instance refresh has stopped (${statuses})${blockage === undefined ? "" : `, and ${blockage}`}. Remove the cause (${isCancelled ? BLOCKED_DRAIN_RUNBOOK : INSTANCE_REFRESH_RUNBOOK}), and then run:`;
+}
+
+/** Finds the pools of which most workers are not Ready. Isolated workers, and those that are starting, don't count. */
+export function findUnreadyPools({ groups, report }: WorkersLook): WorkerProblem | undefined {
+  const { down, starting, isolated } = report;
+  const descriptions = [...groupByKey(groups, ({ pool }) => pool)].flatMap(([pool, members]) => {
+    const all = members
+      .flatMap(({ inService }) => inService)
+      .filter((id) => !starting.includes(id) && !isolated.includes(id));
+    const unready = all.filter((id) => down.includes(id));
+    if (2 * unready.length <= all.length) return [];
+    return `${unready.length} of ${all.length} workers of the pool ${pool} are not Ready: ${abbreviateList(unready)}`;
+  });
+  if (descriptions.length === 0) return undefined;
+  const text = `${descriptions.join("; ")}. ${UNREADY_CURE} See ${UNHEALTHY_WORKERS_PAGE}`;
+  return { text, minutes: RECONNECTION_MINUTES };
+}
+
+/** Formats the command that starts the same refresh as Pulumi does (components/nodes/workers.ts). */
+function formatRefreshCommand(environment: string, { name, plan: { surge } }: PlannedGroup): string {
+  const pace = `MaxHealthyPercentage=${100 + (surge ?? 0)},InstanceWarmup=${getRefreshWarmupSeconds(surge)}`;
+  const start = `aws autoscaling start-instance-refresh --auto-scaling-group-name ${name}`;
+  return `  ${formatCliCommand("shell", environment)} -- ${start} --preferences MinHealthyPercentage=100,${pace},SkipMatching=true`;
+}
