@@ -23,6 +23,7 @@ import {
   type BaselineResourceComparison,
   type GateReportResourceData,
   listChangedInputs,
+  listGuardChanges,
   predictReplacement,
 } from "./replacements";
 import {
@@ -197,9 +198,12 @@ function hasHiddenEdit(urn: string, ...sides: readonly GateReportResourceData[])
     const stores = Object.entries(objects).filter(([key, { lifecycle }]) =>
       resourceMayHoldData(toObjectUrn(urn, key), lifecycle),
     );
-    return JSON.stringify(stores.map(([key, { lifecycle }]) => [key, lifecycle.guards]));
+    return new Map(stores.map(([key, { lifecycle }]) => [key, lifecycle.guards]));
   });
-  return one !== undefined && other !== undefined && one !== other;
+  if (one === undefined || other === undefined) return false;
+  const differs = ([key, guards]: readonly [string, InputValuesByPath | undefined]): boolean =>
+    !other.has(key) || listGuardChanges(sides, guards, other.get(key)).some(({ before, after }) => before !== after);
+  return one.size !== other.size || [...one].some(differs);
 }
 
 /** Returns the URN under which an object of the chart `urn` is compared. `key` is its key in the chart's entry. */

@@ -6,10 +6,11 @@ import { CONFIG_NAMESPACE } from "../../config/read/check";
 import { buildConfigSnapshot } from "../../model/change/config-snapshot";
 import { omitUndefined } from "../../model/optional-properties";
 import { getResourceNameFromUrn } from "../../model/state";
+import { readSettingsForPolicies } from "../../policy/stack/environment";
 import { buildStackView } from "../../policy/stack/existing-vpc";
 import { isFromStackFile } from "../../policy/stack/origin";
 import type { ResourceView } from "../../policy/stack/stack";
-import type { PulumiStateForPolicies } from "../evaluate/evaluator";
+import { getStackViewForPolicies, type PulumiStateForPolicies } from "../evaluate/evaluator";
 import { listReachableFlows } from "../evaluate/flows";
 import { toStackResourceViews } from "../evaluate/state-view";
 import { estimateMonthlyCost, type PricedResource } from "../lib/cost/cost";
@@ -49,6 +50,7 @@ export function collectResourceDataForBaselineDiff(
     ),
     charts: collectChartDigests(inClear ?? state),
     owners: collectObjectOwners(inClear ?? state),
+    disabledProtections: readSettingsForPolicies(getStackViewForPolicies(state)).disabledProtections ?? [],
     release: readPalisadeVersion(),
     monthlyCost: Math.round(estimateMonthlyCost(resources as readonly PricedResource[], region).monthly),
     nodeCosts: priceNodes(resources as readonly PricedResource[], region),

@@ -119,5 +119,6 @@ function describeHiddenShrinking({ before, now }: BaselineResourceComparison, ur
     return [];
   const fix = adviseOnImmutableFields(urn, [], true);
   const key = getResourceNameFromUrn(urn);
-  return [{ urn, kind: "rejected", key, causes: [], inputs: [PVC_SIZE], text: "storage can only grow", fix }];
+  const text = "storage can only grow";
+  return [{ urn, kind: "rejected", key, causes: [], inputs: [PVC_SIZE], text, fix, isShrinking: true }];
 }

@@ -8,7 +8,7 @@ import type { SettingChange } from "../../config/schema/change-conditions";
 import { SECRET_CONFIG_KEY_DECLARATIONS, SECRET_CONFIG_KEYS } from "../../config/schema/schema";
 import { compareConfigurations } from "../../model/change/compare";
 import type { ConfigSnapshot } from "../../model/change/config-snapshot";
-import { type ChangeEffect, joinWithAnd, type ResourceAction } from "../../model/change/effect";
+import { type ChangeEffect, type ChangeRisk, joinWithAnd, type ResourceAction } from "../../model/change/effect";
 import { rejectKeptImages } from "../../model/change/kept-images";
 import { rejectUnknownImages } from "../../model/change/unknown-images";
 import { omitUndefined } from "../../model/optional-properties";
@@ -39,6 +39,7 @@ import {
 } from "./replacements";
 import { hasResourceOptionPrefix, listKeysWithDifferentValues } from "./resource-changes";
 import { type ChangeEffectOnResource, findChangeEffectsOnResources } from "./resource-effects";
+import { addRisks, connectsExistingEnds } from "./risks";
 import { addRouteNotes, findGatewayNameChanges } from "./route-clients";
 import { findUpFailureEffects, type ReportedUpFailures } from "./up-failures";
 
@@ -46,6 +47,8 @@ import { findUpFailureEffects, type ReportedUpFailures } from "./up-failures";
 export interface ChangeImpact {
   /** The effects of changed stack file keys and of changed resources. An effect on a resource has a `urn`. */
   readonly effects: readonly (ChangeEffect | ChangeEffectOnResource)[];
+  /** The risks of all effects, and of the opened network flows. */
+  readonly risks: readonly ChangeRisk[];
   /**
    * The effects that were found by comparing resources. Unlike `effects`, this list also has the effects on Palisade's
    * own resources that a changed stack file key already explains.
@@ -166,7 +169,7 @@ export function assessChangeImpact(
     .flatMap(omitDefaultQuota)
     .map((effect) => ({ ...addRouteNotes(comparison, effect), text: effect.text + mockCaveat }));
   const kinds = new Set(keyEffects?.map(({ kind }) => kind));
-  const effects = [
+  const effects = addRisks(comparison, [
     ...renamed,
     ...compareEncryption(now, before),
     ...rejectIneffectiveChanges(now.configuration, before.configuration),
@@ -186,7 +189,9 @@ export function assessChangeImpact(
     ),
     ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
     ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodeChanges(comparison, keyEffects ?? [])),
-  ];
+  ]);
+  const opened = changes.flows && findNewlyOpenedFlows(changes.flows.added, before.flows ?? []);
+  const flowRisks = connectsExistingEnds(opened ?? [], before.flows ?? []) ? (["widens-access"] as const) : [];
   const reasons = effects.flatMap((effect) =>
     effect.kind === "rejected" ? [{ effect, reason: findAcceptanceReason(now, before, effect.key ?? "") }] : [],
   );
@@ -219,6 +224,7 @@ export function assessChangeImpact(
   const unpricedItems = listDistortingItems(now, before);
   return {
     effects,
+    risks: [...new Set([...effects.flatMap(({ risks = [] }) => risks), ...flowRisks])],
     resourceEffects,
     irreversible: reasons.length > 0 || effects.length === 0 ? [] : findRevertRejections(now, before, changes),
     unknown,
@@ -231,7 +237,7 @@ export function assessChangeImpact(
     rejected: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [effect] : [])),
     accepted: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [] : [{ effect, reason }])),
     isComplete: unlistedCrds.length === 0 && neededParts.every((part) => Object.keys(part ?? {}).length > 0),
-    ...omitUndefined({ opened: changes.flows && findNewlyOpenedFlows(changes.flows.added, before.flows ?? []) }),
+    ...omitUndefined({ opened }),
     gatewaysWithSamePorts: changed.filter((urn) => {
       const [old, current] = [before, now].map(({ lifecycles }) => lifecycles?.[urn]?.nested?.[GATEWAY_PORTS_KEY]);
       return old !== undefined && old === current;

@@ -23,6 +23,7 @@ import {
   isStatelessType,
   ROLLING_WORKLOAD_TYPES,
 } from "./resource-types";
+import { readStoreSettings } from "./store-settings";
 import { listSafeValues, redactInputs } from "./values";
 
 export const resourceDataForChangeImpactSchema = z.object({
@@ -35,6 +36,8 @@ export const resourceDataForChangeImpactSchema = z.object({
   immutable: z.record(z.string(), z.string()).optional(),
   /** The inputs as `redactInputs` returns them. */
   fields: z.record(z.string(), z.custom<SettingValue>()).optional(),
+  /** The inputs that `readStoreSettings` shows in more detail than `fields`. */
+  settings: z.record(z.string(), z.custom<SettingValue>()).optional(),
   /** The input values that are safe to show, by path. */
   guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
   /** The access that the resource grants, one line for each grant, as `listGrants` returns it. */
@@ -187,6 +190,7 @@ export function collectResourceDataForChangeImpact(
             : digestEachInput(Object.fromEntries(paths.map((path) => [path, getAtDottedPath(inputs, path) ?? null]))),
         immutable: isTeamResource ? digestImmutableFields(type, inputs) : undefined,
         fields,
+        settings: isTeamResource ? readStoreSettings(type, inputs, fields) : undefined,
         guards: Object.keys(guards).length === 0 ? undefined : guards,
         grants: listGrants(resource, (isTeamResource && fields) || {}, account),
         pods: digestAddOnPods(resource),

@@ -14,7 +14,13 @@ import { describeCountedFields, formatTruncatedList, type MarkupEscaper } from "
 import { splitExternalAddressesFromFlowText } from "./flow-text";
 import { DELETED_NOTE, type EnvironmentOutcome, MISSING_BASE_NOTES } from "./outcome";
 import type { GateReport, ReportedFinding } from "./report";
-import { describeFindings, listNewFindings, type SummarySection, summarizeGateReport } from "./summary";
+import {
+  describeCountedSuppressions,
+  describeFindings,
+  listNewFindings,
+  type SummarySection,
+  summarizeGateReport,
+} from "./summary";
 
 /**
  * The maximum number of lines that a section has in the visible part of the pull request comment. Further lines go into
@@ -167,6 +173,7 @@ function listDetails(report: GateReport, difference: BaselineDifference): readon
   const { known, fixed, resources, flows, machines, warnings } = difference;
   return [
     { title: "Further fields", lines: describeCountedFields(difference.impact.effects, MARKDOWN_FORMATTER) },
+    { title: "Newly suppressed findings", lines: describeCountedSuppressions(difference, MARKDOWN_FORMATTER) },
     { title: "Known findings", lines: describeFindings(known, MARKDOWN_FORMATTER) },
     { title: "Known warnings", lines: report.warnings.filter((warning) => !warnings.includes(warning)).map(text) },
     { title: "Fixed", lines: fixed.map(({ policy, urn }) => `${code(policy)} ${code(getResourceNameFromUrn(urn))}`) },

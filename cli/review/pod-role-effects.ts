@@ -34,11 +34,16 @@ export function findPodRoleEffects({
     const fix = `first deploy with retainServiceAccount: true (${guide})`;
     return [{ urn, kind: "rejected", key: getResourceNameFromUrn(urn), text, fix, causes: [], inputs: [] }];
   });
+  const newAccounts = resources.added
+    .filter((urn) => urn.includes(":ServiceAccount::"))
+    .map((urn) => now.lifecycles?.[urn]?.guards?.["metadata.name"]);
   const notices = resources.added
     .filter((urn) => urn.includes(SETTINGS) && !(toAccountUrn(urn) in now.resources))
     .map((urn): ChangeEffectOnResource => {
       const fix = "restart those that already run, with kubectl rollout restart";
-      return { urn, kind: "access", text: "gives its IAM role only to new pods", fix, causes: [], inputs: [] };
+      const text = "gives its IAM role only to new pods";
+      const isNew = newAccounts.some((account) => urn.endsWith(`-aws-role-${account}`));
+      return { urn, kind: "access", text, fix, causes: [], inputs: [], ...(isNew && { isRoutine: true }) };
     });
   return [...deletions, ...notices];
 }

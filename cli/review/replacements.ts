@@ -25,6 +25,7 @@ import { findInputsThatForceReplacement, isInChart } from "./resource-types";
 import { doesInputChangeForceReplacement, listEffectsOfInputChange } from "./value-changes";
 import {
   HIDDEN_VALUE_PLACEHOLDER,
+  type InputValuesByPath,
   isInputPathAtOrBelow,
   isRedacted,
   readSafeValue,
@@ -114,7 +115,11 @@ function isHidden({ before, now }: BaselineResourceComparison, urn: string, path
  */
 export function listChangedFields(comparison: BaselineResourceComparison, urn: string): readonly SettingChange[] {
   const { before, now } = comparison;
-  const [old, current] = [before, now].map((side) => (urn in side.resources ? side.lifecycles?.[urn]?.fields : {}));
+  const hasSettings = [before, now].every(({ lifecycles }) => lifecycles?.[urn]?.settings !== undefined);
+  const [old, current] = [before, now].map((side) => {
+    const { fields, settings } = side.lifecycles?.[urn] ?? {};
+    return urn in side.resources ? fields && { ...fields, ...(hasSettings && settings) } : {};
+  });
   if (!(urn in before.resources && urn in now.resources)) return compareInputs(old ?? {}, current ?? {});
   const inputs = listChangedInputs(comparison, urn);
   if (inputs.length === 0) return [];
@@ -131,14 +136,27 @@ export function listChangedFields(comparison: BaselineResourceComparison, urn: s
   ];
 }
 
+/**
+ * Pairs the values that two reports have of an object in a chart with a secret. Each release stores those that its
+ * checks need, so a value that another release lacks may have been set.
+ */
+export function listGuardChanges(
+  [one, other]: readonly GateReportResourceData[],
+  old: InputValuesByPath = {},
+  current: InputValuesByPath = {},
+): readonly SettingChange[] {
+  return Object.keys({ ...old, ...current })
+    .filter((key) => one?.release === other?.release || (key in old && key in current))
+    .map((key) => ({ key, before: readSafeValue(old, key), after: readSafeValue(current, key) }));
+}
+
 /** Returns the changes that have an effect, for an object of a chart with a secret. Its report has only a few values. */
 function listRiskyChangesInChart({ before, now }: BaselineResourceComparison, urn: string): readonly SettingChange[] {
   if (!isInChart(urn)) return [];
   const [old, current] = [before, now].map(({ lifecycles }) => lifecycles?.[urn]?.guards);
   // A baseline of 0.9.0 hides the whole spec. It lists no CRDs either, so the chart counts as compared only in part.
   if (old?.["spec"] === HIDDEN_VALUE_PLACEHOLDER) return [];
-  return Object.keys({ ...old, ...current })
-    .map((key) => ({ key, before: readSafeValue(old, key), after: readSafeValue(current, key) }))
+  return listGuardChanges([before, now], old, current)
     .filter((change) => change.before !== change.after || change.after === HIDDEN_VALUE_PLACEHOLDER)
     .filter((change) => listEffectsOfInputChange(getResourceTypeFromUrn(urn), change, current).length > 0);
 }

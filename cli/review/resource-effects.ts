@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
+import { getAtDottedPath } from "../../config/read/schema-walk";
 import type { SettingChange } from "../../config/schema/change-conditions";
 import type { ChangeEffect } from "../../model/change/effect";
 import { groupByKey } from "../../model/grouping";
@@ -31,6 +32,8 @@ import {
   ROLLING_WORKLOAD_TYPES,
   toEffectKind,
 } from "./resource-types";
+import { findLostEndpoints } from "./service-endpoints";
+import { markUnjudgedChange } from "./unjudged-changes";
 import {
   describeExpiry,
   EASIER_TO_DELETE,
@@ -40,6 +43,7 @@ import {
   mayExpireObjects,
 } from "./value-changes";
 import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow } from "./values";
+import { findLostMounts } from "./volume-mounts";
 
 /** The effect of a change on one resource. */
 export interface ChangeEffectOnResource extends ChangeEffect {
@@ -87,9 +91,10 @@ export function findChangeEffectsOnResources(
     (urn) => getResourceTypeFromUrn(urn) === APPLICATION_NAMESPACE_TYPE,
   );
   const renamed = findRenamedSettings(comparison);
+  const lostEndpoints = findLostEndpoints(comparison);
   // Resources are visited in the order of registration, so that those which a resource depends on come first.
   const effects = [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) =>
-    findEffectsOnResource(comparison, urn, namespaces, replacements),
+    findEffectsOnResource(comparison, urn, namespaces, replacements, lostEndpoints.get(urn)),
   );
   // Unless the rename is certain, the old resource keeps the lines about its data and its protection.
   const isExplained = ({ urn, kind }: ChangeEffectOnResource): boolean =>
@@ -104,12 +109,14 @@ export function findChangeEffectsOnResources(
  *
  * @param namespaces The URNs of the ApplicationNamespaces in either report.
  * @param replacements The replacement predictions so far, to which this function adds the resource's own.
+ * @param lostEndpoint What a Service no longer reaches, which may follow from a change of its pods.
  */
 function findEffectsOnResource(
   comparison: BaselineResourceComparison,
   urn: string,
   namespaces: readonly string[],
   replacements: Map<string, ReplacementPrediction>,
+  lostEndpoint: string | undefined,
 ): readonly ChangeEffectOnResource[] {
   const { now, before } = comparison;
   // For Palisade's own resources, only changed input values and removed `protect` or `retainOnDelete` options are
@@ -125,6 +132,10 @@ function findEffectsOnResource(
     replacements.set(urn, replacement);
     effects.push(...describeReplacement(comparison, urn, replacement));
     effects.push(...describeValueAndProtectionChanges(comparison, urn, fields, replacement));
+    const paths = fields.map(({ key }) => key);
+    effects.push(...findLostMounts(comparison, urn, paths));
+    const inputs = paths.filter((path) => /^spec(?:$|\.(?:selector|ports))/.test(path));
+    if (lostEndpoint !== undefined) effects.push(createEffect(urn, "capacity", lostEndpoint, { inputs }));
     if (replacement.is === "none") effects.push(...describeRestartForSources(comparison, urn, fields, replacements));
   }
   const grants = compareGrants(comparison, urn);
@@ -146,11 +157,11 @@ function findEffectsOnResource(
     (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
   const described = effects.map((effect) => {
     const causes = others.filter(({ key }) => effect.inputs.some((input) => isInputPathAtOrBelow(key, input)));
-    return {
+    return markUnjudgedChange(before, {
       ...effect,
       ...(effect.causes.length === 0 && { causes }),
       ...(name && name !== HIDDEN_VALUE_PLACEHOLDER && { name: String(name) }),
-    };
+    });
   });
   const verb = classifyChange(comparison, urn);
   if (grants !== undefined) return addGrants(described, grants, createEffect(urn, "access", verb, { verb }));
@@ -281,8 +292,10 @@ function describeRemoval(comparison: BaselineResourceComparison, urn: string): r
     return [...rejections, createEffect(urn, "protection", text)];
   }
   const text = describeDeletedData(comparison, urn);
-  const keepsData = type.endsWith(":StatefulSet") && findFateOfPvcs(comparison, urn).stay;
-  return [...rejections, createEffect(urn, "data", text, { action: "deleted", keepsData, ...(hint && { fix: hint }) })];
+  const isWorkload = type.endsWith(":StatefulSet");
+  const keepsData = isWorkload && findFateOfPvcs(comparison, urn).stay;
+  const more = { keepsData, ...(hint && { fix: hint }), ...(isWorkload && { risks: ["cuts-off-users" as const] }) };
+  return [...rejections, createEffect(urn, "data", text, { action: "deleted", ...more })];
 }
 
 /** Returns an effect for each chart that deletes CRDs. */
@@ -341,7 +354,7 @@ function describeReplacement(
   // enough, because Pulumi first creates an empty replacement, and points the dependents to it.
   if (is === "possible" && findReplacementBlocker(comparison, urn) === "protect" && !isFromStackFile(urn)) {
     const text = "may need a replacement, which protect prevents";
-    return [...immutable, createEffect(urn, toEffectKind(type), text, { inputs: replacement.inputs })];
+    return [...immutable, createEffect(urn, toEffectKind(type), text, { inputs: replacement.inputs, isRoutine: true })];
   }
   const effects = [...immutable, ...describeDisruption(comparison, urn, replacement, hasData)];
   return hasData ? [...effects, describeDataLoss(comparison, urn, replacement)] : effects;
@@ -398,7 +411,10 @@ function describeDisruption(
     return [createEffect(urn, "capacity", text, { inputs, fix, isWarning: true })];
   }
   if (hasData || DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type)) return [];
-  const cause = onlyFollows !== undefined && type.startsWith("kubernetes:") ? { follows: onlyFollows } : {};
+  const cause =
+    onlyFollows !== undefined && type.startsWith("kubernetes:")
+      ? { follows: onlyFollows, isRoutine: true as const }
+      : {};
   const text = describeReplacementOrder(type, replacement);
   return [createEffect(urn, toEffectKind(type), text, { inputs, ...cause, ...markOutage(type, replacement) })];
 }
@@ -453,6 +469,7 @@ function describeValueAndProtectionChanges(
       }),
     );
   const effects = fields
+    .filter((change) => !startsBackups(before, urn, change))
     .flatMap((change) => listEffectsOfInputChange(getResourceTypeFromUrn(urn), change, now.lifecycles?.[urn]?.guards))
     // If the resource is certain to be replaced, drop the effects that apply only to an in-place update, such as the
     // rejection of a smaller size or an older version. The new resource can be created with any size and version.
@@ -464,6 +481,13 @@ function describeValueAndProtectionChanges(
     const key = first.kind === "rejected" ? getResourceNameFromUrn(urn) : undefined;
     return { ...first, urn, causes, inputs: causes.map((cause) => cause.key), ...omitUndefined({ action, key }) };
   });
+}
+
+/** Checks whether a field is in a block for backups that the change adds, so that no backup can expire yet. */
+function startsBackups(before: GateReportResourceData, urn: string, { key }: SettingChange): boolean {
+  const block = /^[\w.]*\bbackups?(?=\.)/.exec(key)?.[0];
+  const fields = before.lifecycles?.[urn]?.fields;
+  return block !== undefined && fields !== undefined && getAtDottedPath(fields, block) === undefined;
 }
 
 /** Matches the fields of a new or removed resource that its type already tells. */
@@ -518,7 +542,11 @@ function describeRemainingChange(
     const risk = keepsData
       ? "objects that are written from now on may not be restorable once they are overwritten or deleted"
       : describeExpiry(now.lifecycles?.[urn]?.fields?.["rules"], fields);
-    return toEffects("data", risk, { action: "unknown", keepsData });
+    return toEffects("data", risk, {
+      action: "unknown",
+      keepsData,
+      ...(keepsData && { risks: ["reduces-protection"] }),
+    });
   }
   const { isImported, guards } = now.lifecycles?.[urn] ?? {};
   if (verb === "added" && isImported && fields.some((field) => mayExpireImportedData(type, field, guards))) {
@@ -537,9 +565,6 @@ function describeRemainingChange(
       ...(isListed && { causes: [] }),
       ...(verb === "removed" && type.endsWith(":ClusterInstance") && { notes: [FAILOVER_NOTE] }),
     });
-  }
-  if (type.endsWith(":Service") && compareResourceInputWithBaseline(comparison, urn, "spec.selector") === "differs") {
-    return toEffects("capacity", "may interrupt requests");
   }
   const isReplaced = replacement?.is === "certain" && !isInHelmRelease(urn);
   const restart = isReplaced ? undefined : describeRestart(comparison, urn, fields);

@@ -41,7 +41,8 @@ const VALUE_DEPENDENT_INPUTS_BY_TYPE: Readonly<Record<string, string>> = {
   "elasticache:ReplicationGroup": "engine engineVersion",
   "elasticache:ServerlessCache": "engine majorEngineVersion",
   "fsx:LustreFileSystem": "metadataConfiguration storageCapacity",
-  "opensearch:Domain": "encryptAtRest.enabled encryptAtRest.kmsKeyId ipAddressType nodeToNodeEncryption.enabled",
+  "opensearch:Domain":
+    "encryptAtRest.enabled encryptAtRest.kmsKeyId engineVersion ipAddressType nodeToNodeEncryption.enabled",
   "rds:Cluster": "storageType",
   "s3:Bucket": "objectLockConfiguration",
   "s3:BucketV2": "objectLockConfiguration",
@@ -106,7 +107,7 @@ const STATELESS_TYPE_PATTERNS = [
   /^(?:acm|a?lb|apigateway\w*|(?:app)?autoscaling|iam|lambda|pulumi|scheduler|sns|vpc|wafv2):/,
   /^(?:cloudfront:(?!Key)|cloudwatch:(?!EventArchive|Log(?:Group|Stream))|ec2:(?!Ami|.*Instance)|route53:(?!Zone$))/,
   /^\w+:\w*(?:(?:Parameter|Subnet)Group|Policy|Alias|Grant|Selection|Subscription|MountTarget|ClusterInstance)$|^s3:Bucket(?!$|V2|Object)/,
-  /^(?:apps:(?!StatefulSet)|core:(?!Namespace|Persistent|Secret)|(?:batch|policy|cert-manager\.io|cilium\.io):)/,
+  /^(?:apps:(?!StatefulSet)|core:(?!Namespace|Persistent|Secret)|(?:batch|policy|cert-manager\.io|cilium\.io|gateway\.envoyproxy\.io):)/,
   /^(?!apiextensions|snapshot)[\w.]+\.k8s\.io:|^monitoring\.coreos\.com:\w+(?:Monitor|Rule|Config)$/,
 ];
 
@@ -122,7 +123,7 @@ export const DATA_RETENTION_CONFIG_TYPE_PATTERN =
 const REQUEST_SERVING_TYPES =
   /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/loadBalancer|route53\/record|cloudfront\/distribution|lambda\/function|\w+\/clusterInstance|apigateway\w*\/(?:api|restApi|stage)):/;
 const ACCESS_CONTROL_TYPES =
-  /^aws:(?:iam|cognito|ssoadmin|ram|wafv2)\/|^aws:(?:a?lb\/listener(?:Rule)?|backup\/selection):|^aws:.*(?<!Lifecycle|Backup|Redrive|Cache|scaling\/policy:)(?:Policy|Permission|Grant|Acl)$|^kubernetes:(?:rbac|gateway|admissionregistration)\.|NetworkPolicy$|:Ingress$/;
+  /^aws:(?:iam|cognito|ssoadmin|ram|wafv2)\/|^aws:(?:a?lb\/listener(?:Rule)?|backup\/selection):|^aws:.*(?:PublicAccessBlock|CorsConfiguration\w*|FunctionUrl|Authorizer|PrefixList\w*)$|^aws:.*(?<!Lifecycle|Backup|Redrive|Cache|scaling\/policy:)(?:Policy|Permission|Grant|Acl)$|^kubernetes:(?:rbac|gateway|admissionregistration)\.|NetworkPolicy$|:Ingress$/;
 
 const DATA_FLOW_TYPES =
   /SecurityGroup(?:Ingress|Egress)?Rule$|:(?:SecurityGroup|TopicSubscription|LogSubscriptionFilter|BucketReplicationConfig|VpcPeeringConnection)$/;

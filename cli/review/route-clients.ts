@@ -34,7 +34,7 @@ export function findGatewayNameChanges(
         : toSettingList(value).map((one) => String(getOwnProperty(one, "name")));
     const added = listNames(cause.after).filter((one) => !listNames(cause.before).includes(one));
     const text = `exposes ${formatTruncatedList(added)} to ${clients}`;
-    return added.length === 0 ? [] : [{ kind: "access", causes: [cause], text }];
+    return added.length === 0 ? [] : [{ kind: "access", causes: [cause], text, isRoutine: true }];
   });
 }
 

@@ -3,7 +3,7 @@
  * volume.
  */
 import { getAtDottedPath } from "../../config/read/schema-walk";
-import type { SettingChange, SettingValue } from "../../config/schema/change-conditions";
+import { listAddedEntries, type SettingChange, type SettingValue } from "../../config/schema/change-conditions";
 import type { ChangeEffect } from "../../model/change/effect";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { formatCountWithNoun } from "../lib/render/findings";
@@ -27,6 +27,8 @@ interface ValueChangeCheck {
   readonly fix?: string;
   /** True if the check also applies to a change whose values are not shown. */
   readonly needsNoValues?: true;
+  /** Further fields of the effect. */
+  readonly marks?: Pick<ChangeEffect, "isRoutine" | "isShrinking">;
 }
 
 const isShown = (value: SettingValue): boolean =>
@@ -61,6 +63,10 @@ function describeRetention(change: SettingChange, type: string): string | undefi
   const [before = null, after = null] = [change.before, change.after].map(
     (value) => value ?? DEFAULT_RETENTION[change.key],
   );
+  // Kafka keeps messages forever with -1.
+  if (String(after) === "-1") return undefined;
+  if (String(before) === "-1")
+    return after === null ? "older data may expire, depending on the default" : "older data expires";
   if (!/^\d/.test(String(before ?? after))) return undefined;
   if (type.endsWith(":LogGroup")) {
     const oldDays = Number(before) || Infinity;
@@ -132,7 +138,26 @@ export function describeExpiry(rules: SettingValue | undefined, fields: readonly
 }
 
 const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
-  { path: /^(?!performanceInsights)(?:\w+\.)?\w*retention\w*(?:\.\w+)?$/i, kind: "data", describe: describeRetention },
+  {
+    // The word may be in any step of the path. Tags and the like only describe a resource.
+    path: /^(?!performanceInsights|tags\b|metadata\b).*retention(?![^.]*check)/is,
+    kind: "data",
+    describe: describeRetention,
+  },
+  {
+    path: /\bcleanup\.policy$/,
+    kind: "data",
+    describe: ({ before, after }) =>
+      before === "compact" && after !== "compact" ? "the latest message of each key expires too" : undefined,
+  },
+  {
+    path: /\bmaxmemory-policy\b(?:\]\.value)?$/,
+    kind: "data",
+    describe: ({ before, after }) =>
+      before === "noeviction" || (String(after).startsWith("allkeys") && !String(before).startsWith("allkeys"))
+        ? "keys are evicted when the memory is full"
+        : undefined,
+  },
   {
     path: /^ttl\b/,
     needsNoValues: true,
@@ -211,6 +236,7 @@ const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
     describe: (change, _, now) =>
       isLower(change) && !now["maxAllocatedStorage"] ? "storage can only grow" : undefined,
     fix: "restore the value, or move the data to a new resource",
+    marks: { isShrinking: true },
   },
   {
     path: /^engineVersion$/,
@@ -220,13 +246,20 @@ const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
     fix: "correct it",
   },
   {
+    path: /^engineVersion$/,
+    type: RDS_TYPE_PATTERN,
+    kind: "capacity",
+    describe: (change, _, now) => (isMajorUpgrade(change, now) ? "down during this major upgrade" : undefined),
+  },
+  {
     path: /^(?:engineVersion|instanceClass|instanceType|nodeType)$/,
     type: /^aws:.*(?:Instance|Cluster|ReplicationGroup|Domain|Broker)$/,
     kind: "capacity",
     describe: (change, type, now) =>
       RDS_TYPE_PATTERN.test(type) && change.key === "engineVersion" && isMajorUpgrade(change, now)
-        ? "down during this major upgrade"
+        ? undefined
         : "may restart",
+    marks: { isRoutine: true },
   },
   {
     path: /^(?:p|dbP|dbClusterP)arameterGroupName$/,
@@ -240,9 +273,51 @@ const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
     path: /^spec\.replicas$/,
     type: /^kubernetes:apps\//,
     kind: "capacity",
-    describe: ({ before, after }) => {
-      if (after === null && Number(before) > 1) return "falls to one pod, unless an autoscaler has set the number";
-      return after === 0 ? "all pods stop" : undefined;
+    describe: ({ before, after }) =>
+      after === null && Number(before) > 1 ? "falls to one pod, unless an autoscaler has set the number" : undefined,
+    marks: { isRoutine: true },
+  },
+  {
+    path: /^(?:spec\.(?:replicas|maxReplicas)|reservedConcurrentExecutions)$/,
+    type: /^kubernetes:(?:apps|autoscaling)\/|^aws:lambda\//,
+    kind: "capacity",
+    describe: (change, type) => {
+      if (change.after === 0) return type.startsWith("aws:") ? "all invocations are throttled" : "all pods stop";
+      return change.key === "spec.maxReplicas" && isLower(change) ? "pods above the new limit stop" : undefined;
+    },
+  },
+  {
+    path: /^spec\.strategy\.(?:type|rollingUpdate\.maxUnavailable)$/,
+    type: /:Deployment$/,
+    kind: "capacity",
+    describe: ({ after }) =>
+      after === "Recreate" || after === "100%"
+        ? "each rollout stops all its pods before it starts new ones"
+        : undefined,
+  },
+  {
+    path: /^(?:records|aliases)\b/,
+    needsNoValues: true,
+    type: /^aws:(?:route53\/record|cloudfront\/distribution):/,
+    kind: "capacity",
+    describe: ({ before, after }) =>
+      before === null || (Array.isArray(before) && listAddedEntries(after, before).length === 0)
+        ? undefined
+        : "clients no longer get the old answer",
+  },
+  {
+    path: /^(?:enabled|state|spec\.suspend)$/,
+    kind: "capacity",
+    describe: ({ key, after }) =>
+      after === (key === "spec.suspend") || after === "DISABLED" ? "it stops working" : undefined,
+  },
+  {
+    path: /^spec\.(?:type|loadBalancerSourceRanges|externalIPs)$|\.spec\.(?:serviceAccountName|automountServiceAccountToken)$/,
+    type: /^kubernetes:(?:apps|batch)\/|\/v1:Service$/,
+    kind: "access",
+    describe: ({ key, after }) => {
+      if (after === false || after === "ClusterIP") return undefined;
+      return /ServiceAccount/i.test(key) ? "its pods restart, with other permissions" : "other clients may reach it";
     },
   },
   {
@@ -306,7 +381,7 @@ export function listEffectsOfInputChange(
         : describeWorstCase(check, change, type, now);
     return text === undefined
       ? []
-      : [{ kind: check.kind, causes: [change], text, ...(check.fix && { fix: check.fix }) }];
+      : [{ kind: check.kind, causes: [change], text, ...(check.fix && { fix: check.fix }), ...check.marks }];
   });
 }
 
@@ -338,6 +413,16 @@ export const RESOURCE_REPLACEMENT_CONDITIONS: Readonly<
 };
 
 /**
+ * Checks whether a new version replaces an OpenSearch domain. It does unless AWS' GetCompatibleVersions lists it (the
+ * provider's opensearch/domain.go). That list has no earlier version, and may lack the next major one.
+ */
+function isReplacedByVersion(change: SettingChange): boolean | undefined {
+  const [old, current] = [change.before, change.after].map((version) => String(version).replace(/_.*/s, ""));
+  if (old !== current) return old === "OpenSearch" || undefined;
+  return isDowngrade(change) || (compareVersions(change, 1) === 0 ? false : undefined);
+}
+
+/**
  * Checks whether the change of a value replaces the resource. Returns undefined if that is not known, for example
  * because it depends on a value that the program doesn't set.
  */
@@ -347,7 +432,9 @@ export function doesInputChangeForceReplacement(
   now: InputValuesByPath = {},
 ): boolean | undefined {
   if (change === undefined || change.after === null || !isComparable(change)) return undefined;
-  const answer = RESOURCE_REPLACEMENT_CONDITIONS[`${toModuleAndTypeName(type)} ${change.key}`]?.(change, now);
+  const input = `${toModuleAndTypeName(type)} ${change.key}`;
+  if (input === "opensearch:Domain engineVersion") return isReplacedByVersion(change);
+  const answer = RESOURCE_REPLACEMENT_CONDITIONS[input]?.(change, now);
   // A value that is set for the first time may be the one that AWS has already.
   return change.before === null && answer ? undefined : answer;
 }

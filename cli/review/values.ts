@@ -2,7 +2,7 @@
  * Converts a resource's inputs to the form in which a gate report stores them: the same structure, with a short digest
  * in place of each value that isn't known to be safe. Two such copies show which paths differ.
  */
-import { isObject } from "../../config/read/schema-walk";
+import { getOwnProperty, isObject } from "../../config/read/schema-walk";
 import type { SettingValue } from "../../config/schema/change-conditions";
 import { tryParseJson } from "../../policy/stack/value";
 import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../offline/deployment";
@@ -44,7 +44,7 @@ export function redactInputs(
   madeUp: ReadonlyMap<string, string>,
 ): RedactedInputs {
   const redact = (value: unknown, at: InputLocation, depth: number, isListItem = false): SettingValue => {
-    const hide = (prefix: string): string => prefix + digestInput([at.path, normalizeInputsForDigest({ value })]);
+    const hide = (prefix: string): string => prefix + digestValue(at.path, value);
     if (value === null || value === undefined) return null;
     if (value === "[secret]") return SECRET;
     if (isObject(value) && value[PULUMI_SIGNATURE_KEY] === PULUMI_SECRET_SIGNATURE) {
@@ -70,6 +70,25 @@ export function redactInputs(
   };
   const redacted = redact(inputs, { path: "", name: "", place: "typed" }, 0);
   return isObject(redacted) ? redacted : {};
+}
+
+function digestValue(path: string, value: unknown): string {
+  return digestInput([path, normalizeInputsForDigest({ value })]);
+}
+
+/** Checks whether `stored`, which is at `path` of redacted inputs, stands for `value`. */
+export function isStoredValue(stored: unknown, path: string, value: unknown): boolean {
+  return stored === value || stored === `#${digestValue(path, value)}`;
+}
+
+/** Returns all values at a path without list indexes, such as "spec.ports.name". */
+export function listAtPath(value: unknown, path: string): readonly unknown[] {
+  return path
+    .split(".")
+    .reduce<readonly unknown[]>(
+      (found, name) => found.flatMap((one) => getOwnProperty(one, name) ?? []),
+      [value].flat(),
+    );
 }
 
 export function isRedacted(value: SettingValue): value is string {

@@ -28,6 +28,7 @@ import {
   MAY_REPLACE_BASTION,
   MAY_REPLACE_CONTROL_PLANE,
   MAY_TERMINATE_WORKERS,
+  markAdditionAsRoutine,
 } from "./effects";
 import { defineStackFileKey, validateNoDuplicates, withCustomValidation } from "./key-declaration";
 import { bucketNameSchema, findFirstAvailableZone, managesInternetEgress } from "./network-schema";
@@ -204,8 +205,10 @@ export const accountSchema = z.strictObject({
     absent: "the role can create only what Palisade needs",
     example: [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:111122223333:shop-*"] }],
     onChange: [
-      defineAccessChangeEffect(
-        "applies to the deploy role, and so to everybody who can deploy, once bootstrap has run",
+      markAdditionAsRoutine(
+        defineAccessChangeEffect(
+          "applies to the deploy role, and so to everybody who can deploy, once bootstrap has run",
+        ),
       ),
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
@@ -258,7 +261,9 @@ export const accountSchema = z.strictObject({
     absent: "the pod boundary allows nothing",
     example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],
     onChange: [
-      defineAccessChangeEffect("changes the most that pods can be allowed, and grants nothing by itself"),
+      markAdditionAsRoutine(
+        defineAccessChangeEffect("changes the most that pods can be allowed, and grants nothing by itself"),
+      ),
       MAY_NEED_BOOTSTRAP_COMMAND,
     ],
   }),
@@ -301,10 +306,12 @@ export const accountSchema = z.strictObject({
       example: ["eu-west-1"],
       onChange: [
         MAY_DELETE_PROTECTED_DATA,
-        defineAccessChangeEffect(
-          describeListChange(
-            "copies new backups and volume snapshots to the added regions, which costs storage and transfer",
-            "stops copying backups and volume snapshots to the dropped regions",
+        markAdditionAsRoutine(
+          defineAccessChangeEffect(
+            describeListChange(
+              "copies new backups and volume snapshots to the added regions, which costs storage and transfer",
+              "stops copying backups and volume snapshots to the dropped regions",
+            ),
           ),
         ),
         MAY_NEED_BOOTSTRAP_COMMAND,

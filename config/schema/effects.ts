@@ -55,6 +55,8 @@ export interface EffectDescription {
   readonly isWarning?: true;
   /** True if the change applies Kubernetes objects that the gate can't see, so that it promises nothing about them. */
   readonly hasUnseenObjects?: true;
+  /** True if the gate's headline leaves out this effect on access or capacity. The JSON report leaves this field out. */
+  readonly isRoutine?: true;
 }
 
 /** The text of an effect, or a function that returns it for a change and the settings of the new configuration. */
@@ -94,12 +96,16 @@ export function defineStackFileKeyChangeEffect(
   };
 }
 
-function markEffect(effect: StackFileKeyChangeEffect, mark: Partial<EffectDescription>): StackFileKeyChangeEffect {
+function markEffect(
+  effect: StackFileKeyChangeEffect,
+  mark: Partial<EffectDescription>,
+  applies: (change: SettingChange) => boolean = () => true,
+): StackFileKeyChangeEffect {
   return {
     ...effect,
     describe: (change, after) => {
       const description = effect.describe?.(change, after);
-      return description && { ...description, ...mark };
+      return description && { ...description, ...(applies(change) && mark) };
     },
   };
 }
@@ -108,6 +114,13 @@ export const mayMakeUpFail = (effect: StackFileKeyChangeEffect): StackFileKeyCha
   markEffect(effect, { isWarning: true });
 export const appliesUnseenObjects = (effect: StackFileKeyChangeEffect): StackFileKeyChangeEffect =>
   markEffect(effect, { hasUnseenObjects: true });
+export const markAsRoutine = (effect: StackFileKeyChangeEffect): StackFileKeyChangeEffect =>
+  markEffect(effect, { isRoutine: true });
+/** Marks an effect as routine if the change only sets the key or extends its list, as for a new application. */
+export const markAdditionAsRoutine = (effect: StackFileKeyChangeEffect): StackFileKeyChangeEffect =>
+  markEffect(effect, { isRoutine: true }, ({ before, after }) =>
+    Array.isArray(before) ? listAddedEntries(after, before).length === 0 : before === null,
+  );
 
 export const defineInPlaceEffect = (text: EffectText, condition = ON_ANY_CHANGE): StackFileKeyChangeEffect =>
   defineStackFileKeyChangeEffect("in-place", text, condition);

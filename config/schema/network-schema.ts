@@ -31,6 +31,7 @@ import {
   describeSetOrRemoved,
   MAY_NEED_BOOTSTRAP_COMMAND,
   MAY_REPLACE_ALL_NODES,
+  markAdditionAsRoutine,
   mayMakeUpFail,
   REPLACES_CONTROL_PLANE,
 } from "./effects";
@@ -318,10 +319,12 @@ export const networkSchema = z.strictObject({
       "What pods may connect to outside the cluster. Security groups, network ACLs and routes follow from this list, and a namespace's `allow` [names its entries](../guides/network.md).",
     absent: "only HTTPS to the internet and to AWS services",
     onChange: [
-      defineAccessChangeEffect(({ after }) =>
-        after === null
-          ? "ends the connections of pods to it"
-          : "opens its ports to the pods that have an allow entry for it",
+      markAdditionAsRoutine(
+        defineAccessChangeEffect(({ after }) =>
+          after === null
+            ? "ends the connections of pods to it"
+            : "opens its ports to the pods that have an allow entry for it",
+        ),
       ),
     ],
   }),

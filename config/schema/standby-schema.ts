@@ -10,6 +10,7 @@ import {
   defineInPlaceEffect,
   describeListChange,
   describeSetOrRemoved,
+  markAdditionAsRoutine,
 } from "./effects";
 import { defineStackFileKey, withCustomValidation } from "./key-declaration";
 import { validateRegionName } from "./regions";
@@ -103,10 +104,12 @@ export const standbySchema = z.strictObject({
     absent: "only the primary's region and pod roles are redirected",
     example: [{ environment: "first", region: "eu-west-3" }],
     onChange: [
-      defineAccessChangeEffect(
-        describeListChange(
-          "redirects new pods that name the regions or pod roles of the added environments, from Kubernetes 1.36 on",
-          "lets new pods keep the regions and pod roles of the dropped environments",
+      markAdditionAsRoutine(
+        defineAccessChangeEffect(
+          describeListChange(
+            "redirects new pods that name the regions or pod roles of the added environments, from Kubernetes 1.36 on",
+            "lets new pods keep the regions and pod roles of the dropped environments",
+          ),
         ),
       ),
     ],

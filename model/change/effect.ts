@@ -13,6 +13,9 @@ export interface ResourceAction {
   readonly action: "replaced" | "restarted" | "removed" | "deferred";
 }
 
+/** What a reviewer must know about an effect that neither fails nor is known to delete data. */
+export type ChangeRisk = "changes-data" | "cuts-off-users" | "widens-access" | "changes-access" | "reduces-protection";
+
 /** One consequence of a configuration change, such as replaced nodes or deleted data. */
 export interface ChangeEffect extends EffectDescription {
   readonly kind: EffectKind;
@@ -22,8 +25,12 @@ export interface ChangeEffect extends EffectDescription {
    */
   readonly causes: readonly SettingChange[];
   readonly steps?: readonly ResourceAction[];
-  /** A clause for the gate's headline, if the reviewer must not miss an effect that neither fails nor deletes data. */
+  /** The reasons why the gate's headline mentions the effect. */
+  readonly risks?: readonly ChangeRisk[];
+  /** A clause for the gate's headline, if the words for its risks would not say enough. */
   readonly headline?: string;
+  /** True if the effect is the rejection of less storage. The JSON report leaves this field out. */
+  readonly isShrinking?: true;
   /**
    * The stack file key whose change is rejected, if the effect is a rejection. A user who wants the change anyway names
    * this key in PALISADE_ACCEPT_CHANGES.

@@ -143,7 +143,8 @@ function rejectSmallerVolume(
   if (!staying.some(({ old, now }) => (now.volumeGiB ?? 0) < (old.volumeGiB ?? 0))) return [];
   const key = "controlPlane.volume.sizeGiB";
   const fix = `restore the value, ${alternative}`;
-  return [{ kind: "rejected", key, causes: findChange(key), text: "shrinks an EBS volume, which can only grow", fix }];
+  const text = "shrinks an EBS volume, which can only grow";
+  return [{ kind: "rejected", key, causes: findChange(key), text, fix, isShrinking: true }];
 }
 
 /**

@@ -90,5 +90,6 @@ function compareBounds(
       ? []
       : [`leaves it none in ${joinWithAnd(emptied)}, where its pods with an EBS volume stay Pending`]),
   ];
-  return [{ ...effect, text: texts.join(", and ") }];
+  const keepsSize = countAbove("size") === 0 && emptied.length === 0;
+  return [{ ...effect, text: texts.join(", and "), ...(keepsSize && { isRoutine: true }) }];
 }

@@ -7,18 +7,11 @@ import { type PolicyMetadata, requireThat, type StackScopedPolicy } from "../def
 import { formatDocsPath } from "../spelling";
 import { defineEnvironmentSettingsPolicy } from "./node-images";
 
-const NAME_SUFFIX = "-must-be-turned-on";
-
-/** Returns whether a finding of a policy is a protection that is turned off. */
-export function isProtectionPolicy(name: string): boolean {
-  return name.endsWith(NAME_SUFFIX);
-}
-
 /** @param loss What is lost without the protection, as a clause that follows "so". */
 function defineProtectionPolicy(id: PolicyMetadata["id"], noun: string, key: string, loss: string): StackScopedPolicy {
   return defineEnvironmentSettingsPolicy({
     id,
-    name: noun + NAME_SUFFIX,
+    name: `${noun}-must-be-turned-on`,
     statement: `The stack file doesn't turn off ${key}`,
     severity: "medium",
     level: "advisory",

@@ -7,7 +7,6 @@ import { POLICIES } from "../../policy/catalog";
 import type { PolicyDefinition } from "../../policy/definition";
 import { noSecretsInAuditLogPolicy } from "../../policy/keys/logged-secrets";
 import { noRulesAddedOutsidePulumiPolicy } from "../../policy/stack/additions";
-import { isProtectionPolicy } from "../../policy/stack/protections";
 import {
   getNonPassingOutcomes,
   getRecordedState,
@@ -95,7 +94,7 @@ describe("the catalog", () => {
       UNMET_NEED_MUTATION,
     ].map(({ rule }) => rule);
     // test/program/default-protections.environment.ts turns off each protection in a stack file.
-    const others = POLICIES.map(({ name }) => name).filter((name) => !isProtectionPolicy(name));
+    const others = POLICIES.map(({ name }) => name).filter((name) => !name.endsWith("-must-be-turned-on"));
     // keys/leaks.environment.ts has the changes for the policy that the policy pack can't evaluate.
     expect(new Set([...changed, noSecretsInAuditLogPolicy.name])).toEqual(new Set(others));
   });

@@ -2,6 +2,7 @@
 import { buildChecklistResults } from "../../cli/commands/report/items";
 import { evaluatePoliciesOnState } from "../../cli/evaluate/evaluator";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { collectResourceDataForBaselineDiff } from "../../cli/review/comparison-data";
 import { buildGateReport } from "../../cli/review/report";
 import { renderGateReport } from "../../cli/review/report-formats";
 import type { StackFile } from "../../config/read/stack-file";
@@ -9,12 +10,13 @@ import { DEFAULT_PROTECTION_KEYS } from "../../config/schema/protections";
 import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
 import { buildPodPermissionsBoundary } from "../../model/deploy-role/pod-boundary";
 import { POLICIES } from "../../policy/catalog";
-import { isProtectionPolicy } from "../../policy/stack/protections";
 import { parseSuppressions } from "../../policy/suppressions";
 import { changeStackFileSection } from "../support/stack/changed-settings";
 import { addPrintedLines, readPrintedFiles, readRefusal } from "../support/stack/printed-lines";
 import { recordStackFile } from "../support/stack/recorded-environment";
 import { readTestStackFile } from "../support/stack/test-environments";
+
+const isProtectionPolicy = (name: string): boolean => name.endsWith("-must-be-turned-on");
 
 const PROD = readTestStackFile("prod");
 const OMITTING = changeStackFileSection(PROD, "requirements", { version: "0.9.0" });
@@ -89,9 +91,10 @@ describe("production with every protection turned off", () => {
 
   test("has them in the comment's headline, and the report attests none of their items", () => {
     const evaluation = evaluateWithPrintedSuppressions();
-    const report = buildGateReport("prod", "Pulumi.prod.yaml", state, evaluation);
+    const contents = collectResourceDataForBaselineDiff(state, "kept");
+    const report = buildGateReport("prod", "Pulumi.prod.yaml", state, evaluation, contents);
     const result = { report, evaluation, difference: undefined, passed: true, disposable: false };
-    expect(renderGateReport("markdown", result)).toMatch(/^### Palisade: prod passed \(10 protections turned off\)/);
+    expect(renderGateReport("markdown", result)).toMatch(/^### Palisade: prod passed \(11 protections turned off\)/);
     const items = buildChecklistResults(report).flatMap((group) => group.items);
     const ids = POLICIES.filter(({ name }) => isProtectionPolicy(name)).map(({ id }) => id);
     expect(

@@ -62,7 +62,7 @@ describe("a replacement that is only possible", () => {
   const guarded = (inputs: FixtureProperties) => database(inputs, { protect: true });
 
   it.each([
-    ["under a fixed name", acl("block"), acl("count"), "Access", ""],
+    ["under a fixed name", acl("block"), acl("count"), "Access", "up changes access"],
     ["with protected data", guarded({}), guarded({ timezone: "UTC" }), "Other", ""],
     [
       "with only AWS' deletion protection",
@@ -353,14 +353,15 @@ it.each([
   expect(compare([], [create(type, "a", {}, options)], section)).toEqual([expect.stringContaining(text)]);
 });
 
-it("scales a StatefulSet without a loss, unless its policy deletes PVCs", () => {
+it("scales a StatefulSet without a known loss, unless its policy deletes PVCs", () => {
   const scale = (spec: FixtureProperties) => {
     const [three, two] = [3, 2].map((replicas) => [
       create("kubernetes:apps/v1:StatefulSet", "a", { spec: { ...spec, replicas } }),
     ]);
-    return compare(three ?? [], two ?? [], "Data").length;
+    return compare(three ?? [], two ?? [], "Data").join();
   };
-  expect([scale({}), scale({ persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } })]).toEqual([0, 1]);
+  expect(scale({})).toMatch(/3 → 2; its effect on the data is unknown$/);
+  expect(scale({ persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } })).toMatch(/PVCs .* are deleted$/);
 });
 
 it.each<[Record<string, string>, Record<string, string>, string[]]>([
@@ -431,7 +432,7 @@ describe("a replacement", () => {
 
   it("can depend on the direction", () => {
     expect(compare(cache("valkey"), cache("redis"), "Cannot be deployed")[0]).toContain("valkey → redis");
-    expect(compare(cache("redis"), cache("valkey"), "Data")).toEqual([]);
+    expect(compare(cache("redis"), cache("valkey"), "Data").join()).not.toContain("replaced");
     expect(compare(cache("redis"), cache("valkey"), "Cannot be undone")).toHaveLength(1);
   });
 

@@ -106,6 +106,7 @@ it("sees no change if only the baseline lacks the chart's version", () => {
 });
 
 const LOSS = "; up may delete data";
+const UNKNOWN = "; up changes a resource that holds data, with unknown effect";
 const toSecret = (value: unknown): FixtureProperties => ({ [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE, value });
 const WITH_SECRET = { values: { license: toSecret("hunter22") } };
 const readHeadline = (before: object, now: GateReport): string => renderComment(before, now).split("\n")[0] ?? "";
@@ -161,13 +162,38 @@ describe("a chart with a secret", () => {
       ["a new image beside a retention", toPrometheus("365d"), toPrometheus("365d", "db:2"), false],
       ["a new image beside a retention in words", toPrometheus("forever"), toPrometheus("forever", "db:2"), false],
       ["a new selector", toDeployment("a"), toDeployment("b"), false],
-    ])("has the same headline as without it for %s", (_, before, after, losesData) => {
+    ])("reports the same losses as without it for %s", (_, before, after, losesData) => {
       const compare = (old: FixtureProperties, current: FixtureProperties): string =>
-        readHeadline(reportManifest(before, old, {}, type), reportManifest(after, current, {}, type));
+        readHeadline(reportManifest(before, old, {}, type), reportManifest(after, current, {}, type)).replace(
+          UNKNOWN,
+          "",
+        );
       const plain = compare({}, {});
       expect(plain.includes(LOSS)).toBe(losesData);
       expect([compare(WITH_SECRET, WITH_SECRET), compare({}, WITH_SECRET)]).toEqual([plain, plain]);
       expect(compare(ALL_SECRET, ALL_SECRET)).toBe(plain);
+    });
+
+    it("sees no change in a value that the report of another release lacks", () => {
+      const manifest = toObject("postgresql.cnpg.io/v1 Cluster", { backup: { retentionPolicy: "30d" }, instances: 1 });
+      const current = reportManifest(manifest, WITH_SECRET, {}, type);
+      const older = JSON.stringify({ ...current, release: "0.10.0" }).replace(
+        /,?"spec.backup.retentionPolicy":"30d"/,
+        "",
+      );
+      expect([JSON.stringify(current).includes('"30d"'), older.includes('"30d"')]).toEqual([true, false]);
+      expect(renderComment(JSON.parse(older), current)).toContain("0 added, 0 changed, 0 removed");
+      const grown = reportManifest(manifest.replace(":1}", ":3}"), WITH_SECRET, {}, type);
+      expect(readHeadline(JSON.parse(older), grown)).not.toContain(LOSS);
+    });
+
+    it("says that it can't judge a change of a store, whose fields the report lacks", () => {
+      const compare = (inputs: FixtureProperties): string =>
+        readHeadline(
+          reportManifest(toPrometheus("30d", "db:1.0"), inputs, {}, type),
+          reportManifest(toPrometheus("30d", "db:1.1"), inputs, {}, type),
+        );
+      expect(compare(WITH_SECRET)).toBe(compare({}) + UNKNOWN);
     });
   });
 

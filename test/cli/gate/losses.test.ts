@@ -257,10 +257,10 @@ describe("the words about a loss", () => {
     expect(replaceSourceOf("sqs:Queue", "name")).toContain("`dependent` (an output of `orders`)");
   });
 
-  it("count a backup selection as a protection, which holds no data", () => {
+  it("count a backup selection as a setting of stores, which holds no data", () => {
     expect(replaceSourceOf("backup:Selection", "resources")).not.toContain("may hold data");
     expect(review([createAws("backup:Selection", "a", {})], [])).toMatch(
-      /protections\*\*\n- backup.Selection `a`: removed/,
+      /Data\*\*\n- backup.Selection `a`: removed; its effect on the data is unknown/,
     );
   });
 

@@ -78,7 +78,7 @@ it("a team's change shows who gets what, what is deleted first, and what the dep
   expect(shown).toContain(
     "Deployment `web`: may be deleted and created again, with an outage, because it uses an output of ConfigMap `web`",
   );
-  expect(shown).toMatch(/^### .*; up may take 1 workload down\n/);
+  expect(shown).toMatch(/^### .*; up may take 1 workload down; up may cut off users; up widens access\n/);
   expect(section("Warnings")).toContain("no IAM permissions for your aws:ec2/tag:Tag");
 });
 

@@ -82,7 +82,6 @@ const UNSAMPLED_INPUTS: Readonly<Record<string, string>> = {
   "fsx:OntapFileSystem": "haPairs throughputCapacityPerHaPair",
   "mq:Broker": "dataReplicationMode",
   "msk:Cluster": "configurationInfo storageMode",
-  "opensearch:Domain": "engineVersion",
   "rds:Cluster": "backtrackWindow",
   "redshift:Cluster": "aquaConfigurationStatus",
   "s3:Bucket": "lifecycleRules serverSideEncryptionConfiguration versioning",
