@@ -3,6 +3,7 @@ import { ACCIDENTS } from "../model/change/accidents";
 import {
   type CommandSkip,
   describeSkipByVariable,
+  MISSING_CHECKS,
   SKIPPABLE_CHECKS,
   type SkippableCheck,
 } from "../model/change/skippable-checks";
@@ -19,7 +20,7 @@ export const FORCE_ACCEPT_CHANGES_ENV_VAR = "PALISADE_ACCEPT_CHANGES";
  */
 const COMMAND_SKIPS_VARIABLE = "PALISADE_COMMAND_SKIPS";
 
-const STOPS: readonly string[] = ["state", "policies", ...ACCIDENTS];
+const STOPS: readonly string[] = [...MISSING_CHECKS, ...ACCIDENTS];
 const CHECKS = Object.keys(SKIPPABLE_CHECKS) as readonly SkippableCheck[];
 
 export function isCheckSkipped(check: SkippableCheck): boolean {

@@ -36,7 +36,7 @@ import { checkExistingVpc } from "./existing-vpc";
 import { checkControlPlaneCanLaunch } from "./launch-check";
 import { rejectOldPulumiCli, rejectOldPulumiSdks } from "./old-pulumi";
 import { rejectPlaceholderIssuer } from "./placeholder-issuer";
-import { listMissingPolicyPackErrors } from "./policy-pack-check";
+import { listUncheckedRunErrors } from "./policy-pack-check";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
 import { SoleControlPlaneNodeUpdater } from "./single-node";
 import { warnIfTalosChangesWithoutNewAmis } from "./unchanged-amis";
@@ -72,7 +72,9 @@ export async function prepareDeployment(
     throwIfDeploymentRejected(listStepBackErrors(deployed?.standby, plan));
   if (hasEngine) rejectSampleBackupRecipients(plan);
   if (hasEngine && !pulumi.runtime.isDryRun()) rejectPlaceholderIssuer(plan);
-  if (hasEngine) throwIfDeploymentRejected(await listMissingPolicyPackErrors(plan.environment));
+  // An inline program of the Automation API has an engine, but not its variables.
+  if (hasEngine || pulumi.runtime.getEngine() !== undefined)
+    throwIfDeploymentRejected(await listUncheckedRunErrors(plan.environment));
   if (hasEngine && plan.network.vpcId !== undefined) {
     // The configuration is loaded again, because the messages of the VPC check name stack file keys, which the plan
     // doesn't contain. The callback `() => []` takes the place of the plan's validation, which has already run and need

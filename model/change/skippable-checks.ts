@@ -29,3 +29,10 @@ export function describeSkipByVariable(check: SkippableCheck): string {
   const { variable, subject } = SKIPPABLE_CHECKS[check];
   return `${variable} is set: this run skips ${subject}`;
 }
+
+/** The values of `PALISADE_ACCEPT_CHANGES` that each let a run deploy without one of its checks. */
+export const MISSING_CHECKS = ["state", "policies", "skip-preview"] as const;
+export type MissingCheck = (typeof MISSING_CHECKS)[number];
+
+/** Matches the Pulumi options that skip the preview, including `-f` among other short options, as in `-yf`. */
+export const PREVIEW_SKIPPING_OPTION = /^(?:--skip-preview(?!=false$)|-[dejQry]*f)/;

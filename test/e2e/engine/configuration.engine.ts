@@ -1,6 +1,6 @@
-/** What a program learns from the Pulumi CLI: its configuration, and whether a policy pack runs. */
+/** What a program learns from the Pulumi CLI: its configuration, and whether a policy pack and a preview run. */
 import { spawnSync } from "node:child_process";
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
@@ -15,9 +15,9 @@ const PROGRAM = `
   require(${locate("cli/loader.cjs")});
   const pulumi = require("@pulumi/pulumi");
   pulumi.log.info("config=" + JSON.stringify(pulumi.runtime.allConfig()));
-  const { listMissingPolicyPackErrors } = require(${locate("components/run/policy-pack-check.ts")});
+  const { listUncheckedRunErrors } = require(${locate("components/run/policy-pack-check.ts")});
   module.exports = async () => {
-    const errors = await listMissingPolicyPackErrors("dev");
+    const errors = await listUncheckedRunErrors("dev");
     if (errors.length > 0) throw new pulumi.RunError(errors.join(" "));
   };`;
 const PACK = `new (require("@pulumi/policy").PolicyPack)("empty", {
@@ -145,13 +145,15 @@ it.each([
   expect(() => readStackFile(project, "dev")).toThrow(`${name}: makes Pulumi read`);
 });
 
+const WITH_PACK = {
+  "Pulumi.yaml": HEAD,
+  "pack/PulumiPolicy.yaml": RUNTIME,
+  "pack/package.json": '{"name": "empty", "version": "1.0.0"}',
+  "pack/index.js": PACK,
+};
+
 it("stops a deployment without a policy pack, and no other run", () => {
-  createProject({
-    "Pulumi.yaml": HEAD,
-    "pack/PulumiPolicy.yaml": RUNTIME,
-    "pack/package.json": '{"name": "empty", "version": "1.0.0"}',
-    "pack/index.js": PACK,
-  });
+  createProject(WITH_PACK);
   const warning = /No policy is evaluated.*npx palisade up dev/s;
   expect(() => runPulumi("up --yes", { PULUMI_STACK: "dev" })).toThrow(warning);
   expect(runPulumi("up -s dev --yes", { PALISADE_ACCEPT_CHANGES: "policies" })).toMatch(warning);
@@ -164,3 +166,44 @@ it("stops a deployment without a policy pack, and no other run", () => {
   }
   expect(runPulumi("preview -s dev")).not.toMatch(warning);
 });
+
+const NO_PREVIEW = /Pulumi skips the preview.*PALISADE_ACCEPT_CHANGES=skip-preview/s;
+
+it("stops a deployment without a preview, also without ps, and each word accepts only its own stop", () => {
+  createProject(WITH_PACK);
+  // A ps that fails hides the real one.
+  writeFileSync(join(folder, "bin", "ps"), "#!/bin/sh\nexit 127\n", { mode: 0o755 });
+  const up = "up -s dev --yes --policy-pack pack";
+  const accepted = { PALISADE_ACCEPT_CHANGES: "skip-preview" };
+  expect(() => runPulumi(`${up} -rf`, { PALISADE_ACCEPT_CHANGES: "policies" })).toThrow(NO_PREVIEW);
+  expect(() => runPulumi(up, { PULUMI_OPTION_SKIP_PREVIEW: "true" })).toThrow(NO_PREVIEW);
+  expect(() => runPulumi("up -s dev --yes --skip-preview", accepted)).toThrow("No policy is evaluated");
+  expect(runPulumi(`${up} --skip-preview`, accepted)).toContain("Pulumi skips the preview");
+  for (const command of ["refresh", "destroy"])
+    expect(runPulumi(`${command} -s dev --yes --skip-preview --run-program`)).not.toContain("Pulumi skips");
+});
+
+it.each(["local", "inline"])(
+  "stops the Automation API's up of a program that is %s, until that is accepted",
+  (kind) => {
+    const script = `
+    const { LocalWorkspace } = require("@pulumi/pulumi/automation");
+    const program = () => require("./index.js")();
+    const options = { policyPacks: ["pack"] };
+    (async () => {
+      const stack = await (${kind === "inline"}
+        ? LocalWorkspace.selectStack({ stackName: "dev", projectName: "palisade", program }, { workDir: "." })
+        : LocalWorkspace.selectStack({ stackName: "dev", workDir: "." }));
+      await stack.preview(options);
+      console.log(await stack.up(options).then(() => "deployed unchecked", ({ message }) => message));
+      process.env.PALISADE_ACCEPT_CHANGES = "skip-preview";
+      console.log("accepted:", (await stack.up(options)).summary.result);
+    })();`;
+    const cwd = createProject({ ...WITH_PACK, "automation.js": script });
+    symlinkSync(cli, join(folder, "bin", "pulumi"));
+    const own = { NODE_PATH: join(PALISADE_ROOT, "node_modules"), PULUMI_HOME: join(folder, "home") };
+    const env = { ...process.env, ...engineVariables(folder), ...own };
+    const { stdout, stderr } = spawnSync(process.execPath, ["automation.js"], { cwd, env, encoding: "utf8" });
+    expect(stdout + stderr).toMatch(new RegExp(`${NO_PREVIEW.source}.*accepted: succeeded`, "s"));
+  },
+);

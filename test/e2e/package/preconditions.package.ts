@@ -107,7 +107,7 @@ describe("the first up stops", () => {
   });
 });
 
-it.each([UP, "npx palisade shell dev -- pulumi up --yes --skip-preview"])("a stale role stops %s", async (line) => {
+it.each([UP, "npx palisade shell dev -- pulumi up --yes"])("a stale role stops %s", async (line) => {
   await addGateway();
   expectStop(
     await enter(line),

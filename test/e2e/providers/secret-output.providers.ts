@@ -53,11 +53,14 @@ test.each([
 
 test("a first up, a preview and a later up show no secret, and a newer SDK is fine", async () => {
   writeProgram(stack, writeSdk("3.284.0") + DEPLOY);
-  const first = await runAndCollect("up --json --skip-preview");
+  const first = await runAndCollect("up --json --skip-preview", "PALISADE_ACCEPT_CHANGES=skip-preview");
   const preview = await runAndCollect("preview --json");
   // This run shows every resource's inputs, and also accepts an old SDK.
   writeProgram(stack, writeSdk("3.277.0") + DEPLOY);
-  const later = await runAndCollect("up --diff --show-sames --skip-preview", "PALISADE_ACCEPT_CHANGES=old-pulumi");
+  const later = await runAndCollect(
+    "up --diff --show-sames --skip-preview",
+    "PALISADE_ACCEPT_CHANGES=skip-preview,old-pulumi",
+  );
 
   const secrets = listSecrets(stack.cloud());
   const names = Object.keys(secrets);

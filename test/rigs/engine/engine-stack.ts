@@ -265,10 +265,12 @@ export class EngineStack {
       suppressProgress: true,
     };
     const policed = { ...shared, ...(options.policies === false ? {} : this.policies(options.policiesOf)) };
+    // The Automation API's `up` skips the preview.
+    const accepted = options.policies === false ? "policies" : operation === "up" && "skip-preview";
     const ofThisRun = {
       ...options.variables,
-      ...(options.policies === false && {
-        [FORCE_ACCEPT_CHANGES_ENV_VAR]: `policies,${options.variables?.[FORCE_ACCEPT_CHANGES_ENV_VAR] ?? ""}`,
+      ...(accepted && {
+        [FORCE_ACCEPT_CHANGES_ENV_VAR]: `${accepted},${options.variables?.[FORCE_ACCEPT_CHANGES_ENV_VAR] ?? ""}`,
       }),
       ...omitUndefined({ [FAILED_CALL]: options.failedCall }),
       ...(options.interruption === undefined
