@@ -7,15 +7,25 @@ import * as pulumi from "@pulumi/pulumi";
 import { formatResourceLabel } from "../model/change/accidents";
 import type { DeployedResource } from "../model/change/deployed";
 import { formatDocsPath } from "../policy/spelling";
+import type { KeyGuardHook } from "../policy/stack/ignored-changes";
 import { bindDeployedKeysReader } from "./run/deployed-state";
+
+const KEY_GUARD_HOOK: KeyGuardHook = "keep-deployed-keys";
 
 /** The hook of each run, by the run's resource monitor. The engine accepts a hook's name only once in a run. */
 const hooks = new WeakMap<object, pulumi.ResourceHook>();
 
-/** Returns the resource options that guard a key. Offline runs and tests with mocks have no state, and get none. */
+/**
+ * The hook of offline runs and of tests with mocks, which run no hooks. A policy checks that it is still on each key.
+ * It has the form of the SDK's `StubResourceHook`, because the constructor of a real one would start a gRPC server.
+ */
+const NAMED_HOOK = { __pulumiResourceHook: true, name: KEY_GUARD_HOOK, callback: (): void => {} };
+
+/** Returns the resource options that guard a key. */
 export function guardKey(): pulumi.CustomResourceOptions {
   const monitor = pulumi.runtime.getMonitor();
-  if (monitor === undefined || pulumi.runtime.getEngine() === undefined) return {};
+  if (monitor === undefined || pulumi.runtime.getEngine() === undefined)
+    return { hooks: { beforeCreate: [NAMED_HOOK] } };
   const hook = hooks.get(monitor) ?? createHook();
   hooks.set(monitor, hook);
   return { hooks: { beforeCreate: [hook] } };
@@ -33,7 +43,7 @@ function createHook(): pulumi.ResourceHook {
       `${formatResourceLabel(urn)} is deployed, and this run would generate it again, so it was not changed. ${adviseUndoing(deployed, urn)} To get new keys, see ${formatDocsPath("docs/guides/state.md#deployed-keys")}`,
     );
   };
-  return new pulumi.ResourceHook("keep-deployed-keys", rejectDeployedKey, { onDryRun: true });
+  return new pulumi.ResourceHook(KEY_GUARD_HOOK, rejectDeployedKey, { onDryRun: true });
 }
 
 function adviseUndoing(deployed: DeployedResource, urn: string): string {

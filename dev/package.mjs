@@ -5,7 +5,7 @@
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -14,7 +14,8 @@ const require = createRequire(import.meta.url);
 
 /** The files that package.json exports. */
 const ENTRY_POINTS = ["program/deploy.ts", "program/components.ts", "policy/start.ts"];
-const MAIN = "cli/main.ts";
+/** The files with which a process starts. */
+const MAINS = ["cli/main.ts", "cli/commands/up/offline-worker.ts"];
 /**
  * The modules that are left out of the package. operations/bundle.ts builds the Lambda functions' bundle, which the
  * package already contains.
@@ -68,7 +69,7 @@ async function makePackage() {
  */
 async function writeCode() {
   const { build } = require("esbuild");
-  const entries = [MAIN, ...ENTRY_POINTS];
+  const entries = [...MAINS, ...ENTRY_POINTS];
   const loaders = entries.map((entry) => `"${entry}": () => require("./${entry}")`);
   const libraries = Object.keys(require("../package.json").dependencies).filter((name) => !BUNDLED.includes(name));
   const bundle = await build({
@@ -89,7 +90,7 @@ async function writeCode() {
   const { metafile } = await build({ ...TARGET, entryPoints: entries, ...unwritten });
   for (const { entryPoint, exports } of Object.values(metafile.outputs)) {
     const lines = [
-      `module.exports = require("../palisade.js")["${entryPoint}"]();`,
+      `module.exports = require("${relative(dirname(entryPoint), "palisade.js").replaceAll(sep, "/")}")["${entryPoint}"]();`,
       // The exports get their original names back, because esbuild renames a class if another module has the same name.
       // Its option keepNames would slow every function.
       "for (const [value, one] of Object.entries(module.exports)) {",

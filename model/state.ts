@@ -28,6 +28,8 @@ export interface StateResource {
   readonly protect?: boolean;
   readonly retainOnDelete?: boolean;
   readonly ignoreChanges?: readonly string[];
+  /** The names of the resource's hooks, by their kind, such as "BeforeCreate". */
+  readonly resourceHooks?: Readonly<Record<string, readonly string[]>>;
   readonly replaceOnChanges?: readonly string[];
   readonly replaceWith?: readonly string[];
   readonly additionalSecretOutputs?: readonly string[];

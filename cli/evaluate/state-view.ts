@@ -7,6 +7,7 @@ import { omitDeclaredEntries } from "../../policy/stack/additions";
 import { type ResourceView, STACK_TYPE, toCanonicalType } from "../../policy/stack/stack";
 import { mergeInputsAndOutputs } from "../../policy/stack/stated-values";
 import { type ResourceProperties, toResourceProperties } from "../../policy/stack/value";
+import { PULUMI_SECRET_SIGNATURE } from "../offline/deployment";
 import { listSecretPaths, redactSecretProperties } from "../offline/secret-marks";
 
 /** A resource of a state file. Its inputs and outputs are untyped, because policies accept any values. */
@@ -68,6 +69,15 @@ export function hideTeamSecrets<
   return isSame ? state : { ...state, deployment: { resources } };
 }
 
+/** Returns the strings and numbers in the Pulumi secrets of a value. */
+export function listSecretTexts(value: unknown): readonly string[] {
+  if (typeof value !== "object" || value === null) return [];
+  if (!Object.values(value).includes(PULUMI_SECRET_SIGNATURE)) return Object.values(value).flatMap(listSecretTexts);
+  const listTexts = (part: unknown): readonly string[] =>
+    typeof part === "object" ? Object.values(part ?? {}).flatMap(listTexts) : [String(part)];
+  return listTexts(toResourceProperties({ value })).filter((text) => text !== "");
+}
+
 function toResourceView(resource: UntypedStateResource, props: ResourceProperties): ResourceView {
   return {
     urn: resource.urn,
@@ -76,6 +86,7 @@ function toResourceView(resource: UntypedStateResource, props: ResourcePropertie
     props,
     protect: resource.protect === true,
     ignoreChanges: resource.ignoreChanges,
+    beforeCreateHooks: resource.resourceHooks?.["BeforeCreate"] ?? [],
     ...(resource.created === undefined ? {} : { isDeployed: true }),
     isComponent: resource.custom !== true && resource.id === undefined,
     parent: resource.parent,

@@ -406,6 +406,7 @@ class RecordingMonitor {
     const computed = hasMockOutputs
       ? mockIdAndOutputs(type, urn, inputs, this.getAccountAndRegion(request.getProvider()))
       : { id: "", outputs: findComponentOutputs() };
+    const hooks = request.getHooks()?.getBeforeCreateList() ?? [];
     const resource: Mutable<RecordedResource> = {
       urn,
       custom,
@@ -425,6 +426,7 @@ class RecordingMonitor {
       ...(request.getProvider() ? { provider: request.getProvider() } : {}),
       ...readSourcePosition(request, this.options.sources),
       ...toOptionalList("ignoreChanges", request.getIgnorechangesList()),
+      ...(hooks.length > 0 && { resourceHooks: { BeforeCreate: hooks } }),
       ...toOptionalList("replaceOnChanges", request.getReplaceonchangesList()),
       ...toOptionalList("replaceWith", request.getReplaceWithList()),
       ...toOptionalList("additionalSecretOutputs", request.getAdditionalsecretoutputsList()),

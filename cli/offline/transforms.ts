@@ -95,6 +95,7 @@ export async function applyResourceTransforms(
     .setDeletedwith(options.getDeletedWith())
     .setDependenciesList(hasOwnTransforms ? options.getDependsOnList() : request.getDependenciesList())
     .setIgnorechangesList(options.getIgnoreChangesList())
+    .setHooks(options.getHooks())
     .setImportid(options.getImport())
     .setProtect(options.getProtect() === true)
     .setProvider(options.getProvider())

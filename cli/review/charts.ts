@@ -7,13 +7,14 @@ import { resolve } from "node:path";
 import { getAtDottedPath } from "../../config/read/schema-walk";
 import { omitUndefined } from "../../model/optional-properties";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
+import { PLAIN_SETTINGS } from "../../policy/keys/chart-secrets";
 import { computeDigest, hashChartFiles } from "../../policy/kubernetes/helm-digest";
 import { HELM_RELEASE_TYPE, readChartMetadata } from "../../policy/kubernetes/helm-render";
 import { collectKubernetesObjects, type KubernetesObject } from "../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../policy/stack/origin";
-import { getAtPath, isUnknownOrSecret, type ResourceValue, toResourceProperties } from "../../policy/stack/value";
+import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../../policy/stack/value";
 import { getStackViewForPolicies, type PulumiStateForPolicies } from "../evaluate/evaluator";
-import type { UntypedStateResource } from "../evaluate/state-view";
+import { listSecretTexts, type UntypedStateResource } from "../evaluate/state-view";
 import { PROJECT_FOLDER } from "../lib/root";
 import { PULUMI_SECRET_SIGNATURE, UNKNOWN_VALUE_MARKER } from "../offline/deployment";
 import { listGrants } from "./grants";
@@ -121,21 +122,10 @@ function readHelmAnnotation(body: ResourceValue, key: string): ResourceValue | u
 
 const isKeptByHelm = (body: ResourceValue): boolean => readHelmAnnotation(body, "resource-policy") === "keep";
 
-/** Returns the strings and numbers in the Pulumi secrets of a value. */
-function listSecretTexts(value: unknown): readonly string[] {
-  if (typeof value !== "object" || value === null) return [];
-  if (!Object.values(value).includes(PULUMI_SECRET_SIGNATURE)) return Object.values(value).flatMap(listSecretTexts);
-  const listTexts = (part: unknown): readonly string[] =>
-    typeof part === "object" ? Object.values(part ?? {}).flatMap(listTexts) : [String(part)];
-  return listTexts(toResourceProperties({ value })).filter((text) => text !== "");
-}
-
 /** Matches the paths that say what replacing or updating an object does, besides those of `isCheckedInput`. */
 const LIFECYCLE_PATHS = /^(?:metadata\.name(?:space)?|spec\.(?:paused|updateStrategy\.type))$/;
 /** Matches counts, sizes and durations. */
 const SHORT_NUMBERS = /^[\d.]{1,6}[a-z]{0,3}$/i;
-/** Matches the texts that are no password, although they are in a secret, which is often all of a chart's values. */
-const PLAIN_SETTINGS = /^(?:.{1,3}|[\d.]{1,4}(?:[KMGT]i?B?|[smhdwy]))$/;
 const FIXED_WORDS = /^(?:true|false|Delete|Retain|OnDelete|RollingUpdate)$/;
 
 /**

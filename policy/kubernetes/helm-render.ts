@@ -155,13 +155,13 @@ function readValues({ type, props }: ResourceView): ResourceProperties | string 
   const files = toListKeepingUnknownAsElement(props["valueYamlFiles"]).filter(
     (file) => !(type === HELM_RELEASE_TYPE && containsUnknownOrSecret(file)),
   );
-  const layers = files.map(readAsset);
+  const layers = files.map(readValuesAsset);
   const problem = layers.find((layer) => typeof layer === "string");
   return problem ?? [...layers.filter(isObjectValue), values].reduce(mergeValues);
 }
 
 /** Returns the values in a file asset or text asset, or why they can't be read. */
-function readAsset(asset: ResourceValue): ResourceProperties | string {
+export function readValuesAsset(asset: ResourceValue): ResourceProperties | string {
   const path = getAtPath(asset, "path");
   const file = typeof path === "string" ? resolve(findProjectFolder(), path) : undefined;
   const unreadable = "one of valueYamlFiles is not a readable YAML map; use a FileAsset or values";

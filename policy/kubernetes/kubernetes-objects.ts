@@ -339,6 +339,12 @@ function readChart(stack: StackView, resource: ResourceView): readonly ResourceC
   return [...objects, { crds }];
 }
 
+/** Renders a Helm chart, and returns its objects, or undefined if they can't all be read. */
+export function readChartObjects(stack: StackView, chart: ResourceView): readonly KubernetesObject[] | undefined {
+  const found = readChart(stack, chart);
+  return found.some((item) => "outcome" in item) ? undefined : found.filter((item) => "body" in item);
+}
+
 /**
  * Adds a namespace and a URN to an object that Helm rendered. A namespaced object that names no namespace gets the
  * release's. The URN is the one that the Kubernetes provider would give the object as a child of a Chart resource, so

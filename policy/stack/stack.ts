@@ -22,6 +22,8 @@ export interface ResourceView {
   readonly protect: boolean;
   /** The properties that keep their deployed values, whatever the program sets. */
   readonly ignoreChanges?: readonly string[] | undefined;
+  /** The names of the `beforeCreate` hooks. It is undefined in the policy pack, to which Pulumi shows no hooks. */
+  readonly beforeCreateHooks?: readonly string[];
   /** True if the resource is read from an exported state, instead of being registered by a program. */
   readonly isDeployed?: boolean;
   /**

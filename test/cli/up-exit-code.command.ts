@@ -18,6 +18,8 @@ jest.mock("../../cli/lib/root", () => ({
 }));
 // The project has no pack, and the script loads none.
 jest.mock("../../cli/lib/policy-pack", () => ({ validatePolicyPack: () => 0 }));
+// Nor has it a program. up-leaks.command.ts tests that check.
+jest.mock("../../cli/commands/up/offline-check");
 jest.mock("../../operations/access/spare-relay", () => ({ startSpareRelay: jest.fn() }));
 
 const PULUMI = `#!/bin/sh

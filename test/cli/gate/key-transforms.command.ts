@@ -52,3 +52,22 @@ test("the preview passes with a transform that merges", () => {
   writeProgram(`registerStackTransformation(${MERGING})`);
   expect(run("preview", "dev").code).toBe(0);
 });
+
+describe.each(["registerStackTransformation", "registerResourceTransform"])("hooks that %s sets", (register) => {
+  const HOOKS = "{ hooks: { afterCreate: [() => {}] } }";
+  const setOnKeys = (opts: string): void =>
+    writeProgram(
+      `${register}(({ type, props, opts }) => (type.startsWith("tls:") ? { props, opts: ${opts} } : undefined))`,
+    );
+
+  test("fail the preview if they replace the key guard", () => {
+    setOnKeys(`{ ...opts, ...${HOOKS} }`);
+    const message = /drops "keep-deployed-keys" from hooks.beforeCreate, got \[\].*mergeOptions\(opts, \{ hooks/;
+    expect(run("preview", "dev")).toEqual({ code: 1, text: expect.stringMatching(message) });
+  });
+
+  test("pass if they are merged", () => {
+    setOnKeys(`pulumi.mergeOptions(opts, ${HOOKS})`);
+    expect(run("preview", "dev").code).toBe(0);
+  });
+});

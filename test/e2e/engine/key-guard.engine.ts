@@ -1,6 +1,9 @@
 /** The guard of deployed keys in a standalone `TalosSecrets` without `protect`, and the stops of an unchecked run. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { quoteShellWord } from "../../../policy/spelling";
+import { KEY_GUARD_HOOK } from "../../../policy/stack/ignored-changes";
 import type { EngineStack } from "../../rigs/engine/engine-stack";
 import { findPulumi } from "../../rigs/engine/pulumi-command";
 import { digestKeys, expectKeptKeys, NO_POLICIES, STOP, TRANSFORM, writeProgram } from "./deployed-keys";
@@ -42,12 +45,36 @@ it("allows a move with an alias, further keys, and a new certificate that may ex
   expect(log.changes.filter(({ kind }) => kind === "create-replacement")).toHaveLength(4);
 });
 
+it.each([
+  ["sets", "{ ...opts, hooks }", []],
+  ["merges", "pulumi.mergeOptions(opts, { hooks })", [KEY_GUARD_HOOK]],
+])("has the hooks that the offline policy expects of a transform that %s them", async (_, opts, expected) => {
+  const transform = `const hooks = { afterCreate: [new pulumi.ResourceHook("log", () => {})] };
+    pulumi.runtime.registerResourceTransform(({ props, opts }) => ({ props, opts: ${opts} }));`;
+  writeProgram(stack, transform + SECRETS);
+  succeeded(await stack.up(NO_POLICIES));
+  const key = stack.exported().deployment.resources?.find(({ urn }) => urn.endsWith("PrivateKey::secrets-talos"));
+  expect([key?.type, key?.resourceHooks?.["BeforeCreate"] ?? []]).toEqual([expect.any(String), expected]);
+});
+
 it("stops an environment's update without a policy pack", async () => {
   writeFileSync(join(stack.folder, "project", "index.ts"), environmentProgram);
   expect(await stack.runPulumi("pulumi up --skip-preview")).toEqual({
     succeeded: false,
     printed: expect.stringMatching(/nothing was changed.*npx palisade up staging.*PALISADE_ACCEPT_CHANGES=policies/s),
   });
+});
+
+it("stops an environment's update without a preview, before it changes anything", async () => {
+  writeFileSync(join(stack.folder, "project", "index.ts"), environmentProgram);
+  const listUrns = () => stack.exported().deployment.resources?.map(({ urn }) => urn);
+  const before = listUrns();
+  const pack = quoteShellWord(join(PALISADE_ROOT, "policy"));
+  expect(await stack.runPulumi(`pulumi up --skip-preview --policy-pack ${pack}`)).toEqual({
+    succeeded: false,
+    printed: expect.stringMatching(/nothing was changed.*skips the preview.*PALISADE_ACCEPT_CHANGES=skip-preview/s),
+  });
+  expect(listUrns()).toEqual(before);
 });
 
 it("stops an environment that can't read the state, and only warns a standalone component", async () => {
