@@ -20,7 +20,7 @@ import { buildPnpmInstallCommand, findPnpmInstall, listFolderAndAncestors } from
 import { runGit } from "../lib/repository";
 import { PALISADE_ROOT, PROJECT_FOLDER } from "../lib/root";
 import { printNotice } from "../lib/terminal";
-import { type BaseCommit, listEditsIfAllMatch } from "./base-commit";
+import type { BaseCommit } from "./base-commit";
 import { findChangedLockfile, hasLockfile, linkNodeModulesIntoBaseCheckout } from "./base-packages";
 import { type EndedProcess, waitForProcess } from "./child-process";
 
@@ -31,40 +31,8 @@ export async function listEnvironmentsInCommit({ id }: BaseCommit): Promise<read
 }
 
 /** Returns the text of an environment's stack file in the commit. */
-export function readStackFileInCommit(
-  { id }: BaseCommit,
-  environment: string,
-  folder = PROJECT_FOLDER,
-): Promise<string> {
-  return runGit(folder, ["cat-file", "blob", `${id}:./Pulumi.${environment}.yaml`]);
-}
-
-/**
- * Returns the edited files if they are all stack files, and the environments of the commit that keep theirs. Standbys
- * and their primaries are left out, because they depend on each other's files. The files are searched as text, because
- * they may not be valid, so an environment is also left out if a standby only mentions it.
- */
-export async function findUntouchedEnvironments(
-  commit: BaseCommit,
-  environments: readonly string[],
-  folder = PROJECT_FOLDER,
-): Promise<{ readonly edited: readonly string[]; readonly untouched: readonly string[] } | undefined> {
-  const edited = await listEditsIfAllMatch(commit, /(?:^|\/)Pulumi\.[^/]+\.yaml$/);
-  if (edited.length === 0) return undefined;
-  const files = await Promise.all(
-    environments.map(async (name) => {
-      const path = join(realpathSync(folder), `Pulumi.${name}.yaml`);
-      // The file may be a symbolic link, of which either the link or its target is edited.
-      const isEdited = [path, tryOrUndefined(() => realpathSync(path)) ?? path].some((one) => edited.includes(one));
-      const before = await readStackFileInCommit(commit, name, folder);
-      return { name, isEdited, text: `${before}\n${tryOrUndefined(() => readFileSync(path, "utf8"))}` };
-    }),
-  );
-  const standbys = files.filter(({ text }) => /^[^#\n]*standby/m.test(text));
-  const untouched = files.filter(
-    ({ name, isEdited }) => !isEdited && !standbys.some((one) => one.name === name || one.text.includes(name)),
-  );
-  return { edited, untouched: untouched.map(({ name }) => name) };
+export function readStackFileInCommit({ id }: BaseCommit, environment: string): Promise<string> {
+  return runGit(PROJECT_FOLDER, ["cat-file", "blob", `${id}:./Pulumi.${environment}.yaml`]);
 }
 
 /** The error for a base whose packages only Yarn or Bun can install. */

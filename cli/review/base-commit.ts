@@ -1,5 +1,4 @@
 /** Finds the Git commit with which `--against` compares the working tree. */
-import { join } from "node:path";
 import { formatRedactedValue } from "../../config/read/redacted-text";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import { formatCliCommand } from "../../policy/spelling";
@@ -55,16 +54,11 @@ async function rejectRevision(root: string, revision: string, problem: string, f
 }
 
 /** Returns whether the working tree differs from the commit, and only by edits of stack files or Markdown files. */
-export async function editsOnlyStackFiles(commit: BaseCommit): Promise<boolean> {
-  return (await listEditsIfAllMatch(commit, /(?:^|\/)Pulumi\.[^/]+\.yaml$|\.md$/)).length > 0;
-}
-
-/** Returns the absolute paths of the edited files, or none if anything else differs, or if one doesn't match. */
-export async function listEditsIfAllMatch({ root, id }: BaseCommit, pattern: RegExp): Promise<readonly string[]> {
+export async function editsOnlyStackFiles({ root, id }: BaseCommit): Promise<boolean> {
   const [diff = "", untracked] = await Promise.all([
     runGit(root, ["--no-optional-locks", "diff", "--name-status", "--no-renames", id, "--"]),
     runGit(root, ["ls-files", "--others", "--exclude-standard"]),
   ]).catch(() => []);
-  const paths = diff.split("\n").map((line) => /^M\t(.*)/.exec(line)?.[1] ?? "");
-  return untracked === "" && paths.every((path) => pattern.test(path)) ? paths.map((path) => join(root, path)) : [];
+  const isStackFileEdit = (line: string): boolean => /^M\t(?:(?:.*\/)?Pulumi\.[^/]+\.yaml|.*\.md)$/.test(line);
+  return untracked === "" && diff.split("\n").every(isStackFileEdit);
 }

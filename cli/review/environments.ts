@@ -10,7 +10,6 @@ import type { EnvironmentSelection } from "../lib/environment";
 import { clearProgressLine, withProgress } from "../lib/terminal";
 import {
   BaseCheckout,
-  findUntouchedEnvironments,
   listEnvironmentsInCommit,
   UnsupportedInstallerError,
 } from "./base-checkout";
@@ -43,29 +42,24 @@ export async function evaluateEnvironments(
     }
   };
   const types = checksTypes ? checkTypes() : Promise.resolve({});
-  // Types are checked unless only stack files and Markdown files were edited.
-  const change = base === undefined || checksTypes ? undefined : await findUntouchedEnvironments(base, inBase);
-  const untouched = selections.filter(({ environment, file }) => !file && change?.untouched.includes(environment));
-  const touched = selections.filter((selection) => !untouched.includes(selection));
-  const outcomes: EnvironmentOutcome[] = [];
-  const work = async (queue: Iterable<EnvironmentSelection>): Promise<void> => {
-    for (const selection of queue) {
-      const files = untouched.includes(selection) ? change?.edited : undefined;
-      const baseline = files === undefined ? evaluateBase(selection.environment) : undefined;
-      outcomes[selections.indexOf(selection)] = await runWorker(selection, {
-        types: () => types,
-        edits: async () => ({ files }),
-        baseline: () => baseline ?? evaluateBase(selection.environment),
-      });
-      await baseline;
-    }
-  };
-  const share = (queue: Iterable<EnvironmentSelection>, length: number): Promise<unknown> =>
-    Promise.all(Array.from({ length }, () => work(queue)));
-  // An untouched environment needs only one core.
-  const evaluated = share(touched.values(), CONCURRENCY).then(() => share(untouched.values(), 2 * CONCURRENCY));
-  await withProgress(Promise.all([types, evaluated]));
-  return outcomes;
+  // The bases don't wait for the workers, so that no core is idle while a worker compares two reports.
+  const baselines = mapConcurrently(selections, ({ environment }) => evaluateBase(environment));
+  const outcomes = mapConcurrently(selections, (selection, index) =>
+    runWorker(selection, { types: () => types, baseline: async () => (await baselines[index]) ?? {} }),
+  );
+  await withProgress(Promise.all([types, ...baselines, ...outcomes]));
+  return Promise.all(outcomes);
+}
+
+/** Starts `run` for each item in order, with at most `CONCURRENCY` runs at once. */
+function mapConcurrently<Item, Result>(
+  items: readonly Item[],
+  run: (item: Item, index: number) => Promise<Result>,
+): readonly Promise<Result>[] {
+  const results: Promise<Result>[] = [];
+  for (const [index, item] of items.entries())
+    results.push(Promise.resolve(results[index - CONCURRENCY]).then(() => run(item, index)));
+  return results;
 }
 
 function checkTypes(): Promise<WorkerInputs["types"]> {

@@ -9,14 +9,10 @@ import type { StateFileOrEnvironment } from "../lib/options";
 import { printNotice } from "../lib/terminal";
 import { parseBaselineReport } from "./baseline";
 import { compareResultWithBaseline, evaluateStackForGate, loadStackToEvaluate } from "./evaluation";
-import { watchFiles } from "./file-watch";
 import { describeErrorForReport, type EnvironmentOutcome, type MissingBase } from "./outcome";
-import { renderGateReport } from "./report-formats";
 
 /** The values that a worker requests when it needs them, so that they can be computed while it runs. */
 export interface WorkerInputs {
-  /** The files that the change edits, if they are all stack files of unrelated environments. */
-  readonly edits: { readonly files: readonly string[] | undefined };
   readonly types: { readonly types?: TypeCheckResult | undefined; readonly error?: string };
   readonly baseline: { readonly report?: string; readonly base?: MissingBase };
 }
@@ -37,8 +33,6 @@ export async function runGateWorker(source: Source): Promise<number> {
 
 async function evaluate(source: Source): Promise<EnvironmentOutcome> {
   const suppressions = loadSuppressions();
-  const { files } = await request("edits");
-  const mayHaveReadEdits = files === undefined ? () => true : watchFiles(files);
   const loaded = await loadStackToEvaluate(source).catch(async (error: unknown) => {
     // Pulumi would have stopped at a type error before the program could throw.
     const errors = isPalisadeError(error) ? [] : ((await request("types")).types?.errors ?? []);
@@ -49,9 +43,7 @@ async function evaluate(source: Source): Promise<EnvironmentOutcome> {
   const target = { ...loaded, ...omitUndefined({ types }) };
   const result = evaluateStackForGate(target, suppressions, undefined);
   const alone = { stack: source.environment, status: "evaluated", result } as const;
-  // An environment that has read no edited file is its own base. A failure is never called known without the real one.
-  const isOwnBase = result.passed && !mayHaveReadEdits();
-  const { report, base } = isOwnBase ? { report: renderGateReport("json", result) } : await request("baseline");
+  const { report, base } = await request("baseline");
   if (report === undefined) return { ...alone, base };
   const baseline = parseBaselineReport(report, source.environment);
   if ("wrong" in baseline) {

@@ -131,40 +131,30 @@ it("gives the base the packs that no commit has, and fails for a pack's violatio
   expect(code).toBe(1);
 });
 
-it("evaluates an untouched environment once, unless it fails or reads the edit, and reports the same", async () => {
-  const program = `import * as fs from "node:fs";
+it("compares an environment that keeps its stack file with its base, because it may read an edited one", async () => {
+  const program = `import { Worker } from "node:worker_threads";
 import * as aws from "@pulumi/aws";
 import * as pulumi from "@pulumi/pulumi";
 import { deploy } from "palisade";
 export = async () => {
   const cluster = await deploy();
-  const stack = pulumi.getStack();
-  fs.appendFileSync(${JSON.stringify(at("tmp/runs"))}, stack + " ");
-  const delaySeconds = stack === "reads" ? fs.readFileSync("Pulumi.staging.yaml").length % 900 : 0;
-  const key = stack === "fails" ? { sqsManagedSseEnabled: false } : { kmsMasterKeyId: "alias/aws/sqs" };
-  new aws.sqs.Queue("orders", { ...key, delaySeconds }, { provider: cluster.aws });
+  const read = 'require("worker_threads").parentPort.postMessage(require("fs").readFileSync("Pulumi.staging.yaml").length)';
+  const length = await new Promise<number>((resolve) => new Worker(read, { eval: true }).once("message", resolve));
+  const delaySeconds = pulumi.getStack() === "reads" ? length % 900 : 0;
+  new aws.sqs.Queue("orders", { delaySeconds }, { provider: cluster.aws });
   return cluster.outputs;
 };
 `;
   writeFileSync(at("index.ts"), program);
-  writeFileSync(at("README.md"), "");
-  for (const name of ["fails", "reads", "same"]) {
-    cpSync(at("Pulumi.staging.yaml"), at(`Pulumi.${name}.yaml`));
-    cpSync(at("policy/config/staging.json"), at(`policy/config/${name}.json`));
-  }
+  cpSync(at("Pulumi.staging.yaml"), at("Pulumi.reads.yaml"));
+  cpSync(at("policy/config/staging.json"), at("policy/config/reads.json"));
   commitAll(root);
-  const runGate = async () => {
-    writeFileSync(at("tmp/runs"), "");
-    const { code, stdout } = await start("gate --all --against main --reports tmp/out").ended;
-    const reports = readdirSync(at("tmp/out")).map((name) => readFileSync(at(`tmp/out/${name}`), "utf8"));
-    return { runs: readFileSync(at("tmp/runs"), "utf8").match(/\w+/g)?.sort().join(" "), code, stdout, reports };
-  };
   appendFileSync(at("Pulumi.staging.yaml"), "# Edited\n");
-  const once = await runGate();
-  expect(once).toMatchObject({ code: 0, runs: "fails fails reads reads same staging staging" });
-  expect(once.stdout).toContain("1 changed");
-  appendFileSync(at("README.md"), "Edited\n");
-  expect(await runGate()).toEqual({ ...once, runs: "fails fails reads reads same same staging staging" });
+  const { code, stdout } = await start("gate --all --against main --format markdown").ended;
+  const findPart = (name: string) => stdout.split("### Palisade: ").find((part) => part.startsWith(name));
+  expect(code).toBe(0);
+  expect(findPart("reads")).toContain("delaySeconds");
+  expect(findPart("staging")).not.toContain("delaySeconds");
 });
 
 it("does not pass a program that exits with 0 before it is evaluated", async () => {
