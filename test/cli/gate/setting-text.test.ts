@@ -101,3 +101,42 @@ it("takes the pace of an add-on's rollout for no change of its pods", () => {
   expect(digest({ minReadySeconds: 30, envoy: { minReadySeconds: 30 } })).toEqual(digest({}));
   expect(digest({ debug: true })).not.toEqual(digest({}));
 });
+
+describe("a pool that any pod may run on", () => {
+  const POOL = "workers[extra]";
+  const TAINTS = [{ key: "team", value: "data", effect: "NoSchedule" }];
+  const listWarnings = (before: SettingsByKeyPath, after: SettingsByKeyPath, architecture = "amd64") => {
+    const others = { ...OTHERS, "talos.architecture": architecture };
+    return compareConfigurations({ settings: { ...others, ...before } }, { settings: { ...others, ...after } })
+      .filter(({ text }) => text.includes("any pod"))
+      .map(({ kind, text }) => `${kind}: ${text}`);
+  };
+  const addPool = (pool: Readonly<Record<string, SettingValue>>, architecture?: string) => {
+    const fields = Object.entries({ instanceType: "m7g.xlarge", spot: 0, size: 3, max: 6, ...pool });
+    const settings = Object.fromEntries(fields.map(([name, value]) => [`${POOL}.${name}`, value]));
+    return listWarnings({ [POOL]: null }, { [POOL]: true, ...settings }, architecture);
+  };
+
+  it("is named if it has another architecture or Spot Instances", () => {
+    expect(addPool({})).toEqual([expect.stringMatching(/^capacity: lets any pod run on arm64, [^,]*$/)]);
+    expect(addPool({ instanceType: "m7i.xlarge", spot: 50 })).toEqual([expect.stringContaining("run on Spot")]);
+    expect(addPool({ spot: 50, taints: [{ key: "a", effect: "PreferNoSchedule" }] })).toEqual([
+      expect.stringMatching(/arm64.*, and on Spot/),
+    ]);
+  });
+
+  it("isn't named if it has a taint, or is like the cluster's other nodes", () => {
+    expect(addPool({ spot: 50, taints: TAINTS })).toEqual([]);
+    expect(addPool({ instanceType: "m7i.xlarge" })).toEqual([]);
+    expect(addPool({}, "arm64")).toEqual([]);
+  });
+
+  it.each([
+    ["m7g.xlarge", 1],
+    ["m7i.xlarge", 0],
+  ])("of %s has %d warnings when it loses its taint", (type, count) => {
+    const pool = { [`${POOL}.instanceType`]: type, [`${POOL}.spot`]: 0 };
+    const key = `${POOL}.taints`;
+    expect(listWarnings({ ...pool, [key]: TAINTS }, { ...pool, [key]: [] })).toHaveLength(count);
+  });
+});
