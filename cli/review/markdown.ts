@@ -1,4 +1,5 @@
 /** Renders the gate's report as a Markdown comment for a pull request: the summary, followed by collapsed details. */
+import { escapeControlCharacters } from "../../config/read/visible-text";
 import { groupByKey } from "../../model/grouping";
 import { omitUndefined } from "../../model/optional-properties";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
@@ -89,7 +90,7 @@ export function renderPullRequestComment(
  * be read.
  */
 export function renderEvaluationErrorComment(stack: string, message: string, commit: string | undefined): string {
-  const block = message.split(/\r\n?|\n/).map((line) => `    ${line}`);
+  const block = message.split(/\r\n?|\n/).map((line) => `    ${escapeControlCharacters(line)}`);
   return `${[renderHeading(stack, "**could not be evaluated**", commit), "", ...block].join("\n")}\n`;
 }
 
@@ -211,7 +212,9 @@ function describeMachineConfigChanges({
   return [
     ...added.map((node) => `new ${code(node)}`),
     ...removed.map((node) => `gone ${code(node)}`),
-    ...fields.map(({ path, nodes }) => `${code(path)} on ${nodes.length === 1 ? nodes[0] : `${nodes.length} nodes`}`),
+    ...fields.map(
+      ({ path, nodes }) => `${code(path)} on ${nodes.length === 1 ? text(nodes[0] ?? "") : `${nodes.length} nodes`}`,
+    ),
   ];
 }
 
@@ -233,17 +236,20 @@ function describeResourceChanges({
  * Formats a value as inline code, because names in a stack may contain characters that are special in Markdown or HTML.
  */
 function code(value: string): string {
-  return `\`${value.replaceAll("`", "'").replaceAll(/[\r\n]/g, " ")}\``;
+  return `\`${toVisibleLine(value).replaceAll("`", "'")}\``;
 }
 
 /** Escapes a value so that GitHub shows it as plain text on one line. */
 function text(value: string): string {
   return (
-    value
+    toVisibleLine(value)
       .replace(/[\\`*_[\]<>|#~&$]/g, "\\$&")
-      .replaceAll(/[\r\n]/g, " ")
       // A zero-width space breaks up mentions, issue references and URLs, which GitHub detects even after it has
       // decoded escapes.
       .replace(/@|#(?=\d)|:(?=\/\/)|www(?=\.)/g, "$&&#8203;")
   );
+}
+
+function toVisibleLine(value: string): string {
+  return escapeControlCharacters(value.replaceAll(/[\r\n]/g, " "));
 }

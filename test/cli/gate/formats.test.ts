@@ -218,3 +218,16 @@ describe("Markdown", () => {
     expect(comment(() => "x")).toContain("`r4`, and 20 more: x. Mend it.");
   });
 });
+
+it("escapes control and direction characters in the comment, and keeps other letters", () => {
+  const name = "grüße\u202enimda\u001b[2J";
+  const failing = reportOf([createScriptedResource(name, { fail: `names ${name}` })]);
+  for (const comment of [
+    renderPullRequestComment(failing, undefined, false),
+    renderPullRequestComment({ ...failing, stack: name, warnings: [name] }, undefined, false),
+    renderEvaluationErrorComment("prod", `first line\n${name}`, undefined),
+  ]) {
+    expect(comment.replaceAll("\n", "")).not.toMatch(/[\p{Cc}\p{Cf}]/u);
+    expect(comment).toMatch(/grüße\\+u202enimda\\+u001b/);
+  }
+});
