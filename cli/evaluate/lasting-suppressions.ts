@@ -42,8 +42,7 @@ const isWarning = ({ definition, finding }: FindingWithResult): boolean =>
 
 /**
  * Returns an entry for each resource that has a blocking finding which such an entry can accept. The entry leaves out
- * the findings that other kinds of suppressions accept. It includes those that are only advisory in this environment,
- * so that it fits other environments too. The remaining advisory findings get entries in a second list.
+ * advice that no entry accepts yet, which gets entries in a second list, and what other kinds of suppressions accept.
  *
  * @param isFreeOfSecrets Returns whether a finding's ID is computed from no value that is marked as a secret.
  */
@@ -72,13 +71,12 @@ export function proposeLastingSuppressions(
   const proposed: ProposedSuppression[] = [];
   const advised: ProposedSuppression[] = [];
   for (const [urn, group] of groupByKey(candidates, (candidate) => candidate.urn)) {
-    const isNeeded = group.some(isBlocking);
-    const advice = group.filter((one) => isOpen(one) && (isWarning(one) || !isNeeded));
+    const advice = group.filter((one) => isOpen(one) && !isBlocking(one));
     if (advice.length > 0) advised.push(createProposal(urn, advice));
-    if (!isNeeded) continue;
+    if (!group.some(isBlocking)) continue;
     const proposal = createProposal(
       urn,
-      group.filter((one) => !isWarning(one)),
+      group.filter((one) => !isWarning(one) && !advice.includes(one)),
     );
     const ended = findEndedEntry(
       suppressions,

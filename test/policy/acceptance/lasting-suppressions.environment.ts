@@ -11,6 +11,7 @@ import { buildSarifLog } from "../../../cli/review/sarif";
 import { ADVICE_NAMES } from "../../../config/schema/requirements";
 import { POLICIES } from "../../../policy/catalog";
 import {
+  defineResourcePolicy,
   defineStackPolicy,
   fail,
   offerChoices,
@@ -409,6 +410,27 @@ describe("requirements.advice", () => {
 
   it("still stops Palisade's log group before it is changed", async () => {
     expect((await runPack([asPalisades(createLogs(30))], "", ADVICE_NAMES)).early).toEqual([RETENTION]);
+  });
+
+  it("stays out of the entry that accepts the resource's other findings", () => {
+    const isAdvisable = { name: "disks-must-be-fast", adviceName: "secret-variables" } as const;
+    const createPolicy = (message: string, advisable?: typeof isAdvisable) =>
+      defineResourcePolicy({
+        ...{ id: "INF-24", name: "disks-must-be-small", statement: "", severity: "low", remediation: "" },
+        ...advisable,
+        types: ["aws:ebs/volume:Volume"],
+        check: () => [{ ...offerChoices(fail(message), { field: "size" }), isAdvisable: advisable !== undefined }],
+      });
+    const policies = [createPolicy("is large"), createPolicy("is slow", isAdvisable)];
+    const disk = [createResource("aws:ebs/volume:Volume", "disk")];
+    const listLines = (advice: readonly string[]) => {
+      const { proposedSuppressions, proposedAdviceSuppressions } = evaluate(disk, "", advice, policies);
+      return [proposedSuppressions, proposedAdviceSuppressions].map((entries = []) =>
+        entries.flatMap(({ findings }) => findings.map((line) => line.replace(/.* is /, ""))),
+      );
+    };
+    expect(listLines(ADVICE_NAMES)).toEqual([["large"], ["slow"]]);
+    expect(listLines([])).toEqual([["large", "slow"], []]);
   });
 
   it("shows a new finding as advice, and not as a lowered policy", () => {
