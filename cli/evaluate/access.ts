@@ -10,6 +10,7 @@ import { SSO_USER_AND_GROUP_PREFIX } from "../../model/kubernetes/user-permissio
 import type { Plan } from "../../model/plan";
 import { IDENTITY_CENTER_ROLE_PATH } from "../../model/talos-access";
 import { listTalosRolesWithKubectlAccess, TALOS_ROLE_NAMES, TALOS_ROLES } from "../../model/talos-roles";
+import { equalsClusterAdmin, leadsToClusterAdmin } from "../../policy/kubernetes/cluster-admin-routes";
 import { checkGrantForEscalation } from "../../policy/kubernetes/cluster-administrators";
 import { listObjectsOfKind } from "../../policy/kubernetes/object-evaluation";
 import { listGrants, ROLE_BINDING_KINDS, type RoleGrant } from "../../policy/kubernetes/role-bindings";
@@ -23,7 +24,7 @@ export interface AccessAnswer {
 }
 
 export interface AccessEntry {
-  readonly kind: "deploy" | "talos" | "sign-on" | "binding" | "network" | "function";
+  readonly kind: "deploy" | "talos" | "sign-on" | "binding" | "service-account" | "network" | "function";
   /** An ARN, which may have wildcards, or a Kubernetes subject such as "Group sso:platform". */
   readonly principal: string;
   readonly role: string;
@@ -45,10 +46,11 @@ const KEY_ROUTES_OF_FUNCTIONS: Readonly<Record<string, string>> = {
 };
 
 export function listAccess({ config, plan }: Environment, stack: StackView): readonly AccessEntry[] {
-  const grants = listObjectsOfKind(stack, ...ROLE_BINDING_KINDS)
-    .flatMap(listGrants)
-    .filter(({ subject }) => getAtPath(subject.value, "kind") !== "ServiceAccount");
-  const grantsBySubject = groupByKey(grants, (grant) => nameSubject(stack, grant));
+  const grants = listObjectsOfKind(stack, ...ROLE_BINDING_KINDS).flatMap(listGrants);
+  const grantsBySubject = groupByKey(
+    grants.filter((grant) => !isForServiceAccount(grant)),
+    (grant) => nameSubject(stack, grant),
+  );
   return [
     ...listDeployRoleArns(config).map(
       (principal): AccessEntry => ({
@@ -63,6 +65,7 @@ export function listAccess({ config, plan }: Environment, stack: StackView): rea
     ...[...grantsBySubject]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .flatMap(([principal, own]) => describeSubject(config, stack, principal, own)),
+    ...listServiceAccountAccess(stack, grants),
     ...listNetworkAccess(config),
     ...plan.roles.flatMap(({ key, arn }): readonly AccessEntry[] => {
       const entry = { kind: "function", principal: arn, role: "role of a Lambda function", needsMfa: NO } as const;
@@ -143,6 +146,28 @@ function describeSubject(
   ];
 }
 
+const isForServiceAccount = ({ subject }: RoleGrant): boolean => getAtPath(subject.value, "kind") === "ServiceAccount";
+
+/** Lists the service accounts to which the program gives cluster-admin, its equal, or a role that leads to it. */
+function listServiceAccountAccess(stack: StackView, grants: readonly RoleGrant[]): readonly AccessEntry[] {
+  const powerful = grants.filter(
+    (grant) => isForServiceAccount(grant) && !isPlanned(grant) && leadsToClusterAdmin(stack, grant),
+  );
+  const nameAccount = (grant: RoleGrant): string => {
+    const namespace = getAtPath(grant.subject.value, "namespace") || grant.binding.namespace;
+    const name = getAtPath(grant.subject.value, "name");
+    const isKnown = typeof namespace === "string" && typeof name === "string";
+    return `ServiceAccount ${showName(stack, grant, isKnown ? `${namespace}/${name}` : undefined)}`;
+  };
+  return [...groupByKey(powerful, nameAccount)].map(([principal, own]) => ({
+    kind: "service-account",
+    principal,
+    role: describeRoles(stack, own),
+    needsMfa: NO,
+    getsCaKeys: findRouteToKeys(stack, own),
+  }));
+}
+
 function describeSignOnMfa({ access: { singleSignOn } }: StackConfig): AccessAnswer {
   if (singleSignOn === undefined) return { value: "unknown", reason: "can't sign in without access.singleSignOn" };
   const claim = singleSignOn.requiredClaim;
@@ -153,7 +178,7 @@ function describeSignOnMfa({ access: { singleSignOn } }: StackConfig): AccessAns
 }
 
 function findRouteToKeys(stack: StackView, grants: readonly RoleGrant[]): AccessAnswer {
-  if (grants.some(({ binding, role }) => binding.kind === "ClusterRoleBinding" && role.value === "cluster-admin"))
+  if (grants.some((grant) => equalsClusterAdmin(stack, grant)))
     return { value: "yes", reason: "cluster-admin can run a privileged pod on a control plane node" };
   const outcomes = grants.flatMap((grant) => checkGrantForEscalation(stack, grant)).map(({ outcome }) => outcome);
   if (outcomes.includes("fail")) return { value: "possibly", reason: "can gain more rights (ACC-08, ACC-09)" };

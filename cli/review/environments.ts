@@ -8,11 +8,7 @@ import { availableParallelism } from "node:os";
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { EnvironmentSelection } from "../lib/environment";
 import { clearProgressLine, withProgress } from "../lib/terminal";
-import {
-  BaseCheckout,
-  listEnvironmentsInCommit,
-  UnsupportedInstallerError,
-} from "./base-checkout";
+import { BaseCheckout, listEnvironmentsInCommit, UnsupportedInstallerError } from "./base-checkout";
 import type { BaseCommit } from "./base-commit";
 import { waitForProcess } from "./child-process";
 import { type EnvironmentOutcome, PROGRAM_FAILED_MESSAGE } from "./outcome";

@@ -141,3 +141,16 @@ export const indexBindingsByRole = memoizePerStack(
     return index;
   },
 );
+
+const indexRolesByBinding = memoizePerStack((stack): ReadonlyMap<KubernetesObject, readonly KubernetesObject[]> => {
+  const index = new Map<KubernetesObject, KubernetesObject[]>();
+  for (const [role, bindings] of indexBindingsByRole(stack)) {
+    for (const binding of bindings) appendToMapList(index, binding, role);
+  }
+  return index;
+});
+
+/** Returns the RBAC roles of the stack that a binding grants, directly or through aggregation. */
+export function listBoundRoles(stack: StackView, binding: KubernetesObject): readonly KubernetesObject[] {
+  return indexRolesByBinding(stack).get(binding) ?? [];
+}

@@ -72,7 +72,9 @@ it("exits with 1, names the rule, the resource and what to do, and shows no valu
   );
   expect(findings).not.toContain("0.0.0.0/0");
   const last = printed.join("").split("\n").slice(-4).join(" ").replaceAll(/\s+/g, " ");
-  expect(last).toMatch(/FAILED test-failed: \d+ policies passed, 1 failed, 0 undecided, \d+ with advice/);
+  expect(last).toMatch(
+    /FAILED test-failed: \d+ policies passed(?:\s+\(.*\))?,\s+2 failed,\s+0 undecided,\s+\d+ with advice/,
+  );
 });
 
 it("folds findings that say the same into one, with a count and the first names", () => {

@@ -42,7 +42,7 @@ describe("a state", () => {
     expect(code).toBe(1);
     expect(stdout).toContain("(failed: INF-03 talos-api-must-admit-administrators-only)");
     expect(stdout).not.toContain("0.0.0.0/0");
-    expect(stdout).toMatch(/\nFAILED staging: \d+ policies passed, 1 failed, 0 undecided/);
+    expect(stdout).toMatch(/\nFAILED staging: \d+ policies passed(?:\s+\(.*\))?,\s+2 failed,\s+0 undecided/);
   });
 
   it.each([
@@ -63,7 +63,7 @@ describe("a state", () => {
     expect(again.code).toBe(0);
     expect(again.stdout).toContain("### Palisade: staging passed with 1 known finding, compared only in part");
     const { stdout } = await runCliCommand("gate", "--state", state, "--baseline", baseline);
-    expect(stdout).toMatch(/^PASSED staging with 1 known finding: \d+ policies passed, 1 failed/m);
+    expect(stdout).toMatch(/^PASSED staging with 1 known finding: \d+ policies passed(?:\s+\(.*\))?,\s+2 failed/m);
   });
 
   it("without anything to evaluate doesn't pass, and every format says why", async () => {

@@ -68,7 +68,9 @@ describe("a valid configuration", () => {
     const lines = stdout.trimEnd().split("\n");
     expect(lines.length).toBeLessThan(40);
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
-    expect(lines[0]).toMatch(/^PASSED staging: \d+ policies passed, 0 failed, 0 undecided$/);
+    expect(stdout).toMatch(
+      /^PASSED staging: \d+ policies passed \(\d+ with exceptions.*\),\s+0 failed,\s+0 undecided,\s+\d with advice\n/,
+    );
     const titles = ["Nodes", "Network", "Access", "Reachable", "Cost"];
     expect(stdout).not.toMatch(/volume-keys-must|images-must-be-signed/);
     expect(titles.filter((title) => !lines.some((line) => line.startsWith(`${title} `)))).toEqual([]);
@@ -97,6 +99,8 @@ it("prints everything within 80 columns, and without colours outside a terminal"
   ]) {
     expect(stdout).toContain(part);
   }
+  expect(stdout).toMatch(/No container of the stack can write to its root .* passed, 4\n.* exceptions\n/);
+  expect(stdout).toMatch(/^K8S-10 root-file-systems-must-be-read-only\n *- Exception: .*cilium/ms);
   const told = portMatrix(stdout);
   expect(told).toMatch(/^Port matrix \(\d+ flows; everything else is closed\)$/m);
   expect(told).not.toMatch(/kubespan/i);

@@ -22,7 +22,7 @@ it("writes the page of an environment without secrets of its machine configurati
   const stackFile = join(PALISADE_ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
   const { code, stdout, stderr } = await runCliCommand("report", "staging", "--config", stackFile, "--out", out);
   expect([code, stderr]).toEqual([0, ""]);
-  expect(stdout).toMatch(/^PASSED staging: \d+ policies passed, 0 failed, 0 undecided/);
+  expect(stdout).toMatch(/^PASSED staging: \d+ policies passed(?:\s+\(.*\))?,\s+0 failed,\s+0 undecided/);
   expect(stdout).toMatch(/\nReport: .*staging\.html\n$/);
   const page = readFileSync(out, "utf8");
   const lacking = ["<h1>staging</h1>", "Gate passed", "eu-central-1b", "secret:secrets.secretboxencryptionsecret"];

@@ -181,6 +181,29 @@ describe("subjects of Kubernetes", () => {
     rules: [{ apiGroups: [""], resources: ["secrets"], verbs: ["get"] }],
   };
 
+  const EVERYTHING = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
+  const createRole = (rule: object): KubernetesObject => ({
+    ...readSecrets,
+    metadata: { name: "argo" },
+    rules: [rule],
+  });
+  const bindAccount = (role: string, namespace?: string): KubernetesObject => ({
+    ...bind("", role, namespace),
+    subjects: [{ kind: "ServiceAccount", name: "controller", namespace: "argocd" }],
+  });
+
+  it.each<readonly [string, readonly KubernetesObject[], readonly string[]]>([
+    ["cluster-admin", [bindAccount("cluster-admin")], ["cluster-admin in all namespaces | no | yes"]],
+    ["* on *", [createRole(EVERYTHING), bindAccount("argo")], ["argo in all namespaces | no | yes"]],
+    ["every Secret", [readSecrets, bindAccount("secrets")], ["secrets in all namespaces | no | possibly"]],
+    ["* on * in its namespace", [createRole(EVERYTHING), bindAccount("argo", "argocd")], []],
+    ["* on its own kinds", [createRole({ ...EVERYTHING, apiGroups: ["argoproj.io"] }), bindAccount("argo")], []],
+    ["view", [bindAccount("view")], []],
+  ])("lists a service account with %s only if it is or can become cluster-admin", (_, objects, rows) => {
+    const accounts = listWith(...objects).filter(({ kind }) => kind === "service-account");
+    expect(accounts.map(toRow)).toEqual(rows.map((row) => `ServiceAccount argocd/controller | ${row}`));
+  });
+
   it("lists the stack file's people, and none of the groups of certificates and nodes", () => {
     const people = listWith().filter(({ kind }) => !["deploy", "function"].includes(kind));
     expect(people.map(toRow)).toEqual([

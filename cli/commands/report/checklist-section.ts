@@ -4,15 +4,12 @@ import { groupByKey } from "../../../model/grouping";
 import type { ResourceCaveat } from "../../../policy/caveats";
 import { LATEST_CIS_BENCHMARK, listCisControlNumbers, parseCisReference } from "../../../policy/checklist/cis-controls";
 import { formatResourceLabel } from "../../../policy/resource-label";
+import { describeContradiction } from "../../evaluate/evaluation";
+import { groupCaveatsByReason } from "../../lib/render/caveats";
 import { describeProblem, describeSuppressionDuration, formatCountWithNoun } from "../../lib/render/findings";
 import type { ReportedFinding } from "../../review/report";
 import { renderRequiredEvidence } from "./evidence-section";
-import {
-  groupCaveatsByReason,
-  type PolicyResultInComplianceReport,
-  type ReportedChecklistGroup,
-  type ReportedChecklistItem,
-} from "./items";
+import type { PolicyResultInComplianceReport, ReportedChecklistGroup, ReportedChecklistItem } from "./items";
 import { type EscapedHtml, type HtmlContent, html } from "./markup";
 import { type ReportSection, renderHtmlTable, renderResultBadge } from "./section";
 
@@ -66,14 +63,15 @@ function renderItemDetails({ rules, evidence, unsupported }: ReportedChecklistIt
  * @param showsOwnResult Whether to show a badge with the policy's result if it didn't pass. This is needed if the
  * checklist item's result also depends on other policies or on evidence.
  */
-function renderPolicy(
-  { policy, statement, checked, result, findings, references, exceptions, assumptions }: PolicyResultInComplianceReport,
-  showsOwnResult: boolean,
-): EscapedHtml {
+function renderPolicy(reported: PolicyResultInComplianceReport, showsOwnResult: boolean): EscapedHtml {
+  const { policy, statement, checked, result, findings, references, exceptions, assumptions } = reported;
   const checkedText = checked === 0 ? "nothing to check" : `${formatCountWithNoun(checked, "resource")} checked`;
   const ownResult = showsOwnResult && result !== "passed" ? html`: ${renderResultBadge(result)}` : "";
   const headline = html`<p class="rule"><code>${policy}</code> ${checkedText}${ownResult}${renderReferences(references)}</p>`;
-  const details = renderFindings(findings);
+  const details = [
+    renderFindings(findings),
+    describeContradiction(reported).map((text) => html`<p class="remedy">${text}</p>`),
+  ];
   const assumed = assumptions.map((text) => html`<p class="remedy">Assumed: ${text}.</p>`);
   return html`${renderStatement(statement)}${headline}${details}${renderExceptions(exceptions)}${assumed}`;
 }

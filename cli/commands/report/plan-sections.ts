@@ -22,6 +22,7 @@ const ACCESS_HEADINGS: Readonly<Record<AccessEntry["kind"], string>> = {
   talos: "Talos roles",
   "sign-on": "Single sign-on",
   binding: "Other subjects of the program's bindings",
+  "service-account": "The program's service accounts that are or can become cluster-admin",
   network: "Only a network path",
   function: "Palisade's functions",
 };

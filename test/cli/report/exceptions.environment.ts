@@ -145,3 +145,11 @@ it("assumes CRT-04 with a team's own backend, whose copy of the keys no trail of
     remarks: expect.stringContaining("account.backend"),
   });
 });
+
+it("names at the top every item that the report doesn't attest, and no other", () => {
+  const top = /doesn(?:'|&#39;)t attest these items.*?<\/ul>/s.exec(renderReportPage({ report, made }))?.[0] ?? "";
+  const items = buildChecklistResults(report).flatMap((group) => group.items);
+  const expected = items.filter(({ result }) => result !== "passed" && result !== "excepted").map(({ id }) => id);
+  expect(expected).toContain("K8S-18");
+  expect(top.match(/\b[A-Z8]{3}-\d\d\b/g)?.sort()).toEqual(expected.sort());
+});

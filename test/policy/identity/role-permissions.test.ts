@@ -339,8 +339,12 @@ describe("reading every secret under a condition", () => {
     expect(getSecretReport("aws:iam/policy:Policy", { policy })).toEqual(PASSED_REPORT);
   });
 
-  test.each([read({}), read({ ...overTls, Resource: "arn:aws:secretsmanager:*:*:secret:shop/*" }), UNKNOWN_STRING])(
-    "doesn't apply without a condition, to named secrets, or to an unknown document (%#)",
+  test("leaves the finding to permissions-must-be-named if there is no condition", () => {
+    expect(getSecretReport("aws:iam/policy:Policy", { policy: read({}) }).findings).toEqual([]);
+  });
+
+  test.each([read({ ...overTls, Resource: "arn:aws:secretsmanager:*:*:secret:shop/*" }), UNKNOWN_STRING])(
+    "doesn't apply to named secrets, or to an unknown document (%#)",
     (policy) => {
       expect(getSecretReport("aws:iam/policy:Policy", { policy })).toEqual(NOT_APPLICABLE_REPORT);
     },

@@ -54,6 +54,8 @@ export function getNonPassingOutcomes(
   return Object.fromEntries(
     results
       .filter(({ outcome, level }) => outcome !== "pass" && outcome !== "suppressed" && level === "mandatory")
+      // Such a policy has no finding of its own.
+      .filter(({ contradictedBy }) => contradictedBy === undefined)
       .map(({ policy, outcome }) => [policy, outcome]),
   );
 }
