@@ -1,6 +1,7 @@
 /** Proposes the lasting suppressions that accept a stack's findings, and warns of those that accept nothing. */
 import { escapeControlCharacters } from "../../config/read/visible-text";
 import { groupByKey } from "../../model/grouping";
+import { isAdvice } from "../../policy/acceptance/advice";
 import { findBundle, identifyResult, isHelmResource, parseUrn } from "../../policy/acceptance/finding-ids";
 import { listPublicDeclarations } from "../../policy/acceptance/lasting-suppressions";
 import { isPalisadeResource } from "../../policy/acceptance/ownership";
@@ -43,6 +44,7 @@ const isWarning = ({ definition, finding }: FindingWithResult): boolean =>
 /**
  * Returns an entry for each resource that has a blocking finding which such an entry can accept. The entry leaves out
  * advice that no entry accepts yet, which gets entries in a second list, and what other kinds of suppressions accept.
+ * It includes the findings of policies that this environment lowers, so that it fits other environments too.
  *
  * @param isFreeOfSecrets Returns whether a finding's ID is computed from no value that is marked as a secret.
  */
@@ -71,9 +73,12 @@ export function proposeLastingSuppressions(
   const proposed: ProposedSuppression[] = [];
   const advised: ProposedSuppression[] = [];
   for (const [urn, group] of groupByKey(candidates, (candidate) => candidate.urn)) {
-    const advice = group.filter((one) => isOpen(one) && !isBlocking(one));
+    const isNeeded = group.some(isBlocking);
+    const advice = group.filter(
+      (one) => isOpen(one) && (!isNeeded || isWarning(one) || isAdvice(one.definition, one.result, stack)),
+    );
     if (advice.length > 0) advised.push(createProposal(urn, advice));
-    if (!group.some(isBlocking)) continue;
+    if (!isNeeded) continue;
     const proposal = createProposal(
       urn,
       group.filter((one) => !isWarning(one) && !advice.includes(one)),

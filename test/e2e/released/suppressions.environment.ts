@@ -2,6 +2,7 @@
  * Checks that the suppressions and gate reports of 0.9.0 and later keep their meaning, however findings are worded.
  * README.md says how they were made.
  */
+import { computeFindingsDigest } from "../../../policy/suppressions";
 import { listBlockingFindings, type StackEvaluation } from "../../../cli/evaluate/evaluation";
 import { evaluatePoliciesOnState } from "../../../cli/evaluate/evaluator";
 import { loadEnforcementLevels, loadSuppressions } from "../../../cli/evaluate/policy-settings";
@@ -113,12 +114,16 @@ beforeAll(async () => {
 
 describe.each(STORED_REPORTS)("the suppressions of $commit", ({ stored, suppressedBaseline }) => {
   it("have the IDs and digests that are proposed today", () => {
-    const listIds = ({ proposedSuppressions = [] }: GateReport): readonly string[] =>
-      proposedSuppressions.flatMap(({ urn, digest, findings }) =>
-        findings.map((line) => `${urn} ${digest} ${line.slice(0, 16)}`),
-      );
-    expect(listIds(stored)).toHaveLength(77);
-    expect(listIds(report)).toEqual(expect.arrayContaining([...listIds(stored)]));
+    const listIds = (entries: GateReport["proposedSuppressions"] = []): readonly string[] =>
+      entries.flatMap(({ urn, findings }) => findings.map((line) => `${urn} ${line.slice(0, 16)}`));
+    const released = stored.proposedSuppressions ?? [];
+    // What `requirements.advice` makes advice has an entry of its own today.
+    const { proposedSuppressions = [], proposedAdviceSuppressions = [] } = evaluate(state);
+    expect(listIds(released)).toHaveLength(77);
+    expect(listIds([...proposedSuppressions, ...proposedAdviceSuppressions])).toEqual(
+      expect.arrayContaining([...listIds(released)]),
+    );
+    for (const { findings, digest } of released) expect(computeFindingsDigest(findings)).toBe(digest);
   });
 
   it("accept the same findings, which a reworded report doesn't list as newly suppressed", () => {
