@@ -17,6 +17,7 @@ import { getStackViewForPolicies, type PulumiStateForPolicies } from "../evaluat
 import { listSecretTexts, type UntypedStateResource } from "../evaluate/state-view";
 import { PROJECT_FOLDER } from "../lib/root";
 import { PULUMI_SECRET_SIGNATURE, UNKNOWN_VALUE_MARKER } from "../offline/deployment";
+import type { ChangeEffectOnResource } from "./effect-on-resource";
 import { listGrants } from "./grants";
 import { type ChartDigestsByUrn, collectResourceDataForChangeImpact, resourceMayHoldData } from "./lifecycle";
 import { createNameMask } from "./object-claims";
@@ -33,7 +34,6 @@ import {
   digestEachInput,
   listKeysWithDifferentValues,
 } from "./resource-changes";
-import type { ChangeEffectOnResource } from "./resource-effects";
 import { normalizeInputsForDigest } from "./stable-inputs";
 import { isCheckedInput } from "./value-changes";
 import { HIDDEN_VALUE_PLACEHOLDER, type InputValuesByPath } from "./values";

@@ -3,10 +3,10 @@ import type { SettingChange, SettingValue } from "../../config/schema/change-con
 import type { ChangeEffect } from "../../model/change/effect";
 import { groupByKey } from "../../model/grouping";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
+import { type ChangeEffectOnResource, GRANTS_KEY } from "./effect-on-resource";
 import { explainStrongestRole, mergeGrants, parseBindingGrant } from "./grants";
 import { isRoutineField, REORDERED_PLACEHOLDER } from "./input-changes";
 import { toShortTypeName } from "./resource-changes";
-import { type ChangeEffectOnResource, GRANTS_KEY } from "./resource-effects";
 import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow, UNKNOWN_VALUE_PLACEHOLDER } from "./values";
 
 /** Formats names and text from the project for one output format, escaping them so that they are not read as markup. */

@@ -18,6 +18,7 @@ import { isFromStackFile } from "../../policy/stack/origin";
 import { findAddOnInstallations, findAddOnRestarts } from "./add-on-restarts";
 import { rejectSkippedChartEdits } from "./charts";
 import { listChartsWithUnknownCrds } from "./dependent-data";
+import type { ChangeEffectOnResource } from "./effect-on-resource";
 import { formatTruncatedList } from "./effect-text";
 import { GATEWAY_PORTS_KEY } from "./lifecycle";
 import { noteMinorUpgrades } from "./minor-upgrades";
@@ -38,7 +39,7 @@ import {
   listPossiblyDisruptedNodes,
 } from "./replacements";
 import { hasResourceOptionPrefix, listKeysWithDifferentValues } from "./resource-changes";
-import { type ChangeEffectOnResource, findChangeEffectsOnResources } from "./resource-effects";
+import { findChangeEffectsOnResources } from "./resource-effects";
 import { addRisks, connectsExistingEnds } from "./risks";
 import { addRouteNotes, findGatewayNameChanges } from "./route-clients";
 import { findUpFailureEffects, type ReportedUpFailures } from "./up-failures";

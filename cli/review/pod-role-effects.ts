@@ -5,10 +5,10 @@ import { describeObjectOwner } from "../../policy/kubernetes/object-owners";
 import { formatDocsPath } from "../../policy/spelling";
 import { getAtPath } from "../../policy/stack/value";
 import { getStackViewForPolicies, type PulumiStateForPolicies } from "../evaluate/evaluator";
+import type { ChangeEffectOnResource } from "./effect-on-resource";
 import { findCreatingResource, indexDependencies } from "./object-claims";
 import type { BaselineResourceComparison } from "./replacements";
 import { addResourceOptionPrefix } from "./resource-changes";
-import type { ChangeEffectOnResource } from "./resource-effects";
 
 const ACCOUNT = ":PodRole$kubernetes:core/v1:ServiceAccount::";
 const SETTINGS = ":PodRole$kubernetes:core/v1:ConfigMap::";

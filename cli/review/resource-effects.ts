@@ -14,6 +14,7 @@ import { APPLICATION_NAMESPACE_TYPE } from "../../policy/needs/read-facts";
 import { formatDocsPath } from "../../policy/spelling";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { findLostDependency, listDroppedKinds } from "./dependent-data";
+import { type ChangeEffectOnResource, GRANTS_KEY } from "./effect-on-resource";
 import { findOwningApplicationNamespace, isShownInGrants } from "./grants";
 import { describeImmutableChanges } from "./immutable-changes";
 import { resourceMayHoldData } from "./lifecycle";
@@ -44,38 +45,7 @@ import {
 } from "./value-changes";
 import { HIDDEN_VALUE_PLACEHOLDER, isInputPathAtOrBelow } from "./values";
 import { findLostMounts } from "./volume-mounts";
-
-/** The effect of a change on one resource. */
-export interface ChangeEffectOnResource extends ChangeEffect {
-  readonly urn: string;
-  /** The resource's inputs that cause the effect. */
-  readonly inputs: readonly string[];
-  readonly action?: "deleted" | "replaced" | "expires sooner" | "unknown";
-  /** True if the effect is a warning that the deployment may fail. */
-  readonly isWarning?: true;
-  /** True if the effect is about an object with two owners. The JSON report leaves this field out. */
-  readonly isSecondOwner?: true;
-  /** Set if a workload is or may be deleted before its replacement exists. The JSON report leaves this field out. */
-  readonly outage?: "certain" | "possible";
-  /** The resource's name in the cluster, if it is a Kubernetes Namespace. */
-  readonly name?: string;
-  /**
-   * The URNs of replaced resources whose outputs this Kubernetes object uses, if nothing else causes the effect. The
-   * JSON report leaves out this field and the next three.
-   */
-  readonly follows?: readonly string[];
-  /** Set if `text` only says what happens to the resource, and names no consequence. */
-  readonly verb?: "added" | "changed" | "removed";
-  /** True if `text` is a clause of its own, such as "its pods restart". */
-  readonly isRemark?: true;
-  /** True if an effect of the kind "data" is known to delete none, as when a StatefulSet's PVCs stay. */
-  readonly keepsData?: boolean;
-  /** Further clauses, which end the effect's line. */
-  readonly notes?: readonly string[];
-}
-
-/** The key of the cause that lists a resource's grants before and after a change. */
-export const GRANTS_KEY = "access";
+import { markWorkloadChange } from "./workload-changes";
 
 /**
  * Returns the effects of a change on the stack's resources, such as replacements and lost data, by comparing the
@@ -157,11 +127,12 @@ function findEffectsOnResource(
     (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
   const described = effects.map((effect) => {
     const causes = others.filter(({ key }) => effect.inputs.some((input) => isInputPathAtOrBelow(key, input)));
-    return markUnjudgedChange(before, {
+    const marked = markUnjudgedChange(before, {
       ...effect,
       ...(effect.causes.length === 0 && { causes }),
       ...(name && name !== HIDDEN_VALUE_PLACEHOLDER && { name: String(name) }),
     });
+    return markWorkloadChange(before, marked);
   });
   const verb = classifyChange(comparison, urn);
   if (grants !== undefined) return addGrants(described, grants, createEffect(urn, "access", verb, { verb }));

@@ -11,6 +11,7 @@ import { createAccessJudge } from "./wider-access";
 /** The words of the headline for each risk, in their order. */
 const RISK_WORDS: Readonly<Record<ChangeRisk, string>> = {
   "changes-data": "up changes a resource that holds data, with unknown effect",
+  "changes-workload": "up changes how a workload runs, with unknown effect",
   "cuts-off-users": "up may cut off users",
   "widens-access": "up widens access",
   "changes-access": "up changes access",

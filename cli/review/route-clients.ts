@@ -14,9 +14,9 @@ import { type ChangeEffect, joinWithAnd } from "../../model/change/effect";
 import { groupByKey } from "../../model/grouping";
 import { GATEWAY_NAMESPACE } from "../../model/kubernetes/gateway";
 import { listRouteGateways, listRouteRules } from "./access-lines";
+import { type ChangeEffectOnResource, GRANTS_KEY } from "./effect-on-resource";
 import { formatTruncatedList } from "./effect-text";
 import type { BaselineResourceComparison } from "./replacements";
-import { type ChangeEffectOnResource, GRANTS_KEY } from "./resource-effects";
 
 /** Returns an effect for each changed key that gives a gateway new names. `settings` are the new ones. */
 export function findGatewayNameChanges(

@@ -6,10 +6,10 @@ import type { SettingChange, SettingValue } from "../../config/schema/change-con
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { isFromStackFile } from "../../policy/stack/origin";
+import type { ChangeEffectOnResource } from "./effect-on-resource";
 import { isShownInGrants } from "./grants";
 import { resourceMayHoldData } from "./lifecycle";
 import type { GateReportResourceData } from "./replacements";
-import type { ChangeEffectOnResource } from "./resource-effects";
 import { DATA_RETENTION_CONFIG_TYPE_PATTERN, isDataStore, MANIFEST_GROUP_TYPES, toEffectKind } from "./resource-types";
 import { isCheckedInput, isComparable } from "./value-changes";
 import { isStoredValue, listAtPath } from "./values";

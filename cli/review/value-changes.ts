@@ -7,7 +7,7 @@ import { listAddedEntries, type SettingChange, type SettingValue } from "../../c
 import type { ChangeEffect } from "../../model/change/effect";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { formatCountWithNoun } from "../lib/render/findings";
-import { toModuleAndTypeName } from "./resource-types";
+import { ROLLING_WORKLOAD_TYPES, toModuleAndTypeName } from "./resource-types";
 import { HIDDEN_VALUE_PLACEHOLDER, type InputValuesByPath, UNKNOWN_VALUE_PLACEHOLDER } from "./values";
 
 /**
@@ -285,6 +285,21 @@ const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
       if (change.after === 0) return type.startsWith("aws:") ? "all invocations are throttled" : "all pods stop";
       return change.key === "spec.maxReplicas" && isLower(change) ? "pods above the new limit stop" : undefined;
     },
+  },
+  {
+    path: /\]\.containerPort$/,
+    type: ROLLING_WORKLOAD_TYPES,
+    kind: "capacity",
+    describe: ({ before }, _, now) =>
+      before === null || Object.entries(now).some(([path, port]) => path.endsWith(".containerPort") && port === before)
+        ? undefined
+        : "clients and network policies may still use the old port",
+  },
+  {
+    path: /\.resources\.limits\.memory$/,
+    type: /^kubernetes:/,
+    kind: "capacity",
+    describe: (change) => (isLower(change) ? "its containers are killed if they need more" : undefined),
   },
   {
     path: /^spec\.strategy\.(?:type|rollingUpdate\.maxUnavailable)$/,

@@ -1,7 +1,7 @@
 /** Finds the pods that no longer see the data of a PVC where they did. */
 import { getAtDottedPath } from "../../config/read/schema-walk";
+import type { ChangeEffectOnResource } from "./effect-on-resource";
 import type { BaselineResourceComparison } from "./replacements";
-import type { ChangeEffectOnResource } from "./resource-effects";
 import { listAtPath, type RedactedInputs, reveal } from "./values";
 
 /** The paths of a pod's specification in a workload, in a CronJob and in a Pod. */

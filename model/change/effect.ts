@@ -14,7 +14,8 @@ export interface ResourceAction {
 }
 
 /** What a reviewer must know about an effect that neither fails nor is known to delete data. */
-export type ChangeRisk = "changes-data" | "cuts-off-users" | "widens-access" | "changes-access" | "reduces-protection";
+export type ChangeRisk =
+  "changes-data" | "changes-workload" | "cuts-off-users" | "widens-access" | "changes-access" | "reduces-protection";
 
 /** One consequence of a configuration change, such as replaced nodes or deleted data. */
 export interface ChangeEffect extends EffectDescription {

@@ -298,6 +298,51 @@ describe("users may be cut off", () => {
   });
 });
 
+describe("a workload", () => {
+  const RUNS = "up changes how a workload runs, with unknown effect";
+  const web = (container: object) => workload("Deployment", "web", container);
+  const named = (containerPort: number, name = "main") => ({ ports: [{ name, containerPort }] });
+  testChange("may cut off users if its port moves", web, [named(8080), named(3000), named(8080, "http")], CUT_OFF);
+  const limit = (memory: string) => web({ resources: { limits: { memory } } });
+  testChange("may cut off users with less memory", limit, ["6Gi", "2Gi", "8Gi"], CUT_OFF);
+  const args = { args: ["--email-domain=example.com"] };
+  testChange<object>(
+    "has an unknown effect with other arguments",
+    web,
+    [args, { args: ["--email-domain=*"] }, { ...args, image: "web:2" }],
+    RUNS,
+  );
+  const probe = ([path, periodSeconds]: readonly [string, number]) =>
+    web({ livenessProbe: { httpGet: { path }, periodSeconds } });
+  testChange(
+    "has an unknown effect with another probe",
+    probe,
+    [
+      ["/health", 10],
+      ["/ready", 10],
+      ["/health", 5],
+    ],
+    RUNS,
+  );
+  const variables = ([days, banner]: readonly string[]) =>
+    web({
+      env: [
+        { name: "RETENTION_DAYS", value: days },
+        { name: "BANNER", value: banner },
+      ],
+    });
+  testChange(
+    "has an unknown effect with a variable about data",
+    variables,
+    [
+      ["90", "a"],
+      ["9", "a"],
+      ["90", "b"],
+    ],
+    RUNS,
+  );
+});
+
 const READ = { Effect: "Allow", Action: ["s3:GetObject"], Resource: "arn:aws:s3:::documents/labels/*" };
 const toPolicy = (Statement: readonly object[]) => JSON.stringify({ Version: "2012-10-17", Statement });
 const role = (name: string) => aws("iam:Role", { name, assumeRolePolicy: toPolicy([]) }, name);
