@@ -174,7 +174,7 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
     for (let changes = pick(0, 3); changes > 0 && result.message.includes("has stopped the rollout"); changes--) {
       await sleep(pick(4, 20) * MINUTE);
       const before = countOriginal();
-      fleet.deploy();
+      await fleet.deploy();
       result = await up();
       if (countOriginal() < before) problems.add("a change during the stop cost healthy workers");
     }
@@ -187,7 +187,7 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
       const isReverted = lastBadVersion === Infinity && /revert/i.test(result.message);
       if (isReverted) {
         lastBadVersion = fleet.groups[0]?.version ?? 0;
-        fleet.deploy();
+        await fleet.deploy();
       } else {
         if (result.message.includes("repair or terminate"))
           for (const { id } of [...fleet.instances]) if (!isReady(id)) fleet.markUnhealthy(id);

@@ -43,6 +43,15 @@ const listOriginal = ({ instances, kubernetes }: SimulatedFleet) =>
     )
     .map(({ id }) => id);
 
+/** Lets the versions up to `lastVersion` fail, and waits until the stop holds some workers. */
+async function stopRollout(rollout: SimulatedRollout, minutes: number, lastVersion = 2): Promise<void> {
+  slowDownEvictions();
+  failSuccessors(rollout.fleet, minutes, lastVersion);
+  expect((await runUp(rollout)).message).toContain("has stopped the rollout");
+  await sleep(10 * MINUTE);
+  expect(listWaiting(rollout.fleet)).not.toEqual([]);
+}
+
 describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge, waitsForHook) => {
   test.each([["a"], ["a", "b", "c"]].map((zones) => [zones]))(
     "successors that fail in the zones %j stop the rollout until it is reverted",
@@ -68,7 +77,7 @@ describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge
         expect(rollout.alarmAt).toBeLessThan(Date.now() - 55 * MINUTE);
         expect((await runUp(rollout)).code).toBe(1);
 
-        fleet.deploy();
+        await fleet.deploy();
         expect(await runUp(rollout)).toEqual(PASSED);
         expect(fleet.instances.filter(({ version }) => version !== 3)).toEqual([]);
       });
@@ -119,7 +128,7 @@ describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge
       const { fleet } = rollout;
       for (const name of fleet.kubernetes.nodes.keys()) fleet.kubernetes.setCondition(name, "cut off");
       await sleep(MINUTE);
-      fleet.deploy();
+      void fleet.deploy();
       await sleep(12 * MINUTE);
       expect(fleet.instances.filter(({ version }) => version === 1)).toHaveLength(12);
     }));
@@ -186,7 +195,7 @@ describe("a stopped rollout", () => {
       failSuccessors(rollout.fleet);
       await runUp(rollout);
       await sleep(12 * MINUTE - (Date.now() % MINUTE) + offset);
-      rollout.fleet.deploy();
+      await rollout.fleet.deploy();
       expect(await runUp(rollout)).toEqual(PASSED);
     }),
   );
@@ -205,7 +214,7 @@ describe("a stopped rollout", () => {
       age();
       expect([(await runUp(rollout)).code, listWaiting(rollout.fleet)]).toEqual([1, held]);
       age();
-      rollout.fleet.deploy();
+      await rollout.fleet.deploy();
       expect(await runUp(rollout)).toEqual({ ...PASSED, output: expect.stringMatching(/Ready for (8|9|10) minutes/) });
     }));
 
@@ -213,7 +222,7 @@ describe("a stopped rollout", () => {
     roll({ ...options, applications: [{ ...FREE, replicas: 96 }] }, async (rollout) => {
       const { fleet } = rollout;
       await stop(rollout);
-      fleet.deploy();
+      await fleet.deploy();
       const [a, b, c] = fleet.groups;
       const listHeld = (name = "") => listOriginal(fleet).filter((id) => id.startsWith(name));
       const [dead = ""] = listWaiting(fleet).filter((id) => listHeld(a?.name).includes(id));
@@ -245,7 +254,7 @@ describe("a stopped rollout", () => {
     roll(options, async (rollout) => {
       await stop(rollout);
       for (const group of rollout.fleet.groups) {
-        rollout.fleet.deploy([group]);
+        await rollout.fleet.deploy([group]);
         await sleep(2 * MINUTE);
       }
       expect(await runUp(rollout)).toEqual(PASSED);
@@ -278,7 +287,7 @@ test.each([[["a"]], [["a", "b", "c"]]])(
         expect(await runUp(rollout)).toEqual(PASSED);
         for (const { id } of fleet.instances) fleet.kubernetes.setCondition(id, "dead");
         await sleep(10 * MINUTE);
-        fleet.deploy();
+        await fleet.deploy();
         expect(await runUp(rollout)).toEqual(PASSED);
       },
     ),
@@ -295,14 +304,14 @@ describe.each(WAYS)("with surge %s and a refresh that waits (%s)", (surge, waits
       const kept = listOriginal(fleet);
       const cordoned = kept.filter((id) => fleet.kubernetes.nodes.get(id)?.isCordoned);
       for (let change = 0; change < 3; change++) {
-        fleet.deploy();
+        await fleet.deploy();
         expect((await runUp(rollout)).message).toContain("Revert the change");
         await sleep(15 * MINUTE);
         expect(listOriginal(fleet)).toEqual(kept);
         expect(Object.keys(fleet.listTargetGroups()[0]?.states ?? {})).toEqual(expect.arrayContaining(kept));
         expect(kept.filter((id) => fleet.kubernetes.nodes.get(id)?.isCordoned)).toEqual(cordoned);
       }
-      fleet.deploy();
+      await fleet.deploy();
       const output = expect.stringMatching(/keep their pods until a new one has been Ready for [89] minutes/);
       const up = runUp(rollout);
       for (
@@ -323,7 +332,7 @@ describe.each(WAYS)("with surge %s and a refresh that waits (%s)", (surge, waits
         failSuccessors(rollout.fleet, minutes);
         expect((await runUp(rollout)).message).toMatch(/revert/i);
         await sleep(3 * MINUTE);
-        rollout.fleet.deploy();
+        await rollout.fleet.deploy();
         expect(await runUp(rollout)).toEqual(PASSED);
       });
     },
@@ -336,7 +345,7 @@ test("the wait for the next version has a limit, and is not taken for a blocked 
     slowDownEvictions();
     failSuccessors(rollout.fleet, 100);
     expect((await runUp(rollout)).message).toContain("Revert the change");
-    rollout.fleet.deploy();
+    await rollout.fleet.deploy();
     const { code, output } = await runUp(rollout);
     expect([code, output]).toEqual([0, expect.stringContaining("Ready for 60 minutes")]);
     expect(output).not.toMatch(/Warning|no pod has left/);
@@ -370,7 +379,7 @@ test("a repeated up fails too if a small pool has died after its rollout, and bo
       const { code, message } = await runUp(rollout);
       expect([code, message]).toEqual([1, expect.stringMatching(/are deployed, but .*not Ready: general-.*revert it/)]);
     }
-    rollout.fleet.deploy();
+    await rollout.fleet.deploy();
     expect(await runUp(rollout)).toEqual(PASSED);
   }));
 
@@ -388,7 +397,7 @@ test("a revert goes on if the workers fail only after it has begun", () =>
   roll({ pools: createPools(12, 25) }, async (rollout) => {
     const { fleet } = rollout;
     await runUp(rollout);
-    fleet.deploy();
+    await fleet.deploy();
     const up = runUp(rollout);
     await sleep(MINUTE);
     for (const { id, version } of fleet.instances) if (version === 2) fleet.kubernetes.setCondition(id, "dead");

@@ -14,6 +14,8 @@ export const ZONES = ["a", "b", "c"];
 const SECONDS = { launch: [90, 150], healthyTarget: 20, termination: 60 } as const;
 /** AWS retries a failing instance refresh for an hour. */
 const RETRY_MINUTES = 60;
+/** How long Pulumi's AWS provider waits for the refresh that it has cancelled. */
+const CANCELLATION_MINUTES = 15;
 /** AWS ends a lifecycle hook after 100 times its heartbeat timeout, and after 48 hours at the latest. */
 const HOOK_LIMIT = { timeouts: 100, seconds: 48 * 60 * 60 } as const;
 
@@ -24,6 +26,10 @@ export interface FleetOptions {
   readonly applications: readonly Application[];
   /** Whether a refresh launches its next batch only when the last one is terminated. AWS promises neither. */
   readonly waitsForHook: boolean;
+  /** Whether a refresh launches nothing while any instance is terminating, even one that an earlier refresh took. */
+  readonly waitsForAllHooks?: boolean;
+  /** Whether a refresh that is Cancelling goes on waiting for its instances, even if it is cancelled without waiting. */
+  readonly ignoresSecondCancel?: boolean;
   /** Whether a canceled refresh's last successors displace old workers. AWS doesn't say which instances go. */
   readonly displacesAfterCancel?: boolean;
   /** A zone whose new nodes never become Ready. */
@@ -41,9 +47,12 @@ interface Group {
   size: number;
   /** The launch template version. The old workers have version 1. */
   version: number;
-  refresh: "InProgress" | "Successful" | "Cancelled" | "Failed";
+  refresh: "InProgress" | "Successful" | "Cancelling" | "Cancelled" | "Failed";
   refreshedAt: number;
   isRemoved: boolean;
+  isSuspended?: boolean;
+  /** Whether EC2 refuses to launch its instances. */
+  lacksCapacity?: boolean;
 }
 
 interface Instance {
@@ -57,6 +66,10 @@ interface Instance {
   waitingSince?: number;
   /** When the load balancer finds it healthy, if it is registered. */
   healthyAt?: number | undefined;
+  /** When the load balancer closes its connections, if it was deregistered. */
+  drainedAt?: number | undefined;
+  /** Whether it is protected from scale-in, so that a refresh skips it. */
+  isProtected?: boolean;
 }
 
 export class SimulatedFleet {
@@ -111,10 +124,23 @@ export class SimulatedFleet {
     for (const group of groups) void this.#refresh(group);
   }
 
-  /** Gives the groups a new launch template version and refreshes them, as Pulumi does for a change or its revert. */
-  deploy(groups = this.groups): void {
-    for (const group of groups) group.version++;
-    this.startRefreshes(groups);
+  /**
+   * Gives the groups a new launch template version and refreshes them, as Pulumi does for a change or its revert. It
+   * first cancels a running refresh, which waits for the instances that are launching or terminating. Returns false if
+   * that takes too long, which leaves the group without a refresh.
+   */
+  async deploy(groups = this.groups): Promise<boolean> {
+    const end = Date.now() + CANCELLATION_MINUTES * MINUTE;
+    const update = async (group: Group): Promise<boolean> => {
+      const isCancelling = (): boolean => group.refresh === "Cancelling";
+      group.version++;
+      if (group.refresh === "InProgress") void this.#cancelAndWait(group);
+      if (isCancelling()) await waitUntil(() => !isCancelling() || Date.now() >= end);
+      if (isCancelling()) return false;
+      void this.#refresh(group);
+      return true;
+    };
+    return !(await Promise.all(groups.map(update))).includes(false);
   }
 
   /** Lowers a group's desired capacity by one. Auto Scaling terminates an old worker first. */
@@ -133,8 +159,9 @@ export class SimulatedFleet {
   }
 
   cancelRefresh(name: string): void {
+    const active = this.#options.ignoresSecondCancel === true ? ["InProgress"] : ["InProgress", "Cancelling"];
     for (const group of this.groups)
-      if (group.name === name && group.refresh === "InProgress") group.refresh = "Cancelled";
+      if (group.name === name && active.includes(group.refresh)) group.refresh = "Cancelled";
   }
 
   listInstances(only?: string): readonly WorkerInstance[] {
@@ -152,7 +179,7 @@ export class SimulatedFleet {
         pool: group.pool.name,
         zone: group.zone,
         desiredCapacity: group.isRemoved ? 0 : group.size,
-        isSuspended: false,
+        isSuspended: group.isSuspended === true,
         isRemoved: group.isRemoved,
         leaving: list(/Terminating:Wait/),
         arriving: list(/Pending/),
@@ -160,15 +187,17 @@ export class SimulatedFleet {
         departing: list(/Terminating/),
         version: String(group.version),
         outdated: this.instances.filter((one) => one.group === group && one.isOld).map(({ id }) => id),
+        skipped: this.instances.filter((one) => one.group === group && one.isProtected).map(({ id }) => id),
         targetGroupArns: this.#isGateway(group) ? ["web"] : [],
       };
     });
   }
 
   listTargetGroups(): readonly TargetGroupHealth[] {
-    const states = this.instances.flatMap(({ id, healthyAt }) =>
-      healthyAt === undefined ? [] : [[id, healthyAt <= Date.now() ? "healthy" : "initial"]],
-    );
+    const states = this.instances.flatMap(({ id, healthyAt, drainedAt = 0 }) => {
+      if (healthyAt === undefined) return drainedAt > Date.now() ? [[id, "draining"]] : [];
+      return [[id, healthyAt <= Date.now() ? "healthy" : "initial"]];
+    });
     return [{ arn: "web", states: Object.fromEntries(states) }];
   }
 
@@ -181,6 +210,7 @@ export class SimulatedFleet {
     const instance = this.#find(id);
     if (instance?.healthyAt === undefined) return;
     instance.healthyAt = undefined;
+    instance.drainedAt = Date.now() + GATEWAY_TARGET_GROUP_SETTINGS.deregistrationDelay * 1000;
     if (!this.instances.some(({ group, healthyAt = Infinity }) => group === instance.group && healthyAt <= Date.now()))
       this.violations.add(`the gateway has no healthy target in zone ${instance.group.zone}`);
   }
@@ -218,15 +248,30 @@ export class SimulatedFleet {
     this.#remove(instance);
   }
 
+  async #cancelAndWait(group: Group): Promise<void> {
+    const { refreshedAt } = Object.assign(group, { refresh: "Cancelling" });
+    await waitUntil(() => group.refreshedAt !== refreshedAt || !this.#has(group, /Pending|Terminating/));
+    if (group.refreshedAt === refreshedAt) group.refresh = "Cancelled";
+  }
+
+  #has(group: Group, state: RegExp): boolean {
+    return this.instances.some((one) => one.group === group && state.test(one.state));
+  }
+
   async #refresh(group: Group): Promise<void> {
     const { surge } = group.pool;
     // Rounding down is the slower of the two ways in which AWS may round.
     const batchSize = Math.max(1, Math.floor((group.size * (surge ?? 0)) / 100));
-    const listOld = () => this.instances.filter((one) => one.group === group && one.isOld && one.state === "InService");
+    const listOld = () =>
+      this.instances.filter((one) => one.group === group && one.isOld && one.state === "InService" && !one.isProtected);
     const startedAt = Date.now();
     Object.assign(group, { refresh: "InProgress", refreshedAt: startedAt });
     const isRunning = (): boolean => group.refresh === "InProgress" && group.refreshedAt === startedAt;
     while (isRunning() && listOld().length > 0) {
+      if (this.#options.waitsForAllHooks === true && this.#has(group, /Terminating/)) {
+        await sleep(5000);
+        continue;
+      }
       const admitted = await Promise.all(
         listOld()
           .slice(0, batchSize)
@@ -244,6 +289,10 @@ export class SimulatedFleet {
 
   async #launchUntilAdmitted(group: Group): Promise<boolean> {
     for (const end = Date.now() + RETRY_MINUTES * MINUTE; Date.now() < end;) {
+      if (group.lacksCapacity === true) {
+        await sleep(MINUTE);
+        continue;
+      }
       const instance = this.#addInstance(group, false);
       const [least, most] = SECONDS.launch;
       if (group.zone !== this.#options.brokenZone)

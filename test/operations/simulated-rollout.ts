@@ -33,6 +33,8 @@ export interface RolloutOptions extends FleetOptions {
   readonly minutes?: number;
   /** Whether scheduled drains overlap, stall and crash at random. */
   readonly hasFaults?: boolean;
+  /** Default: true. */
+  readonly autoHeal?: boolean;
   /** Runs beside the rollout, which is simulated for as long. */
   readonly meanwhile?: (rollout: SimulatedRollout) => Promise<void>;
 }
@@ -58,6 +60,8 @@ export class SimulatedRollout {
   alarmAt: number | undefined;
   /** While this is true, every invocation crashes at its next call. */
   isCrashing = false;
+  /** The records of the healing journal of the first day. */
+  readonly journal: object[] = [];
   /** The most evictions that were under way at once. */
   mostEvictions = 0;
   /** The calls to AWS and Kubernetes, the ELB reads that were throttled, and the requests that took too long. */
@@ -183,6 +187,7 @@ export class SimulatedRollout {
     this.#calls.set(name, call);
     const cloud: Partial<ReconcileDependencies["cloud"]> = {
       workers: (id) => call(() => fleet.listInstances(id)),
+      record: (key) => call(() => JSON.stringify(this.journal[Number(/2030-01-01\/(\d+)/.exec(key)?.[1]) - 1])),
       admit: ({ id }) => call(() => fleet.completeHook(id, "Pending:Wait")),
       finishTermination: ({ id }) => call(() => fleet.completeHook(id, "Terminating:Wait")),
     };
@@ -221,7 +226,7 @@ export class SimulatedRollout {
     const target = {
       environment: "prod",
       region: "eu-central-1",
-      autoHealPools: this.#options.pools.map((pool) => pool.name),
+      ...(this.#options.autoHeal !== false && { autoHealPools: this.#options.pools.map((pool) => pool.name) }),
       ...(surges.length > 0 && { surgeByPool: Object.fromEntries(surges) }),
     };
     return work(target as unknown as ClusterTarget, { cloud, log, api } as unknown as ReconcileDependencies, groups);
