@@ -22,7 +22,6 @@ import {
   type RolloutGroup,
   type RolloutWorker,
 } from "./rollout-decision";
-import { listReplacedWorkers } from "./worker-groups";
 import { isInService } from "./worker-nodes";
 
 const LEASE_NAME = "palisade-rollout";
@@ -37,8 +36,12 @@ const LAUNCH_MINUTES = 60;
 const groupRecordSchema = z.object({
   /** The launch template version that the group was being updated to. */
   version: z.string(),
-  /** The instance IDs of the old workers that the rollout has taken out of service. Others belong to a scale-in. */
+  /** The instance IDs of the old workers that the rollout has taken out of service. */
   departed: z.array(z.string()),
+  /** The instance IDs of the other terminating workers, such as those of a scale-in. They are never held. */
+  dismissed: z.array(z.string()).optional(),
+  /** The desired capacity. It follows a scale-in only as the workers leave, so the difference is still to be dismissed. */
+  capacity: z.number().optional(),
   /** How many successors were launched in advance. Auto Scaling may still terminate as many old workers. */
   surplus: z.number(),
   /** When the first successor was launched, in milliseconds since the epoch. No later worker is worth holding. */
@@ -152,7 +155,7 @@ function updateRecord(
   // A stop applies to all pools, because they share the image and most of the configuration.
   const entries = (isNew ? groups : kept).map((group) => {
     const earlierEntry = known.includes(group) ? stored?.groups[group.name] : undefined;
-    const entry = updateGroupRecord(isNew && !isStopped(group, stored) ? undefined : earlierEntry, group);
+    const entry = updateGroupRecord(earlierEntry, group, isNew);
     const successors = workers.filter((worker) => worker.group === group && !isOutdated(worker));
     const suspects = [...successors, ...earlier.filter((worker) => worker.group === group)];
     const firstLaunchAt =
@@ -172,21 +175,35 @@ function updateRecord(
   };
 }
 
-function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup): GroupRecord {
-  const { inService, arriving, desiredCapacity, refresh } = group;
-  const { version } = known ?? group;
-  const old = listReplacedWorkers(group);
-  const surplus = Math.max(0, inService.length + arriving.length - desiredCapacity);
-  if (known === undefined) return { version, departed: [...old], surplus };
-  // The workers that are held already stay first.
-  const departed = [...new Set([...known.departed.filter((id) => old.includes(id)), ...old])];
-  if (version !== group.version) {
-    const isServing = inService.some((id) => !group.outdated.includes(id));
-    return { version, departed, surplus, servingSince: isServing ? (known.servingSince ?? Date.now()) : undefined };
-  }
-  if (isRefreshRunning(refresh)) return { version, departed, surplus };
-  const late = old.filter((id) => !known.departed.includes(id)).slice(0, known.surplus);
-  return { version, departed: [...known.departed, ...late], surplus: Math.min(surplus, known.surplus - late.length) };
+/** @param isNew Whether the stop is made now, for the group's present version. */
+function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup, isNew: boolean): GroupRecord {
+  const version = isNew ? group.version : (known?.version ?? group.version);
+  const isServing = version !== group.version && group.inService.some((id) => !group.outdated.includes(id));
+  const servingSince = isServing ? (known?.servingSince ?? Date.now()) : undefined;
+  return { version, ...attributeDepartures(known, group), servingSince };
+}
+
+/** Tells the workers that the rollout has taken out of service from those that leave for another reason. */
+function attributeDepartures(
+  known: GroupRecord | undefined,
+  group: RolloutGroup,
+): Pick<GroupRecord, "departed" | "dismissed" | "capacity" | "surplus"> {
+  const { inService, arriving, departing, outdated, desiredCapacity } = group;
+  const { departed = [], dismissed = [], capacity = desiredCapacity } = known ?? {};
+  const size = Math.max(desiredCapacity, inService.length + arriving.length);
+  const fresh = departing.filter((id) => !departed.includes(id) && !dismissed.includes(id));
+  const scaledIn = fresh.slice(0, Math.max(0, capacity - desiredCapacity));
+  const isStill = known?.version === group.version && !isRefreshRunning(group.refresh);
+  const limit = isStill ? known.surplus : Infinity;
+  const taken = fresh.filter((id) => !scaledIn.includes(id) && outdated.includes(id)).slice(0, limit);
+  // An overlapping run may have seen a worker leave that is still in service here.
+  const isPresent = (id: string): boolean => departing.includes(id) || inService.includes(id);
+  return {
+    departed: [...departed.filter(isPresent), ...taken],
+    dismissed: [...dismissed.filter(isPresent), ...fresh.filter((id) => !taken.includes(id))],
+    capacity: Math.max(desiredCapacity, Math.min(size, capacity - scaledIn.length)),
+    surplus: Math.min(size - desiredCapacity, limit - taken.length),
+  };
 }
 
 function computeTrialMinutes(lifetime: number): number {

@@ -435,3 +435,23 @@ test.each([true, false])(
     expect(alarmAt + 5 * 60 * MINUTE).toBeLessThan(fleet.kubernetes.firstKillAt ?? Infinity);
   },
 );
+
+describe.each([true, false])("a scale-in (successors displace old workers after a cancel: %s)", (displaces) => {
+  test.each([
+    ["a stop", undefined],
+    ["the trial of a good version", 2],
+    ["the trial of a bad version", 3],
+  ])("is not held by %s", (_, lastBadVersion) =>
+    roll({ displacesAfterCancel: displaces }, async (rollout) => {
+      const { fleet } = rollout;
+      await stopRollout(rollout, 12, lastBadVersion);
+      const held = listWaiting(fleet);
+      if (lastBadVersion !== undefined) await fleet.deploy();
+      await sleep(2 * MINUTE);
+      const surplus = fleet.groups.slice(0, 1).map((group) => fleet.scaleIn(group));
+      await sleep(7 * MINUTE);
+      expect(surplus).toMatchObject([{ version: 1, state: "Terminated" }]);
+      expect(listWaiting(fleet)).toEqual(expect.arrayContaining(held));
+    }),
+  );
+});
