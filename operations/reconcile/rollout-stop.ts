@@ -44,8 +44,10 @@ const groupRecordSchema = z.object({
   capacity: z.number().optional(),
   /** How many successors were launched in advance. Auto Scaling may still terminate as many old workers. */
   surplus: z.number(),
-  /** When the first successor was launched, in milliseconds since the epoch. No later worker is worth holding. */
+  /** When the first successor was launched, in milliseconds since the epoch. Earlier workers are kept first. */
   firstLaunchAt: z.number().optional(),
+  /** Whether the group was stopped or on trial when the record was written. Default: true. */
+  isActive: z.boolean().optional(),
   /** During a trial, when a successor was first seen in service, in milliseconds since the epoch. */
   servingSince: z.number().optional(),
 });
@@ -54,11 +56,11 @@ const recordSchema = z.object({
   at: z.number(),
   /** The instance IDs of the successors that have failed. */
   failed: z.array(z.string()),
-  /** The groups that are stopped or on trial. */
+  /** All groups, while any is stopped or on trial. The next change puts even one that has finished on trial. */
   groups: z.record(z.string(), groupRecordSchema),
   /** The most minutes for which a failed successor had served. */
   lifetime: z.number().default(0),
-  /** When a group last left `groups`, in milliseconds since the epoch. */
+  /** When a group's stop or trial last ended, in milliseconds since the epoch. */
   releasedAt: z.number().default(0),
 });
 type GroupRecord = z.infer<typeof groupRecordSchema>;
@@ -141,7 +143,7 @@ function updateRecord(
       const { servingSince = Infinity } = stored?.groups[group.name] ?? {};
       return group.pool === pool && hasLasted(Math.max(readySince, servingSince), minutes);
     });
-  const kept = known.filter((group) => isStopped(group, stored) || !hasOutlived(group.pool));
+  const kept = known.filter((group) => !isRefreshedSince(group, stored?.at) || !hasOutlived(group.pool));
   // After a stop, one failure is no longer taken for chance.
   const hasFailedTrial = (group: RolloutGroup): boolean =>
     hasNextVersion(group, stored) &&
@@ -153,18 +155,20 @@ function updateRecord(
   if (at === undefined) return undefined;
 
   // A stop applies to all pools, because they share the image and most of the configuration.
-  const entries = (isNew ? groups : kept).map((group) => {
-    const earlierEntry = known.includes(group) ? stored?.groups[group.name] : undefined;
-    const entry = updateGroupRecord(earlierEntry, group, isNew);
+  const entries = (isNew || kept.length > 0 ? groups : []).map((group) => {
+    const earlierEntry = known.length === 0 ? undefined : stored?.groups[group.name];
+    const entry = updateGroupRecord(earlierEntry, group, !isNew && kept.includes(group));
     const successors = workers.filter((worker) => worker.group === group && !isOutdated(worker));
     const suspects = [...successors, ...earlier.filter((worker) => worker.group === group)];
     const firstLaunchAt =
       earlierEntry?.firstLaunchAt ?? Math.min(at, ...suspects.map(({ instance }) => instance.launched.getTime()));
-    return [group.name, { ...entry, firstLaunchAt }] as const;
+    return [group.name, { ...entry, firstLaunchAt, isActive: isNew || kept.includes(group) }] as const;
   });
   const current = isNew ? failing : failing.filter(({ group }) => isStopped(group, stored));
   const failed = [...new Set([...earlier, ...current].map(({ instance }) => instance.id))];
-  const hasReleased = !isNew && entries.length < Object.keys(stored?.groups ?? {}).length;
+  const hasReleased = Object.entries(stored?.groups ?? {}).some(
+    ([name, { isActive = true }]) => isActive && !isNew && !kept.some((group) => group.name === name),
+  );
   return {
     at,
     // The last names are kept for the message while a group is stopped.
@@ -175,9 +179,9 @@ function updateRecord(
   };
 }
 
-/** @param isNew Whether the stop is made now, for the group's present version. */
-function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup, isNew: boolean): GroupRecord {
-  const version = isNew ? group.version : (known?.version ?? group.version);
+/** @param goesOn Whether the group's earlier stop or trial goes on. Otherwise the record takes its present version. */
+function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup, goesOn: boolean): GroupRecord {
+  const { version } = (goesOn && known) || group;
   const isServing = version !== group.version && group.inService.some((id) => !group.outdated.includes(id));
   const servingSince = isServing ? (known?.servingSince ?? Date.now()) : undefined;
   return { version, ...attributeDepartures(known, group), servingSince };
@@ -211,8 +215,12 @@ function computeTrialMinutes(lifetime: number): number {
 }
 
 function isStopped(group: RolloutGroup, record: StopRecord | undefined): boolean {
-  const { name, version, refresh } = group;
-  return record?.groups[name]?.version === version && (refresh?.startedAt ?? 0) <= record.at && hasOldWorkers(group);
+  const { name, version } = group;
+  return record?.groups[name]?.version === version && !isRefreshedSince(group, record.at) && hasOldWorkers(group);
+}
+
+function isRefreshedSince({ refresh }: RolloutGroup, time = 0): boolean {
+  return (refresh?.startedAt ?? 0) > time;
 }
 
 function hasNextVersion(group: RolloutGroup, record: StopRecord | undefined): boolean {
@@ -224,8 +232,9 @@ function hasOldWorkers({ outdated, isRemoved }: RolloutGroup): boolean {
 }
 
 /**
- * A group keeps no more Ready workers from before the rollout than its desired capacity, so that it can still be scaled
- * in. Those that are NotReady come last, because they may only have lost the control plane.
+ * A group keeps no more old workers than its desired capacity, so that it can still be scaled in. The oldest come first,
+ * because a later version may yet fail. One from before the rollout is held even if it is NotReady, because it may only
+ * have lost the control plane.
  */
 function listHeldWorkers(
   group: RolloutGroup,
@@ -233,12 +242,18 @@ function listHeldWorkers(
   workers: readonly RolloutWorker[],
 ): readonly string[] {
   const { departed = [], firstLaunchAt = Infinity } = groups[group.name] ?? {};
-  const original = workers.filter(
-    (worker) => worker.group === group && isOutdated(worker) && worker.instance.launched.getTime() < firstLaunchAt,
-  );
-  const ready = original.filter(({ notReadySince }) => notReadySince === undefined);
-  const select = (from: readonly RolloutWorker[]): readonly string[] =>
-    departed.filter((id) => group.leaving.includes(id) && from.some(({ instance }) => instance.id === id));
-  const room = group.desiredCapacity - ready.filter(isInService).length;
-  return [...new Set([...select(ready), ...select(original)])].slice(0, Math.max(0, room));
+  const old = workers
+    .filter((worker) => worker.group === group && isOutdated(worker))
+    .toSorted((a, b) => a.instance.launched.getTime() - b.instance.launched.getTime());
+  const original = old.filter(({ instance }) => instance.launched.getTime() < firstLaunchAt);
+  const hasDeparted = ({ instance }: RolloutWorker): boolean => departed.includes(instance.id);
+  const isReady = ({ notReadySince }: RolloutWorker): boolean => notReadySince === undefined;
+  const ranking = new Set([
+    ...original.filter(isReady).filter(isInService),
+    ...original.filter(isReady).filter(hasDeparted),
+    ...original.filter(hasDeparted),
+    ...old.filter(isReady).filter((worker) => isInService(worker) || hasDeparted(worker)),
+  ]);
+  const ids = [...ranking].slice(0, group.desiredCapacity).map(({ instance }) => instance.id);
+  return ids.filter((id) => group.leaving.includes(id));
 }

@@ -43,13 +43,12 @@ const listOriginal = ({ instances, kubernetes }: SimulatedFleet) =>
     )
     .map(({ id }) => id);
 
-/** Lets the versions up to `lastVersion` fail, and waits until the stop holds some workers. */
+/** Lets the versions up to `lastVersion` fail, and waits until the stopped refreshes have settled. */
 async function stopRollout(rollout: SimulatedRollout, minutes: number, lastVersion = 2): Promise<void> {
   slowDownEvictions();
   failSuccessors(rollout.fleet, minutes, lastVersion);
   expect((await runUp(rollout)).message).toContain("has stopped the rollout");
   await sleep(10 * MINUTE);
-  expect(listWaiting(rollout.fleet)).not.toEqual([]);
 }
 
 describe.each(WAYS)("with surge %s, if a refresh waits for the hook: %s", (surge, waitsForHook) => {
@@ -455,3 +454,25 @@ describe.each([true, false])("a scale-in (successors displace old workers after 
     }),
   );
 });
+
+test.each([
+  ["has finished", 14],
+  ["is in the middle of", 3],
+])("further changes cost no worker of a healthy pool that %s the stopped version", (_, minutes) =>
+  roll({ pools: [...createPools(24, 25), { name: "small", size: 3 }] }, async (rollout) => {
+    const { fleet } = rollout;
+    slowDownEvictions();
+    fleet.onJoin = ({ id, version, group }) => {
+      if (version < 5 && (version > 2 || group.pool.name === "general"))
+        void sleep(minutes * MINUTE).then(() => fleet.kubernetes.setCondition(id, "dead"));
+    };
+    for (const _ of [2, 3, 4]) {
+      expect((await runUp(rollout)).message).toContain("has stopped the rollout");
+      await sleep(30 * MINUTE);
+      const ready = [...fleet.kubernetes.nodes.values()].filter(({ notReadySince }) => notReadySince === undefined);
+      expect(ready.filter(({ name }) => name.startsWith("small")).length).toBeGreaterThanOrEqual(3);
+      await fleet.deploy();
+    }
+    expect(await runUp(rollout)).toEqual(PASSED);
+  }),
+);
