@@ -4,7 +4,7 @@
  */
 import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/cluster-target";
 import { hasLasted } from "../elapsed";
-import { type InstanceRefresh, isRefreshRunning } from "../instance-refreshes";
+import type { InstanceRefresh } from "../instance-refreshes";
 import { hasReadyCondition } from "../kubernetes/api";
 import { DEAD_NODE_MINUTES } from "../kubernetes/drain";
 import type { WorkerGroup } from "./worker-groups";
@@ -141,24 +141,8 @@ function isBeingReverted(worker: RolloutWorker, workers: readonly RolloutWorker[
   );
 }
 
-/**
- * Returns the dead workers that a running refresh is to replace first. It might otherwise reach them last, and be
- * blocked before by a PodDisruptionBudget that misses their pods.
- */
-export function listDeadOldWorkers(workers: readonly RolloutWorker[], { dead }: Diagnosis): readonly RolloutWorker[] {
-  return workers.filter(
-    (worker) =>
-      dead.has(worker.instance.id) &&
-      worker.instance.isIsolated !== true &&
-      isOutdated(worker) &&
-      isInService(worker) &&
-      isRefreshRunning(worker.group.refresh) &&
-      hasSteadySuccessor(worker.group, workers),
-  );
-}
-
 /** Returns whether a successor has been Ready for so long that the group's other kubelets would have returned too. */
-function hasSteadySuccessor(group: RolloutGroup, workers: readonly RolloutWorker[]): boolean {
+export function hasSteadySuccessor(group: RolloutGroup, workers: readonly RolloutWorker[]): boolean {
   return workers.some(
     (other) => other.group === group && isSuccessor(other) && hasLasted(other.readySince, RECOVERY_MINUTES),
   );

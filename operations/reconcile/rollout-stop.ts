@@ -32,6 +32,12 @@ const TRIAL_MARGIN_MINUTES = 2;
 const MAX_TRIAL_MINUTES = 60;
 /** How much longer a trial may take before it becomes a stop. Auto Scaling retries a refresh's launches for as long. */
 const LAUNCH_MINUTES = 60;
+/**
+ * A refresh can report "Waiting for terminating instances before continuing", and AWS doesn't say whether that covers
+ * those of an earlier refresh. If it has launched nothing after the first time, a failed worker is replaced to get a
+ * successor. If no group has one after the second time, the held workers are released.
+ */
+const STALL_MINUTES = { replace: 5, release: 10 } as const;
 
 const groupRecordSchema = z.object({
   /** The launch template version that the group was being updated to. */
@@ -48,6 +54,8 @@ const groupRecordSchema = z.object({
   firstLaunchAt: z.number().optional(),
   /** Whether the group was stopped or on trial when the record was written. Default: true. */
   isActive: z.boolean().optional(),
+  /** During a trial, when the next version was first seen, in milliseconds since the epoch. */
+  changedAt: z.number().optional(),
   /** During a trial, when a successor was first seen in service, in milliseconds since the epoch. */
   servingSince: z.number().optional(),
 });
@@ -58,6 +66,8 @@ const recordSchema = z.object({
   failed: z.array(z.string()),
   /** All groups, while any is stopped or on trial. The next change puts even one that has finished on trial. */
   groups: z.record(z.string(), groupRecordSchema),
+  /** Whether the stop has ended a trial that took too long, and in which no successor has failed. */
+  isTimedOut: z.boolean().optional(),
   /** The most minutes for which a failed successor had served. */
   lifetime: z.number().default(0),
   /** When a group's stop or trial last ended, in milliseconds since the epoch. */
@@ -72,12 +82,16 @@ export interface RolloutStop {
   readonly groups: readonly RolloutGroup[];
   /** Why they are stopped, if there are any. */
   readonly reason: string | undefined;
+  /** Whether the reason is a trial that took too long. */
+  readonly isTimedOut: boolean;
   /** Whether an earlier run has stopped them. Otherwise the successors may still recover before the next run. */
   readonly isRecorded: boolean;
   /** The instance IDs of the successors that have failed. */
   readonly failed: readonly string[];
   /** The instance IDs of the old workers that keep their pods. */
   readonly held: readonly string[];
+  /** The groups on trial that need a failed worker replaced, because their refresh launches no successor. */
+  readonly stalled: readonly RolloutGroup[];
   /** For how many minutes a successor must stay Ready, if a group is on trial. */
   readonly trialMinutes: number | undefined;
   /** When workers were last held, in milliseconds since the epoch. A drain can't have been blocked before that. */
@@ -98,24 +112,48 @@ export async function assessRolloutStop(
   const groups = allGroups.filter((group) => isStopped(group, record));
   const onTrial = allGroups.filter((group) => hasNextVersion(group, record));
   const pools = [...new Set(groups.map(({ pool }) => pool))];
-  const { failed = [], lifetime = 0, releasedAt = 0 } = record ?? {};
+  const { failed = [], lifetime = 0, releasedAt = 0, isTimedOut = false } = record ?? {};
+  const cause = isTimedOut
+    ? `no new worker has stayed Ready for ${computeTrialMinutes(lifetime)} minutes`
+    : `the new workers ${abbreviateList(failed)} were Ready and then failed`;
+  /** Returns since when a group's refresh has waited too long for its held workers, in milliseconds since the epoch. */
+  const findDeadlock = (group: RolloutGroup): number | undefined =>
+    onTrial.includes(group) && !onTrial.some(hasCurrentInstance)
+      ? findPastDeadline(readStallStart(group), STALL_MINUTES.release)
+      : undefined;
+  const holding = [...groups, ...onTrial].filter((group) => findDeadlock(group) === undefined);
   return {
     groups,
-    reason:
-      groups.length === 0
-        ? undefined
-        : `the new workers ${abbreviateList(failed)} were Ready and then failed, which has stopped the rollout of ${pools.join(", ")}`,
+    reason: groups.length === 0 ? undefined : `${cause}, which has stopped the rollout of ${pools.join(", ")}`,
+    isTimedOut,
     isRecorded: groups.some((group) => isStopped(group, stored)),
     failed,
-    held: record === undefined ? [] : [...groups, ...onTrial].flatMap((one) => listHeldWorkers(one, record, workers)),
+    held: record === undefined ? [] : holding.flatMap((group) => listHeldWorkers(group, record, workers)),
+    stalled: onTrial.filter((group) => hasLasted(readStallStart(group), STALL_MINUTES.replace)),
     trialMinutes: onTrial.length === 0 ? undefined : computeTrialMinutes(lifetime),
-    releasedAt,
+    releasedAt: Math.max(releasedAt, ...allGroups.map((group) => findDeadlock(group) ?? 0)),
     save: async () => {
       const text = JSON.stringify(record);
       if (text === JSON.stringify(stored)) return;
       await writeLease(api, LEASE_NAME, { metadata: { ...lease?.metadata, annotations: { [STOP_ANNOTATION]: text } } });
     },
   };
+}
+
+/** Returns when a refresh began that has launched nothing. A group that lacks instances can't launch for another cause. */
+function readStallStart(group: RolloutGroup): number | undefined {
+  const { refresh, inService, desiredCapacity } = group;
+  const isStalled = isRefreshRunning(refresh) && !hasCurrentInstance(group) && inService.length >= desiredCapacity;
+  return isStalled ? refresh?.startedAt : undefined;
+}
+
+function hasCurrentInstance({ arriving, inService, departing, outdated }: RolloutGroup): boolean {
+  return [...arriving, ...inService, ...departing].some((id) => !outdated.includes(id));
+}
+
+/** Returns the time that is `minutes` after `since`, if it has passed. */
+function findPastDeadline(since: number | undefined, minutes: number): number | undefined {
+  return since !== undefined && hasLasted(since, minutes) ? since + minutes * 60_000 : undefined;
 }
 
 function parseRecord(lease: Lease | undefined): StopRecord | undefined {
@@ -144,13 +182,13 @@ function updateRecord(
       return group.pool === pool && hasLasted(Math.max(readySince, servingSince), minutes);
     });
   const kept = known.filter((group) => !isRefreshedSince(group, stored?.at) || !hasOutlived(group.pool));
-  // After a stop, one failure is no longer taken for chance.
-  const hasFailedTrial = (group: RolloutGroup): boolean =>
-    hasNextVersion(group, stored) &&
-    (failing.some((worker) => worker.group === group) ||
-      hasLasted(Math.max(stored?.at ?? 0, group.refresh?.startedAt ?? 0), minutes + LAUNCH_MINUTES));
+  const onTrial = kept.filter((group) => hasNextVersion(group, stored));
   const unexplained = failing.filter(({ group }) => !isStopped(group, stored));
-  const isNew = isPatchFailing(unexplained, workers) || kept.some(hasFailedTrial);
+  // After a stop, one failure is no longer taken for chance.
+  const hasFailed = isPatchFailing(unexplained, workers) || failing.some(({ group }) => onTrial.includes(group));
+  const isOverdue = ({ name, refresh }: RolloutGroup): boolean =>
+    hasLasted(Math.max(stored?.groups[name]?.changedAt ?? Infinity, refresh?.startedAt ?? 0), minutes + LAUNCH_MINUTES);
+  const isNew = hasFailed || onTrial.some(isOverdue);
   const at = isNew ? Date.now() : stored?.at;
   if (at === undefined) return undefined;
 
@@ -173,6 +211,7 @@ function updateRecord(
     at,
     // The last names are kept for the message while a group is stopped.
     failed: failed.length === 0 && entries.length > 0 ? (stored?.failed ?? []) : failed,
+    isTimedOut: isNew ? !hasFailed : stored?.isTimedOut,
     groups: Object.fromEntries(entries),
     lifetime: Math.max(knownLifetime, ...current.map(countServedMinutes)),
     releasedAt: hasReleased ? Date.now() : (stored?.releasedAt ?? 0),
@@ -182,9 +221,14 @@ function updateRecord(
 /** @param goesOn Whether the group's earlier stop or trial goes on. Otherwise the record takes its present version. */
 function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup, goesOn: boolean): GroupRecord {
   const { version } = (goesOn && known) || group;
-  const isServing = version !== group.version && group.inService.some((id) => !group.outdated.includes(id));
-  const servingSince = isServing ? (known?.servingSince ?? Date.now()) : undefined;
-  return { version, ...attributeDepartures(known, group), servingSince };
+  const isOnTrial = version !== group.version;
+  const isServing = isOnTrial && group.inService.some((id) => !group.outdated.includes(id));
+  return {
+    version,
+    ...attributeDepartures(known, group),
+    changedAt: isOnTrial ? (known?.changedAt ?? Date.now()) : undefined,
+    servingSince: isServing ? (known?.servingSince ?? Date.now()) : undefined,
+  };
 }
 
 /** Tells the workers that the rollout has taken out of service from those that leave for another reason. */

@@ -47,6 +47,8 @@ export const rolloutReportSchema = z.object({
   waitingSince: z.number().optional(),
   /** Why the rollout was stopped. */
   stop: z.string().optional(),
+  /** Whether that is a trial that took too long, and not a failure of new workers. */
+  isTimedOut: z.boolean().optional(),
   /** Why the old workers don't leave. */
   blockage: z.string().optional(),
   /** The new workers that are in service, but not Ready. */
@@ -111,6 +113,7 @@ export async function reportRollout(
     departing: departing.length,
     waitingSince: Number.isFinite(waitingSince) ? waitingSince : undefined,
     stop: stop.isRecorded ? stop.reason : undefined,
+    isTimedOut: stop.isTimedOut,
     blockage: outage ?? (isBlocked ? blockage : undefined),
     unready: unready.map(({ instance: { id, group } }) => ({ id, group })),
     trialMinutes: stop.trialMinutes,

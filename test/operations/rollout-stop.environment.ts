@@ -476,3 +476,54 @@ test.each([
     expect(await runUp(rollout)).toEqual(PASSED);
   }),
 );
+
+describe("if a refresh waits for the held workers", () => {
+  const options = { waitsForAllHooks: true, displacesAfterCancel: true };
+
+  test.each([true, false])("the revert works (autoHeal: %s)", (autoHeal) =>
+    roll({ ...options, autoHeal }, async (rollout) => {
+      await stopRollout(rollout, 12);
+      expect(rollout.fleet.listGroups().map(({ leaving }) => leaving.length)).not.toContain(0);
+      await rollout.fleet.deploy();
+      expect(await runUp(rollout)).toEqual(PASSED);
+    }),
+  );
+
+  test("a change that doesn't help costs no healthy worker", () =>
+    roll(options, async (rollout) => {
+      await stopRollout(rollout, 12, 3);
+      const kept = listOriginal(rollout.fleet);
+      await rollout.fleet.deploy();
+      expect((await runUp(rollout)).message).toContain("were Ready and then failed");
+      expect(listOriginal(rollout.fleet)).toEqual(kept);
+    }));
+});
+
+test("a trial whose launches fail keeps the held workers, and blames no earlier worker", () =>
+  roll({}, async (rollout) => {
+    const { fleet } = rollout;
+    await stopRollout(rollout, 12);
+    expect(listWaiting(fleet)).not.toEqual([]);
+    const kept = listOriginal(fleet);
+    for (const group of fleet.groups) group.lacksCapacity = true;
+    await fleet.deploy();
+    await sleep(75 * MINUTE);
+    const { code, message } = await runUp(rollout);
+    expect([code, listOriginal(fleet)]).toEqual([1, kept]);
+    expect(message).toMatch(/but no new worker has stayed Ready for \d+ minutes, .*#a-failed-instance-refresh/);
+    expect(message).not.toMatch(/revert/i);
+    for (const group of fleet.groups) group.lacksCapacity = false;
+    runPrintedCommands(rollout, message);
+    await sleep(5 * MINUTE);
+    expect(await rollout.report()).toMatchObject({ stop: undefined, trialMinutes: undefined });
+  }));
+
+test("the trial's time begins with the change, even if its refresh starts later", () =>
+  roll({}, async (rollout) => {
+    await stopRollout(rollout, 6);
+    await sleep(90 * MINUTE);
+    for (const group of rollout.fleet.groups) group.version++;
+    await sleep(2 * MINUTE);
+    rollout.fleet.startRefreshes();
+    expect(await runUp(rollout)).toEqual({ ...PASSED, output: expect.stringContaining("keep their pods") });
+  }));

@@ -72,8 +72,11 @@ export function findRolloutProblem(look: WorkersLook): WorkerProblem | undefined
   if (stop !== undefined) {
     // Only a new refresh ends the stop of a group, even if all its old workers are already terminating.
     const stopped = groups.filter(({ outdated }) => outdated.length > 0);
+    const cure = report.isTimedOut
+      ? `Find out why (${INSTANCE_REFRESH_RUNBOOK}). If the cause is in the stack file, correct it, and run up again. Otherwise remove it, and continue the rollout:`
+      : `Revert the change, and run up again (${FAILED_WORKERS_RUNBOOK}). If the change is not the cause, repair or terminate those workers, and continue the rollout:`;
     return {
-      text: `${stop}. Revert the change, and run up again (${FAILED_WORKERS_RUNBOOK}). If the change is not the cause, repair or terminate those workers, and continue the rollout:`,
+      text: `${stop}. ${cure}`,
       commands: stopped.map((group) => formatRefreshCommand(environment, group)),
       minutes: 0,
     };
