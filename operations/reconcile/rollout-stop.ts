@@ -38,6 +38,11 @@ const LAUNCH_MINUTES = 60;
  * successor. If no group has one after the second time, the held workers are released.
  */
 const STALL_MINUTES = { replace: 5, release: 10 } as const;
+/**
+ * Before a change, Pulumi's AWS provider cancels the running refresh, and gives it 15 minutes to end. That cancellation
+ * waits for the held workers. If a second one that doesn't wait has no effect for this long, they are released.
+ */
+const CANCELLING_MINUTES = 2;
 
 const groupRecordSchema = z.object({
   /** The launch template version that the group was being updated to. */
@@ -54,6 +59,8 @@ const groupRecordSchema = z.object({
   firstLaunchAt: z.number().optional(),
   /** Whether the group was stopped or on trial when the record was written. Default: true. */
   isActive: z.boolean().optional(),
+  /** When the group's refresh was first seen in the status Cancelling, in milliseconds since the epoch. */
+  cancellingSince: z.number().optional(),
   /** During a trial, when the next version was first seen, in milliseconds since the epoch. */
   changedAt: z.number().optional(),
   /** During a trial, when a successor was first seen in service, in milliseconds since the epoch. */
@@ -118,9 +125,10 @@ export async function assessRolloutStop(
     : `the new workers ${abbreviateList(failed)} were Ready and then failed`;
   /** Returns since when a group's refresh has waited too long for its held workers, in milliseconds since the epoch. */
   const findDeadlock = (group: RolloutGroup): number | undefined =>
-    onTrial.includes(group) && !onTrial.some(hasCurrentInstance)
+    findPastDeadline(record?.groups[group.name]?.cancellingSince, CANCELLING_MINUTES) ??
+    (onTrial.includes(group) && !onTrial.some(hasCurrentInstance)
       ? findPastDeadline(readStallStart(group), STALL_MINUTES.release)
-      : undefined;
+      : undefined);
   const holding = [...groups, ...onTrial].filter((group) => findDeadlock(group) === undefined);
   return {
     groups,
@@ -226,6 +234,7 @@ function updateGroupRecord(known: GroupRecord | undefined, group: RolloutGroup, 
   return {
     version,
     ...attributeDepartures(known, group),
+    cancellingSince: group.refresh?.status === "Cancelling" ? (known?.cancellingSince ?? Date.now()) : undefined,
     changedAt: isOnTrial ? (known?.changedAt ?? Date.now()) : undefined,
     servingSince: isServing ? (known?.servingSince ?? Date.now()) : undefined,
   };

@@ -527,3 +527,16 @@ test("the trial's time begins with the change, even if its refresh starts later"
     rollout.fleet.startRefreshes();
     expect(await runUp(rollout)).toEqual({ ...PASSED, output: expect.stringContaining("keep their pods") });
   }));
+
+test.each([false, true])("Pulumi can revert during a trial (AWS ignores a second cancel: %s)", (ignoresSecondCancel) =>
+  roll({ ignoresSecondCancel }, async (rollout) => {
+    const { fleet } = rollout;
+    await stopRollout(rollout, 25, 3);
+    const kept = listOriginal(fleet);
+    await fleet.deploy();
+    await sleep(MINUTE);
+    expect(await fleet.deploy()).toBe(true);
+    if (!ignoresSecondCancel) expect(listOriginal(fleet)).toEqual(kept);
+    expect(await runUp(rollout)).toEqual(PASSED);
+  }),
+);
