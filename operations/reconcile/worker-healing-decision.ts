@@ -9,7 +9,7 @@ import { findHealingObstacle, isEtcdMemberHealthy } from "./healing-decision";
 import type { HealingRecord } from "./healing-record";
 import type { ControlPlaneObservation } from "./observation";
 import type { WorkerGroup } from "./worker-groups";
-import { isInService, type PairedWorker, pairWorkers, readNotReadySince } from "./worker-nodes";
+import { isCordoned, isInService, type PairedWorker, pairWorkers, readNotReadySince } from "./worker-nodes";
 
 /** How long a worker must be NotReady before it is replaced. EKS' automatic node repair waits as long. */
 export const NOT_READY_MINUTES = 30;
@@ -109,14 +109,15 @@ function isUnhealthy(worker: PairedWorker): boolean {
 }
 
 /** Returns why this worker is left alone whatever the state of the cluster is. */
-function findExemption({ instance, group, nodes }: PairedWorker, pools: readonly string[]): string | undefined {
+function findExemption(worker: PairedWorker, pools: readonly string[]): string | undefined {
+  const { instance, group, nodes } = worker;
   if (instance.isIsolated === true) return "it is isolated";
   if (!pools.includes(group.pool)) return `autoHeal is off for the pool ${group.pool}`;
   if (group.isRemoved) return `${group.name} is being emptied`;
   if (group.isSuspended) return `processes of ${group.name} are suspended`;
   // Such a worker has no pods to rescue, and what kept it from joining would probably stop its successor too.
   if (nodes.length === 0) return "it has no Node";
-  return nodes.some(({ spec }) => spec?.unschedulable === true) ? "it is cordoned" : undefined;
+  return isCordoned(worker) ? "it is cordoned" : undefined;
 }
 
 /** Returns the pause, fault or change of the control plane that withholds every replacement. */

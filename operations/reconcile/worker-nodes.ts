@@ -27,6 +27,10 @@ export function isInService({ instance, group }: PairedWorker): boolean {
   return group.inService.includes(instance.id);
 }
 
+export function isCordoned({ nodes }: PairedWorker): boolean {
+  return nodes.some(({ spec }) => spec?.unschedulable === true);
+}
+
 /**
  * Returns when a worker was last Ready, or else when it was launched, in milliseconds since the epoch. Returns undefined
  * if it is Ready. One Ready Node is enough, because a kubelet can claim the address of another worker, and must not get

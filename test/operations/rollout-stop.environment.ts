@@ -540,3 +540,33 @@ test.each([false, true])("Pulumi can revert during a trial (AWS ignores a second
     expect(await runUp(rollout)).toEqual(PASSED);
   }),
 );
+
+test("a released worker keeps its pods until the gateway has closed its connections", () =>
+  roll({}, async (rollout) => {
+    const { fleet } = rollout;
+    await stopRollout(rollout, 6);
+    const kept = listOriginal(fleet).filter((id) => listWaiting(fleet).includes(id));
+    const held = fleet.instances.filter(({ id }) => kept.includes(id));
+    await fleet.deploy();
+    await waitFor(() => held.every(({ healthyAt }) => healthyAt === undefined));
+    await sleep(110_000);
+    expect([held.length > 0, listOriginal(fleet)]).toEqual([true, expect.arrayContaining(kept)]);
+    expect(await runUp(rollout)).toEqual(PASSED);
+  }));
+
+test.each([true, false])("a held Spot Instance stays deregistered after its warning (cordoned before: %s)", (was) =>
+  roll({ displacesAfterCancel: true }, async (rollout) => {
+    const { fleet } = rollout;
+    await stopRollout(rollout, 6);
+    const [id = ""] = listWaiting(fleet);
+    const annotations = was ? { "palisade/waiting-since": new Date().toISOString() } : {};
+    Object.assign(fleet.kubernetes.nodes.get(id) ?? {}, { isCordoned: was, annotations });
+    const readState = () => fleet.listTargetGroups()[0]?.states[id];
+    expect(readState()).toBe("healthy");
+    void rollout.interrupt(id).catch(() => {});
+    await sleep(110_000);
+    expect(readState()).toBe("draining");
+    await sleep(2 * MINUTE);
+    if (!was) expect(readState()).toBeUndefined();
+  }),
+);
