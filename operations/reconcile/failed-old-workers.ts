@@ -1,10 +1,13 @@
 /** Replaces the old workers that have failed, ahead of the instance refresh that would reach them later. */
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { isRefreshRunning } from "../instance-refreshes";
+import { readHealingJournal } from "./healing-journal";
+import { findActivePause } from "./healing-pause";
 import type { Rollout } from "./rollout";
-import { hasSteadySuccessor, isOutdated, type RolloutWorker } from "./rollout-decision";
+import { hasSteadySuccessor, isBeingReverted, isOutdated, type RolloutWorker } from "./rollout-decision";
+import type { ReconcileDependencies } from "./session";
 import type { WorkerGroupsClient } from "./worker-groups";
-import { isInService } from "./worker-nodes";
+import { isCordoned, isInService } from "./worker-nodes";
 
 /**
  * Marks the dead old workers of a running refresh as unhealthy. It might otherwise reach them last, and be blocked before
@@ -12,6 +15,7 @@ import { isInService } from "./worker-nodes";
  */
 export async function replaceFailedOldWorkers(
   target: ClusterTarget,
+  { cloud }: ReconcileDependencies,
   client: WorkerGroupsClient,
   { workers, dead, stop }: Rollout,
   report: (error: unknown) => void,
@@ -22,7 +26,16 @@ export async function replaceFailedOldWorkers(
     ...stop.stalled.flatMap((stalled) => failed.find(({ group }) => group === stalled) ?? []),
     ...candidates.filter(({ instance, group }) => dead.has(instance.id) && hasSteadySuccessor(group, workers)),
   ];
-  for (const { instance } of chosen) await client.markUnhealthy(instance.id).catch(report);
+  const replace = async (some: readonly RolloutWorker[]): Promise<void> => {
+    for (const { instance } of some) await client.markUnhealthy(instance.id).catch(report);
+  };
+  // People cordon the workers that a change has broken, and pause healing, which must not block its revert.
+  const reverted = chosen.filter((worker) => failed.includes(worker) || isBeingReverted(worker, workers));
+  await replace(reverted);
+  const others = chosen.filter((worker) => !reverted.includes(worker) && !isCordoned(worker));
+  if (others.length === 0) return;
+  const { records } = await readHealingJournal({ target, cloud });
+  if (findActivePause(records, new Date()) === undefined) await replace(others);
 }
 
 function isReplaceable(worker: RolloutWorker, { autoHealPools = [] }: ClusterTarget): boolean {
@@ -33,6 +46,8 @@ function isReplaceable(worker: RolloutWorker, { autoHealPools = [] }: ClusterTar
     isInService(worker) &&
     isRefreshRunning(group.refresh) &&
     autoHealPools.includes(group.pool) &&
-    instance.isIsolated !== true
+    instance.isIsolated !== true &&
+    !group.isSuspended &&
+    group.skipped?.includes(instance.id) !== true
   );
 }

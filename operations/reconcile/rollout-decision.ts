@@ -132,7 +132,7 @@ export function diagnoseWorkers(workers: readonly RolloutWorker[], stopped: read
  * Returns whether an old worker failed soon after its launch, and its group now has a Ready successor. Without this
  * rule, a revert could never replace a pool that failed after its rollout had ended.
  */
-function isBeingReverted(worker: RolloutWorker, workers: readonly RolloutWorker[]): boolean {
+export function isBeingReverted(worker: RolloutWorker, workers: readonly RolloutWorker[]): boolean {
   const { instance, group, notReadySince = Infinity } = worker;
   return (
     isOutdated(worker) &&

@@ -106,6 +106,7 @@ test.each([
     "Failed: Pulumi's changes are deployed, but nothing is replacing the outdated workers i-1.",
   );
   expect(printed.replaceAll(/ +/g, " ")).toContain(`${cure} ${COMMAND}`);
+  expect(printed).toContain(",SkipMatching=true,ScaleInProtectedInstances=Ignore,StandbyInstances=Ignore");
 });
 
 test.each<[string, string, string]>([

@@ -570,3 +570,37 @@ test.each([true, false])("a held Spot Instance stays deregistered after its warn
     if (!was) expect(readState()).toBeUndefined();
   }),
 );
+
+describe("a dead old worker during a refresh", () => {
+  const exempt = (rollout: SimulatedRollout, how: string, id: string): void => {
+    const instance = rollout.fleet.instances.find((one) => one.id === id);
+    const node = rollout.fleet.kubernetes.nodes.get(id);
+    if (!instance || !node) throw new Error(`${id} is not a worker`);
+    if (how === "cordoned") node.isCordoned = true;
+    if (how === "protected") instance.isProtected = true;
+    if (how === "suspended") instance.group.isSuspended = true;
+    if (how === "paused") rollout.journal.push({ at: new Date(), do: "pause", minutes: 600 });
+  };
+
+  test.each(["not exempt", "cordoned", "protected", "suspended", "paused"])(
+    "is replaced first only if healing may touch it: %s",
+    (how) =>
+      roll({ pools: createPools(24, undefined) }, async (rollout) => {
+        const worker = rollout.fleet.instances.findLast(({ isOld }) => isOld);
+        exempt(rollout, how, worker?.id ?? "");
+        rollout.fleet.kubernetes.setCondition(worker?.id ?? "", "dead");
+        await sleep(12 * MINUTE);
+        expect(worker?.state === "InService").toBe(how !== "not exempt");
+      }),
+  );
+
+  test.each(["cordoned", "paused"])("doesn't block the revert of the change that broke it: %s", (how) =>
+    roll({ applications: [FREE, { name: "db", replicas: 24, maxUnavailable: 1 }] }, async (rollout) => {
+      const { fleet } = rollout;
+      await stopRollout(rollout, 25);
+      for (const { id, version } of fleet.instances) if (version === 2) exempt(rollout, how, id);
+      await fleet.deploy();
+      expect(await runUp(rollout)).toEqual(PASSED);
+    }),
+  );
+});

@@ -147,5 +147,7 @@ export function findUnreadyPools({ groups, report }: WorkersLook): WorkerProblem
 function formatRefreshCommand(environment: string, { name, plan: { surge } }: PlannedGroup): string {
   const pace = `MaxHealthyPercentage=${100 + (surge ?? 0)},InstanceWarmup=${getRefreshWarmupSeconds(surge)}`;
   const start = `aws autoscaling start-instance-refresh --auto-scaling-group-name ${name}`;
-  return `  ${formatCliCommand("shell", environment)} -- ${start} --preferences MinHealthyPercentage=100,${pace},SkipMatching=true`;
+  // The provider's default for these two is Ignore, but the API's is Wait.
+  const skips = "SkipMatching=true,ScaleInProtectedInstances=Ignore,StandbyInstances=Ignore";
+  return `  ${formatCliCommand("shell", environment)} -- ${start} --preferences MinHealthyPercentage=100,${pace},${skips}`;
 }
