@@ -45,6 +45,8 @@ function isReplaceable(worker: RolloutWorker, { autoHealPools = [] }: ClusterTar
     isOutdated(worker) &&
     isInService(worker) &&
     isRefreshRunning(group.refresh) &&
+    // A cancellation would wait for each further replacement, and Pulumi for the cancellation.
+    group.refresh?.status !== "Cancelling" &&
     autoHealPools.includes(group.pool) &&
     instance.isIsolated !== true &&
     !group.isSuspended &&

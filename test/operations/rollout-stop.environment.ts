@@ -500,7 +500,7 @@ describe("if a refresh waits for the held workers", () => {
 });
 
 test("a trial whose launches fail keeps the held workers, and blames no earlier worker", () =>
-  roll({}, async (rollout) => {
+  roll({ displacesAfterCancel: true }, async (rollout) => {
     const { fleet } = rollout;
     await stopRollout(rollout, 12);
     expect(listWaiting(fleet)).not.toEqual([]);
