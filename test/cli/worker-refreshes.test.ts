@@ -205,6 +205,16 @@ test.each([
   expect(printed).toMatch(text);
 });
 
+test.each([
+  ["answers again", [{ departing: "?" }, { stop: "the new workers have failed" }], 1, /have failed. Revert the change/],
+  ["stays away", [{ departing: "?" }], 30, /^(?!.*start-instance-refresh).*Failed: .* the workers can't be checked/],
+])("after a cancelled refresh, up advises nothing without the function, which %s", async (_, given, pauses, text) => {
+  [statuses, instances, reports] = [Array(40).fill("Cancelled"), [OUTDATED], given];
+  expect([await wait(), printed]).toEqual([1, expect.stringMatching(text)]);
+  expect(printed).not.toContain("nothing is replacing");
+  expect(sleep).toHaveBeenCalledTimes(pauses);
+});
+
 test("without a rollout, up only warns if the function can't be asked", async () => {
   [statuses, reports] = [["Successful"], [{ departing: "?" }]];
   expect([await wait({ startedAt: new Date() }), printed]).toEqual([

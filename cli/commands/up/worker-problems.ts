@@ -87,6 +87,9 @@ export function findRolloutProblem(look: WorkersLook): WorkerProblem | undefined
     report.blockage ?? (isOverdue ? `a drain has not ended after ${OVERDUE_DRAIN_HOURS} hours` : undefined);
   // Dead workers can block a drain, because their pods use up a PodDisruptionBudget.
   const unready = down.length === 0 ? "" : ` These workers are not Ready: ${abbreviateList(down)}. ${UNREADY_CURE}`;
+  // Only the function knows whether it has cancelled a refresh to stop a bad rollout, which the commands would continue.
+  if (error !== undefined && idle.some(({ refresh }) => refresh?.status === "Cancelled"))
+    return { text: error, minutes: PATIENCE_MINUTES };
   if (idle.length > 0) {
     const stranded = idle.flatMap(listStranded);
     return {
