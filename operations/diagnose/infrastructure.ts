@@ -1,7 +1,7 @@
 /**
  * Checks the resources that AWS creates asynchronously, and that can therefore fail after Pulumi's call has succeeded.
  */
-import { AutoScaling } from "@aws-sdk/client-auto-scaling";
+import { type Activity, AutoScaling } from "@aws-sdk/client-auto-scaling";
 import type { WorkerGroupPlan } from "../../model/nodes";
 import { formatCliCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
@@ -137,10 +137,7 @@ export async function inspectWorkerGroup(
     const next = formatAdviceToRunUpWithRefresh({ environment });
     return { isBelowMin, finding: { status: "fail", summary: `${summary}: its launches are suspended`, next } };
   }
-  // Activities in progress are listed first, and then the newest.
-  const { Activities = [] } = await client.describeScalingActivities({ AutoScalingGroupName: name, MaxRecords: 100 });
-  const launches = Activities.filter(({ Description = "" }) => !/^(?:Terminating|Detaching)/.test(Description));
-  const { StatusCode = "", StatusMessage = "", StartTime } = launches.find(({ EndTime }) => EndTime) ?? {};
+  const { StatusCode = "", StatusMessage = "", StartTime } = (await readLastLaunch(client, name)) ?? {};
   if (!["Failed", "Cancelled"].includes(StatusCode)) return pending;
   const known = explainKnownAwsError(environment, StatusMessage);
   const finding: DiagnosisFinding = {
@@ -150,4 +147,11 @@ export async function inspectWorkerGroup(
     next: `${known?.next ?? "Fix what the activity names."} Auto Scaling tries again by itself.`,
   };
   return { isBelowMin, finding, failedAt: StartTime };
+}
+
+/** Returns a group's latest launch that has ended. */
+export async function readLastLaunch(client: AutoScaling, name: string): Promise<Activity | undefined> {
+  // Activities in progress are listed first, and then the newest.
+  const { Activities = [] } = await client.describeScalingActivities({ AutoScalingGroupName: name, MaxRecords: 100 });
+  return Activities.find(({ Description = "", EndTime }) => EndTime && !/^(?:Terminating|Detaching)/.test(Description));
 }

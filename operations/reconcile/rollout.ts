@@ -57,6 +57,8 @@ export const rolloutReportSchema = z.object({
   trialMinutes: z.number().optional(),
   /** The workers of any version that are in service, and neither Ready nor exempt. */
   down: z.array(z.string()).default([]),
+  /** The workers that are terminating, and neither Ready nor exempt. */
+  lost: z.array(z.string()).default([]),
   starting: z.array(z.string()).default([]),
   isolated: z.array(z.string()).default([]),
 });
@@ -107,8 +109,10 @@ export async function reportRollout(
   const blockage = `no pod has left the old workers for ${BLOCKED_DRAIN_THRESHOLD_MINUTES} minutes`;
   const unready = workers.filter((worker) => worker.notReadySince !== undefined && isSuccessor(worker));
   const notReady = paired.filter(
-    (worker) => isInService(worker) && readNotReadySince(worker) !== undefined && worker.instance.isIsolated !== true,
+    (worker) => readNotReadySince(worker) !== undefined && worker.instance.isIsolated !== true,
   );
+  const failed = notReady.filter((worker) => !isStarting(worker));
+  const toId = ({ instance }: PairedWorker): string => instance.id;
   return {
     departing: departing.length,
     waitingSince: Number.isFinite(waitingSince) ? waitingSince : undefined,
@@ -117,8 +121,9 @@ export async function reportRollout(
     blockage: outage ?? (isBlocked ? blockage : undefined),
     unready: unready.map(({ instance: { id, group } }) => ({ id, group })),
     trialMinutes: stop.trialMinutes,
-    down: notReady.filter((worker) => !isStarting(worker)).map(({ instance }) => instance.id),
-    starting: notReady.filter(isStarting).map(({ instance }) => instance.id),
+    down: failed.filter(isInService).map(toId),
+    lost: failed.filter(({ instance, group }) => group.departing.includes(instance.id)).map(toId),
+    starting: notReady.filter(isInService).filter(isStarting).map(toId),
     isolated,
   };
 }

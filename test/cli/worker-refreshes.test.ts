@@ -16,6 +16,9 @@ let statuses: string[];
 let instances: (readonly [state: string, version: string, more?: string])[];
 /** The function's answers, one for each look. */
 let reports: object[];
+let desiredCapacity: number;
+/** The first group's last finished launch: its status message, and how many minutes ago it ended. */
+let launch: readonly [message: string, minutes: number] | undefined;
 let keys: string[];
 let printed: string;
 let server: AwsApi;
@@ -50,6 +53,7 @@ beforeAll(async () => {
       );
       const member = [
         nest("AutoScalingGroupName", group?.name ?? ""),
+        nest("DesiredCapacity", String(desiredCapacity)),
         nest("Tags member", nest("Key", "palisade:pool") + nest("Value", "general")),
         nest(
           "MixedInstancesPolicy LaunchTemplate",
@@ -58,6 +62,13 @@ beforeAll(async () => {
         nest("Instances", members.join("")),
       ];
       return nest("Response DescribeAutoScalingGroupsResult AutoScalingGroups member", member.join(""));
+    },
+    "autoscaling:DescribeScalingActivities": () => {
+      const [message, minutes = 0] = launch ?? [];
+      const description = nest("Description", "Launching a new EC2 instance");
+      const end = nest("EndTime", new Date(Date.now() - minutes * 60_000).toISOString());
+      const finished = message === undefined ? "" : nest("member", description + nest("StatusMessage", message) + end);
+      return nest("Response DescribeScalingActivitiesResult Activities", nest("member", description) + finished);
     },
     lambda: () => {
       // The last answer is repeated.
@@ -68,6 +79,7 @@ beforeAll(async () => {
 });
 beforeEach(() => {
   [keys, printed, instances, reports, statuses] = [[], "", [CURRENT], [], []];
+  [desiredCapacity, launch] = [1, undefined];
   jest.mocked(sleep).mockReset();
   const start = Date.now();
   jest.spyOn(Date, "now").mockImplementation(() => start + 30_000 * jest.mocked(sleep).mock.calls.length);
@@ -129,6 +141,40 @@ test.each([
   expect(await wait()).toBe(code);
   expect(/are deployed, but \d of \d workers of the pool general are not Ready: i-0.*revert/.test(printed)).toBe(
     code > 0,
+  );
+});
+
+describe("a pool without a worker in service", () => {
+  const ARRIVING = ["Pending:Wait", "2"] as const;
+  const LEAVING = ["Terminating:Wait", "2"] as const;
+  const ABANDONED =
+    "Instance failed to complete user's Lifecycle Action: Lifecycle Action with token 1 was abandoned: Heartbeat Timeout";
+
+  test.each<[string, typeof instances, object, typeof launch, number]>([
+    ["its dead workers are terminating", [LEAVING, ARRIVING], { lost: ["i-0"] }, undefined, 1],
+    ["a new worker never became Ready", [ARRIVING], {}, [ABANDONED, 20], 1],
+    ["that was long ago", [ARRIVING], {}, [ABANDONED, 600], 0],
+    ["it is scaled up from zero", [ARRIVING], {}, undefined, 0],
+    ["its Ready workers are terminating", [LEAVING, ARRIVING], {}, undefined, 0],
+    ["EC2 has no Spot capacity", [], {}, ["There is no Spot capacity available", 1], 0],
+  ])("is named, and the exit code fits, if %s", async (_, given, report, last, code) => {
+    [instances, reports, launch] = [given, [report], last];
+    expect(await wait()).toBe(code);
+    expect(printed).toMatch(code === 0 ? /^Warning: the pool general has no worker in service\s*$/ : /Failed: .*revert/);
+    expect(printed).toContain("the pool general has no worker in service");
+  });
+
+  test("is fine if it is scaled to zero, as by the fence", async () => {
+    [desiredCapacity, instances, reports, launch] = [0, [LEAVING], [{ lost: ["i-0"] }], [ABANDONED, 1]];
+    expect([await wait(), printed]).toEqual([0, ""]);
+  });
+
+  test.each([{ waits: false }, { isTargeted: true }, { defersWorkers: true }, { isStep: true }])(
+    "doesn't fail up with %j",
+    async (options) => {
+      [instances, reports] = [[LEAVING], [{ lost: ["i-0"] }]];
+      expect(await wait(options)).toBe(0);
+    },
   );
 });
 

@@ -604,3 +604,17 @@ describe("a dead old worker during a refresh", () => {
     }),
   );
 });
+
+test("up fails if a pool's dead workers are terminating, and no replacement becomes Ready", () =>
+  roll({ pools: createPools(3, undefined) }, async (rollout) => {
+    const { fleet } = rollout;
+    await runUp(rollout);
+    for (const { id } of fleet.instances) fleet.kubernetes.setCondition(id, "dead");
+    failSuccessors(fleet, 0);
+    for (const { id } of [...fleet.instances]) fleet.markUnhealthy(id);
+    await sleep(3 * MINUTE);
+    expect(await runUp(rollout)).toMatchObject({
+      code: 1,
+      message: expect.stringMatching(/general has no worker in service, and general-.* not Ready/),
+    });
+  }));

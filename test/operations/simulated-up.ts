@@ -16,6 +16,7 @@ export async function runUp(rollout: SimulatedRollout): Promise<{ code: number; 
       .map(({ refresh, refreshedAt }) => ({ Status: refresh, StartTime: new Date(refreshedAt) })),
     AutoScalingGroups: fleet.groups.map((group) => ({
       AutoScalingGroupName: group.name,
+      DesiredCapacity: group.size,
       Tags: [{ Key: "palisade:pool", Value: group.pool.name }],
       MixedInstancesPolicy: { LaunchTemplate: { LaunchTemplateSpecification: toTemplate(group.version) } },
       Instances: fleet.instances

@@ -12,7 +12,7 @@ import { abbreviateList } from "../../../operations/health-readings";
 import { hasRefreshStopped, isRefreshRunning } from "../../../operations/instance-refreshes";
 import type { RolloutReport } from "../../../operations/reconcile/rollout";
 import type { RolloutGroup } from "../../../operations/reconcile/rollout-decision";
-import { listReplacedWorkers } from "../../../operations/reconcile/worker-groups";
+import { listReplacedWorkers, type WorkerGroup } from "../../../operations/reconcile/worker-groups";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 
 const UNHEALTHY_WORKERS_PAGE = formatDocsPath("docs/guides/monitoring.md#unhealthy-workers");
@@ -23,6 +23,8 @@ const RECONNECTION_MINUTES = 2;
 
 export interface PlannedGroup extends RolloutGroup {
   readonly plan: Pick<WorkerGroupPlan, "key" | "surge">;
+  /** Whether it has no worker in service, and its last launch has recently timed out in the launch lifecycle hook. */
+  readonly hasAbandonedLaunch: boolean;
 }
 
 export interface WorkersLook {
@@ -130,10 +132,19 @@ function describeObstacle(
   return `An instance refresh has stopped (${statuses})${blockage === undefined ? "" : `, and ${blockage}`}. Remove the cause (${isCancelled ? BLOCKED_DRAIN_RUNBOOK : INSTANCE_REFRESH_RUNBOOK}), and then run:`;
 }
 
-/** Finds the pools of which most workers are not Ready. Isolated workers, and those that are starting, don't count. */
+/**
+ * Finds the pools of which most workers are not Ready, or that have lost all of them. Isolated workers, and those that
+ * are starting, don't count.
+ */
 export function findUnreadyPools({ groups, report }: WorkersLook): WorkerProblem | undefined {
-  const { down, starting, isolated } = report;
+  const { down, lost, starting, isolated } = report;
   const descriptions = [...groupByKey(groups, ({ pool }) => pool)].flatMap(([pool, members]) => {
+    if (isEmpty(members)) {
+      const dead = members.flatMap(({ departing }) => departing).filter((id) => lost.includes(id));
+      if (dead.length > 0) return `${describeEmptyPool(pool)}, and ${abbreviateList(dead)} left it not Ready`;
+      const isAbandoned = members.some(({ hasAbandonedLaunch }) => hasAbandonedLaunch);
+      return isAbandoned ? `${describeEmptyPool(pool)}, and its last new one never became Ready` : [];
+    }
     const all = members
       .flatMap(({ inService }) => inService)
       .filter((id) => !starting.includes(id) && !isolated.includes(id));
@@ -144,6 +155,21 @@ export function findUnreadyPools({ groups, report }: WorkersLook): WorkerProblem
   if (descriptions.length === 0) return undefined;
   const text = `${descriptions.join("; ")}. ${UNREADY_CURE} See ${UNHEALTHY_WORKERS_PAGE}`;
   return { text, minutes: RECONNECTION_MINUTES };
+}
+
+/** Describes the pools that wait for their first worker. Without a sign of failure, that may be a scale-up from zero. */
+export function describeEmptyPools({ groups }: WorkersLook): string | undefined {
+  const empty = [...groupByKey(groups, ({ pool }) => pool)].filter(([, members]) => isEmpty(members));
+  return empty.length === 0 ? undefined : empty.map(([pool]) => describeEmptyPool(pool)).join("; ");
+}
+
+function describeEmptyPool(pool: string): string {
+  return `the pool ${pool} has no worker in service`;
+}
+
+/** Returns whether some groups should have workers, but have none in service. */
+export function isEmpty(groups: readonly WorkerGroup[]): boolean {
+  return groups.some(({ desiredCapacity }) => desiredCapacity > 0) && groups.every((one) => one.inService.length === 0);
 }
 
 /** Formats the command that starts the same refresh as Pulumi does (components/nodes/workers.ts). */

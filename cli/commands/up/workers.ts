@@ -3,12 +3,14 @@
  * run after Pulumi has ended.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { AutoScalingClient } from "@aws-sdk/client-auto-scaling";
+import { AutoScaling } from "@aws-sdk/client-auto-scaling";
+import { WORKER_READY_TIMEOUT_SECONDS } from "../../../model/control-plane/cluster-target";
 import { BLOCKED_DRAIN_RUNBOOK, INSTANCE_REFRESH_RUNBOOK, OVERDUE_DRAIN_HOURS } from "../../../model/monitoring/health";
 import type { Plan } from "../../../model/plan";
 import { invokeLambdaFunction } from "../../../operations/access/deployed";
 import { createClient, SLOW_CALL_OPTIONS, withCredentials } from "../../../operations/aws-client";
 import { toAwsError } from "../../../operations/aws-error";
+import { readLastLaunch } from "../../../operations/diagnose/infrastructure";
 import { hasLasted } from "../../../operations/elapsed";
 import { rolloutReportSchema } from "../../../operations/reconcile/rollout";
 import { listWorkerGroups } from "../../../operations/reconcile/worker-groups";
@@ -19,9 +21,11 @@ import { printClosingLines, printNotice, withProgress } from "../../lib/terminal
 import { printWarningWithCiAnnotation } from "../../lib/warning";
 import { createRenewingCredentialProvider, type DeployRoleSession } from "../../session/role-session";
 import {
+  describeEmptyPools,
   describeProgress,
   findRolloutProblem,
   findUnreadyPools,
+  isEmpty,
   isRolling,
   type PlannedGroup,
   type WorkerProblem,
@@ -85,7 +89,7 @@ async function watchWorkers(plan: Plan, options: RolloutOptions, mayFail: boolea
     const pools = progress === undefined && !options.isStep ? findUnreadyPools(look) : undefined;
     const problem = findRolloutProblem(look) ?? (options.defersWorkers ? undefined : pools);
     if (problem === undefined && progress === undefined) {
-      const warning = pools?.text ?? look.report.error;
+      const warning = pools?.text ?? look.report.error ?? (options.isStep ? undefined : describeEmptyPools(look));
       if (warning !== undefined) printWarningWithCiAnnotation(warning);
       return undefined;
     }
@@ -109,17 +113,30 @@ async function lookAtWorkers(plan: Plan, startedAt: number, rolledGroups: Set<st
   const { account, environment } = plan;
   // The refreshes are read first. In the other order, one that ends in between would seem to have left its workers.
   const refreshes = await listInstanceRefreshes(plan);
-  const client = createClient(AutoScalingClient, account, { ...SLOW_CALL_OPTIONS, explain: toAwsError });
-  const groups = (await listWorkerGroups(client, environment)).flatMap((group): readonly PlannedGroup[] => {
+  const client = createClient(AutoScaling, account, { ...SLOW_CALL_OPTIONS, explain: toAwsError });
+  const groups: PlannedGroup[] = [];
+  for (const group of await listWorkerGroups(client, environment)) {
     // A group in an unavailable zone has a maximum size of 0.
     const planned = plan.workers.find(({ name, max }) => name === group.name && max > 0);
-    const refresh = refreshes.find((one) => one.group === planned?.key);
-    return planned === undefined ? [] : [{ ...group, plan: planned, refresh }];
-  });
+    if (planned === undefined) continue;
+    const refresh = refreshes.find((one) => one.group === planned.key);
+    const hasAbandonedLaunch = isEmpty([group]) && (await wasLaunchAbandoned(client, group.name));
+    groups.push({ ...group, plan: planned, refresh, hasAbandonedLaunch });
+  }
   const report = await requestReport(plan);
   for (const group of groups)
     if (isRolling(group, report.isolated) || (group.refresh?.startedAt ?? 0) >= startedAt) rolledGroups.add(group.name);
   return { environment, groups, report, startedAt, rolledGroups };
+}
+
+/**
+ * AWS' guide gives the message in its tutorials on lifecycle hooks. While the cause lasts, each timeout of the hook
+ * brings another such launch, so an older one says nothing.
+ */
+async function wasLaunchAbandoned(client: AutoScaling, group: string): Promise<boolean> {
+  const { StatusMessage = "", EndTime } = (await readLastLaunch(client, group)) ?? {};
+  const isOld = hasLasted(EndTime?.getTime(), (2 * WORKER_READY_TIMEOUT_SECONDS) / 60);
+  return StatusMessage.includes("was abandoned") && !isOld;
 }
 
 /** An error is part of the report, because the Kubernetes API may be away for a while without harm to the rollout. */
