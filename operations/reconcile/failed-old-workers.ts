@@ -11,7 +11,7 @@ import { isCordoned, isInService } from "./worker-nodes";
 
 /**
  * Marks the dead old workers of a running refresh as unhealthy. It might otherwise reach them last, and be blocked before
- * by a PodDisruptionBudget that misses their pods. A stalled trial gets its successor in the same way.
+ * by a PodDisruptionBudget that misses their pods. A stalled refresh gets its successor in the same way.
  */
 export async function replaceFailedOldWorkers(
   target: ClusterTarget,
@@ -22,9 +22,10 @@ export async function replaceFailedOldWorkers(
 ): Promise<void> {
   const candidates = workers.filter((worker) => isReplaceable(worker, target));
   const failed = candidates.filter(({ instance }) => stop.failed.includes(instance.id));
+  const lost = candidates.filter(({ instance }) => dead.has(instance.id));
   const chosen = [
-    ...stop.stalled.flatMap((stalled) => failed.find(({ group }) => group === stalled) ?? []),
-    ...candidates.filter(({ instance, group }) => dead.has(instance.id) && hasSteadySuccessor(group, workers)),
+    ...stop.stalled.flatMap((stalled) => [...failed, ...lost].find(({ group }) => group === stalled) ?? []),
+    ...lost.filter(({ group }) => hasSteadySuccessor(group, workers)),
   ];
   const replace = async (some: readonly RolloutWorker[]): Promise<void> => {
     for (const { instance } of some) await client.markUnhealthy(instance.id).catch(report);

@@ -97,7 +97,9 @@ export interface RolloutStop {
   readonly failed: readonly string[];
   /** The instance IDs of the old workers that keep their pods. */
   readonly held: readonly string[];
-  /** The groups on trial that need a failed worker replaced, because their refresh launches no successor. */
+  /** The groups that are on trial. */
+  readonly onTrial: readonly RolloutGroup[];
+  /** The groups that need a failed worker replaced, because their refresh launches no successor. */
   readonly stalled: readonly RolloutGroup[];
   /** For how many minutes a successor must stay Ready, if a group is on trial. */
   readonly trialMinutes: number | undefined;
@@ -137,7 +139,8 @@ export async function assessRolloutStop(
     isRecorded: groups.some((group) => isStopped(group, stored)),
     failed,
     held: record === undefined ? [] : holding.flatMap((group) => listHeldWorkers(group, record, workers)),
-    stalled: onTrial.filter((group) => hasLasted(readStallStart(group), STALL_MINUTES.replace)),
+    onTrial,
+    stalled: allGroups.filter((group) => hasLasted(readStallStart(group), STALL_MINUTES.replace)),
     trialMinutes: onTrial.length === 0 ? undefined : computeTrialMinutes(lifetime),
     releasedAt: Math.max(releasedAt, ...allGroups.map((group) => findDeadlock(group) ?? 0)),
     save: async () => {

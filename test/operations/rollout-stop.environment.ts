@@ -541,6 +541,20 @@ test.each([false, true])("Pulumi can revert during a trial (AWS ignores a second
   }),
 );
 
+test("a change during a trial doesn't wait for the workers that are held only after it has begun", () =>
+  roll({ displacesAfterCancel: true }, async (rollout) => {
+    const { fleet } = rollout;
+    await stopRollout(rollout, 6, 3);
+    for (const id of listWaiting(fleet)) fleet.kubernetes.setCondition(id, "dead");
+    await waitFor(() => listWaiting(fleet).length === 0);
+    const kept = listOriginal(fleet);
+    await fleet.deploy();
+    await sleep(MINUTE);
+    expect(await fleet.deploy()).toBe(true);
+    await sleep(5 * MINUTE);
+    expect(listOriginal(fleet)).toEqual(kept);
+  }));
+
 test("a released worker keeps its pods until the gateway has closed its connections", () =>
   roll({}, async (rollout) => {
     const { fleet } = rollout;
