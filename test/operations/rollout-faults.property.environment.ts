@@ -10,6 +10,9 @@ import { runPrintedCommands, runUp, slowDownEvictions } from "./simulated-up";
 const SEED = Number(process.env["PALISADE_SEED"] ?? 1);
 const RUNS = Number(process.env["PALISADE_RUNS"] ?? 1);
 const LOST_ZONE = "b";
+/** A second pool, in which the first bad version works. */
+const SMALL_POOL = "small";
+const SMALL_SIZE = 3;
 /** A cure may uncover the next problem, such as refreshes that a blocked drain has cancelled. */
 const MOST_CURES = 3;
 
@@ -94,12 +97,16 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
   const database = { name: "db", replicas: 12, maxUnavailable: [1, 2, 12, 12][pick(0, 3)] ?? 0 };
   const options: RolloutOptions = {
     seed,
-    pools: [{ name: "general", size, surge: [undefined, 10, 25, 25][pick(0, 3)] }],
+    pools: [
+      { name: "general", size, surge: [undefined, 10, 25, 25][pick(0, 3)] },
+      ...(pick(0, 1) === 1 ? [{ name: SMALL_POOL, size: SMALL_SIZE }] : []),
+    ],
     applications: [database, { name: "free", replicas: 2 * size }],
     // With one zone, kubelets that lose the API look like a lost zone, which is a stated limit.
     ...(!/zone|kubelets/.test(first + second) && pick(0, 1) === 1 && { zones: ["a"] }),
     ageMinutes: [10, 120, 24 * 60][pick(0, 2)] ?? 0,
     waitsForHook: pick(0, 1) === 1,
+    waitsForAllHooks: pick(0, 1) === 1,
     displacesAfterCancel: pick(0, 1) === 1,
     hasFaults: has("a crashed function"),
   };
@@ -125,7 +132,7 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
     const breakVersions: Scene["breakVersions"] = (seconds) => {
       lastBadVersion = Infinity;
       onJoin.add(async (name, _, version) => {
-        if (version > lastBadVersion) return;
+        if (version > lastBadVersion || (version === 2 && name.startsWith(SMALL_POOL))) return;
         while (fleet.instances.some(({ id, state }) => id === name && state === "Pending:Wait")) await sleep(10_000);
         await sleep((seconds + pick(0, 20)) * 1000);
         kubernetes.setCondition(name, "dead");
@@ -144,6 +151,9 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
         ({ id, version, group, state }) =>
           version === 1 && isCounted(group) && isAlive(id) && state !== "Terminating:Proceed",
       ).length;
+    const countSmall = (): number =>
+      fleet.instances.filter(({ id, group }) => group.pool.name === SMALL_POOL && isCounted(group) && isAlive(id)).length;
+    const smallSize = countSmall();
     let floor = fleet.groups.filter(isCounted).reduce((sum, group) => sum + group.size, 0) / 2;
     void (async () => {
       for (; ; await sleep(20_000)) {
@@ -170,13 +180,18 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
       if (result.code > 1) problems.add(`up exited with ${result.code}`);
       return result;
     };
+    const deploy = async (): Promise<void> => {
+      if (!(await fleet.deploy())) problems.add("Pulumi could not cancel a refresh");
+    };
     let result = await up();
     for (let changes = pick(0, 3); changes > 0 && result.message.includes("has stopped the rollout"); changes--) {
       await sleep(pick(4, 20) * MINUTE);
       const before = countOriginal();
-      await fleet.deploy();
+      await deploy();
+      // Somebody stops waiting for one change, and deploys the next.
+      if (pick(0, 3) === 0) await sleep(pick(1, 5) * MINUTE).then(deploy);
       result = await up();
-      if (countOriginal() < before) problems.add("a change during the stop cost healthy workers");
+      if (countOriginal() < before || countSmall() < smallSize) problems.add("a change during the stop cost healthy workers");
     }
     if (pick(0, 1) === 1) await up(true);
     await faults;
@@ -187,7 +202,7 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
       const isReverted = lastBadVersion === Infinity && /revert/i.test(result.message);
       if (isReverted) {
         lastBadVersion = fleet.groups[0]?.version ?? 0;
-        await fleet.deploy();
+        await deploy();
       } else {
         if (result.message.includes("repair or terminate"))
           for (const { id } of [...fleet.instances]) if (!isReady(id)) fleet.markUnhealthy(id);
