@@ -160,7 +160,9 @@ describe("a pool without a worker in service", () => {
   ])("is named, and the exit code fits, if %s", async (_, given, report, last, code) => {
     [instances, reports, launch] = [given, [report], last];
     expect(await wait()).toBe(code);
-    expect(printed).toMatch(code === 0 ? /^Warning: the pool general has no worker in service\s*$/ : /Failed: .*revert/);
+    expect(printed).toMatch(
+      code === 0 ? /^Warning: the pool general has no worker in service\s*$/ : /Failed: .*revert/,
+    );
     expect(printed).toContain("the pool general has no worker in service");
   });
 

@@ -152,7 +152,8 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
           version === 1 && isCounted(group) && isAlive(id) && state !== "Terminating:Proceed",
       ).length;
     const countSmall = (): number =>
-      fleet.instances.filter(({ id, group }) => group.pool.name === SMALL_POOL && isCounted(group) && isAlive(id)).length;
+      fleet.instances.filter(({ id, group }) => group.pool.name === SMALL_POOL && isCounted(group) && isAlive(id))
+        .length;
     const smallSize = countSmall();
     let floor = fleet.groups.filter(isCounted).reduce((sum, group) => sum + group.size, 0) / 2;
     void (async () => {
@@ -191,7 +192,8 @@ test.each(CASES)("%s and %s (seed %i)", async (first, second, seed) => {
       // Somebody stops waiting for one change, and deploys the next.
       if (pick(0, 3) === 0) await sleep(pick(1, 5) * MINUTE).then(deploy);
       result = await up();
-      if (countOriginal() < before || countSmall() < smallSize) problems.add("a change during the stop cost healthy workers");
+      if (countOriginal() < before || countSmall() < smallSize)
+        problems.add("a change during the stop cost healthy workers");
     }
     if (pick(0, 1) === 1) await up(true);
     await faults;

@@ -63,7 +63,9 @@ export function runPrintedCommands({ fleet }: SimulatedRollout, message: string)
     ([, name]) => name,
   );
   // AWS rejects a second refresh of a group.
-  fleet.startRefreshes(fleet.groups.filter(({ name, refresh }) => names.includes(name) && !/InProgress|Cancelling/.test(refresh)));
+  fleet.startRefreshes(
+    fleet.groups.filter(({ name, refresh }) => names.includes(name) && !/InProgress|Cancelling/.test(refresh)),
+  );
   return names.length;
 }
 
