@@ -507,7 +507,7 @@ test("a trial whose launches fail keeps the held workers, and blames no earlier 
     const kept = listOriginal(fleet);
     for (const group of fleet.groups) group.lacksCapacity = true;
     await fleet.deploy();
-    await sleep(75 * MINUTE);
+    await sleep(80 * MINUTE);
     const { code, message } = await runUp(rollout);
     expect([code, listOriginal(fleet)]).toEqual([1, kept]);
     expect(message).toMatch(/but no new worker has stayed Ready for \d+ minutes, .*#a-failed-instance-refresh/);
