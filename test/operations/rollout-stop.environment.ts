@@ -541,18 +541,15 @@ test.each([false, true])("Pulumi can revert during a trial (AWS ignores a second
   }),
 );
 
-test("a change during a trial doesn't wait for the workers that are held only after it has begun", () =>
-  roll({ displacesAfterCancel: true }, async (rollout) => {
+test("Pulumi can cancel a trial's refresh in a group that holds no worker", () =>
+  roll({}, async (rollout) => {
     const { fleet } = rollout;
-    await stopRollout(rollout, 6, 3);
-    for (const id of listWaiting(fleet)) fleet.kubernetes.setCondition(id, "dead");
-    await waitFor(() => listWaiting(fleet).length === 0);
-    const kept = listOriginal(fleet);
+    await stopRollout(rollout, 12);
+    expect(listWaiting(fleet)).toEqual([]);
+    fleet.onJoin = ({ id }) => fleet.kubernetes.setCondition(id, "dead");
     await fleet.deploy();
     await sleep(MINUTE);
     expect(await fleet.deploy()).toBe(true);
-    await sleep(5 * MINUTE);
-    expect(listOriginal(fleet)).toEqual(kept);
   }));
 
 test("a released worker keeps its pods until the gateway has closed its connections", () =>
