@@ -31,7 +31,7 @@ export function describeSkipByVariable(check: SkippableCheck): string {
 }
 
 /** The values of `PALISADE_ACCEPT_CHANGES` that each let a run deploy without one of its checks. */
-export const MISSING_CHECKS = ["state", "policies", "skip-preview"] as const;
+export const MISSING_CHECKS = ["state", "policies", "skip-preview", "offline-checks"] as const;
 export type MissingCheck = (typeof MISSING_CHECKS)[number];
 
 /** Matches the Pulumi options that skip the preview, including `-f` among other short options, as in `-yf`. */

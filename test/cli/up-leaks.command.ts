@@ -149,6 +149,24 @@ it("stops if the state can't be decrypted, unless the run accepts a missing stat
   expect((await up({ NO_KEY: "1", PALISADE_ACCEPT_CHANGES: "state" })).code).toBe(STARTED);
 });
 
+it("names the word that lets an emergency pass, and then only warns", async () => {
+  writeProgram(DSN);
+  writeState({});
+  const word = /PALISADE_ACCEPT_CHANGES=(\S+)/.exec((await up()).text)?.[1];
+  const { code, text } = await up({ PALISADE_ACCEPT_CHANGES: word });
+  expect([code, listFindings(text, "Warning")]).toEqual([STARTED, ["env.0.value"]]);
+});
+
+it("only warns for a waiting standby, which deploys none of the program's resources", async () => {
+  writeProgram(DSN);
+  const module = JSON.stringify(join(PALISADE_ROOT, "cli/commands/up/offline-check.ts"));
+  put("waiting.js", `void new (require(${module}).OfflineCheck)("staging").rejectNewFindings(undefined, true);`);
+  expect(await run([...PALISADE_NODE_ARGS.slice(0, -1), "waiting.js"])).toEqual({
+    code: 0,
+    text: expect.stringMatching(/Warning: Deployment web: .* A failover would deploy this/),
+  });
+});
+
 it("only warns as a step of failover, after Pulumi has run", async () => {
   writeProgram(DSN);
   writeState({});

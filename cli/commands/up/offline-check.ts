@@ -2,10 +2,12 @@
 import { fork } from "node:child_process";
 import { join } from "node:path";
 import { NOTHING_CHANGED_TEXT } from "../../../model/change/accidents";
-import { readAcceptedKeys } from "../../../operations/skipped-checks";
+import type { MissingCheck } from "../../../model/change/skippable-checks";
+import { FORCE_ACCEPT_CHANGES_ENV_VAR, readAcceptedKeys } from "../../../operations/skipped-checks";
 import { StateExportError } from "../../../operations/state";
 import { formatResourceLabel } from "../../../policy/resource-label";
 import { formatCliCommand } from "../../../policy/spelling";
+import { ignoredChangesKeptPolicy } from "../../../policy/stack/ignored-changes";
 import { SUPPRESSIONS_FILE } from "../../../policy/suppressions";
 import type { StateBackend } from "../../backend/backend";
 import { ExpectedError } from "../../lib/exit";
@@ -18,6 +20,7 @@ import type { OfflineResult } from "./offline-worker";
 
 /** A program that waits for something which it lacks offline must not hold up a deployment for good. */
 const TIMEOUT_MILLISECONDS = 120_000;
+const ACCEPTING_WORD: MissingCheck = "offline-checks";
 
 /** An offline preview that runs in the background, while `up` signs in and reads the state. */
 export class OfflineCheck {
@@ -48,9 +51,17 @@ export class OfflineCheck {
     };
   }
 
-  /** Throws if the program has a finding that the deployed stack lacks, and warns of the others. */
-  async rejectNewFindings(backend: StateBackend): Promise<void> {
-    const result = await this.#readResult();
+  /**
+   * Throws if the program has a finding that the deployed stack lacks, and warns of the others.
+   *
+   * @param isWaiting Whether the environment is a waiting standby, whose `up` ends before the program's own resources.
+   */
+  async rejectNewFindings(backend: StateBackend, isWaiting: boolean): Promise<void> {
+    if (readAcceptedKeys().includes(ACCEPTING_WORD)) return await this.warnOfFindings();
+    const all = await this.#readResult();
+    const later = all.findings.filter(({ policy }) => isWaiting && policy !== ignoredChangesKeptPolicy.name);
+    printWarnings(later, "A failover would deploy this");
+    const result = { ...all, findings: all.findings.filter((finding) => !later.includes(finding)) };
     if (result.findings.length === 0) return;
     const fresh = await withProgress(selectNewFindings(this.#environment, result, backend)).catch((error: unknown) => {
       if (!(error instanceof StateExportError)) throw error;
@@ -62,7 +73,7 @@ export class OfflineCheck {
     if (fresh === undefined || fresh.length === 0) return;
     for (const finding of fresh) printNotice(`${describeFinding(finding)}. ${finding.remediation}`, "Failed:  ");
     throw new ExpectedError(`${NOTHING_CHANGED_TEXT}: the gate rejects the findings above`, {
-      next: `fix them, or accept them in ${SUPPRESSIONS_FILE}, and check with ${formatCliCommand("preview", this.#environment)}`,
+      next: `fix them, or accept them in ${SUPPRESSIONS_FILE}, and check with ${formatCliCommand("preview", this.#environment)}. In an emergency, set ${FORCE_ACCEPT_CHANGES_ENV_VAR}=${ACCEPTING_WORD}`,
     });
   }
 
