@@ -96,9 +96,9 @@ function listItems(value: Value): readonly SettingValue[] {
 }
 
 /** Flattens a value, such as a statement's `Principal`, into strings that are safe to show. */
-function listTexts(value: Value): readonly string[] {
+export function listTexts(value: unknown): readonly string[] {
   if (value === undefined || value === null) return [];
-  return typeof value === "object" ? Object.values(value).flatMap(listTexts) : [String(reveal(value))];
+  return typeof value === "object" ? Object.values(value).flatMap(listTexts) : [String(reveal(value as SettingValue))];
 }
 
 function findStatements(value: SettingValue): readonly Readonly<Record<string, Value>>[] {

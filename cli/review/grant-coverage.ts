@@ -11,6 +11,8 @@ export interface Grant {
   readonly line: string;
   /** Who may do what. A part may have the wildcard "*". */
   readonly parts: readonly string[];
+  /** The parts that say who gets the access, and to what. */
+  readonly parties: readonly string[];
   /** The conditions, of which each narrows the grant. */
   readonly limits: readonly string[];
 }
@@ -23,32 +25,37 @@ const TRAFFIC_LINE = /^(.+) may call (.+?)(?: on (.+))?$/s;
 const RBAC_RULE_LINE = /^([\w* -]+) on (\S+)(?: named (.+?))?(?: in (\S+))?$/s;
 
 function parseGrants(line: string): readonly Grant[] {
-  const create = (parts: readonly (string | undefined)[], limits: readonly string[] = []): Grant => ({
+  type Parts = readonly (string | undefined)[];
+  const create = (powers: Parts, parties: Parts, limits: readonly string[] = []): Grant => ({
     line,
-    parts: parts.map((part = "") => part.replace(/^(?:anyone|every port)$/, "*").replace(/^every pod$/, "*=*")),
+    parties: parties.flatMap((party) => party ?? []),
+    parts: [...powers, ...parties].map((part = "") =>
+      part.replace(/^(?:anyone|every port)$/, "*").replace(/^every pod$/, "*=*"),
+    ),
     limits,
   });
   const [, effect, action, resource, principal, conditions] = IAM_LINE.exec(line) ?? [];
-  if (effect) return [create([effect, action?.toLowerCase(), resource, principal], conditions?.split(" and "))];
+  if (effect) return [create([effect, action?.toLowerCase()], [resource, principal], conditions?.split(" and "))];
 
   const [, from, to, ports = "every port"] = TRAFFIC_LINE.exec(line) ?? [];
   if (from && to) {
     // Each side has a selector such as "app=web", and may have another namespace.
     const sides = [from, to].flatMap((side) => [...side.split(" in "), ""].slice(0, 2));
-    return ports.split(/(?<!every) /).map((port) => create(["call", ...sides, port]));
+    return ports.split(/(?<!every) /).map((port) => create(["call", port], sides));
   }
 
   const { holder, role } = parseBindingGrant(line);
   const rank = NESTED_ROLES.indexOf(role.replace(/ .*/s, ""));
   const scoped = holder.replace(/ in all namespaces$/, " in *");
-  if (role) return (rank < 0 ? [role] : NESTED_ROLES.slice(rank)).map((one) => create(["bind", scoped, one]));
+  if (role) return (rank < 0 ? [role] : NESTED_ROLES.slice(rank)).map((one) => create(["bind", one], [scoped]));
 
   const [, verbs, target, names = "*", namespace = "*"] = RBAC_RULE_LINE.exec(line) ?? [];
   // The host names of a reachable namespace let nobody else in.
-  if (!verbs) return [create(["other", line.replace(/^(reachable from .+), as .*/s, "$1")])];
+  const [power, grantee] = line.replace(/^(reachable from .+), as .*/s, "$1").split(/ for the \w+ /);
+  if (!verbs) return [create(["other", power], [grantee])];
   return verbs
     .split(" ")
-    .flatMap((verb) => names.split(" ").map((name) => create(["rule", verb, target, name, namespace])));
+    .flatMap((verb) => names.split(" ").map((name) => create(["rule", verb, target], [name, namespace])));
 }
 
 /** Returns the grants of `lines` that none of `others` includes. */

@@ -125,6 +125,10 @@ const REQUEST_SERVING_TYPES =
 const ACCESS_CONTROL_TYPES =
   /^aws:(?:iam|cognito|ssoadmin|ram|wafv2)\/|^aws:(?:a?lb\/listener(?:Rule)?|backup\/selection):|^aws:.*(?:PublicAccessBlock|CorsConfiguration\w*|FunctionUrl|Authorizer|PrefixList\w*)$|^aws:.*(?<!Lifecycle|Backup|Redrive|Cache|scaling\/policy:)(?:Policy|Permission|Grant|Acl)$|^kubernetes:(?:rbac|gateway|admissionregistration)\.|NetworkPolicy$|:Ingress$/;
 
+/** Matches the access controls that give nobody access until another resource refers to them. */
+export const GRANTEE_TYPES =
+  /^aws:iam\/(?:role|policy|user|group):|^aws:cognito\/userPool:|:SecurityGroup$|^kubernetes:rbac\..*Role$/;
+
 const DATA_FLOW_TYPES =
   /SecurityGroup(?:Ingress|Egress)?Rule$|:(?:SecurityGroup|TopicSubscription|LogSubscriptionFilter|BucketReplicationConfig|VpcPeeringConnection)$/;
 export const NODE_DISRUPTING_TYPES =

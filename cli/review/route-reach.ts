@@ -8,6 +8,7 @@ import { groupByKey } from "../../model/grouping";
 import { getResourceTypeFromUrn } from "../../model/state";
 import { listRouteGateways, listRouteRules } from "./access-lines";
 import type { BaselineResourceComparison, GateReportResourceData } from "./replacements";
+import { listAtPath } from "./values";
 
 export const isRoute = (type: string): boolean => /^kubernetes:gateway\.networking\.k8s\.io\/\w+:\w+Route$/.test(type);
 
@@ -18,6 +19,8 @@ interface Reach {
   readonly host: string;
   readonly path: string;
   readonly backend: string;
+  /** False if all backends of its rule have the weight 0, so that every request fails. */
+  readonly isServed: boolean;
 }
 
 function qualifyName(side: GateReportResourceData, urn: string, name: string): string {
@@ -28,11 +31,23 @@ function qualifyName(side: GateReportResourceData, urn: string, name: string): s
 function listReaches(side: GateReportResourceData): readonly Reach[] {
   return Object.keys(side.resources).flatMap((urn) => {
     const spec = isRoute(getResourceTypeFromUrn(urn)) ? side.lifecycles?.[urn]?.fields?.["spec"] : undefined;
+    const rules = listAtPath(spec, "rules").flatMap((rule) => {
+      const refs = listAtPath(rule, "backendRefs");
+      const isServed = refs.length === 0 || refs.some((ref) => getAtDottedPath(ref, "weight") !== 0);
+      return listRouteRules({ ...Object(spec), rules: [rule] }).map((one) => ({ ...one, isServed }));
+    });
     return listRouteGateways(spec).flatMap((gateway) =>
-      listRouteRules(spec).flatMap(({ address, backends }) => {
+      rules.flatMap(({ address, backends, isServed }) => {
         const [, host = "", path = ""] = /^([^/]*)(.*)$/s.exec(address) ?? [];
         const names = backends.split(" and ").map((backend) => backend.replace(/^\w+ /, ""));
-        return names.map((name) => ({ urn, gateway, host, path, backend: name && qualifyName(side, urn, name) }));
+        return names.map((name) => ({
+          urn,
+          gateway,
+          host,
+          path,
+          isServed,
+          backend: name && qualifyName(side, urn, name),
+        }));
       }),
     );
   });
@@ -46,14 +61,17 @@ function includesPath(outer: string, path: string): boolean {
 /**
  * Returns a function that lists the risks of a change of one route:
  *
- * - It widens access if a gateway reaches a new port of an existing Service, or an old port under a shorter prefix.
+ * - It widens access if a gateway reaches a port of an existing Service on a path that it didn't.
  * - It may cut off users if no route serves one of its hosts and paths any more.
  */
 export function compareRoutes({ before, now }: BaselineResourceComparison): (urn: string) => readonly ChangeRisk[] {
   const [old, current] = [listReaches(before), listReaches(now)];
   const [oldByUrn, currentByUrn] = [old, current].map((reaches) => groupByKey(reaches, ({ urn }) => urn));
   const oldByBackend = groupByKey(old, ({ gateway, backend }) => `${gateway} ${backend}`);
-  const currentByHost = groupByKey(current, ({ gateway, host }) => `${gateway} ${host}`);
+  const currentByHost = groupByKey(
+    current.filter(({ isServed }) => isServed),
+    ({ gateway, host }) => `${gateway} ${host}`,
+  );
   const listServices = (side: GateReportResourceData): readonly string[] =>
     Object.keys(side.resources)
       .filter((urn) => urn.includes("kubernetes:core/v1:Service::"))
@@ -63,9 +81,7 @@ export function compareRoutes({ before, now }: BaselineResourceComparison): (urn
 
   const isWider = ({ gateway, backend, path }: Reach): boolean => {
     if (backend === "" || newServices.has(backend.replace(/:\d+$/, ""))) return false;
-    const former = oldByBackend.get(`${gateway} ${backend}`);
-    if (former === undefined) return true;
-    return !former.some((one) => includesPath(one.path, path)) && former.some((one) => includesPath(path, one.path));
+    return !oldByBackend.get(`${gateway} ${backend}`)?.some((one) => includesPath(one.path, path));
   };
   const isGone = ({ gateway, host, path }: Reach): boolean =>
     [host, host.replace(/^[^.]+/, "*"), "*"].every(
@@ -81,6 +97,8 @@ export function compareRoutes({ before, now }: BaselineResourceComparison): (urn
   };
   return (urn) => [
     ...(currentByUrn?.get(urn)?.some(isWider) ? (["widens-access"] as const) : []),
-    ...(oldByUrn?.get(urn)?.some((reach) => isGone(reach) || isTakenOver(reach)) ? (["cuts-off-users"] as const) : []),
+    ...(oldByUrn?.get(urn)?.some((reach) => reach.isServed && (isGone(reach) || isTakenOver(reach)))
+      ? (["cuts-off-users"] as const)
+      : []),
   ];
 }

@@ -2,7 +2,7 @@
  * Finds the changes of something that holds data which no check has judged. No list of losses can cover every input of
  * AWS and every field of an operator, so such a change is harmless only if it is known to be.
  */
-import type { SettingChange, SettingValue } from "../../config/schema/change-conditions";
+import type { SettingChange } from "../../config/schema/change-conditions";
 import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { isFromStackFile } from "../../policy/stack/origin";
@@ -32,9 +32,9 @@ const DESTRUCTIVE_FIELDS =
 const KEEPING_VALUES = /^(?:false|off|retain|orphan|present|noeviction)$/i;
 /** Matches the fields that describe, observe or size a resource, or time its work. */
 const HARMLESS_FIELDS =
-  /\bdescription$|^family$|^metadata\b|Window$|timeout|delay|monitor|insights|metrics|\blog_|log_?level|caCert|billingMode|(?:read|write)Capacity|throughput|iops|refreshInterval|pollingInterval|cooldown|threshold|\b(?:cpu|memory)$|applyImmediately|_(?:mem|buffers|connections|cache_size)\b/i;
+  /\bdescription$|^family$|^metadata\b|Window$|timeout|delay|monitor|insights|metrics|\blog_|log_?level|caCert|billingMode|(?:read|write)Capacity|throughput|iops|refreshInterval|pollingInterval|cooldown|minReplica|threshold|\b(?:cpu|memory)$|applyImmediately|_(?:mem|buffers|connections|cache_size)\b/i;
 /** Matches the fields of a pod, apart from those that tell its processes what to do. Its mounts have their own check. */
-const HARMLESS_POD_FIELDS = /\btemplate\.(?:metadata|spec\.(?!containers\[[^\]]*\]\.(?:image|args|command|env)))/;
+const HARMLESS_POD_FIELDS = /\btemplate\.(?:metadata|spec\.(?!containers\[[^\]]*\]\.(?:image|args|command)))/;
 /** Matches the name of a tag, a label or an annotation. */
 const TAG_FIELD = /^(?:tags|metadata\.(?:labels|annotations))(?:\.(.+)|$)/s;
 
@@ -43,6 +43,8 @@ function isStore({ lifecycles }: GateReportResourceData, urn: string): boolean {
   const type = getResourceTypeFromUrn(urn);
   // A chart is judged by its objects.
   if (/\/v1:Secret$|:(?:SecretVersion|Parameter)$/.test(type) || MANIFEST_GROUP_TYPES.test(type)) return false;
+  if (listAtPath(lifecycles?.[urn]?.fields, "spec.template.spec.volumes.persistentVolumeClaim").length > 0)
+    return type.endsWith(":Deployment") || type.endsWith(":StatefulSet");
   if (DATA_RETENTION_CONFIG_TYPE_PATTERN.test(type) || !resourceMayHoldData(urn, lifecycles?.[urn])) return false;
   return isDataStore(urn) || toEffectKind(type) !== "access";
 }
@@ -67,12 +69,17 @@ export function markUnjudgedChange(
 }
 
 function isHarmless(type: string, change: SettingChange): boolean {
-  const { key, before, after } = change;
+  const { before, after } = change;
+  // The name of a container says nothing about the field.
+  const key = change.key.replace(/(?<=ontainers\[)[^\]]*/, "");
   // Fewer replicas of a store are no known loss, but may be one.
-  if (isCheckedInput(type, key) && isComparable(change) && !key.startsWith("spec.replicas")) return true;
+  if (isCheckedInput(type, key) && isComparable(change) && !(key === "spec.replicas" && type.endsWith(":StatefulSet")))
+    return true;
+  // A backup job's variables say what it saves, and where.
+  if (type.endsWith(":CronJob") && key.includes(".env[") && before !== null) return false;
   if (DESTRUCTIVE_FIELDS.test(key)) return KEEPING_VALUES.test(String(after)) || (/Days$/.test(key) && isRise(change));
   if (HARMLESS_FIELDS.test(key) || HARMLESS_POD_FIELDS.test(key)) return true;
-  if (/(?:image(?:Name)?|tag|version)$/i.test(key) && before !== null) return keepsMajorVersion(change);
+  if (/(?:image(?:Name)?|tag|version)$/i.test(key) && before !== null) return isMinorUpgrade(change);
   // Hidden items look the same, so the lengths count too.
   if (Array.isArray(before) && Array.isArray(after))
     return after.length > before.length && before.every((item) => after.includes(item));
@@ -86,15 +93,19 @@ function isRise({ before, after }: SettingChange): boolean {
   return (parseQuantity(after) ?? Number.NaN) > (parseQuantity(before) ?? Number.NaN);
 }
 
-/** Checks whether a version, or an image's tag, keeps its first number. Another one may not read the stored data. */
-function keepsMajorVersion({ before, after }: SettingChange): boolean {
-  const readMajor = (value: SettingValue): string | undefined =>
-    /^v?(\d+)(?:[.-]|$)/.exec(
-      String(value)
-        .replace(/@.*/s, "")
-        .replace(/^.*[:_]/s, ""),
-    )?.[1];
-  return after !== null && readMajor(before) === readMajor(after);
+/**
+ * Checks whether a version, or an image's tag, doesn't fall and keeps its major version. Another one may not read the
+ * stored data. Images for PostgreSQL's extensions have its version as "pg16". Long numbers count builds or are dates.
+ */
+function isMinorUpgrade({ before, after }: SettingChange): boolean {
+  const [old = "", current = ""] = [before, after].map((value) =>
+    String(value)
+      .replace(/@.*/s, "")
+      .replace(/^.*[:_]/s, ""),
+  );
+  const readMajors = (tag: string): string => tag.match(/^v?\d{1,2}(?=[.-]|$)|pg\d+/g)?.join() ?? "";
+  const isDowngrade = /^v?\d+\./.test(current) && current.localeCompare(old, "en", { numeric: true }) < 0;
+  return after !== null && !isDowngrade && readMajors(old) === readMajors(current);
 }
 
 /** Checks whether a tag or a label may decide whether a store is backed up. */

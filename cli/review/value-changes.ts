@@ -137,10 +137,12 @@ export function describeExpiry(rules: SettingValue | undefined, fields: readonly
   return `expires all objects of the bucket at the age of ${formatCountWithNoun(Math.min(...periods), "day")}`;
 }
 
+const isInternal = (serviceType: SettingValue): boolean => (serviceType ?? "ClusterIP") === "ClusterIP";
+
 const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
   {
-    // The word may be in any step of the path. Tags and the like only describe a resource.
-    path: /^(?!performanceInsights|tags\b|metadata\b).*retention(?![^.]*check)/is,
+    // The word may be in any step of the path, but not in the name of a tag, a container or a volume.
+    path: /^(?!performanceInsights|tags\b|metadata\b).*(?<!(?:containers|volumes|Mounts|ports)\[[^\]]*)retention(?![^.]*check)/is,
     kind: "data",
     describe: describeRetention,
   },
@@ -331,9 +333,16 @@ const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
     type: /^kubernetes:(?:apps|batch)\/|\/v1:Service$/,
     kind: "access",
     describe: ({ key, after }) => {
-      if (after === false || after === "ClusterIP") return undefined;
+      if (after === false || (key === "spec.type" && isInternal(after))) return undefined;
       return /ServiceAccount/i.test(key) ? "its pods restart, with other permissions" : "other clients may reach it";
     },
+  },
+  {
+    path: /^spec\.type$/,
+    type: /\/v1:Service$/,
+    kind: "capacity",
+    describe: ({ before, after }) =>
+      isInternal(after) && !isInternal(before) ? "clients outside the cluster no longer reach it" : undefined,
   },
   {
     path: /^spec\.hard\./,

@@ -1,79 +1,89 @@
 /**
- * Judges whether a change of a resource widens access or takes it away. Access to or for something that the change
- * creates doesn't count, so that a new application with its own role and route is no news.
+ * Judges whether a change widens access or takes it away. Access to or for something that the change creates doesn't
+ * count, so that a new application with its own role and route is no news.
  */
 import { isDeepStrictEqual } from "node:util";
-import { getAtDottedPath, isObject } from "../../config/read/schema-walk";
-import { listAddedEntries, type SettingChange, type SettingValue } from "../../config/schema/change-conditions";
+import { getAtDottedPath } from "../../config/read/schema-walk";
+import { listAddedEntries, type SettingChange } from "../../config/schema/change-conditions";
 import type { ChangeEffect, ChangeRisk } from "../../model/change/effect";
-import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
-import { GRANTS_KEY } from "./effect-on-resource";
+import { groupByKey } from "../../model/grouping";
+import { getResourceTypeFromUrn } from "../../model/state";
+import { listTexts } from "./access-lines";
+import { type ChangeEffectOnResource, GRANTS_KEY } from "./effect-on-resource";
 import { isOnResource } from "./effect-text";
 import { type Grant, listUncoveredGrants } from "./grant-coverage";
 import { isShownInGrants } from "./grants";
 import { REORDERED_PLACEHOLDER } from "./input-changes";
+import { createNoveltyTest } from "./new-names";
 import type { BaselineResourceComparison, GateReportResourceData } from "./replacements";
-import { toEffectKind } from "./resource-types";
+import { GRANTEE_TYPES } from "./resource-types";
 import { compareRoutes, isRoute } from "./route-reach";
 import { isStoreSetting } from "./unjudged-changes";
-import { reveal } from "./values";
 
-/** Matches the types that give nobody access until another resource refers to them. */
-const GRANTEE_TYPES =
-  /^aws:iam\/(?:role|policy|user|group):|^aws:cognito\/userPool:|:SecurityGroup$|^kubernetes:rbac\..*Role$/;
-/** Matches the definitions of permissions. To bind a new one to somebody who exists widens their access. */
-const PERMISSION_TYPES = /^aws:iam\/policy:|^kubernetes:rbac\./;
 /** Matches the grants that count even for something new: those for outsiders, and those for the whole cluster. */
 const FAR_REACHING_GRANTS = /^allow .* for (?:.*another account|anyone$)| gets .* in all namespaces$/s;
 /** Matches the fields of an access control that decide nobody's access. */
 const HARMLESS_FIELDS =
   /^(?:tags|description|metadata)\b|\.Sid$|(?:timeout|retry|retries|weight|sessionDuration|maxAge|logging)/i;
-/** Matches the inputs that name the resource itself or its permissions, and not what they apply to. */
-const OWN_INPUTS = /^(?:name|namePrefix|tags|description|metadata|policy\w*|rules)$/;
+/** Matches the inputs that name the resource itself or make up its grants, and don't say what those apply to. */
+const OWN_INPUTS = /^(?:name|namePrefix|tags|description|metadata|policy\w*|rules|roleRef|subjects)$/;
+
+const listIf = (applies: boolean, risk: ChangeRisk): readonly ChangeRisk[] => (applies ? [risk] : []);
 
 /** Returns a function that lists the risks of an effect of the kind "access". */
 export function createAccessJudge(
   comparison: BaselineResourceComparison,
 ): (effect: ChangeEffect) => readonly ChangeRisk[] {
   const { before, now } = comparison;
-  const namesSomethingNew = createNoveltyTest(before, now);
-  const namesSomethingGone = createNoveltyTest(now, before);
+  const [isNew, isGone] = [createNoveltyTest(before, now), createNoveltyTest(now, before)];
+  const [listOldGrants, listCurrentGrants] = [poolGrants(before), poolGrants(now)];
   const judgeRoute = compareRoutes(comparison);
 
-  // A list in the stack file names who or what has access. The key of a planned role binding names its holder.
+  // A list in the stack file names who or what has access. A planned role binding lists roles, under its holder.
   const judgeKey = ({ key, before: old, after: current }: SettingChange): readonly ChangeRisk[] => {
     if (!Array.isArray(old) || !Array.isArray(current)) return ["changes-access"];
-    const gains = listAddedEntries(old, current).some((entry) => !namesSomethingNew([key, ...listTexts(entry)]));
-    const loses = listAddedEntries(current, old).some((entry) => !namesSomethingGone([key, ...listTexts(entry)]));
-    return [...(gains ? (["widens-access"] as const) : []), ...(loses ? (["cuts-off-users"] as const) : [])];
+    const listParties = (entry: unknown): readonly string[] => (key.includes(" ") ? [key] : listTexts(entry));
+    const gains = listAddedEntries(old, current).some((entry) => !isNew(listParties(entry)));
+    const loses = listAddedEntries(current, old).some((entry) => !isGone(listParties(entry)));
+    return [...listIf(gains, "widens-access"), ...listIf(loses, "cuts-off-users")];
   };
 
-  return (effect) => {
-    if (!isOnResource(effect)) return effect.causes.length === 0 ? ["changes-access"] : effect.causes.flatMap(judgeKey);
-    const { urn, causes, inputs } = effect;
+  const judgeResource = ({ urn, causes, inputs }: ChangeEffectOnResource): readonly ChangeRisk[] => {
     const type = getResourceTypeFromUrn(urn);
     const grants = causes.find(({ key }) => key === GRANTS_KEY);
     const isKept = urn in before.resources && urn in now.resources;
     const fields = causes.filter((cause) => cause !== grants && mayDecideAccess(type, cause));
-    if (isStoreSetting(urn)) return [];
-    if (isRoute(type) && grants) {
-      // A new rule comes with new fields, and its backends say what it opens.
-      const isEdited = isKept && fields.some((field) => field.before !== null && field.after !== null);
-      const losesCondition = isKept && fields.some(({ key, after }) => after === null && !key.includes("backendRefs"));
-      return [...judgeRoute(urn), ...(isEdited || losesCondition ? (["changes-access"] as const) : [])];
+    if (isRoute(type)) {
+      // The fields of a rule that comes or goes say no more than its grant.
+      const isEdit = ({ key, before: old, after }: SettingChange): boolean =>
+        !grants || (old !== null && (after !== null || !key.includes("backendRefs")));
+      return [...judgeRoute(urn), ...listIf(isKept && fields.some(isEdit), "changes-access")];
     }
-    const [side, isTransient] = urn in now.resources ? [now, namesSomethingNew] : [before, namesSomethingGone];
-    const standsAlone =
-      !isKept && (GRANTEE_TYPES.test(type) || !type.includes("/") || isTransient(listTargets(side, urn)));
-    const counts = ({ line }: Grant): boolean =>
-      FAR_REACHING_GRANTS.test(line) || !(standsAlone || namesSomethingNew([line]));
-    const isUnjudged = isKept
-      ? fields.length > 0 || (causes.length === 0 && inputs.length > 0)
-      : !grants && !standsAlone;
+    const [side, isTransient] = urn in now.resources ? [now, isNew] : [before, isGone];
+    const isOwnSubject = GRANTEE_TYPES.test(type) || !type.includes("/");
+    const comesWithSubject = !isKept && (isOwnSubject || isTransient(listTargets(side, urn)));
+    const hasHiddenChange = causes.length === 0 && inputs.length > 0;
+    const isUnjudged = isKept ? fields.length > 0 || hasHiddenChange : !grants && !comesWithSubject;
+
+    const [old = [], current = []] = [grants?.before, grants?.after].map((lines) => [lines ?? []].flat().map(String));
+    const holder = identifyHolder(side, urn);
+    const added = listUncoveredGrants(current, listOldGrants(holder) ?? old).filter(
+      ({ line, parties }) => FAR_REACHING_GRANTS.test(line) || !(comesWithSubject || isNew(parties)),
+    );
+    const dropped = listUncoveredGrants(old, listCurrentGrants(holder) ?? current).filter(
+      ({ parties }) => !(comesWithSubject || isGone(parties)),
+    );
+    const isDenial = ({ parts }: Grant): boolean => parts[0] === "deny";
     return [
-      ...(grants ? judgeGrants(grants, counts, (line) => !standsAlone && !namesSomethingGone([line])) : []),
-      ...(isUnjudged ? (["changes-access"] as const) : []),
+      ...listIf(!added.every(isDenial) || dropped.some(isDenial), "widens-access"),
+      ...listIf(!dropped.every(isDenial), "cuts-off-users"),
+      ...listIf(isUnjudged || added.some(isDenial), "changes-access"),
     ];
+  };
+
+  return (effect) => {
+    if (isOnResource(effect)) return isStoreSetting(effect.urn) ? [] : judgeResource(effect);
+    return effect.causes.length === 0 ? ["changes-access"] : effect.causes.flatMap(judgeKey);
   };
 }
 
@@ -84,61 +94,25 @@ function mayDecideAccess(type: string, { key, before, after }: SettingChange): b
   return !isShownInGrants(type, key) || isDeepStrictEqual(before, after);
 }
 
-/**
- * Judges two lists of grants.
- *
- * @param counts Checks whether a new grant is news.
- * @param isStillNeeded Checks whether those whom a dropped grant concerns still exist.
- */
-function judgeGrants(
-  { before, after }: SettingChange,
-  counts: (grant: Grant) => boolean,
-  isStillNeeded: (line: string) => boolean,
-): readonly ChangeRisk[] {
-  const [old = [], current = []] = [before, after].map((lines) => [lines].flat().map(String));
-  const isDenial = ({ parts }: Grant): boolean => parts[0] === "deny";
-  return [
-    ...listUncoveredGrants(current, old)
-      .filter(counts)
-      .map((grant): ChangeRisk => (isDenial(grant) ? "changes-access" : "widens-access")),
-    ...listUncoveredGrants(old, current)
-      .filter(({ line }) => isStillNeeded(line))
-      .map((grant): ChangeRisk => (isDenial(grant) ? "widens-access" : "cuts-off-users")),
-  ];
-}
-
-/** Returns a function that checks whether some texts have the name of something that `side` has, and `other` lacks. */
-function createNoveltyTest(
-  other: GateReportResourceData,
-  side: GateReportResourceData,
-): (texts: readonly string[]) => boolean {
-  const listAllNames = (report: GateReportResourceData): readonly string[] =>
-    Object.keys(report.resources).flatMap((urn) => listNames(report, urn));
-  const shared = new Set(listAllNames(other));
-  const names = new Set(listAllNames(side).filter((name) => !shared.has(name)));
-  // A name may be a part of an ARN, a URL or a label selector, and may have slashes of its own.
-  return (texts) =>
-    texts.some((text) => [/[\s:,=]/, /[\s:,=/]/].some((gap) => text.split(gap).some((word) => names.has(word))));
-}
-
-/** Returns the names by which a grant can refer to a resource: its own, those in AWS or Kubernetes, and its pods' labels. */
-function listNames({ lifecycles }: GateReportResourceData, urn: string): readonly string[] {
+/** Returns a key that is the same for the resources between which a grant can move without an effect. */
+function identifyHolder({ lifecycles }: GateReportResourceData, urn: string): string {
   const type = getResourceTypeFromUrn(urn);
-  const isGrant = toEffectKind(type) === "access" && !GRANTEE_TYPES.test(type);
-  if (isGrant || PERMISSION_TYPES.test(type) || /:(?:ConfigMap|Secret)$/.test(type)) return [];
-  const { fields } = lifecycles?.[urn] ?? {};
-  const paths = ["name", "bucket", "identifier", "metadata.name", "spec.selector.matchLabels"];
-  return [getResourceNameFromUrn(urn), ...paths.flatMap((path) => listTexts(getAtDottedPath(fields, path)))];
+  // The grant of a binding names its holder.
+  if (/^kubernetes:rbac\..*Binding$/.test(type)) return "bindings";
+  const role = type.startsWith("aws:iam/rolePolicy") ? lifecycles?.[urn]?.fields?.["role"] : undefined;
+  return typeof role === "string" && !role.endsWith("#") ? role : urn;
+}
+
+/** Returns a function that lists all grants of a holder, or undefined if the report has none. */
+function poolGrants(side: GateReportResourceData): (holder: string) => readonly string[] | undefined {
+  const granting = Object.keys(side.resources).filter((urn) => side.lifecycles?.[urn]?.grants !== undefined);
+  const urns = groupByKey(granting, (urn) => identifyHolder(side, urn));
+  return (holder) => urns.get(holder)?.flatMap((urn) => side.lifecycles?.[urn]?.grants ?? []);
 }
 
 /** Returns the values that say what an access control applies to, such as a role, a bucket or a pod selector. */
 function listTargets({ lifecycles }: GateReportResourceData, urn: string): readonly string[] {
   const { fields = {} } = lifecycles?.[urn] ?? {};
-  const inputs = Object.entries(fields).filter(([input]) => !OWN_INPUTS.test(input) && input !== "roleRef");
+  const inputs = Object.entries(fields).filter(([input]) => !OWN_INPUTS.test(input));
   return listTexts([getAtDottedPath(fields, "metadata.namespace"), ...inputs.map(([, value]) => value)]);
-}
-
-function listTexts(value: unknown): readonly string[] {
-  if (Array.isArray(value) || isObject(value)) return Object.values(value).flatMap(listTexts);
-  return typeof value === "string" ? [String(reveal(value as SettingValue))] : [];
 }

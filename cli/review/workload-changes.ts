@@ -17,6 +17,8 @@ const COUPLED_FIELDS =
 const SETTING_FIELD = /\.env\[([^\]]*)\]\.value$|^data\.(.*)/s;
 /** Matches the names of the settings that decide about data or access. */
 const GUARDING_NAMES = /retention|retain|expir|purge|prune|delet|auth(?!or\b)|allow|whitelist|cors|admin|trust|secure/i;
+/** Matches those of them that override a default when they are first set. Most new variables are for a new feature. */
+const OVERRIDING_NAMES = /retention|purge|prune|insecure|(?:disable|skip|no)_?auth|auth_?(?:dis|en)abled/i;
 
 /** Marks the plain change of a workload or a ConfigMap if it is of such a kind. It keeps a more exact risk. */
 export function markWorkloadChange(
@@ -35,7 +37,8 @@ export function markWorkloadChange(
     if (COMMAND_FIELDS.test(key))
       return (servesRequests || type.endsWith(":CronJob")) && !(old === null && addsContainer);
     const [, variable, name = variable ?? ""] = SETTING_FIELD.exec(key) ?? [];
-    return old !== null && (GUARDING_NAMES.test(name) || (servesRequests && COUPLED_FIELDS.test(key)));
+    if (old === null) return !addsContainer && OVERRIDING_NAMES.test(name);
+    return GUARDING_NAMES.test(name) || (servesRequests && COUPLED_FIELDS.test(key));
   };
   if (!causes.some(isUnjudged)) return effect;
   return { ...effect, risks: ["changes-workload"], notes: ["its effect on the application is unknown"] };

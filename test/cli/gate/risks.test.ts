@@ -208,6 +208,18 @@ describe("an unrecognized change of something that holds data", () => {
     UNKNOWN,
   );
   testChange("of a database's replicas", (replicas) => database({}, { replicas }), [3, 1, 5], UNKNOWN);
+  const image = (name: string) => database({ image: name });
+  testChange(
+    "of PostgreSQL in an extension's image",
+    image,
+    ["timescale:2.17.0-pg16", "timescale:2.17.0-pg17", "timescale:2.18.0-pg16"],
+    UNKNOWN,
+  );
+  testChange("of a downgrade", image, ["mysql:8.4", "mysql:8.0", "mysql:8.10"], UNKNOWN);
+  testChange("of a build's number", image, ["shop:1041", "shop:2", "shop:1042"], UNKNOWN);
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "db" } }];
+  const single = (name: string) => workload("Deployment", "db", { image: name }, { volumes });
+  testChange("of a Deployment with a PVC", single, ["postgres:16.3", "postgres:17.0", "postgres:16.4"], UNKNOWN);
   const variable = (name: string) => ({ env: [{ name, value: "/other" }] });
   const withMemory = { ...variable("TZ"), resources: { limits: { memory: "2Gi" } } };
   testChange<object>("of a database's folder", database, [{}, variable("PGDATA"), withMemory], UNKNOWN);
@@ -283,6 +295,15 @@ describe("users may be cut off", () => {
     [["a.example.com"], ["b.example.com"], ["b.example.com", "a.example.com"]],
     CUT_OFF,
   );
+  const weigh = (weight: number) => [...WEB, route([{ backendRefs: [{ name: "web", port: 8080, weight }] }])];
+  testChange("by a weight of zero", weigh, [100, 0, 1], CUT_OFF);
+  const expose = (type: string | null) => service({ type });
+  it("by a Service that becomes internal", () => {
+    expect([judge(expose("LoadBalancer"), expose(null)), judge(expose("ClusterIP"), expose(null))]).toEqual([
+      CUT_OFF,
+      "",
+    ]);
+  });
   const scale = (replicas: number) => workload("Deployment", "web", {}, {}, { replicas });
   testChange("by zero replicas", scale, [3, 0, 2], CUT_OFF);
   const record = (records: string[]) => aws("route53:Record", { name: "a.example.com", type: "A", records });
@@ -324,6 +345,14 @@ describe("a workload", () => {
     ],
     RUNS,
   );
+  const first = (name: string) => web({ env: [{ name, value: "true" }] });
+  it("has an unknown effect with a new variable only if that overrides such a default", () => {
+    expect(["AUTH_DISABLED", "AUTH_URL"].map((name) => judge(web({}), first(name)))).toEqual([RUNS, ""]);
+  });
+  it("loses no data because of a container's name", () => {
+    const sized = (memory: string) => database({ name: "retention-cleanup", resources: { limits: { memory } } });
+    expect(judge(sized("512Mi"), sized("1Gi"))).toBe("");
+  });
   const variables = ([days, banner]: readonly string[]) =>
     web({
       env: [
@@ -364,7 +393,8 @@ describe("access widens", () => {
     WIDER,
   );
   const api = rule("/api", 8080);
-  testChange("if a route gets a shorter prefix", routed, [[api], [root], [api, rule("/v2", 8080)]], WIDER);
+  testChange("if a route gets a shorter prefix", routed, [[api], [root], [api, rule("/api/v2", 8080)]], WIDER);
+  testChange("if a route gets another path", routed, [[api], [api, rule("/admin", 8080)], [api]], WIDER);
   const wide = { ...READ, Action: ["s3:GetObject", "s3:DeleteObject"], Resource: "arn:aws:s3:::documents/*" };
   testChange<object[]>("if a policy allows more", rolePolicy, [[READ], [wide], [{ Sid: "Labels", ...READ }]], WIDER);
   const limited = { ...READ, Condition: { StringEquals: { "aws:SourceVpc": "vpc-0123456789abcdef0" } } };
@@ -412,6 +442,31 @@ describe("access widens", () => {
         }),
       ),
     ).toBe("");
+  });
+
+  it("although something new has the name of a grant's action, role, folder or group", () => {
+    const allow = (Action: string, Resource: string) => rolePolicy([{ Effect: "Allow", Action, Resource }]);
+    const base = [...WEB, role("web")];
+    const changes = [
+      [
+        allow("dynamodb:*", "arn:aws:dynamodb:eu-west-1:111122223333:table/billing"),
+        aws("cloudwatch:LogGroup", {}, "billing"),
+      ],
+      [allow("s3:*", "arn:aws:s3:::customers/jobs/*"), aws("s3:Bucket", {}, "jobs")],
+      [allow("s3:*", "*"), aws("ec2:VpcEndpoint", {}, "s3")],
+      [binding("a", { kind: "Group", name: "staff" }, "admin"), workload("Deployment", "admin")],
+      [binding("a", { kind: "Group", name: "sso:support" }, "edit"), workload("Deployment", "support")],
+    ];
+    expect(changes.map((more) => judge(base, [...base, ...more]))).toEqual(changes.map(() => WIDER));
+  });
+
+  it("not if a statement moves to another policy of its role", () => {
+    const other = (name: string) => aws("iam:RolePolicy", { role: name, policy: toPolicy([READ]) }, "labels");
+    const write = { ...READ, Action: "s3:PutObject" };
+    const base = [role("web"), role("jobs")];
+    const move = (name: string) =>
+      judge([...base, rolePolicy([READ, write])], [...base, rolePolicy([write]), other(name)]);
+    expect([move("web"), move("jobs")]).toEqual(["", `${CUT_OFF}; ${WIDER}`]);
   });
 
   it("not if grants only go, which may cut off their users", () => {
