@@ -60,7 +60,9 @@ export function markUnjudgedChange(
   if (!isPlain || !(isStore(before, urn) || isStoreSetting(urn))) return effect;
   const isUnjudged = (change: SettingChange): boolean => {
     const tag = TAG_FIELD.exec(change.key);
-    if (tag !== null) return change.before !== null && selectsBackups(before, tag[1] ?? "");
+    // Operators take commands from annotations, such as one that pauses a database.
+    const isCommand = change.key.startsWith("metadata.annotations.") && DESTRUCTIVE_FIELDS.test(change.key);
+    if (tag !== null && !isCommand) return change.before !== null && selectsBackups(before, tag[1] ?? "");
     // A policy is judged by its grants.
     return !(isShownInGrants(type, change.key) || change.key === "policy" || isHarmless(type, change));
   };
@@ -78,6 +80,8 @@ function isHarmless(type: string, change: SettingChange): boolean {
   // A backup job's variables say what it saves, and where.
   if (type.endsWith(":CronJob") && key.includes(".env[") && before !== null) return false;
   if (DESTRUCTIVE_FIELDS.test(key)) return KEEPING_VALUES.test(String(after)) || (/Days$/.test(key) && isRise(change));
+  // An empty selector selects everything.
+  if (/selector$/i.test(key) && after === "{}") return false;
   if (HARMLESS_FIELDS.test(key) || HARMLESS_POD_FIELDS.test(key)) return true;
   if (/(?:image(?:Name)?|tag|version)$/i.test(key) && before !== null) return isMinorUpgrade(change);
   // Hidden items look the same, so the lengths count too.

@@ -220,6 +220,16 @@ describe("an unrecognized change of something that holds data", () => {
   const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "db" } }];
   const single = (name: string) => workload("Deployment", "db", { image: name }, { volumes });
   testChange("of a Deployment with a PVC", single, ["postgres:16.3", "postgres:17.0", "postgres:16.4"], UNKNOWN);
+  const annotate = (annotations: FixtureProperties) =>
+    createClusterResource("kubernetes:postgresql.cnpg.io/v1:Cluster", "a", { metadata: { name: "a", annotations } });
+  testChange(
+    "of an operator's annotation",
+    annotate,
+    [{ owner: "a" }, { "cnpg.io/hibernation": "on" }, { owner: "b" }],
+    UNKNOWN,
+  );
+  const watch = (podSelector: FixtureProperties | null) => postgres({ podSelector });
+  testChange("of a selector that selects all", watch, [null, {}, { matchLabels: { app: "a" } }], UNKNOWN);
   const variable = (name: string) => ({ env: [{ name, value: "/other" }] });
   const withMemory = { ...variable("TZ"), resources: { limits: { memory: "2Gi" } } };
   testChange<object>("of a database's folder", database, [{}, variable("PGDATA"), withMemory], UNKNOWN);
