@@ -71,7 +71,7 @@ describe("a new resource that the deploy role may not create", () => {
     });
     expect(readHeadline((await openPullRequest(renamed, deployed)).shown)).toBe(FAILED);
     const { shown, judged } = await openPullRequest({ keys: { "account.deployPermissions": [] } }, deployed);
-    expect(readHeadline(shown)).toBe("### Palisade: prod passed; up may fail");
+    expect(readHeadline(shown)).toBe("### Palisade: prod passed; up may fail; up changes access");
     expect(judged.report.warnings).toContainEqual(expect.stringContaining("the deploy role has no IAM permissions"));
     expect(judged.report.warnings.join()).not.toContain("would fail");
   });
@@ -110,7 +110,7 @@ describe("a new resource that the deploy role may not create", () => {
       ["nodes", "payments", "payments", "trail"],
     ]);
     const fixed = await openPullRequest({ ...both, keys: pasteEntries(judged) }, BASE);
-    expect(readHeadline(fixed.shown)).toBe("### Palisade: prod passed; up needs bootstrap first");
+    expect(readHeadline(fixed.shown)).toBe("### Palisade: prod passed; up needs bootstrap first; up changes access");
   });
 });
 
@@ -291,7 +291,9 @@ describe("single sign-on", () => {
 
   it("lists the grants that it turns on, and says that administrators need no MFA", async () => {
     const { shown, section } = await openPullRequest(signOn({ groups: { administrators: ["platform"] } }), TEAMS);
-    expect(readHeadline(shown)).toBe("### Palisade: prod passed; up gives 3 users and groups access by single sign-on");
+    expect(readHeadline(shown)).toBe(
+      "### Palisade: prod passed; up changes access; up gives 3 users and groups access by single sign-on",
+    );
     expect(section("Access")).toMatch(/sso:shop-team gets .*edit \(reads Secrets\).* in shop/);
     expect(section("Access")).toContain("User sso:ann gets view in shop");
     expect(section("Access")).toContain("Without requiredClaim, administrators need no MFA");
@@ -301,7 +303,10 @@ describe("single sign-on", () => {
     const more = { groups: { administrators: ["platform"] }, requiredClaim: { name: "amr", values: ["mfa"] } };
     expect((await openPullRequest(signOn(more), TEAMS)).shown).not.toContain("need no MFA");
     const { shown } = await openPullRequest(signOn({ ...more, groupsClaim: "teams" }), { ...TEAMS, ...signOn(more) });
-    expect([readHeadline(shown), shown.includes("Role bindings")]).toEqual(["### Palisade: prod passed", false]);
+    expect([readHeadline(shown), shown.includes("Role bindings")]).toEqual([
+      "### Palisade: prod passed; up changes access",
+      false,
+    ]);
   });
 });
 
