@@ -42,6 +42,8 @@ export type HealthMetric =
 export interface HealthMetricReading {
   readonly value: number;
   readonly detail: string;
+  /** True if the value counts only work that `up` starts without waiting for it, such as a first certificate. */
+  readonly isUnderWay?: true;
 }
 
 /** A CloudWatch alarm on one of the health metrics. */

@@ -39,6 +39,7 @@ export async function checkCertificateExpiries(
     days: CA_ALARM_DAYS,
   }));
   const problems: string[] = [];
+  let neverIssued = 0;
   for (const name of await listGatewayNames(api)) {
     const [unissued, secret] = await Promise.all([
       findCertificateProblem(api, name, now),
@@ -49,13 +50,15 @@ export async function checkCertificateExpiries(
         `${GATEWAY_SECRETS_PATH}/${name}`,
       ),
     ]);
+    if (unissued !== undefined && secret === undefined) neverIssued++;
     if (unissued !== undefined) problems.push(unissued);
     else if (secret !== undefined) {
       const pem = Buffer.from(secret.data?.["tls.crt"] ?? "", "base64").toString();
       certificates.push({ name: `the certificate in gateway/${name}`, pem, days: CERTIFICATE_WARNING_DAYS });
     }
   }
-  return summarizeExpiries(certificates, now, problems);
+  const reading = summarizeExpiries(certificates, now, problems);
+  return neverIssued > 0 && neverIssued === reading.value ? { ...reading, isUnderWay: true } : reading;
 }
 
 /**

@@ -54,6 +54,8 @@ export interface NodeHealthSummary {
   readonly notReady: readonly string[];
   readonly missingAgents: readonly { readonly node: string; readonly agents: readonly string[] }[];
   readonly isNewCluster: boolean;
+  /** When the namespace kube-system was created. A cluster that was restored from a backup keeps that time. */
+  readonly clusterCreated?: string | undefined;
 }
 
 /** Returns the agents that should run on every node: Falco and the log forwarder, unless they are turned off. */
@@ -106,6 +108,7 @@ export async function summarizeNodeHealth(
       .map((node) => ({ node: node.metadata.name, agents: listMissingAgents(node) }))
       .filter(({ agents }) => agents.length > 0),
     isNewCluster: namespaces.some((namespace) => isNew(namespace, NEW_CLUSTER_MINUTES)),
+    clusterCreated: namespaces[0]?.metadata.creationTimestamp,
   };
 }
 

@@ -49,6 +49,7 @@ type Ages = Readonly<Partial<Record<"volume" | "snapshots" | "pending" | "copies
 const HEALTHY = {
   account: loadEnvironment(toEnvironmentSelection("staging", { config })).plan.account.id,
   health: HEALTH as object,
+  hasBackups: true,
   backupMinutes: 20,
   refresh: "Successful",
   denied: "",
@@ -106,12 +107,14 @@ function answer({ service, action, headers, path, body }: Call): Reply {
     }));
     return JSON.stringify({ MetricAlarms: [{ ...first, ...aws.alarm }, ...others] });
   }
+  if (path.includes("restore-test.json") && aws.restore === "") return reject(404, "NoSuchKey");
   if (path.includes("restore-test.json"))
     return JSON.stringify({ at: new Date(Date.now() - aws.restoreDays * 86_400_000), state: aws.restore, detail: "" });
   if (service === "lambda") return JSON.stringify(aws.health);
   if (service === "sts") return nest("Response GetCallerIdentityResult Arn", `arn:aws:iam::${aws.account}:user/me`);
   if (service === "autoscaling")
     return nest("Response DescribeInstanceRefreshesResult InstanceRefreshes member Status", aws.refresh);
+  if (!aws.hasBackups) return nest("ListVersionsResult", "");
   const minutes = region === HOME ? aws.backupMinutes : aws.replicaMinutes;
   const id = new Date(START - minutes * 60_000).toISOString().replace(/[-:]|\.\d+/g, "");
   const part = { bytes: 1, raftIndex: 1, sha256: "", recipients: [] };
@@ -214,6 +217,49 @@ test.each<[string, number, string, Partial<typeof HEALTHY>]>([
   const { code, stdout } = await runStatus(change, "--json");
   const { checks } = JSON.parse(stdout) as { readonly checks: readonly StatusRow[] };
   expect([code, checks.flatMap(({ name, state }) => (state === "ok" ? [] : name)).join()]).toEqual([expected, names]);
+});
+
+const createdAgo = (minutes: number) =>
+  changeHealth({ nodes: { ...HEALTH.nodes, clusterCreated: new Date(START - minutes * 60_000) } });
+const lackData = (minutes: number, periods: object) => ({
+  alarm: {
+    StateValue: "INSUFFICIENT_DATA",
+    AlarmConfigurationUpdatedTimestamp: START / 1000 - minutes * 60,
+    ...periods,
+  },
+});
+const NOTHING_YET = { hasBackups: false, restore: "" };
+const awaitCertificate = (isNewCluster: boolean, more: object) =>
+  changeHealth({
+    nodes: { ...HEALTH.nodes, isNewCluster },
+    readings: { ...READINGS, ExpiringCertificates: { value: 1, detail: "", ...more } },
+  });
+const DAY = 24 * 60;
+const THREE_MINUTES = { Period: 60, EvaluationPeriods: 3 };
+const THREE_HOURS = { Metrics: [{ Id: "sum" }, { Id: "one", MetricStat: { Period: 3600 } }], EvaluationPeriods: 3 };
+
+test.each<[string, number, string, Partial<typeof HEALTHY>]>([
+  ["a new cluster", 0, "backup pending,restore test pending", { ...NOTHING_YET, ...createdAgo(179) }],
+  ["an overdue first backup", 1, "backup failed,restore test pending", { ...NOTHING_YET, ...createdAgo(181) }],
+  ["a cluster of unknown age", 1, "backup failed,restore test unknown", NOTHING_YET],
+  ["a new cluster with only an old backup", 1, "backup failed", { backupMinutes: 3000, ...createdAgo(20) }],
+  ["a new cluster with a denied bucket", 2, "backup unknown,restore test unknown", { denied: "s3", ...createdAgo(20) }],
+  ["a first restore test that isn't due", 0, "restore test pending", { restore: "", ...createdAgo(35 * DAY) }],
+  ["an overdue first restore test", 1, "restore test failed", { restore: "", ...createdAgo(36 * DAY) }],
+  ["a failed first restore test", 1, "restore test failed", { restore: "failed", restoreDays: 0, ...createdAgo(20) }],
+  ["a new cluster's first certificate", 0, "certificates pending", awaitCertificate(true, { isUnderWay: true })],
+  ["an overdue first certificate", 1, "certificates failed", awaitCertificate(false, { isUnderWay: true })],
+  ["a new cluster's expiring certificate", 1, "certificates failed", awaitCertificate(true, {})],
+  ["a new alarm without data", 0, "alarms pending", lackData(2, THREE_MINUTES)],
+  ["an alarm whose data is overdue", 2, "alarms unknown", lackData(19, THREE_MINUTES)],
+  ["an alarm that still collects its hours", 0, "alarms pending", lackData(170, THREE_HOURS)],
+  ["an alarm whose hours have passed", 2, "alarms unknown", lackData(200, THREE_HOURS)],
+  ["a new alarm that fires", 1, "alarms failed", lackData(2, { ...THREE_MINUTES, StateValue: "ALARM" })],
+])("%s exits with %i, and has the rows %s", async (_, expected, rows, change) => {
+  const { code, stdout } = await runStatus(change, "--json");
+  const { checks } = JSON.parse(stdout) as { readonly checks: readonly StatusRow[] };
+  const others = checks.flatMap(({ name, state }) => (state === "ok" ? [] : `${name} ${state}`));
+  expect([code, others.join()]).toEqual([expected, rows]);
 });
 
 test.each([
@@ -397,6 +443,11 @@ describe("with a backup region", () => {
       "ok: 20 min old",
       "failed: 10 hours old",
     ]);
+  });
+
+  test("the first replica of a new cluster is pending", async () => {
+    const rows = await readRows({ ...NOTHING_YET, ...createdAgo(20) });
+    expect(rows["backup eu-west-1"]?.state).toBe("pending");
   });
 
   test("a lost backup region hides nothing of the home region", async () => {

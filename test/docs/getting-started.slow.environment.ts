@@ -76,10 +76,7 @@ describe("in a new cluster", () => {
   });
 
   it("shows what status prints", async () => {
-    const output = await run("npx palisade status dev --role admin", account).catch(
-      ({ stdout }: { readonly stdout: string }) => stdout,
-    );
-    expectShown(PAGE, "dev: failed", output);
+    expectShown(PAGE, "dev: ok", await run("npx palisade status dev --role admin", account));
   });
 });
 

@@ -123,6 +123,12 @@ describe("the health check", () => {
     const { missingAgents } = await summarizeNodeHealth(api, new Date(), ["falco"]);
     expect(missingAgents.flatMap(({ agents }) => agents)).toEqual(missing);
   });
+
+  test("reports when the cluster was created", async () => {
+    const creationTimestamp = ago(7200);
+    serve({ namespaces: [{ metadata: { name: "kube-system", creationTimestamp } }] });
+    expect((await summarizeNodeHealth(api, new Date())).clusterCreated).toBe(creationTimestamp);
+  });
 });
 
 describe("verify", () => {

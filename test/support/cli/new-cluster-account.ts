@@ -20,7 +20,7 @@ const HEALTH = {
     controlPlanes: [{ identity: "a", state: "voting" }],
     extraMembers: [],
   },
-  nodes: { count: 2, notReady: [], missingAgents: [] },
+  nodes: { count: 2, notReady: [], missingAgents: [], clusterCreated: new Date().toISOString() },
   readings: Object.fromEntries(READINGS.map((metric) => [metric, { value: 0, detail: "" }])),
   errors: [],
 };
@@ -41,7 +41,9 @@ export function startNewClusterAccount(): Promise<AwsApi> {
     autoscaling: () => nest("Response DescribeInstanceRefreshesResult", ""),
     monitoring: ({ body }) => {
       const { AlarmNames } = JSON.parse(String(body)) as { readonly AlarmNames: readonly string[] };
-      const quiet = { StateValue: "OK", ActionsEnabled: true, AlarmActions: ["topic"] };
+      // CloudWatch creates every alarm in this state.
+      const created = { StateValue: "INSUFFICIENT_DATA", AlarmConfigurationUpdatedTimestamp: Date.now() / 1000 };
+      const quiet = { ...created, Period: 60, EvaluationPeriods: 3, ActionsEnabled: true, AlarmActions: ["topic"] };
       return { MetricAlarms: AlarmNames.map((AlarmName) => ({ AlarmName, ...quiet })) };
     },
   });
