@@ -29,6 +29,11 @@ export interface RelayOptions {
    * registered with `keepRelayOpenForProcess` is alive. Without this option, it never stops by itself.
    */
   readonly idleMilliseconds?: number;
+  /**
+   * The time without data for the open connections after which the relay checks its upstream. Without this option, only
+   * a client's new connection reveals a broken one.
+   */
+  readonly silenceMilliseconds?: number;
   readonly log: (text: string) => void;
 }
 
@@ -117,6 +122,7 @@ export class ApiRelay {
   private hasUpstreamFailed = false;
   private lastAccept = Number.NEGATIVE_INFINITY;
   private idle: NodeJS.Timeout | undefined;
+  private silence: NodeJS.Timeout | undefined;
   private ending: Promise<void> | undefined;
   private settle: () => void = () => {};
 
@@ -166,6 +172,7 @@ export class ApiRelay {
   private async close(reason: string): Promise<void> {
     this.options.log(`stops: ${reason}`);
     clearTimeout(this.idle);
+    clearTimeout(this.silence);
     this.server.close();
     for (const client of this.clients) client.destroy();
     await this.options.upstream.close();
@@ -248,6 +255,7 @@ export class ApiRelay {
     const server = await pipeAfterFirstAnswer(client, endpoint, sentChunks, ANSWER_TIMEOUT_MILLISECONDS);
     if (server !== undefined) {
       this.watchDeliveries(server);
+      this.watchSilence(Buffer.concat(sentChunks));
       return true;
     }
     // A tunnel that delivers data to other clients works. It is only busy, or one server behind it is down.
@@ -268,10 +276,30 @@ export class ApiRelay {
       this.hasUpstreamFailed = false;
       this.lastDelivery = performance.now();
       this.lostEndpoints.clear();
+      this.silence?.refresh();
     };
     record();
     this.connections.add(server);
     server.on("data", record).once("close", () => this.connections.delete(server));
+  }
+
+  /**
+   * Checks the upstream whenever the open connections have been silent for too long. The relay connects to itself and
+   * repeats `hello`, a client's first TLS message, which the API has answered before. If there is no answer now, the
+   * tunnel is given up as for any other client, which closes its connections.
+   */
+  private watchSilence(hello: Buffer): void {
+    const { silenceMilliseconds } = this.options;
+    if (silenceMilliseconds === undefined || this.ending !== undefined) return;
+    clearTimeout(this.silence);
+    this.silence = setTimeout(() => {
+      if (this.connections.size === 0) return;
+      const check = dial({ host: "127.0.0.1", port: this.port });
+      check.on("error", () => {});
+      check.once("data", () => check.destroy());
+      check.once("close", () => this.silence?.refresh());
+      check.write(hello);
+    }, silenceMilliseconds).unref();
   }
 
   private async forwardToSpare(client: Socket, sentChunks: Buffer[]): Promise<boolean> {

@@ -18,6 +18,12 @@ export type ApiRelayStartResult =
   { readonly state: "open" | "taken" } | { readonly state: "failed"; readonly problem: string };
 
 const IDLE_MILLISECONDS = 60_000;
+/**
+ * How long a tunnel with open streams may be silent before it is checked. If the Session Manager plugin can't resume
+ * its session, as with expired credentials, it keeps running and keeps its connections open (sessionhandler.go).
+ * The time is above the 30 s after which client-go pings an HTTP/2 connection, so most working tunnels need no check.
+ */
+const SILENCE_MILLISECONDS = 35_000;
 
 /**
  * Relays a local port to the Kubernetes API until the relay is idle or stopped, and returns the exit code. The route to
@@ -30,11 +36,12 @@ export async function runKubernetesApiRelay(
 ): Promise<number> {
   const log = openCredentialLog(environment, "listen");
   const upstream = createRelayUpstream(route, log);
+  const checks = "session" in route && { silenceMilliseconds: SILENCE_MILLISECONDS };
   let relay: ApiRelay;
   try {
     // The port is bound before the tunnel opens. If several listeners start at the same time, only the listener that
     // gets the port opens a Session Manager session.
-    relay = await ApiRelay.listen({ port, upstream, idleMilliseconds: IDLE_MILLISECONDS, log });
+    relay = await ApiRelay.listen({ port, upstream, idleMilliseconds: IDLE_MILLISECONDS, ...checks, log });
   } catch (error) {
     if (getSystemErrorCode(error) !== "EADDRINUSE") throw error;
     notifyParent({ state: "taken" });

@@ -112,6 +112,15 @@ export class AwsCli {
     for (const { pid } of this.sessions()) process.kill(pid, "SIGKILL");
   }
 
+  /**
+   * Refuses new sessions to this access key, and silences the open one at its next byte. The real plugin keeps running
+   * if it can't resume its session (sessionhandler.go).
+   */
+  expireSilently(accessKeyId: string): void {
+    writeFileSync(join(this.folder, "expired"), accessKeyId);
+    this.silenceAfter(0);
+  }
+
   /** Ends the sessions through a bastion, and refuses new ones until the next `refuse`. */
   terminate(bastion: string): void {
     writeFileSync(join(this.folder, `terminated-${bastion}`), "");

@@ -171,6 +171,41 @@ it("replaces the tunnel to a dead server three times, then every 30 s, and at on
   }
 });
 
+describe("with a stream that is silent", () => {
+  async function openStream(answer: (client: Socket) => void) {
+    const upstream = new MockUpstream(await listening(answer));
+    const relay = await ApiRelay.listen({ port: 0, upstream, silenceMilliseconds: 100, log: () => {} });
+    const stream = connect(relay.port, "127.0.0.1");
+    stream.write(HELLO);
+    await once(stream, "data");
+    return { upstream, relay, stream };
+  }
+
+  it("keeps a tunnel that answers, and stops checking it when the stream has closed", async () => {
+    let connections = 0;
+    const { upstream, relay, stream } = await openStream((client) => {
+      connections++;
+      echo(client);
+    });
+    while (connections < 3) await pause(50);
+    expect([upstream.lostPlaces, stream.destroyed]).toEqual([[], false]);
+    stream.destroy();
+    await pause(300);
+    const before = connections;
+    await pause(400);
+    expect([connections, relay.hasClients]).toEqual([before, false]);
+    await relay.end("the test is over");
+  });
+
+  it("gives up a tunnel that doesn't answer, although no client connects", async () => {
+    let connections = 0;
+    const { upstream, relay } = await openStream((client) => void (connections++ === 0 && echo(client)));
+    while (upstream.lostPlaces.length === 0) await pause(50);
+    expect(upstream.lostPlaces).toEqual(upstream.places);
+    await relay.end("the test is over");
+  });
+});
+
 it("stops some time after its last connection has closed", async () => {
   const { relay, port, log } = await relayTo(new MockUpstream(await listening(echo)), 300);
   const client = connect(port, "127.0.0.1");

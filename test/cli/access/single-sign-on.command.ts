@@ -4,6 +4,8 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { connect } from "node:tls";
 import { issueApiServerCertificate } from "../../support/cli/access/api-server";
 import { AwsCli } from "./aws-cli";
 import { LocalCluster } from "./local-cluster";
@@ -86,6 +88,22 @@ test("the plugin uses the running relay of another role", async () => {
   expect(await runPlugin()).toMatchObject({ code: 0, stderr: "" });
   expect(cluster.cli.sessions().map(({ args }) => args.at(-3))).toEqual([`palisade-${cluster.environment}-tunnel`]);
 });
+
+test("a tunnel whose session has ended closes its streams, and the next command opens a new one", async () => {
+  await cluster.credential();
+  const [ended] = cluster.cli.sessions();
+  const server = { host: "127.0.0.1", port: cluster.port, servername: "api.staging.palisade.internal" };
+  const stream = connect({ ...server, ca: cluster.bundle.certs.k8s.crt }).on("error", () => {});
+  await once(stream, "secureConnect");
+  cluster.cli.expireSilently(cluster.variables["AWS_ACCESS_KEY_ID"] ?? "");
+  const closed = new Promise((resolve) => stream.resume().once("close", () => resolve("closed")));
+  stream.write("GET");
+  const outcome = await Promise.race([closed, pause(55_000, "still open", { ref: false })]);
+  stream.destroy();
+  expect(outcome).toBe("closed");
+  expect(await runPlugin()).toMatchObject({ code: 0, stderr: "" });
+  expect(cluster.cli.sessions().map(({ pid }) => pid === ended?.pid)).toEqual([false]);
+}, 120_000);
 
 test.each([
   [{ ...CLAIMS, amr: ["pwd"] }, /its claim amr must have mfa, got \["pwd"\].*requiredClaim.*oidc_login clean/],
