@@ -18,6 +18,8 @@ export class AwsError extends ExpectedError {
   override next: string;
   /** Whether a service control policy denied the call, in which case no IAM policy in the account can allow it. */
   readonly isDeniedByScp: boolean;
+  /** The IAM action that AWS names in a denial. A call can need other actions besides its own. */
+  readonly deniedAction: string | undefined;
 
   constructor(action: string, error: unknown) {
     const { kind, cause, next } = diagnoseAwsFailure(action, error);
@@ -28,6 +30,7 @@ export class AwsError extends ExpectedError {
     this.code = getErrorName(error);
     this.next = next;
     this.isDeniedByScp = String(error).includes("service control policy");
+    this.deniedAction = /not authorized to perform: ([\w-]+:\w+)/.exec(String(error))?.[1];
   }
 
   /** Adds a sentence to the advice, and thus to the end of the message. */

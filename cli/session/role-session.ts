@@ -15,6 +15,7 @@ import { createRetryingAwsClient } from "../lib/aws/client";
 import { ExpectedError } from "../lib/exit";
 import { promptUser } from "../lib/prompt";
 import { withProgress } from "../lib/terminal";
+import { createRoleDenialError, isDeniedForSession, isDeniedForSessionTags } from "./role-denial";
 
 /** The command line options with which an IAM user gives an MFA code and device. */
 export interface MfaOptions {
@@ -62,9 +63,13 @@ export async function assumeDeployRole(
   const roles = listDeployRoleArns(config);
   let sts = createRetryingAwsClient(STS, account);
   const isDenied = (error: unknown) => isAwsErrorOfKind(error, "denied");
-  const ignoreDenied = (error: unknown) => (isDenied(error) ? undefined : Promise.reject(error));
+  let denial: unknown;
+  const recordDenial = (error: unknown): undefined => {
+    if (!isDenied(error)) throw error;
+    denial = error;
+  };
   if (mfa.mfaCode === undefined) {
-    const session = await withProgress(assumeFirstAllowedRole(sts, roles, caller)).catch(ignoreDenied);
+    const session = await withProgress(assumeFirstAllowedRole(sts, roles, caller)).catch(recordDenial);
     if (session !== undefined) return session;
   }
   // STS also answers with a denial if the role doesn't exist. IAM's GetRole shows the difference, if the caller is
@@ -86,18 +91,17 @@ export async function assumeDeployRole(
   }
   const retried = retryUntilConsistent(
     () => assumeFirstAllowedRole(sts, roles, caller),
-    isDenied,
+    (error) => isDenied(error) && !isDeniedForSessionTags(error),
     IAM_PROPAGATION_SECONDS,
   );
-  const session = await withProgress(retried).catch(ignoreDenied);
+  const session = await withProgress(retried).catch(recordDenial);
   if (session !== undefined) return session;
   const mfaAdvice = caller.type === "user" ? "sign in with MFA, or " : "";
   const { findCallerPrincipalArn } = require("../setup/iam") as typeof import("../setup/iam");
   const principal = await findCallerPrincipalArn(account, caller).catch(() => "ARN_OF_YOUR_ROLE");
   const trustCommand = formatCliCommand("bootstrap", environment, "--trust", principal);
-  throw new ExpectedError(`${caller.arn} may not assume ${roles.join(" or ")}`, {
-    next: `${mfaAdvice}run ${trustCommand} as an administrator, or ask one to. You also need sts:AssumeRole`,
-  });
+  const advice = `${mfaAdvice}run ${trustCommand} as an administrator, or ask one to. You also need sts:AssumeRole`;
+  throw createRoleDenialError(caller, roles.join(" or "), denial, advice);
 }
 
 /**
@@ -155,7 +159,10 @@ async function assumeFirstAllowedRole(
     return { role, first: await renew(), renew };
   } catch (error) {
     if (others.length === 0 || !isAwsErrorOfKind(error, "denied")) throw error;
-    return await assumeFirstAllowedRole(sts, others, caller);
+    // A denial that names the session's tags or source identity says more than that of a later role.
+    return await assumeFirstAllowedRole(sts, others, caller).catch((later: unknown) =>
+      Promise.reject(isDeniedForSession(error) && isAwsErrorOfKind(later, "denied") ? error : later),
+    );
   }
 }
 

@@ -11,8 +11,7 @@ import { getRoleArn } from "../../model/arns";
 import { getTalosAssumedRoleArnPrefix } from "../../model/talos-access";
 import { listTalosRolesWithKubectlAccess, TALOS_ROLES, type TalosRole } from "../../model/talos-roles";
 import { createClient, type TemporaryCredentials } from "../../operations/aws-client";
-import { AwsError } from "../../operations/aws-error";
-import { getErrorName } from "../../operations/aws-failure";
+import { type AwsError, toAwsError } from "../../operations/aws-error";
 import { type CallerIdentity, requireCallerInAccount } from "../../operations/aws-identity";
 import { createIdentityProof } from "../../operations/certificates/identity-proof";
 import {
@@ -34,6 +33,7 @@ import { PRIVATE_FOLDER_MODE } from "../lib/system";
 import { withProgress } from "../lib/terminal";
 import { getClusterAccessFilePath } from "./credential-log";
 import { invokeEnvironmentLambda, LambdaFunctionError } from "./deployed";
+import { createRoleDenialError } from "./role-denial";
 import { askForMfaCode, fromStsCredentials, type MfaOptions, setProcessCredentials } from "./role-session";
 
 type IssuedClientCertificate = IssuedCertificate & { readonly client: CertificateAndKey };
@@ -142,16 +142,18 @@ async function assumeRole(
 ): Promise<TemporaryCredentials> {
   const RoleArn = getRoleArn(config, `talos-${role}`);
   const RoleSessionName = caller.arn.split(/[/:]/).at(-1)?.padEnd(2, "_");
+  let denial: AwsError | undefined;
   const assume = (code = {}) =>
     showProgress(mfa, createClient(STS, config.account).assumeRole({ RoleArn, RoleSessionName, ...code })).then(
       (answer) => fromStsCredentials(answer.Credentials),
-      (error: unknown) =>
-        getErrorName(error) === "AccessDenied" ? undefined : Promise.reject(new AwsError("sts:AssumeRole", error)),
+      (error: unknown): undefined => {
+        denial = toAwsError("sts:AssumeRole", error);
+        if (denial.code !== "AccessDenied") throw denial;
+      },
     );
   const reject = (fix: string): never => {
-    throw new ExpectedError(`${caller.arn} may not assume ${RoleArn}`, {
-      next: `${fix}ask to be listed in access.talos.${role} (${formatDocsPath("docs/guides/access.md")})`,
-    });
+    const advice = `${fix}ask to be listed in access.talos.${role} (${formatDocsPath("docs/guides/access.md")})`;
+    throw createRoleDenialError(caller, RoleArn, denial, advice);
   };
   if (mfa?.mfaCode === undefined) {
     const session = await assume();

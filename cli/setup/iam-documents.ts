@@ -1,7 +1,9 @@
 /** Builds the IAM, bucket and key policy documents that `bootstrap` writes, and parses those that it reads from AWS. */
+
 import type { StackConfig } from "../../config/schema/schema";
 import { listDeployRoleArns } from "../../model/arns";
 import { buildStateBackendGrants, type StateStorage } from "../../model/deploy-role/state-grants";
+import { ASSUME_ROLE_ACTIONS } from "../../model/iam/iam-document";
 import { TRUSTED_RESOURCES } from "../../model/iam/trusted-resources";
 import { buildArn, buildBucketArn, getAccountRootArn } from "../../model/names";
 import { PLACEHOLDER_ISSUER_URL } from "../../model/token-issuer";
@@ -213,7 +215,7 @@ export function buildDenyDecryptStatement(config: StackConfig): IamStatementJson
  * sign in to that role.
  */
 export function buildTrustStatement(config: StackConfig, principal: string): IamStatementJson {
-  const allow = { Effect: "Allow", Action: "sts:AssumeRole", Principal: { AWS: principal } };
+  const allow = { Effect: "Allow", Action: ASSUME_ROLE_ACTIONS, Principal: { AWS: principal } };
   if (principal.includes(":user/")) return { ...allow, Condition: { Bool: { "aws:MultiFactorAuthPresent": "true" } } };
   if (!principal.startsWith(buildArn(config, "iam", "role/aws-reserved/sso.amazonaws.com/", ""))) return allow;
   // An IAM Identity Center role is matched by a pattern, because Identity Center recreates the role with another suffix

@@ -234,9 +234,12 @@ async function planDeployRoleSteps(
       statement: buildTrustStatement(config, principal),
     }))
     .filter(({ statement }) => !current.some(({ Sid: _, ...other }) => isEquivalentIamJson(other, statement)));
+  // A new statement replaces one that differs only by lacking sts:SetSourceIdentity.
+  const isReplaced = ({ Sid: _, ...other }: IamStatementJson): boolean =>
+    principals.some(({ statement }) => isEquivalentIamJson(other, { ...statement, Action: "sts:AssumeRole" }));
   const { statements, changes } = addPipelineTrust(
     config,
-    [...current, ...principals.map(({ statement }) => statement)],
+    [...current.filter((statement) => !isReplaced(statement)), ...principals.map(({ statement }) => statement)],
     pipelines,
   );
   const added = [...principals, ...changes];

@@ -39,7 +39,7 @@ export function buildClusterAccessGrants(config: StackConfig): readonly DeployRo
     grantAccess(
       "Talosconfigs",
       "sts",
-      ["AssumeRole"],
+      ["AssumeRole", "SetSourceIdentity"],
       TALOS_ROLE_NAMES.map((name) => getRoleArn(config, `talos-${name}`)),
     ),
     // The deploy role may search these log groups. The `verify` and `diagnose` commands check that lines arrive in the

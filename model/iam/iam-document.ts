@@ -27,6 +27,13 @@ export interface PolicyDocument<Entry = IamPolicyStatement> {
  */
 export const IAM_LIMITS = { managed: 6144, inline: 10_240, trust: 2048, roleName: 64 } as const;
 
+/**
+ * The actions with which people assume a role. A source identity follows a chain of roles, and AWS denies the next role
+ * unless its trust policy and the caller's own policies allow sts:SetSourceIdentity. Transitive session tags need
+ * sts:TagSession in the same way. That is left out, because callers could then choose tags that other policies trust.
+ */
+export const ASSUME_ROLE_ACTIONS: readonly string[] = ["sts:AssumeRole", "sts:SetSourceIdentity"];
+
 /** Returns the size of an IAM policy as IAM counts it: in characters without white space. */
 export function countPolicyCharacters(document: object | string): number {
   return (typeof document === "string" ? document : JSON.stringify(document)).replace(/\s/g, "").length;

@@ -4,6 +4,7 @@ import { WORKLOAD_ENDPOINT_SERVICES } from "../../config/schema/network-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { hasOwnCloudTrail } from "../arns";
 import {
+  ASSUME_ROLE_ACTIONS,
   allowPrincipal,
   buildPolicyDocument,
   type IamConditionBlock,
@@ -158,7 +159,7 @@ function buildAccountCondition(id: string | readonly string[], ownResources: boo
  * resolver. The role's trust policy still decides whether a call succeeds.
  */
 function buildAssumeRoleStatement(config: StackConfig): IamPolicyStatement {
-  const actions = ["sts:AssumeRole", "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"];
+  const actions = [...ASSUME_ROLE_ACTIONS, "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"];
   return allowPrincipal("AssumeOwnRoles", "*", actions, "*", {
     StringEquals: { "aws:ResourceAccount": config.account.id },
   });

@@ -26,7 +26,11 @@ const { config } = validateAndPlanEnvironment(
 );
 const IAM = `arn:aws:iam::${config.account.id}`;
 const [USER, ROLE, SUCCESSOR] = ["AIDAEXAMPLE", "AROAEXAMPLE", `${IAM}:role/successor`];
-const allow = (Principal: unknown): IamStatementJson => ({ Effect: "Allow", Action: "sts:AssumeRole", Principal });
+const allow = (Principal: unknown): IamStatementJson => ({
+  Effect: "Allow",
+  Action: ["sts:AssumeRole", "sts:SetSourceIdentity"],
+  Principal,
+});
 const ANY_PIPELINE = {
   ...allow({ Federated: `${IAM}:oidc-provider/gitlab.com` }),
   Action: "sts:AssumeRoleWithWebIdentity",
@@ -114,6 +118,14 @@ it("adds the successor of a deleted user, and says whom it drops", async () => {
   expect(steps.at(-1)?.text).toMatch(/no longer exist.*AIDAEXAMPLE/);
   expect(trust).toEqual([allow({ AWS: SUCCESSOR })]);
   expect(await plan(SUCCESSOR)).toEqual([]);
+});
+
+it("completes the statement of a named principal that lacks sts:SetSourceIdentity, and no other", async () => {
+  const lacking = (AWS: string): IamStatementJson => ({ ...allow({ AWS }), Action: "sts:AssumeRole" });
+  trust = [lacking(SUCCESSOR), lacking(`${IAM}:role/other`)];
+  expect(await plan()).toEqual([]);
+  for (const { run } of await plan(SUCCESSOR)) await run();
+  expect(trust).toEqual([lacking(`${IAM}:role/other`), allow({ AWS: SUCCESSOR })]);
 });
 
 it("asks for a successor if nobody is left", async () => {

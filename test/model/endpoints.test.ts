@@ -138,7 +138,8 @@ test("no statement allows everything to everyone: without a condition on the acc
         const into = statement.Condition?.["StringEquals"]?.["aws:ResourceAccount"];
         if (statement.Sid === "AssumeOwnRoles") {
           expect(into).toBe("111122223333");
-          expect([statement.Action].flat().every((action) => action.startsWith("sts:AssumeRole"))).toBe(true);
+          for (const action of [statement.Action].flat())
+            expect(action).toMatch(/^sts:(?:AssumeRole|SetSourceIdentity$)/);
         } else if (statement.Condition?.["StringEquals"]?.["aws:PrincipalAccount"] === undefined) {
           expect(statement.Action).toBe("s3:GetObject");
           expect(resources.every((resource) => /^arn:aws:s3:::[a-z0-9-]+\/\*$/.test(resource))).toBe(true);

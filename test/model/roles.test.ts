@@ -93,9 +93,10 @@ describe("planRoles", () => {
   it("writes trust policies without Resource, which IAM rejects", () => {
     const statements = configs.flatMap((config) => planRoles(config).flatMap((role) => role.trust.Statement));
     expect(statements.filter((statement) => "Resource" in statement)).toEqual([]);
-    expect([...new Set(statements.map((statement) => statement.Action))].sort()).toEqual([
+    expect([...new Set(statements.flatMap((statement) => statement.Action))].sort()).toEqual([
       "sts:AssumeRole",
       "sts:AssumeRoleWithWebIdentity",
+      "sts:SetSourceIdentity",
     ]);
   });
 

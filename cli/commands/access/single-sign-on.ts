@@ -21,6 +21,7 @@ import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { printNotice } from "../../lib/terminal";
+import { createRoleDenialError } from "../../session/role-denial";
 import { fromStsCredentials, setProcessCredentials } from "../../session/role-session";
 
 type SingleSignOn = NonNullable<StackConfig["access"]["singleSignOn"]>;
@@ -81,9 +82,9 @@ export async function signInForTunnel(config: StackConfig): Promise<string> {
     createClient(STS, account).assumeRole({ RoleArn, RoleSessionName }),
   ).catch((error: unknown) => {
     if (!isAwsErrorOfKind(error, "denied")) throw error;
-    throw new ExpectedError(`${caller.arn} may not assume ${RoleArn}`, {
-      next: "ask to be listed in access.singleSignOn.tunnel, and to have that deployed. Your own IAM policies must allow sts:AssumeRole on that role too",
-    });
+    const advice =
+      "ask to be listed in access.singleSignOn.tunnel, and to have that deployed. Your own IAM policies must allow sts:AssumeRole on that role too";
+    throw createRoleDenialError(caller, RoleArn, error, advice);
   });
   setProcessCredentials(fromStsCredentials(Credentials));
   const object = { Bucket: getBucketName(config, "issuer"), Key: KUBERNETES_CA_S3_KEY };
