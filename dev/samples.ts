@@ -28,6 +28,7 @@ export function renderSample(environment: SampleName): string {
     environment,
     account,
     region: "eu-west-1",
+    backupRegion: "eu-central-1",
     production: true,
     vpcCidr: chooseUnusedVpcCidr(environment === "prod", []),
     administrator: {

@@ -81,16 +81,32 @@ export function chooseInstanceType(use: keyof typeof INSTANCE_TYPE_CANDIDATES, r
 }
 
 /**
- * Returns a backup region other than `home` that is enabled in every AWS account, in the same part of the world if
- * there is one. It also differs from `avoided`, except in GovCloud, which has only two regions.
+ * The regions that share a country, or the European Union, in order of preference. An account can use those in `optIn`
+ * only after it has enabled them. London (eu-west-2) and Zurich (eu-central-2) are outside the EU.
  */
-export function chooseBackupRegion(home: string, avoided?: string): string {
+const REGIONS_BY_TERRITORY: Readonly<Record<string, { readonly enabled: string[]; readonly optIn?: string[] }>> = {
+  Australia: { enabled: ["ap-southeast-2"], optIn: ["ap-southeast-4"] },
+  Canada: { enabled: ["ca-central-1"], optIn: ["ca-west-1"] },
+  EU: { enabled: ["eu-central-1", "eu-west-1", "eu-west-3", "eu-north-1"], optIn: ["eu-south-1", "eu-south-2"] },
+  India: { enabled: ["ap-south-1"], optIn: ["ap-south-2"] },
+  Japan: { enabled: ["ap-northeast-1", "ap-northeast-3"] },
+  US: { enabled: ["us-east-2", "us-west-2", "us-east-1", "us-west-1"] },
+};
+
+/**
+ * Returns another region in the country of `home`, or in the EU, that is enabled in every AWS account, if there is
+ * one. It also differs from `avoided`, except in GovCloud, which has only two regions.
+ */
+export function chooseBackupRegion(home: string, avoided?: string): string | undefined {
   if (getArnPartition(home) !== "aws") return home === "us-gov-west-1" ? "us-gov-east-1" : "us-gov-west-1";
-  return listNearbyRegions(home).find((region) => region !== home && region !== avoided) ?? "";
+  return findTerritory(home)?.enabled.find((region) => region !== home && region !== avoided);
 }
 
-function listNearbyRegions(home: string): readonly string[] {
-  if (/^(?:eu|af|il|me)-/.test(home)) return ["eu-central-1", "eu-west-1", "eu-west-3"];
-  if (home.startsWith("ap-")) return ["ap-northeast-1", "ap-northeast-3", "ap-southeast-1"];
-  return ["us-east-2", "us-west-2", "us-east-1"];
+/** Returns another region in the country of `home` that an account can enable, if there is one. */
+export function findOptInBackupRegion(home: string): string | undefined {
+  return findTerritory(home)?.optIn?.find((region) => region !== home);
+}
+
+function findTerritory(region: string): (typeof REGIONS_BY_TERRITORY)[string] | undefined {
+  return Object.values(REGIONS_BY_TERRITORY).find(({ enabled, optIn = [] }) => [...enabled, ...optIn].includes(region));
 }

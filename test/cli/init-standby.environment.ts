@@ -119,6 +119,16 @@ it("lets a standby do without a third region", async () => {
   expect((await derive()).config.account.backupRegions).toEqual([]);
 });
 
+it("leaves the third region empty if the country has none, and keeps one that the user adds", async () => {
+  put("package.json", "{}");
+  await runInitCommand({ environment: "prod", account: "123456789012", region: "ap-northeast-1", yes: true }, folder);
+  expect((await derive()).config.account).toMatchObject({ region: "ap-northeast-3", backupRegions: [] });
+  expect(prose()).toContain("Its own backups are copied to no other region");
+  expect((await derive()).config.account.backupRegions).toEqual([]);
+  put("Pulumi.prod2.yaml", read().replace("backupRegions: []", "backupRegions: [ap-southeast-1]"));
+  expect((await derive()).config.account.backupRegions).toEqual(["ap-southeast-1"]);
+});
+
 describe("a standby of a standby", () => {
   const deriveThird = async (region: string) => {
     writePrimary(PRODUCTION, { applications: { images: [`${OLD_ECR}/shop/`] } });

@@ -49,6 +49,41 @@ it.each(["dev", "prod"])("writes a stack file for %s in GovCloud", async (enviro
   expect(marks).toEqual(expect.arrayContaining(["talos.image.name", "access.bastion.image.owner"]));
 });
 
+describe("a production environment's backup region", () => {
+  const readBackupRegions = () =>
+    validateAndPlanEnvironment(readStackFile(folder, "prod")).config.account.backupRegions;
+
+  it.each([
+    ["eu-west-1", "eu-central-1"],
+    ["eu-south-2", "eu-central-1"],
+    ["us-east-2", "us-west-2"],
+    ["ap-northeast-1", "ap-northeast-3"],
+    ["ap-south-2", "ap-south-1"],
+    ["ap-southeast-4", "ap-southeast-2"],
+    ["ca-west-1", "ca-central-1"],
+  ])("stays in the country or the EU: %s gets %s", async (region, expected) => {
+    await runInitCommand({ ...DEV, environment: "prod", region }, folder);
+    expect(readBackupRegions()).toEqual([expected]);
+  });
+
+  it.each(["ca-central-1", "sa-east-1", "ap-southeast-2", "ap-northeast-2", "eu-west-2", "eu-central-2", "eu-west-9"])(
+    "is the user's choice in %s, where a disposable environment needs none",
+    async (region) => {
+      const prod = { ...DEV, environment: "prod", region };
+      await expect(runInitCommand(prod, folder)).rejects.toThrow(/^--backup-region: is needed/);
+      expect(filesIn()).toEqual(["package.json"]);
+      expect(await runInitCommand({ ...DEV, region }, folder)).toBe(0);
+      await runInitCommand({ ...prod, backupRegion: "us-east-2" }, folder);
+      expect(readBackupRegions()).toEqual(["us-east-2"]);
+    },
+  );
+
+  it("may be an opt-in region of the same country, which init names", async () => {
+    const refused = runInitCommand({ ...DEV, environment: "prod", region: "ca-central-1" }, folder);
+    await expect(refused).rejects.toThrow(/enable ca-west-1.* --backup-region ca-west-1/);
+  });
+});
+
 it("writes pod and service networks outside 10.0.0.0/8", async () => {
   await runInitCommand(DEV, folder);
   const { network } = validateAndPlanEnvironment(readStackFile(folder, "dev")).config;
@@ -245,7 +280,8 @@ it.each<[string, Partial<InitOptions>, string]>([
 });
 
 it("writes a project for a region that it doesn't know, with a warning and unverified zones", async () => {
-  expect(await runInitCommand({ ...DEV, environment: "prod", region: "eu-west-9" }, folder)).toBe(0);
+  const options = { ...DEV, environment: "prod", region: "eu-west-9", backupRegion: "eu-central-1" };
+  expect(await runInitCommand(options, folder)).toBe(0);
   const printed = String(jest.mocked(process.stdout.write).mock.calls.at(-1)?.[0]).replaceAll(/\s+/g, " ");
   expect(printed).toContain("Warning: palisade:account.region: names a region that this release does not know");
   expect(findUnverifiedValues(readFileSync(join(folder, "Pulumi.prod.yaml"), "utf8"))).toContainEqual(

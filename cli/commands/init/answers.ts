@@ -10,6 +10,7 @@ import { type CallerIdentity, identifyCaller, requireCallerInAccount } from "../
 import { ExpectedError } from "../../lib/exit";
 import { promptUser } from "../../lib/prompt";
 import { withProgress } from "../../lib/terminal";
+import { chooseBackupRegion, findOptInBackupRegion } from "../../stack-file/defaults";
 
 /** The options of `init` that answer its questions in advance, or that control how it gets the answers. */
 export interface InitPromptOptions {
@@ -72,6 +73,29 @@ export async function collectInitAnswers(given: InitPromptOptions): Promise<Init
   validateAccountAndRegion(account, region);
   if (mayAsk && given.production) alarmEmail ??= await promptUser("Email address for alarms: ");
   return { account, region, alarmEmail, caller, problems };
+}
+
+/**
+ * Returns the region for a production environment's backups if the options name none. Only the user may choose one
+ * abroad, so this asks, or throws `ExpectedError`.
+ */
+export async function collectBackupRegion(given: InitPromptOptions, home: string): Promise<string> {
+  const chosen = chooseBackupRegion(home);
+  if (chosen !== undefined) return chosen;
+  const optIn = findOptInBackupRegion(home);
+  const hint = optIn === undefined ? "it may be abroad" : `${optIn} is in the same country, but must be enabled`;
+  const answer = canPromptUser(given) ? await promptUser(`Region for backups (${hint}): `) : "";
+  if (answer !== "") return answer;
+  const elsewhere = "add --backup-region with a region in which your data may be stored";
+  throw new ExpectedError(
+    `--backup-region: is needed for ${home}, because init sends no backups to another country by itself, so nothing was written`,
+    {
+      next:
+        optIn === undefined
+          ? elsewhere
+          : `to stay in the country, enable ${optIn} in the account, and add --backup-region ${optIn}. Otherwise, ${elsewhere}`,
+    },
+  );
 }
 
 function readProfileRegion(): Promise<string | undefined> {

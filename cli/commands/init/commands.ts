@@ -22,7 +22,7 @@ export function addInitCommand(program: Command): void {
     .option("--example", "with the first environment: also deploy a small application to it")
     .option("--identity-center-requires-mfa", "state that IAM Identity Center asks for MFA at every sign-in")
     .option("--alarm-email <address>", "who gets alarms")
-    .option("--backup-region <region>", "where backups are copied to")
+    .option("--backup-region <region>", "where backups are copied to (default for production: in the same country or the EU)")
     .option("--backend <url>", "keep the state in this Pulumi backend, instead of a new bucket")
     .option("--organization <name>", "who owns the stack, if the backend is Pulumi Cloud")
     .option("--vpc <id>", "use this existing VPC, and pin its subnets")

@@ -29,7 +29,7 @@ import { AGE_IDENTITIES_FOLDER, describeAgeIdentities } from "../../stack-file/i
 import { setValueInStackFileSection } from "../../stack-file/stack-edits";
 import { findUnverifiedValues, replaceUnverifiedValues } from "../../stack-file/unverified-values";
 import { chooseFirstAdministrator } from "./administrator";
-import { canPromptUser, collectInitAnswers } from "./answers";
+import { canPromptUser, collectBackupRegion, collectInitAnswers } from "./answers";
 import { chooseBackend } from "./backend";
 import { checkNewEnvironmentName, describeKind, describeShortName } from "./environment-name";
 import { renderExampleProgram } from "./example";
@@ -64,6 +64,8 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
     });
   }
   const answers = await collectInitAnswers({ ...options, production });
+  const backupRegion =
+    options.backupRegion ?? (production ? await collectBackupRegion(options, answers.region) : undefined);
   const problems = [...answers.problems];
   if (options.vpc !== undefined && answers.caller === undefined) {
     throw new ExpectedError(`--vpc: needs AWS credentials, so nothing was written: ${problems.join("; ")}`);
@@ -83,7 +85,7 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
   const [snapshots, secrets] = await Promise.all([generateAgeIdentity(), generateAgeIdentity()]);
   const administrator = await chooseFirstAdministrator({ ...options, production }, answers);
   const identities = { snapshots, secrets };
-  const templateValues = { ...options, ...answers, production, vpcCidr, identities, administrator };
+  const templateValues = { ...options, ...answers, production, backupRegion, vpcCidr, identities, administrator };
   const program = options.example === true ? renderExampleProgram(environment) : undefined;
   const workflows = isProject(folder) ? { files: {}, notes: [] } : planMissingWorkflows(folder);
   const files: FileContentsByPath = {

@@ -162,6 +162,13 @@ function deriveBackups(draft: StandbySettingsDraft): void {
     draft.notes.push(
       `Its own backups are copied to ${regions.join(", ")} (account.backupRegions). If your data may not be stored there, change or empty that list.`,
     );
+  } else if (isLeftWithout) {
+    draft.set("account.backupRegions", []);
+    if (target.existing === undefined && !draft.isGiven("account.backupRegions")) {
+      draft.notes.push(
+        "Its own backups are copied to no other region, because init chooses none in another country. If your data may be stored in a third region, add it to account.backupRegions.",
+      );
+    }
   }
   if (draft.isInOtherRegion && regions.includes(region)) {
     draft.notes.push(`Warning: up fails while ${region} is down, because it creates a bucket and keys there.`);

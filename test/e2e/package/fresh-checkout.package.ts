@@ -10,7 +10,7 @@ import { git } from "../../support/git";
 import { Account, expectEnd, REGION } from "./account";
 import { prepareDeployment } from "./deployment";
 
-const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION)] });
+const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION) ?? ""] });
 const { enter } = prepareDeployment(account, "fresh-checkout", ["aws", "tls", "random"]);
 const [BOOTSTRAP, DOCTOR, UP] = [
   findReadmeStep("palisade bootstrap"),

@@ -14,7 +14,7 @@ import { Account, expectEnd, ID, REGION, reject } from "./account";
 import { countBilled, installAwsCli, NOTHING_BILLED, prepareDeployment } from "./deployment";
 import { REMOVAL_LINK, readRemovalBlocks } from "./failure-site";
 
-const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION)] });
+const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION) ?? ""] });
 const { enter } = prepareDeployment(account, "given-up", ["aws", "tls", "random"]);
 const [MARKING, LIFTING] = readRemovalBlocks("staging");
 const connectS3 = () => new S3({ ...account.moto.settings, forcePathStyle: true });

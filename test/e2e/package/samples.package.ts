@@ -16,7 +16,7 @@ import { done, run } from "./team";
 
 describe("the sample staging", () => {
   const environment = "staging";
-  const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION)] });
+  const account = new Account({ allowedRegions: [REGION, chooseBackupRegion(REGION) ?? ""] });
   const { enter } = prepareDeployment(account, `samples-${environment}`, ["aws", "tls", "random"]);
   const bootstrap = findReadmeStep("palisade bootstrap");
   const shell = `npx palisade shell ${environment}`;
