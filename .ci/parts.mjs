@@ -79,7 +79,7 @@ export const PARTS = {
           "engine",
           "levels rules own-stack kubernetes monitor.engine denied-functions",
           "policies interruption.engine released order removal failed-upgrade parity-prod team-resources patches.engine configuration.engine company-networks",
-          "failed-resources omitted-protections replaced-primary deferrals company-packs relative-backend",
+          "failed-resources omitted-protections replaced-primary deferrals company-packs relative-backend stack-init",
         ),
         ...select("lifecycle", RELEASED_STAGING),
       ],

@@ -1,9 +1,8 @@
 /** Loads the configuration of the running Pulumi program. No other file in config/ uses Pulumi. */
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { tryOrUndefined } from "../pki/attempt";
 import { CONFIG_NAMESPACE, checkConfig, type PlanValidator, type RawStackConfigValues } from "./read/check";
-import { readStackFile } from "./read/stack-file";
+import { listInheritedPaths } from "./read/stack-file";
 import type { SecretConfigKey, StackConfig } from "./schema/schema";
 
 /**
@@ -56,7 +55,7 @@ export function pulumiConfigSource(): ConfigSource {
     // doesn't name the root.
     ...(isAbsolute(root) ? { directory: root } : {}),
     // The engine passes on the merged values, so only the files show where each is written.
-    listInheritedPaths: () => tryOrUndefined(() => readStackFile(root, pulumi.getStack()))?.inherited ?? [],
+    listInheritedPaths: () => listInheritedPaths(root, pulumi.getStack()),
     isSecret: isConfigSecret,
     secret: (key) => new pulumi.Config(CONFIG_NAMESPACE).requireSecret(key.slice(CONFIG_NAMESPACE.length + 1)),
   };

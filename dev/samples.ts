@@ -2,9 +2,9 @@
 import { chooseUnusedVpcCidr } from "../cli/commands/init/init";
 import { renderEnvironmentFiles } from "../cli/commands/init/template";
 import { AGE_IDENTITIES_FOLDER } from "../cli/stack-file/identities";
-import { PLACEHOLDER_ADMINISTRATOR } from "../cli/stack-file/sample";
 import { UNVERIFIED_VALUE_YAML_COMMENT } from "../cli/stack-file/unverified-values";
 import { SAMPLE_AGE_RECIPIENTS } from "../config/schema/backups-schema";
+import { PLACEHOLDER_ADMINISTRATOR } from "../model/sample-stack-file";
 
 const SAMPLE_ACCOUNT_IDS = { staging: "111122223333", prod: "444455556666" } as const;
 type SampleName = keyof typeof SAMPLE_ACCOUNT_IDS;

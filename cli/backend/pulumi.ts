@@ -1,10 +1,11 @@
-/** Checks the version of the user's Pulumi CLI, and creates stacks with it. */
-import { execFile } from "node:child_process";
+/** Checks the version of the user's Pulumi CLI, reads its login, and creates stacks with it. */
+import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 import { getMinorVersion } from "../../config/minor-version";
 import { PULUMI_CLI_MINOR_VERSION, PULUMI_INSTALL_PAGE } from "../../model/pulumi-version";
 import { AwsError, isAwsErrorOfKind, retryUntilConsistent } from "../../operations/aws-error";
 import { formatErrorMessage } from "../../operations/step-error";
+import { tryOrUndefined } from "../../pki/attempt";
 import { ExpectedError } from "../lib/exit";
 import { requireHoistedPulumiSdk } from "../lib/package-manager";
 import { PROJECT_FOLDER } from "../lib/root";
@@ -18,6 +19,14 @@ import type { StateBackend } from "./backend";
 const OLDEST_USABLE_MINOR_VERSION = 215;
 
 const execute = promisify(execFile);
+
+/** Returns the backend that the Pulumi CLI uses in a project's folder, or undefined if the CLI doesn't tell. */
+export function readPulumiLoginUrl(folder: string): string | undefined {
+  const env = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" };
+  const args = ["whoami", "--json", "--non-interactive"];
+  const { stdout } = spawnSync("pulumi", args, { cwd: folder, env, encoding: "utf8" });
+  return tryOrUndefined(() => (JSON.parse(stdout) as { readonly url?: string }).url);
+}
 
 /** Returns the version of the Pulumi CLI on PATH, or else words for what is there, such as "none". */
 function readPulumiVersion(): Promise<string> {

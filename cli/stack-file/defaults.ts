@@ -38,9 +38,6 @@ export function chooseBastionAmiOwner(region: string): string {
   return getArnPartition(region) === "aws" ? AMAZON_LINUX_OWNER_ACCOUNT_ID : "045324592363";
 }
 
-/** The placeholder for the alarm address. Its domain can never receive mail (RFC 2606). */
-export const PLACEHOLDER_ALARM_EMAIL = "alarms@example.invalid";
-
 const GENERAL_PURPOSE = ["m7i.large", "m6i.large", "m5.large"];
 
 /**

@@ -2,6 +2,7 @@
  * Looks up the stack file values that are marked as unverified in the environment's AWS account. Both `init` and
  * `bootstrap` use this.
  */
+
 import { type Image as Ami, EC2, paginateDescribeVpcs } from "@aws-sdk/client-ec2";
 import { GuardDuty } from "@aws-sdk/client-guardduty";
 import { getMinorVersion } from "../../config/minor-version";
@@ -10,6 +11,7 @@ import { NEW_CLUSTER_VERSIONS } from "../../config/schema/releases";
 import type { AmiSelector, StackConfig } from "../../config/schema/schema";
 import { compareReleaseVersions } from "../../model/control-plane/cluster-target";
 import { listZonesWithRequiredTiers } from "../../model/network/vpc-layout";
+import { PLACEHOLDER_ALARM_EMAIL } from "../../model/sample-stack-file";
 import { describeMissingAmi, findNewestAmi, listInstanceTypesByZone } from "../lib/aws/catalog";
 import { collectPageItems, createRetryingAwsClient } from "../lib/aws/client";
 import { ExpectedError } from "../lib/exit";
@@ -18,7 +20,6 @@ import {
   chooseBastionAmiNamePattern,
   chooseBastionAmiOwner,
   listAlternativeInstanceTypes,
-  PLACEHOLDER_ALARM_EMAIL,
 } from "./defaults";
 import { type ConfiguredAmi, findAmiVariantsByTalosRelease, listConfiguredAmis } from "./images";
 import { findUnverifiedValues, type StringOrList, type UnverifiedStackFileValue } from "./unverified-values";

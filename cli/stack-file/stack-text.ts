@@ -41,7 +41,7 @@ export class StackFileText {
     this.name = `Pulumi.${environment}.yaml`;
     this.#path = path ?? join(PROJECT_FOLDER, this.name);
     this.text = readTextFile(this.#path);
-    this.secrets = readYamlValue(this.text).value as StackFileText["secrets"];
+    this.secrets = (readYamlValue(this.text).value ?? {}) as StackFileText["secrets"];
   }
 
   /**

@@ -13,6 +13,12 @@ import { findPulumiCommandLine } from "./pulumi-process";
  */
 const DEPLOY_COMMAND_PATTERN = /^\S+(?: -\S+(?: (?!preview|refresh|destroy)[^-\s]\S*)?)* (up|update|watch)(?: |$)/;
 
+/** Returns whether the run is an update, or the preview with which `pulumi up` begins. */
+export async function isPartOfUpdate(): Promise<boolean> {
+  if (!pulumi.runtime.isDryRun()) return true;
+  return DEPLOY_COMMAND_PATTERN.test((await findPulumiCommandLine(pulumi.getStack())) ?? "");
+}
+
 /** Returns the reasons to reject the run if it is certain to deploy without a policy pack, or without a preview. */
 export async function listUncheckedRunErrors(environment: string): Promise<readonly string[]> {
   const commandLine = await findPulumiCommandLine(pulumi.getStack());

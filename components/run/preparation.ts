@@ -12,8 +12,6 @@ import { listDownloads } from "../../model/downloads";
 import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
 import { listDnsRecordDeletionErrors } from "../../model/replaced-primary";
-import { describeSampleOverDeployment, isSample } from "../../model/sample-stack-file";
-import { toIssuerSetting } from "../../model/token-issuer";
 import { getLambdaBundlePath } from "../../operations/bundle-file";
 import { isChartIntact } from "../../operations/downloads";
 import { describeSkippedChecks, isCheckSkipped, readAcceptedKeys } from "../../operations/skipped-checks";
@@ -21,7 +19,7 @@ import { formatErrorMessage } from "../../operations/step-error";
 import { createPulumiRunError } from "../nodes/imported-secrets";
 import { fetchAmiId } from "../nodes/instance";
 import { reportWarnings } from "../warnings";
-import { listAccidents } from "./accidents";
+import { listAccidents, listRenamedStackErrors } from "./accidents";
 import { type CallerCheck, startCallerCheck } from "./caller-check";
 import { ClusterWatch, throwIfDeploymentRejected } from "./cluster-watch";
 import { checkClusterAccess, downloadHelmCharts, getCliEntryPath, waitForKubernetesApi } from "./commands";
@@ -36,7 +34,8 @@ import { checkExistingVpc } from "./existing-vpc";
 import { checkControlPlaneCanLaunch } from "./launch-check";
 import { rejectOldPulumiCli, rejectOldPulumiSdks } from "./old-pulumi";
 import { rejectPlaceholderIssuer } from "./placeholder-issuer";
-import { listUncheckedRunErrors } from "./policy-pack-check";
+import { isPartOfUpdate, listUncheckedRunErrors } from "./policy-pack-check";
+import { listSampleErrors } from "./sample";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
 import { SoleControlPlaneNodeUpdater } from "./single-node";
 import { warnIfTalosChangesWithoutNewAmis } from "./unchanged-amis";
@@ -66,12 +65,12 @@ export async function prepareDeployment(
   await rejectOldPulumiCli();
   const missingCharts = hasEngine ? listDownloads(plan).filter((chart) => !isChartIntact(chart)) : [];
   const deployed = hasEngine ? await readDeployedState() : undefined;
-  if (deployed?.isEmpty === false && isSample(toIssuerSetting(plan.machines.cluster.issuer), plan.backups?.recipients))
-    throwIfDeploymentRejected([describeSampleOverDeployment(plan.environment)]);
+  if (hasEngine) throwIfDeploymentRejected(listSampleErrors(plan, deployed));
+  throwIfDeploymentRejected(listRenamedStackErrors(plan, deployed));
   if (!readAcceptedKeys().includes("standby.stage"))
     throwIfDeploymentRejected(listStepBackErrors(deployed?.standby, plan));
   if (hasEngine) rejectSampleBackupRecipients(plan);
-  if (hasEngine && !pulumi.runtime.isDryRun()) rejectPlaceholderIssuer(plan);
+  if (hasEngine && (await isPartOfUpdate())) rejectPlaceholderIssuer(plan);
   // An inline program of the Automation API has an engine, but not its variables.
   if (hasEngine || pulumi.runtime.getEngine() !== undefined)
     throwIfDeploymentRejected(await listUncheckedRunErrors(plan.environment));

@@ -2,11 +2,14 @@
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { tryOrUndefined } from "../../pki/attempt";
+import { formatCliCommand } from "../../policy/spelling";
 import { ConfigError, type Problem } from "../error";
 import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../schema/schema";
 import { CONFIG_NAMESPACE, validateEnvironmentName } from "./check";
 import { checkEscSection, opensEscEnvironment } from "./esc-section";
 import { readFileText } from "./file-text";
+import { createNoSettingsProblem } from "./no-settings";
 import {
   checkStackConfigDir,
   DEFAULT_PULUMI_PROJECT,
@@ -48,7 +51,7 @@ export interface StackFile {
 }
 
 /** The allowed top-level keys of a stack file. Only `config` affects the plan. */
-const FILE_KEYS = ["config", "encryptedkey", "encryptionsalt", "environment", "secretsprovider"] as const;
+export const FILE_KEYS = ["config", "encryptedkey", "encryptionsalt", "environment", "secretsprovider"] as const;
 
 /** Returns the sorted names of the environments that have a stack file in the folder. */
 export function listEnvironmentsInFolder(directory: string): readonly string[] {
@@ -115,7 +118,7 @@ export function readStackFile(directory: string, environment: string): StackFile
   const name = `Pulumi.${environment}.yaml`;
   const file = join(directory, name);
   if (!existsSync(file)) {
-    const fix = suggestFixForMissingFile(directory, name);
+    const fix = suggestFixForMissingFile(directory, name, environment);
     throw new ConfigError(`stack ${formatRedactedValue(environment)}`, [
       createProblem(name, "there is no such stack file", fix),
     ]);
@@ -127,12 +130,12 @@ export function readStackFile(directory: string, environment: string): StackFile
   ]);
 }
 
-function suggestFixForMissingFile(directory: string, name: string): string {
+function suggestFixForMissingFile(directory: string, name: string, environment: string): string {
   const environments = listEnvironmentsInFolder(directory);
   const misnamedFile = readdirSync(directory).find((file) => isMisnamedStackFile(file, name));
   if (misnamedFile !== undefined) return `rename ${formatRedactedName(misnamedFile)}`;
-  if (environments.length === 0) return `create ${name}`;
-  return `use one of ${environments.join(", ")}, or create ${name}`;
+  const create = `create it with ${formatCliCommand("init", environment)}`;
+  return environments.length === 0 ? create : `use one of ${environments.join(", ")}, or ${create}`;
 }
 
 /**
@@ -158,7 +161,8 @@ export function parseStackFile(
       return `${name}: ${formatNestedConfigKeyPath(String(first), second === undefined ? [] : [second, ...rest])}`;
     return formatNestedConfigKeyPath(fullKey(String(second)), rest);
   };
-  const { value: root, problems: yamlProblems } = readStackYaml(name, text, formatPath);
+  const { value, problems: yamlProblems } = readStackYaml(name, text, formatPath);
+  const root = value ?? {};
   if (!isObject(root))
     throw new ConfigError(name, [
       ...yamlProblems,
@@ -166,6 +170,9 @@ export function parseStackFile(
     ]);
   const settings = root["config"];
   const problems = [...yamlProblems, ...checkTopLevelKeys(name, root, project.name)];
+  // `pulumi stack init` writes no `config`.
+  if ((settings ?? undefined) === undefined && problems.length === 0)
+    throw new ConfigError(name, [createNoSettingsProblem(name, environment)]);
   if (!isObject(settings) && !hasSettingsAtTop(root))
     problems.push(createProblem(`${name}: config`, "must be a map of settings", "write the settings below config:"));
   const writtenEntries = Object.entries(isObject(settings) ? settings : {});
@@ -195,6 +202,17 @@ export function parseStackFile(
     ...(values.has(`${CONFIG_NAMESPACE}:standby`) && { standbyText: text }),
     ...(encrypted.length === 0 ? {} : { digests: Object.fromEntries(encrypted) }),
   };
+}
+
+/**
+ * Returns the paths of the values that a stack inherits from `Pulumi.yaml`. A stack whose file is missing or can't be
+ * read, as after `pulumi stack init`, inherits them all.
+ */
+export function listInheritedPaths(directory: string, environment: string): readonly string[] {
+  const stackFile =
+    tryOrUndefined(() => readStackFile(directory, environment)) ??
+    tryOrUndefined(() => mergeProjectSettings(new Map(), readProjectFile(directory).settings));
+  return stackFile?.inherited ?? [];
 }
 
 /**

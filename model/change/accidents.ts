@@ -13,6 +13,7 @@ export const ACCIDENTS = [
   "deleted-keys",
   "old-state",
   "old-pulumi",
+  "renamed-stack",
   "skipped-resources",
 ] as const;
 export type Accident = (typeof ACCIDENTS)[number];

@@ -11,6 +11,7 @@ import { CLOUD_CONTROLLER_ADD_ON } from "../add-ons/cloud-controller";
 import { MACHINE_CONFIG_DIGEST_TAG } from "../control-plane/cluster-target";
 import { readImmutableNodeSettings } from "../control-plane/single-node";
 import { type AwsResourceIdentity, identifyAwsResource } from "../deploy-role/creations";
+import { ENVIRONMENT_TAG } from "../deploy-role/grant";
 import { parseDeclaredSubnet } from "../network/existing-vpc";
 import { omitUndefined } from "../optional-properties";
 import { listUnretainedDnsRecords, type UnretainedDnsRecord } from "../replaced-primary";
@@ -68,6 +69,8 @@ export interface DeployedEnvironment {
   readonly images: NodeImages;
   /** Whether the state has no resource of the environment. */
   readonly isEmpty: boolean;
+  /** The environment names in the resources' tags. `pulumi stack rename` changes the URNs, but not these. */
+  readonly names?: readonly string[];
   readonly standby?: DeployedStandby;
   /** The DNS records that Pulumi would delete although a standby may have overwritten them. */
   readonly unretainedDnsRecords?: readonly UnretainedDnsRecord[];
@@ -175,6 +178,7 @@ export function readDeployedEnvironment(
   return {
     cloudController: readString(getAtDottedPath(controller?.inputs, "values.image"), "tag"),
     isEmpty: own.length === 0,
+    names: [...new Set(own.flatMap(({ inputs }) => readString(getOwnProperty(inputs, "tags"), ENVIRONMENT_TAG) ?? []))],
     standby: readDeployedStandby(own),
     unretainedDnsRecords: listUnretainedDnsRecords(own),
     unretainedServiceAccounts: live

@@ -10,7 +10,11 @@ import { prodConfig } from "../support/model/environments";
 jest.mock("@pulumi/pulumi/log");
 jest.mock("../../components/run/commands");
 jest.mock("../../components/run/esc-settings", () => ({ listSettingsFromEsc: () => [] }));
-jest.mock("../../components/run/policy-pack-check", () => ({ listUncheckedRunErrors: async () => [] }));
+jest.mock("../../components/run/policy-pack-check", () => ({
+  ...jest.requireActual("../../components/run/policy-pack-check"),
+  listUncheckedRunErrors: async () => [],
+}));
+jest.mock("../../components/run/sample", () => ({ listSampleErrors: () => [] }));
 jest.mock("../../components/run/sample-recipients");
 jest.mock("../../components/warnings");
 jest.mock("../../config/read/active-standbys");

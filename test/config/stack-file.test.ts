@@ -56,7 +56,7 @@ describe("a stack file that is missing", () => {
 
   test("lists the environments that have one", () => {
     expect(messages(() => readStackFile(directory, "qa"))).toEqual([
-      "Pulumi.qa.yaml: there is no such stack file; create Pulumi.qa.yaml",
+      "Pulumi.qa.yaml: there is no such stack file; create it with npx palisade init qa",
     ]);
     for (const name of ["prod", "dev"]) writeFileSync(join(directory, `Pulumi.${name}.yaml`), "config: {}\n");
     writeFileSync(join(directory, "Pulumi.yaml"), "name: palisade\n");
@@ -66,7 +66,7 @@ describe("a stack file that is missing", () => {
     mkdirSync(join(directory, "Pulumi.folder.yaml"));
     expect(listEnvironmentsInFolder(directory)).toEqual(["dev", "prod"]);
     expect(messages(() => readStackFile(directory, "qa"))).toEqual([
-      "Pulumi.qa.yaml: there is no such stack file; use one of dev, prod, or create Pulumi.qa.yaml",
+      "Pulumi.qa.yaml: there is no such stack file; use one of dev, prod, or create it with npx palisade init qa",
     ]);
   });
 
@@ -93,7 +93,7 @@ test.each([
     "config:\n  a: *nothing\n",
     ["Pulumi.dev.yaml:2:6: has an alias without an anchor; define it above, or put * in quotes"],
   ],
-  ["", ["Pulumi.dev.yaml: must be a map with the key config; write the settings below config:"]],
+  ["[]", ["Pulumi.dev.yaml: must be a map with the key config; write the settings below config:"]],
   [
     "confg:\n  a: 1\n",
     [

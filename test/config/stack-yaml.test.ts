@@ -119,7 +119,7 @@ test("control characters in the file, and in its name, never reach the terminal"
   expect(listProblemMessages("config:\n  a: x\u001b[31m\n")).toEqual([
     "f.yaml:2: has a control character; remove it, and save the file as UTF-8",
   ]);
-  expect(listProblemMessages("", "f\u001b\n.yaml")).toEqual([
+  expect(listProblemMessages("[]", "f\u001b\n.yaml")).toEqual([
     "f\\u001b\\u000a.yaml: must be a map with the key config; write the settings below config:",
   ]);
   expect(listProblemMessages('"\\e[2J\\nx": x\nconfig: {}\n')).toEqual([

@@ -5,16 +5,18 @@ import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { SAMPLE_AGE_RECIPIENTS } from "../../../config/schema/backups-schema";
 import type { StackConfig } from "../../../config/schema/schema";
 import { SAMPLE_ACCOUNTS } from "../../../model/backups/sample-recipients";
-import { KEEP_OWN_FILE_ADVICE } from "../../../model/sample-stack-file";
+import {
+  hasPlaceholderAdministrator,
+  KEEP_OWN_FILE_ADVICE,
+  PLACEHOLDER_ALARM_EMAIL,
+} from "../../../model/sample-stack-file";
 import { IDENTITY_CENTER_ROLE_PATH } from "../../../model/talos-access";
 import { generateAgeIdentity } from "../../../pki/age";
 import { formatDocsPath } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER } from "../../lib/root";
 import type { BootstrapStep } from "../../setup/step";
-import { PLACEHOLDER_ALARM_EMAIL } from "../../stack-file/defaults";
 import { AGE_IDENTITIES_FOLDER, describeAgeIdentities, renderAgeIdentityFiles } from "../../stack-file/identities";
-import { PLACEHOLDER_ADMINISTRATOR } from "../../stack-file/sample";
 import type { StackFileText } from "../../stack-file/stack-text";
 import { findUnverifiedValues, replaceUnverifiedValues, type StringOrList } from "../../stack-file/unverified-values";
 import { writeNewFiles } from "../init/init";
@@ -58,7 +60,7 @@ export async function completeSample(
   const { id } = config.account;
   const { admin, identityCenterRequiresMfa } = config.access.talos;
   const needsAccount = values.size > 0 && SAMPLE_ACCOUNTS.includes(id);
-  const needsAdmin = values.has(ADMIN_KEY) && admin.some((arn) => arn.endsWith(PLACEHOLDER_ADMINISTRATOR));
+  const needsAdmin = values.has(ADMIN_KEY) && hasPlaceholderAdministrator(config);
   const needsEmail = values.size > 0 && config.logs.alarmEmails.includes(PLACEHOLDER_ALARM_EMAIL);
   const missing = [
     needsAccount && options.account === undefined && "account.id: add --account with your AWS account's ID",

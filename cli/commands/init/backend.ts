@@ -6,6 +6,7 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { identifyBackend, locateBackend } from "../../../model/backend";
 import { tryOrUndefined } from "../../../pki/attempt";
 import { usesBackend } from "../../backend/backend-settings";
+import { readPulumiLoginUrl } from "../../backend/pulumi";
 import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import type { InitOptions } from "./options";
@@ -16,17 +17,28 @@ export interface ChosenBackend {
   readonly note: string;
 }
 
+const REMOVE_PROVIDER = "remove secretsprovider, encryptedkey, encryptionsalt and all secrets from the stack file";
+
 /**
  * Returns the backend that the options, Pulumi's settings or all other stack files name, if any.
  *
  * @param inherits Whether the stack file gets a backend in another way, which only `--backend` replaces.
+ * @param isNeeded Whether the stack file has a secrets provider that Palisade's bucket can't use. The stack then stays
+ * in the backend of `pulumi login`, where Pulumi has created it.
  */
-export function chooseBackend(options: InitOptions, folder: string, inherits: boolean): ChosenBackend | undefined {
+export function chooseBackend(
+  options: InitOptions,
+  folder: string,
+  inherits: boolean,
+  isNeeded = false,
+): ChosenBackend | undefined {
   const others = listEnvironmentsInFolder(folder).flatMap(
     (name) => tryOrUndefined(() => validateAndPlanEnvironment(readStackFile(folder, name), folder).config) ?? [],
   );
   const implied = inherits ? undefined : findImpliedUrl(folder, others);
-  const [source, given] = options.backend === undefined ? (implied ?? []) : ["--backend", options.backend];
+  const named = options.backend === undefined ? implied : ["--backend", options.backend];
+  const usesLogin = named === undefined && isNeeded && !inherits;
+  const [source, given] = usesLogin ? ["pulumi login", requireLoginUrl(options, folder, others)] : (named ?? []);
   if (given === undefined) {
     if (options.organization === undefined) return undefined;
     throw new ExpectedError("--organization: needs --backend", { next: "add --backend https://api.pulumi.com" });
@@ -43,11 +55,12 @@ export function chooseBackend(options: InitOptions, folder: string, inherits: bo
     );
   }
   const omitted = url === given ? "" : " Its credentials were left out.";
+  const alternative = usesLogin ? ` For a bucket of Palisade's own, remove that key. Also ${REMOVE_PROVIDER}.` : "";
   // `shell` exports a relative file:// URL as an absolute one, which must not get into a stack file.
   const written = known?.url.startsWith("file:") ? known.url : url;
   return {
     value: { ...known, url: written, ...(organization !== undefined && { organization }) },
-    note: `The state will be in ${identifyBackend(written)} (account.backend, from ${source}).${omitted}`,
+    note: `The state will be in ${identifyBackend(written)} (account.backend, from ${source}).${omitted}${alternative}`,
   };
 }
 
@@ -58,7 +71,22 @@ function findImpliedUrl(folder: string, others: readonly StackConfig[]): readonl
     [`backend.url in ${PROJECT_FILE_NAME}`]: readProjectFile(folder).backendUrl ?? "",
     "the other stack files": others.every((config) => usesBackend(config, first)) ? first : "",
   });
-  // The `shell` command sets the variable to its environment's own bucket, which a new environment must not share.
-  const withOwnBucket = others.filter(({ account }) => account.backend === undefined);
-  return candidates.find(([, url]) => url !== "" && !withOwnBucket.some((config) => usesBackend(config, url)));
+  return candidates.find(([, url]) => isShareable(url, others));
+}
+
+function requireLoginUrl(options: InitOptions, folder: string, others: readonly StackConfig[]): string {
+  // Pulumi opens the backend, which may be in AWS.
+  const url = options.lookUp === true ? readPulumiLoginUrl(folder) : undefined;
+  if (url !== undefined && isShareable(url, others)) return url;
+  throw new ExpectedError(
+    `init: Pulumi.${options.environment}.yaml has a secrets provider that works only with a backend of your own, so nothing was written`,
+    {
+      next: `add --backend with the URL that pulumi whoami --verbose prints. For a bucket of Palisade's own, ${REMOVE_PROVIDER} instead`,
+    },
+  );
+}
+
+/** The `shell` command selects its environment's own bucket, which a new environment must not share. */
+function isShareable(url: string, others: readonly StackConfig[]): boolean {
+  return url !== "" && !others.some((config) => config.account.backend === undefined && usesBackend(config, url));
 }

@@ -22,7 +22,10 @@ export function addInitCommand(program: Command): void {
     .option("--example", "with the first environment: also deploy a small application to it")
     .option("--identity-center-requires-mfa", "state that IAM Identity Center asks for MFA at every sign-in")
     .option("--alarm-email <address>", "who gets alarms")
-    .option("--backup-region <region>", "where backups are copied to (default for production: in the same country or the EU)")
+    .option(
+      "--backup-region <region>",
+      "where backups are copied to (default for production: in the same country or the EU)",
+    )
     .option("--backend <url>", "keep the state in this Pulumi backend, instead of a new bucket")
     .option("--organization <name>", "who owns the stack, if the backend is Pulumi Cloud")
     .option("--vpc <id>", "use this existing VPC, and pin its subnets")
@@ -45,8 +48,9 @@ export function addInitCommand(program: Command): void {
       `
 Configures a small cluster to try things out, or one for production in three
 zones. With AWS credentials it looks up zones, instance types and AMIs. Without,
-it marks them as unverified, and bootstrap looks them up. It changes no existing
-file, except with --vpc, which pins the VPC in it, and with --standby-of.
+it marks them as unverified, and bootstrap looks them up. It completes a stack
+file from pulumi stack init. It changes no other existing file, except with
+--vpc, which pins the VPC in it, and with --standby-of.
 
 You become the administrator of the small cluster, if you have AWS credentials.
 For a role of IAM Identity Center, init asks whether its sign-in requires MFA.

@@ -12,6 +12,7 @@ import { getAtDottedPath } from "../../../config/read/schema-walk";
 import { listEnvironmentsInFolder, parseStackFile } from "../../../config/read/stack-file";
 import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { parseCidr, parsedCidrsOverlap } from "../../../config/schema/cidr";
+import { omitUndefined } from "../../../model/optional-properties";
 import type { Plan } from "../../../model/plan";
 import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
 import { generateAgeIdentity } from "../../../pki/age";
@@ -36,6 +37,7 @@ import { renderExampleProgram } from "./example";
 import type { InitOptions } from "./options";
 import { configurePnpmHoisting } from "./pnpm";
 import { type FileContentsByPath, renderEnvironmentFiles, renderPackageJson, renderProjectFiles } from "./template";
+import { findUnconfiguredStackFile, mergeStackFiles } from "./unconfigured-file";
 import { planMissingWorkflows } from "./workflows";
 
 /**
@@ -49,7 +51,9 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
   const production = options.production === true || isInProductionStack(`::${environment}`);
   if (options.example === true) validateExampleOption(production, folder);
   const name = `Pulumi.${environment}.yaml`;
-  if (options.vpc !== undefined && existsSync(join(folder, name))) {
+  const unconfigured = findUnconfiguredStackFile(folder, environment);
+  const isConfigured = unconfigured === undefined && existsSync(join(folder, name));
+  if (options.vpc !== undefined && isConfigured) {
     if ((options.backend ?? options.organization) !== undefined) {
       throw new ExpectedError(`--backend: is only for a new environment, but ${name} exists`, {
         next: `to move its state, see ${formatDocsPath("docs/guides/state.md")}`,
@@ -58,12 +62,13 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
     const { addVpcToStackFile } = require("./add-vpc") as typeof import("./add-vpc");
     return await addVpcToStackFile(options, folder);
   }
-  if (isProject(folder) && existsSync(join(folder, name))) {
+  if (isProject(folder) && isConfigured) {
     throw new ExpectedError(`init: ${name} exists already, so nothing was written`, {
       next: `edit it and run ${formatCliCommand(`preview ${environment}`)}, or name another environment`,
     });
   }
-  const answers = await collectInitAnswers({ ...options, production });
+  const region = options.region ?? unconfigured?.region;
+  const answers = await collectInitAnswers({ ...options, ...omitUndefined({ region }), production });
   const backupRegion =
     options.backupRegion ?? (production ? await collectBackupRegion(options, answers.region) : undefined);
   const problems = [...answers.problems];
@@ -95,7 +100,8 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
   };
   // Only the package has the schema.
   const schemaLine = isCheckout(folder) ? "" : `# yaml-language-server: $schema=${locateSchema(folder)}\n`;
-  let text = `${schemaLine}${files[name]}`;
+  const { [name]: created = "", ...otherFiles } = files;
+  let text = schemaLine + (unconfigured === undefined ? created : mergeStackFiles(unconfigured.file.text, created));
   const project = readProjectFile(folder);
   const check = () => validateAndPlanEnvironment(parseStackFile(name, environment, text, project));
   const { inherited = [] } = parseStackFile(name, environment, text, project);
@@ -103,6 +109,7 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
     options,
     folder,
     inherited.some((key) => /:account\.(?:backend|stateBucket)/.test(key)),
+    unconfigured?.needsBackend,
   );
   if (backend !== undefined)
     text = setValueInStackFileSection(text, ["account", "backend"], backend.value, project.name) ?? text;
@@ -124,11 +131,13 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
   }
   const { plan, config } = check();
   const warning = lookups && (await renderTrailWarning(plan));
-  writeNewFiles(folder, { ...files, [name]: text });
+  if (unconfigured === undefined) writeNewFiles(folder, { ...files, [name]: text });
+  else writeNewFiles(folder, otherFiles, () => unconfigured.file.save(text));
   const hoisted = configurePnpmHoisting(folder);
   const notes = [
     ...(hoisted === undefined ? [] : [hoisted]),
     `${environment}: account ${answers.account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countPlannedVcpus(plan)} vCPUs; a new account may have only 5.`,
+    ...(unconfigured === undefined ? [] : [`${name} keeps the keys that it had.`]),
     describeKind(options, production),
     ...describeShortName(environment),
     ...warnOfUnknownRegionsAndTypes(config).map((problem) => `Warning: ${formatProblem(problem)}`),
@@ -319,8 +328,10 @@ function findInstallSource(folder: string): string {
 /**
  * Writes new files into a folder, either all or none. If some exist already, it throws one error that lists them, and
  * overwrites nothing. If a file can't be written, it removes those that it has written.
+ *
+ * @param finish A last change. If it fails, the new files are removed too.
  */
-export function writeNewFiles(folder: string, files: FileContentsByPath): void {
+export function writeNewFiles(folder: string, files: FileContentsByPath, finish?: () => void): void {
   const names = Object.keys(files);
   const existingNames = names.filter((name) => lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined);
   if (existingNames.length > 0) {
@@ -348,8 +359,10 @@ export function writeNewFiles(folder: string, files: FileContentsByPath): void {
       });
       written.push(file);
     }
+    finish?.();
   } catch (error) {
     for (const file of written) rmSync(file, { force: true });
+    if (error instanceof ExpectedError) throw error;
     throw new ExpectedError(`init: cannot write to the folder (${getSystemErrorCode(error)}), so no file was created`, {
       next: "get permission, or use another folder",
     });

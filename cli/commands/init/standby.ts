@@ -47,6 +47,7 @@ import {
 import type { InitStandbyOptions } from "./options";
 import { updateStandby } from "./standby-update";
 import type { FileContentsByPath } from "./template";
+import { findUnconfiguredStackFile } from "./unconfigured-file";
 
 /** Matches a `--set` option such as `workers[0].size=3`, and captures its key and its value. */
 const SET_OPTION_PATTERN = /^((?:[\w-]+:)?[a-z][\w-]*(?:\.[a-z][\w-]*|\[\d{1,3}\])*)=(.+)$/is;
@@ -59,6 +60,11 @@ export async function runInitStandbyCommand(options: InitStandbyOptions, folder:
   const { environment, standbyOf } = options;
   const name = `Pulumi.${environment}.yaml`;
   const given = checkOptions(options, folder);
+  if (findUnconfiguredStackFile(folder, environment) !== undefined) {
+    throw new ExpectedError(`--standby-of: ${name} exists, but has no Palisade settings, so nothing was written`, {
+      next: "move it away, and run this command again",
+    });
+  }
   if (existsSync(join(folder, name))) return await updateStandby(options, given, folder);
   const project = readProjectFile(folder);
   const source = readWrittenEnvironment(folder, standbyOf);

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import { LOAD_PACK } from "../../rigs/engine/project";
+import { fillInIssuerUrl } from "../../support/stack/changed-settings";
 import { createStack, expectPassed, removeAccount, write } from "./first-preview";
 
 let team: string;
@@ -19,8 +20,8 @@ afterEach(() => {
   rmSync(team, { recursive: true });
 });
 
-test.each(["staging", "prod"])("the sample %s passes", async (environment) => {
-  const stack = await createStack(readStackFile(PALISADE_ROOT, environment));
+test.each(["staging", "prod"])("the sample %s passes with its issuer", async (environment) => {
+  const stack = await createStack(fillInIssuerUrl(readStackFile(PALISADE_ROOT, environment)));
   expectPassed(await stack.preview());
 });
 

@@ -7,6 +7,7 @@ import { cleanUpOnSignal } from "../../../cli/lib/run-command";
 import { clearProgressLine, showProgressLine } from "../../../cli/lib/terminal";
 import { POLICIES } from "../../../policy/catalog";
 import { getEnforcementLevel, isEnforcementLevelLowered } from "../../../policy/levels";
+import { fillInIssuerUrl } from "../../support/stack/changed-settings";
 import { EngineStack, engineFailure } from "./engine-stack";
 import { netChanges } from "./operations";
 import { type EnginePreview, renderEnginePreview } from "./preview-table";
@@ -19,7 +20,7 @@ export async function enginePreview(
   const { plan, stackFile } = loadEnvironment(selection);
   const levels = loadEnforcementLevels(plan.environment);
   const pulumi = await findPulumi("PATH", selection.download).finally(clearProgressLine);
-  const stack = await EngineStack.create(previewFolder(plan.environment), pulumi, stackFile);
+  const stack = await EngineStack.create(previewFolder(plan.environment), pulumi, fillInIssuerUrl(stackFile));
   const takeBack = cleanUpOnSignal(async () => {
     clearProgressLine();
     await stack.stop();
