@@ -151,6 +151,8 @@ const reachableSignOnSchema = singleSignOnSchema.extend({
   }),
 });
 
+export type SingleSignOn = z.output<typeof reachableSignOnSchema>;
+
 export const clientVpnSchema = z.strictObject({
   clientCidr: defineStackFileKey(createCidrSchema(CLIENT_VPN_CIDR_LIMITS), {
     meaning: "Addresses that clients get. Inside the VPC they are translated to addresses of the management subnets.",

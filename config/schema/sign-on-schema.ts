@@ -1,6 +1,6 @@
 /** Defines `access.singleSignOn`, the OIDC single sign-on for the Kubernetes API. */
 import { z } from "zod";
-import { IF_REMOVED, IF_SET_AFTER_CHANGE, ON_ANY_CHANGE } from "./change-conditions";
+import { IF_LIST_ELEMENT_REMOVED, IF_REMOVED, IF_SET_AFTER_CHANGE, ON_ANY_CHANGE } from "./change-conditions";
 import {
   defineAccessChangeEffect,
   defineProtectionLossEffect,
@@ -9,7 +9,6 @@ import {
   MAY_NEED_BOOTSTRAP_COMMAND,
   REPLACES_CONTROL_PLANE,
   type StackFileKeyChangeEffect,
-  UPDATES_IN_PLACE,
 } from "./effects";
 import {
   defineStackFileKey,
@@ -22,6 +21,10 @@ import { createPatternSchema } from "./value-schema";
 
 const MAX_GROUPS = 20;
 const MAX_CLAIM_VALUES = 10;
+
+export const DEFAULT_SCOPES: readonly string[] = ["email", "groups"];
+/** The path of the discovery document below an issuer's URL. */
+export const DISCOVERY_PATH = "/.well-known/openid-configuration";
 
 /** Defines a stack file key that lists the identity provider's groups for one Kubernetes role. */
 function defineGroupsKey(meaning: string, example = "platform-team") {
@@ -118,22 +121,27 @@ const scopeSchema = createPatternSchema(
   'write for example "email"',
 );
 
+const issuerUrlSchema = withCustomValidation(z.string(), (url) => {
+  const match = /^https:\/\/[a-z0-9.-]+(?::(\d+))?(?:\/[\w./~-]*)?$/.exec(url);
+  if (match === null)
+    return {
+      wrong: "must be an https URL",
+      fix: 'write it exactly as the identity provider\'s tokens have it in "iss"',
+    };
+  if ((match[1] ?? "443") === "443") return undefined;
+  const fix = "serve the identity provider on that port, because the control plane reaches no other";
+  return { wrong: "must use port 443", fix };
+});
+
 export const singleSignOnSchema = z.strictObject({
-  issuerUrl: defineStackFileKey(
-    createPatternSchema(
-      /^https:\/\/[a-z0-9.-]+(?::443)?(?:\/[\w./~-]*)?$/,
-      "must be an https URL",
-      'write it exactly as the identity provider\'s tokens have it in "iss"',
+  issuerUrl: defineStackFileKey(issuerUrlSchema, {
+    meaning: "Issuer URL of the identity provider, as in the `iss` claim of its tokens.",
+    limits: "https on port 443, without parameters",
+    example: "https://login.example.com/realms/example",
+    onChange: defineSignOnEffects(
+      "accepts the tokens of the new issuer, and rejects those of the old one, also those of administrators",
     ),
-    {
-      meaning: "Issuer URL of the identity provider, as in the `iss` claim of its tokens.",
-      limits: "https on port 443, without parameters",
-      example: "https://login.example.com/realms/example",
-      onChange: defineSignOnEffects(
-        "accepts the tokens of the new issuer, and rejects those of the old one, also those of administrators",
-      ),
-    },
-  ),
+  }),
   clientId: defineStackFileKey(
     createPatternSchema(/^[\w.:/@-]{1,200}$/, "must be a client id", "copy it from the identity provider"),
     {
@@ -169,11 +177,17 @@ export const singleSignOnSchema = z.strictObject({
     meaning: "Maps groups of the identity provider to [RBAC roles](../guides/access.md).",
   }),
   scopes: defineStackFileKey(z.array(scopeSchema).optional(), {
-    meaning: "Scopes that kubelogin requests besides `openid`.",
+    meaning:
+      "Scopes that kubelogin requests besides `openid`. They replace the default, and [depend on the provider](../guides/single-sign-on.md#set-up-the-provider).",
     limits: "names of scopes",
     absent: "`email` and `groups`",
-    example: ["email", "offline_access"],
-    onChange: UPDATES_IN_PLACE,
+    example: ["email", "groups", "offline_access"],
+    onChange: [
+      defineAccessChangeEffect(
+        "stops requesting the dropped scopes: if the provider needs one for a claim, users lose their roles or can't sign in",
+        IF_LIST_ELEMENT_REMOVED,
+      ),
+    ],
   }),
   tunnel: definePrincipalsKey(
     "Who may open a tunnel to the Kubernetes API alone, with [`kubeconfig --sso`](../guides/single-sign-on.md#set-up-kubectl).",

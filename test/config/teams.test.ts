@@ -61,6 +61,13 @@ const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], tol
     ],
   ],
   [
+    "sign-on on another port",
+    [["access.singleSignOn", { ...signOn, issuerUrl: "https://login.example.com:5556/dex" }]],
+    [
+      'palisade:access.singleSignOn.issuerUrl: must use port 443, got "https://login.example.com:5556/dex"; serve the identity provider on that port, because the control plane reaches no other',
+    ],
+  ],
+  [
     "another architecture without its image",
     [
       ["workers.0.architecture", "arm64"],

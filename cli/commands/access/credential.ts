@@ -19,6 +19,7 @@ import { printNotice } from "../../lib/terminal";
 import { getClusterAccessFilePath, getCredentialLogPath } from "../../session/credential-log";
 import { areAwsProfilesHidden } from "../../session/credential-server";
 import { createBackgroundApiRelayLauncher } from "./listener";
+import type { PreparedSignOn } from "./single-sign-on";
 
 /**
  * The time limit for connecting to the Kubernetes API. It must be below the 32 s that client-go allows for a request,
@@ -89,16 +90,16 @@ async function openWithCertificate(
 
 /** Opens the local port, and then gets the token. That has no time limit, because the user may sign in in a browser. */
 async function openWithToken(loaded: LoadedEnvironment, listener: RelayLauncher): Promise<ApiCredential> {
-  const { getCheckedToken, signInForTunnel } = require("./single-sign-on") as typeof import("./single-sign-on");
+  const { getCheckedToken, prepareSignOn } = require("./single-sign-on") as typeof import("./single-sign-on");
   const { config, plan } = loaded;
-  const connect = async (): Promise<string> => {
-    const authority = await signInForTunnel(config);
+  const connect = async (): Promise<PreparedSignOn> => {
+    const prepared = await prepareSignOn(loaded);
     const aws = new ClusterAccessLookups(config);
-    await openLocalApiPort({ plan, aws, authority, listener, document: "kubernetes-api" });
-    return authority;
+    await openLocalApiPort({ plan, aws, authority: prepared.authority, listener, document: "kubernetes-api" });
+    return prepared;
   };
-  const authority = await limitConnectTime(config.environment, connect());
-  return { authority, status: await getCheckedToken(loaded, authority) };
+  const prepared = await limitConnectTime(config.environment, connect());
+  return { authority: prepared.authority, status: await getCheckedToken(loaded, prepared) };
 }
 
 /**

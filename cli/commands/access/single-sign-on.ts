@@ -2,16 +2,18 @@
  * Implements `--sso`. An IAM role opens the way to the Kubernetes API, and kubelogin gets the identity provider's
  * token, which alone decides what the user may do there.
  */
-import { spawnSync } from "node:child_process";
 import { GetObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { STS } from "@aws-sdk/client-sts";
 import { getOwnProperty } from "../../../config/read/schema-walk";
+import type { SingleSignOn } from "../../../config/schema/access-schema";
 import type { StackConfig } from "../../../config/schema/schema";
 import { getRoleArn, hasSsoTunnel } from "../../../model/arns";
 import { SSO_USER_AND_GROUP_PREFIX } from "../../../model/kubernetes/user-permissions";
 import { getBucketName } from "../../../model/names";
+import type { Plan } from "../../../model/plan";
 import { KUBERNETES_CA_S3_KEY } from "../../../model/sso-tunnel";
-import { isOnPath } from "../../../operations/access/session";
+import { listNonBastionAccessMethods } from "../../../operations/access/routes";
+import { listMissingTunnelTools } from "../../../operations/access/session";
 import { createClient } from "../../../operations/aws-client";
 import { isAwsErrorOfKind, rethrowAsAwsError } from "../../../operations/aws-error";
 import { requireCallerInAccount } from "../../../operations/aws-identity";
@@ -20,15 +22,10 @@ import { tryOrUndefined } from "../../../pki/attempt";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { printNotice } from "../../lib/terminal";
+import { joinWordsIntoLines, OUTPUT_COLUMNS, printNotice } from "../../lib/terminal";
 import { createRoleDenialError } from "../../session/role-denial";
 import { fromStsCredentials, setProcessCredentials } from "../../session/role-session";
-
-type SingleSignOn = NonNullable<StackConfig["access"]["singleSignOn"]>;
-
-/** The name under which kubelogin's packages install it. Azure has another program with the name `kubelogin`. */
-export const KUBELOGIN_PLUGIN = "kubectl-oidc_login";
-export const KUBELOGIN_ADVICE = `install https://github.com/int128/kubelogin, so that ${KUBELOGIN_PLUGIN} is on PATH`;
+import { findKubelogin, getToken } from "./kubelogin";
 
 /**
  * How long a client such as k9s may reuse a token. Only a new run of the credential plugin replaces a tunnel whose
@@ -49,30 +46,48 @@ export function createNoTunnelError({ environment }: StackConfig): ExpectedError
   });
 }
 
-export function findKubelogin(): string {
-  const program = [KUBELOGIN_PLUGIN, "kubelogin"].find(isOnPath);
-  if (program !== undefined) return program;
-  throw new ExpectedError("--sso: kubelogin is not installed", { next: KUBELOGIN_ADVICE });
+export interface PreparedSignOn {
+  /** The name of kubelogin on PATH. */
+  readonly program: string;
+  /** The cluster's CA certificates. */
+  readonly authority: string;
 }
 
-export function buildKubeloginArguments(signOn: SingleSignOn): readonly string[] {
-  const { issuerUrl, clientId, scopes = ["email", "groups"], certificateAuthority: ca } = signOn;
-  return [
-    "get-token",
-    `--oidc-issuer-url=${issuerUrl}`,
-    `--oidc-client-id=${clientId}`,
-    ...scopes.map((scope) => `--oidc-extra-scope=${scope}`),
-    ...(ca === undefined ? [] : [`--certificate-authority-data=${Buffer.from(ca).toString("base64")}`]),
+/** Finds kubelogin, and assumes the tunnel's IAM role. If either fails, the error names all that this machine lacks. */
+export async function prepareSignOn({ config, plan }: LoadedEnvironment): Promise<PreparedSignOn> {
+  requireSingleSignOn(config);
+  if (!hasSsoTunnel(config)) throw createNoTunnelError(config);
+  const program = findKubelogin();
+  const authority = await signInForTunnel(config).catch((error: unknown) => {
+    if (!(error instanceof ExpectedError)) throw error;
+    if (isAwsErrorOfKind(error, "credentials")) error.appendAdvice(`Use the account ${config.account.id}`);
+    return error;
+  });
+  if (typeof program === "string" && typeof authority === "string") return { program, authority };
+  const problems = [
+    ...(typeof program === "string" ? [] : [program.message]),
+    ...describeMissingTunnelTools(plan),
+    ...(typeof authority === "string" ? [] : [authority.message]),
   ];
+  const items = problems.map(
+    (text) => `- ${joinWordsIntoLines(text.split(" "), OUTPUT_COLUMNS - 2, " ").join("\n  ")}`,
+  );
+  throw new ExpectedError(["--sso: this machine cannot sign in yet:", ...items].join("\n"));
+}
+
+/** Describes the bastion's tools that are missing. They alone stop nothing, because the machine may have a direct route. */
+export function describeMissingTunnelTools(plan: Plan): readonly string[] {
+  const missing = plan.access.bastion === undefined ? [] : listMissingTunnelTools();
+  if (missing.length === 0) return [];
+  const fixes = [`install ${missing.join(" and ")}`, ...listNonBastionAccessMethods(plan)];
+  return [`kubectl cannot connect through the bastion; ${fixes.join(", or ")}`];
 }
 
 /**
  * Assumes the tunnel's IAM role, and returns the cluster's CA certificates. Afterwards this process, and the tunnel
  * that it opens, have the role's credentials.
  */
-export async function signInForTunnel(config: StackConfig): Promise<string> {
-  requireSingleSignOn(config);
-  if (!hasSsoTunnel(config)) throw createNoTunnelError(config);
+async function signInForTunnel(config: StackConfig): Promise<string> {
   const { account, environment } = config;
   const caller = await requireCallerInAccount(account);
   const RoleArn = getRoleArn(config, "sso-tunnel");
@@ -105,10 +120,12 @@ export async function signInForTunnel(config: StackConfig): Promise<string> {
  * Runs kubelogin, and returns the status of its ExecCredential if the Kubernetes API at the local port doesn't reject
  * the token. Kubernetes itself would say only "Unauthorized".
  */
-export async function getCheckedToken({ config, plan }: LoadedEnvironment, authority: string): Promise<object> {
+export async function getCheckedToken(
+  { config, plan }: LoadedEnvironment,
+  { program, authority }: PreparedSignOn,
+): Promise<object> {
   const signOn = requireSingleSignOn(config);
-  const program = findKubelogin();
-  const status = runKubelogin(program, signOn);
+  const status = getToken(program, signOn);
   const { localPort: port, serverName: name } = plan.access.kubernetes;
   const api = { server: { host: "127.0.0.1", port }, name, authority, client: { token: status.token } };
   // The check only explains a failure, so kubectl gets the token even if the check has no answer.
@@ -131,22 +148,11 @@ export async function getCheckedToken({ config, plan }: LoadedEnvironment, autho
   return { token: status.token, expirationTimestamp: new Date(expiry) };
 }
 
-type TokenStatus = Readonly<Record<"token" | "expirationTimestamp", string>>;
-
-function runKubelogin(program: string, signOn: SingleSignOn): TokenStatus {
-  // Neither kubelogin nor the browser that it starts needs AWS credentials.
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("AWS_")));
-  // kubelogin prints its prompts and errors to standard error, which kubectl shows.
-  const { stdout } = spawnSync(program, buildKubeloginArguments(signOn), { env, stdio: ["ignore", "pipe", "inherit"] });
-  const status = tryOrUndefined((): TokenStatus => JSON.parse(String(stdout)).status);
-  if (typeof status?.token === "string") return status;
-  throw new ExpectedError(`${program} got no token from ${signOn.issuerUrl}`, {
-    next: `read its message above. Check that the program isn't Azure's kubelogin, and that the provider's client is public (${formatDocsPath("docs/guides/single-sign-on.md#set-up-kubectl")})`,
-  });
-}
-
 /** Returns the likely reason why Kubernetes rejects a token, and its fix. kubelogin has verified issuer and audience. */
-function explainRejection({ requiredClaim, usernameClaim }: SingleSignOn, token: string): readonly [string, string] {
+function explainRejection(
+  { requiredClaim, usernameClaim, groupsClaim }: SingleSignOn,
+  token: string,
+): readonly [string, string] {
   const claims = tryOrUndefined((): unknown =>
     JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString()),
   );
@@ -161,6 +167,13 @@ function explainRejection({ requiredClaim, usernameClaim }: SingleSignOn, token:
     return [`: it has no claim ${usernameClaim}`, "ask to have access.singleSignOn.usernameClaim and scopes checked"];
   if (usernameClaim === "email" && (getOwnProperty(claims, "email_verified") ?? true) !== true)
     return [": its claim email_verified is not true", "verify your address at the identity provider"];
+  // The API server follows such a link, but has no token for Microsoft Graph, where Entra ID's link leads.
+  if (getOwnProperty(getOwnProperty(claims, "_claim_names"), groupsClaim) !== undefined) {
+    return [
+      `: it has a link instead of the claim ${groupsClaim}, as Entra ID sends above 200 groups`,
+      "ask to have the claim limited to the groups that are assigned to the application",
+    ];
+  }
   return [
     ", although its claims match the stack file",
     "update your stack file, or ask an administrator to read the reason in the API server's log",

@@ -13,19 +13,13 @@ import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironmentLenie
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
 import { PALISADE_ROOT, toAbsolutePathFromUserCwd } from "../../lib/root";
+import { printNotice } from "../../lib/terminal";
 import { locateKubeconfig } from "../../session/credential-log";
 import type { RoleOptions } from "../../session/role-options";
 import { signInForKubernetes } from "../../session/sign-in";
 import { clearCachedCredentialFailure } from "./credential";
-import {
-  buildKubeloginArguments,
-  createNoTunnelError,
-  findKubelogin,
-  KUBELOGIN_ADVICE,
-  KUBELOGIN_PLUGIN,
-  requireSingleSignOn,
-  signInForTunnel,
-} from "./single-sign-on";
+import { buildKubeloginArguments, KUBELOGIN_ADVICE, KUBELOGIN_PLUGIN } from "./kubelogin";
+import { createNoTunnelError, describeMissingTunnelTools, prepareSignOn, requireSingleSignOn } from "./single-sign-on";
 
 export type KubeconfigOptions = RoleOptions & { readonly out?: string; readonly sso?: true };
 
@@ -36,10 +30,10 @@ export async function writeKubeconfig(selection: EnvironmentSelection, options: 
   const loaded = loadEnvironmentLeniently(selection);
   const { config, plan } = loaded;
   if (sso && (role !== undefined || !hasSsoTunnel(config))) return await writeDirectKubeconfig(loaded, options);
-  if (sso) findKubelogin();
   // The profile is read first, because signing in to a role removes it from this process.
   const profile = process.env["AWS_PROFILE"];
-  const ca = await (sso ? signInForTunnel(config) : readCaCertificates(loaded, options));
+  const ca = sso ? (await prepareSignOn(loaded)).authority : await readCaCertificates(loaded, options);
+  if (sso) for (const problem of describeMissingTunnelTools(plan)) printNotice(`${problem}.`, "Warning: ");
   const method = sso ? "sso" : role;
   clearCachedCredentialFailure(environment, method);
   // The plugin's path is absolute, because kubectl runs the plugin in whichever folder kubectl is called from.

@@ -1,6 +1,6 @@
 /** `--sso` with mocks of AWS, kubelogin and the API server. test/e2e/lab/sso-kubectl.lab.ts has the real programs. */
 import { once } from "node:events";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
@@ -27,10 +27,25 @@ const failure = (message: RegExp) => ({ code: 2, stdout: "", stderr: expect.stri
 function installKubelogin(claims: object, name = "kubectl-oidc_login"): string {
   const token = `header.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.signature`;
   const output = JSON.stringify({ status: { token, expirationTimestamp: new Date(Date.now() + 86_400_000) } });
-  writeFileSync(file(name), `#!/bin/sh\n{ echo "$@"; export -p; } > '${file("call")}'\necho '${output}'\n`, {
-    mode: 0o755,
-  });
+  installProgram(name, `{ echo "$@"; export -p; } > '${file("call")}'\necho '${output}'`);
   return token;
+}
+
+/** Installs a program whose help lists one option. kubelogin has had the default one since 1.32. */
+function installProgram(name: string, script: string, option = "--oidc-pkce-method"): void {
+  const help = `if [ "$*" = "get-token --help" ]; then echo "      ${option} string"; exit; fi`;
+  writeFileSync(file(name), `#!/bin/sh\n${help}\n${script}\n`, { mode: 0o755 });
+}
+
+/** Runs a command on a machine without the tools for the bastion. */
+async function runWithoutTunnelTools<T>(command: () => Promise<T>): Promise<T> {
+  const tools = ["aws", "session-manager-plugin"].map(file);
+  for (const tool of tools) renameSync(tool, `${tool}.hidden`);
+  try {
+    return await command();
+  } finally {
+    for (const tool of tools) renameSync(`${tool}.hidden`, tool);
+  }
 }
 
 async function run(...words: readonly string[]) {
@@ -78,7 +93,7 @@ test("the plugin opens only the Kubernetes API's document, and gives kubelogin n
     ["--document-name", `palisade-${cluster.environment}-kubernetes-api`, "--parameters", '{"localPortNumber":["0"]}'],
   ]);
   const call = readFileSync(file("call"), "utf8");
-  expect(call).toContain("--oidc-client-id=palisade --oidc-extra-scope=email --oidc-extra-scope=groups\n");
+  expect(call).toContain("--oidc-pkce-method=S256 --oidc-extra-scope=email --oidc-extra-scope=groups\n");
   expect(call).not.toContain("AWS_");
   expect(cluster.log()).not.toContain(token);
 });
@@ -109,6 +124,8 @@ test.each([
   [{ ...CLAIMS, amr: ["pwd"] }, /its claim amr must have mfa, got \["pwd"\].*requiredClaim.*oidc_login clean/],
   [{ amr: "mfa" }, /it has no claim email.*usernameClaim/],
   [{ ...CLAIMS, email_verified: false }, /email_verified is not true/],
+  [{ ...CLAIMS, _claim_names: { groups: "src1" } }, /a link instead of the claim groups.*200 groups.*assigned/],
+  [{ ...CLAIMS, _claim_names: { address: "src1" } }, /its claims match the stack file/],
   [CLAIMS, /its claims match the stack file.*API server's log/],
 ])("a rejected token with the claims %j is explained, but not shown", async (claims, message) => {
   review.status = 401;
@@ -132,6 +149,19 @@ describe.each([
     expect(await command()).toEqual(failure(/kubelogin is not installed.*github.com\/int128\/kubelogin/));
   });
 
+  test("with an old kubelogin, or Azure's", async () => {
+    installProgram("kubectl-oidc_login", "exit 1", "--oidc-use-pkce");
+    expect(await command()).toEqual(failure(/kubectl-oidc_login is older than 1.32, or is Azure's.*int128/));
+  });
+
+  test("about everything that is missing, at once", async () => {
+    rmSync(file("kubectl-oidc_login"));
+    account.caller = "arn:aws:sts::444455556666:assumed-role/developers/alice";
+    expect(await runWithoutTunnelTools(command)).toEqual(
+      failure(/kubelogin is not installed.*AWS CLI 2.*Session Manager plugin.*444455556666.* is in 111122223333/),
+    );
+  });
+
   test("if AWS denies the role", async () => {
     account.isListed = false;
     expect(await command()).toEqual(failure(/alice may not assume .*-sso-tunnel.*access.singleSignOn.tunnel/));
@@ -149,14 +179,37 @@ describe.each([
   });
 });
 
+test("without AWS credentials, the account is named too", async () => {
+  const missing = file("missing");
+  const withoutCredentials = {
+    AWS_ACCESS_KEY_ID: "",
+    AWS_SECRET_ACCESS_KEY: "",
+    AWS_CONFIG_FILE: missing,
+    AWS_SHARED_CREDENTIALS_FILE: missing,
+    AWS_EC2_METADATA_DISABLED: "true",
+  };
+  const { stderr } = await cluster.run(["kubeconfig", "--sso"], { ...account.variables, ...withoutCredentials });
+  expect(stderr.replaceAll(/\s+/g, " ")).toMatch(/no AWS credentials were found.*account 111122223333/);
+});
+
+test("the tools for the bastion get only a notice, because a direct route needs none", async () => {
+  expect(await writeKubeconfig()).toMatchObject({ code: 0, stderr: "" });
+  expect(await runWithoutTunnelTools(writeKubeconfig)).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/AWS CLI 2.*Session Manager plugin/),
+  });
+});
+
 test("missing CA certificates are explained", async () => {
   account.hasCertificates = false;
   expect(await writeKubeconfig()).toEqual(failure(/cannot read the cluster's CA certificates.* up /));
 });
 
 test("a failure of kubelogin is explained", async () => {
-  writeFileSync(file("kubectl-oidc_login"), "#!/bin/sh\necho 'error: invalid_scope' >&2\nexit 1\n");
-  expect(await runPlugin()).toEqual(failure(/invalid_scope.*got no token from https:\/\/login.example.com/));
+  installProgram("kubectl-oidc_login", "echo 'error: invalid_scope' >&2; exit 1");
+  expect(await runPlugin()).toEqual(
+    failure(/invalid_scope.*got no token from https:\/\/login.example.com.*singleSignOn.scopes \(email, groups\)/),
+  );
 });
 
 test("without the list, a developer is told of it, also in an admin network", async () => {
@@ -181,6 +234,7 @@ test("without the list, the deploy role's file for an admin network calls kubelo
       "get-token",
       `--oidc-issuer-url=${PROVIDER.issuerUrl}`,
       "--oidc-client-id=palisade",
+      "--oidc-pkce-method=S256",
       "--oidc-extra-scope=profile",
     ],
     installHint: expect.stringContaining("github.com/int128/kubelogin"),

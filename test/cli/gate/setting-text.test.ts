@@ -35,6 +35,8 @@ it.each<[string, SettingValue, SettingValue, RegExp]>([
   ["access.singleSignOn.requiredClaim", null, true, /rejects tokens without this claim .* of administrators$/],
   ["access.singleSignOn.requiredClaim", true, null, /removed: accepts tokens without the claim/],
   ["access.singleSignOn.requiredClaim.values", ["mfa"], ["hwk", "mfa"], /: accepts tokens with an added value$/],
+  ["access.singleSignOn.scopes", null, ["email", "offline_access"], /drops groups\): .* lose their roles/],
+  ["access.singleSignOn.scopes", null, ["email", "groups", "profile"], /\(adds profile\)(?!.*lose)/],
   ["logs.admissionAlarm", null, true, /: adds an alarm for changes of admission policies/],
   ["network.endpoints", "all", "s3", /: deletes the interface endpoints, .* through NAT/],
   ["access.transitGatewayId", null, "tgw-1", /: connects the VPC/],

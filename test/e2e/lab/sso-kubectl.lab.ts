@@ -69,12 +69,12 @@ async function answerAsProvider(request: IncomingMessage, response: ServerRespon
     return send({ access_token: "unused", token_type: "Bearer", id_token: createToken() });
   }
   const isProxied = request.headers.host === ISSUER_HOST;
+  // Like Entra ID, the provider doesn't announce PKCE, so kubelogin uses it only if it is told to.
   send({
     issuer: PROVIDER.issuerUrl,
     authorization_endpoint: `${PROVIDER.issuerUrl}/authorize`,
     token_endpoint: `${PROVIDER.issuerUrl}/token`,
     jwks_uri: `https://${isProxied ? ISSUER_HOST : request.headers.host}/keys`,
-    code_challenge_methods_supported: ["S256"],
   });
 }
 
