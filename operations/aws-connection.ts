@@ -43,9 +43,12 @@ export function buildConnectionSettings(timeouts: AwsTimeouts): object | undefin
 /**
  * Returns an agent for hosts outside AWS, or undefined if there is neither a proxy nor a CA bundle. It trusts the usual
  * CAs too, because the bundle has to cover only AWS.
+ *
+ * @param onlyCa The CA certificates to trust instead of all those.
  */
-export function createDownloadAgent(): Agent | undefined {
+export function createDownloadAgent(onlyCa?: string): Agent | undefined {
   const proxy = readVariable("HTTPS_PROXY");
+  if (onlyCa !== undefined) return new AwsAgent(proxy, readVariable("NO_PROXY") ?? "", onlyCa);
   const ca = readCaBundle();
   if (proxy === undefined && ca === undefined) return undefined;
   return new AwsAgent(proxy, readVariable("NO_PROXY") ?? "", ca && [...listDefaultCas(), ca].join("\n"));

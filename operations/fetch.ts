@@ -13,6 +13,8 @@ export interface DownloadRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly signal?: AbortSignal;
+  /** The only CA certificates to trust, as PEM. */
+  readonly ca?: string;
 }
 
 // These limits and statuses are those of `fetch`.
@@ -28,7 +30,7 @@ export async function fetchWithProxyAndCa(
   request: DownloadRequest = {},
   redirects = 0,
 ): Promise<Response> {
-  const agent = new URL(url).protocol === "https:" ? createDownloadAgent() : undefined;
+  const agent = new URL(url).protocol === "https:" ? createDownloadAgent(request.ca) : undefined;
   if (agent === undefined) return await fetch(url, request);
   const message = await send(url, request, agent);
   const { statusCode: status = 0, headersDistinct } = message;

@@ -37,6 +37,7 @@ import { rejectPlaceholderIssuer } from "./placeholder-issuer";
 import { isPartOfUpdate, listUncheckedRunErrors } from "./policy-pack-check";
 import { listSampleErrors } from "./sample";
 import { rejectSampleBackupRecipients } from "./sample-recipients";
+import { listSignOnIssuerErrors } from "./sign-on-issuer";
 import { SoleControlPlaneNodeUpdater } from "./single-node";
 import { warnIfTalosChangesWithoutNewAmis } from "./unchanged-amis";
 import { failIfProcessExitsBeforeDone } from "./unfinished";
@@ -96,7 +97,10 @@ export async function prepareDeployment(
     throwIfDeploymentRejected(listUndeployableChanges({ settings: Object.fromEntries(accountSettings) }, plan));
     await warnAboutOutages(deployed, plan);
   }
-  if (deployed !== undefined) throwIfDeploymentRejected(await listAccidents(plan, deployed, hasEnvironmentStarted));
+  if (deployed !== undefined) {
+    throwIfDeploymentRejected(await listAccidents(plan, deployed, hasEnvironmentStarted));
+    throwIfDeploymentRejected(await listSignOnIssuerErrors(plan, deployed));
+  }
   if (hasEngine && !pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment).catch(rejectDeployment);
   return deployed;
 }

@@ -15,6 +15,7 @@ export const ACCIDENTS = [
   "old-pulumi",
   "renamed-stack",
   "skipped-resources",
+  "sign-on-issuer",
 ] as const;
 export type Accident = (typeof ACCIDENTS)[number];
 

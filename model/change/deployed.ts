@@ -12,6 +12,7 @@ import { MACHINE_CONFIG_DIGEST_TAG } from "../control-plane/cluster-target";
 import { readImmutableNodeSettings } from "../control-plane/single-node";
 import { type AwsResourceIdentity, identifyAwsResource } from "../deploy-role/creations";
 import { ENVIRONMENT_TAG } from "../deploy-role/grant";
+import { readSignOnIssuer } from "../machine/authentication";
 import { parseDeclaredSubnet } from "../network/existing-vpc";
 import { omitUndefined } from "../optional-properties";
 import { listUnretainedDnsRecords, type UnretainedDnsRecord } from "../replaced-primary";
@@ -72,6 +73,8 @@ export interface DeployedEnvironment {
   /** The environment names in the resources' tags. `pulumi stack rename` changes the URNs, but not these. */
   readonly names?: readonly string[];
   readonly standby?: DeployedStandby;
+  /** The issuer of `access.singleSignOn` in the control plane's machine configuration. */
+  readonly signOnIssuer?: string | undefined;
   /** The DNS records that Pulumi would delete although a standby may have overwritten them. */
   readonly unretainedDnsRecords?: readonly UnretainedDnsRecord[];
   /** The service accounts that `PodRole`s have created without `retainOnDelete`, each as "namespace/name". */
@@ -180,6 +183,7 @@ export function readDeployedEnvironment(
     isEmpty: own.length === 0,
     names: [...new Set(own.flatMap(({ inputs }) => readString(getOwnProperty(inputs, "tags"), ENVIRONMENT_TAG) ?? []))],
     standby: readDeployedStandby(own),
+    signOnIssuer: readSignOnIssuer(machineConfig),
     unretainedDnsRecords: listUnretainedDnsRecords(own),
     unretainedServiceAccounts: live
       .filter(

@@ -4,12 +4,11 @@
  * several values, or an entry of a list, and take a CA only as a file. With a required claim or a CA, it gets the
  * configuration as a file instead.
  */
+import type { SingleSignOn } from "../../config/schema/access-schema";
 import { SSO_USER_AND_GROUP_PREFIX } from "../kubernetes/user-permissions";
 import { omitUndefined } from "../optional-properties";
 import type { KubernetesComponentExtraArgs } from "./arguments";
 import type { ClusterWideMachineSettings } from "./plan";
-
-type SingleSignOn = NonNullable<ClusterWideMachineSettings["singleSignOn"]>;
 
 /** The folder of the file on Talos 1.13, on the node and in the API server's pod. Talos creates files only in /var. */
 export const AUTHENTICATION_FOLDER = "/var/lib/palisade-authentication";
@@ -75,4 +74,11 @@ export function planAuthenticationFile({
     files: [{ op: "create", path: AUTHENTICATION_FILE, permissions: 0o444, content }],
     extraVolumes: [{ hostPath: AUTHENTICATION_FOLDER, mountPath: AUTHENTICATION_FOLDER, readonly: true }],
   };
+}
+
+/** Reads the issuer from a control plane node's machine configuration: from the argument, the document or the file. */
+export function readSignOnIssuer(machineConfig: string): string | undefined {
+  // The file is JSON in a YAML string, so its quotes may be escaped.
+  const text = machineConfig.replaceAll(/\\?"/g, "");
+  return /(?:oidc-issuer-url: |- issuer:\s+url: |\{issuer:\{url:)(https:[^\s,]+)/.exec(text)?.[1];
 }

@@ -48,10 +48,10 @@ test("rejects --allow-egress without --rehearse", async () => {
 });
 
 test.each([
-  [{}, "failover skips the stops for pending-creations, old-pulumi"],
+  [{}, "failover skips the stops for pending-creations, old-pulumi, sign-on-issuer"],
   [
     { ignoreUnready: true },
-    "failover skips the check of the caller's permissions, and the stops for pending-creations, old-pulumi",
+    "failover skips the check of the caller's permissions, and the stops for pending-creations, old-pulumi, sign-on-issuer",
   ],
 ] as const)("with %j, deploys with a warning in place of some stops", async (options, warning) => {
   jest.mocked(confirmAndRunProcedure).mockResolvedValueOnce(1);

@@ -18,6 +18,7 @@ import { createManagedPolicyRenderer } from "../../setup/iam-documents";
 import { StackFileText } from "../../stack-file/stack-text";
 import { listAccountChecks } from "./account-checks";
 import { checkPermissionsBoundaries } from "./boundaries";
+import { checkIdentityProvider } from "./identity-provider";
 import { checkExistingVpcInAws } from "./network";
 import { checkPipelineTrust } from "./pipeline-trust";
 import { collectDoctorResults, type DoctorResult, type DoctorResults, toDoctorResults } from "./result";
@@ -58,6 +59,7 @@ export async function runDoctorCommand(environment: string, json: boolean): Prom
     ...(plan.network.vpcId !== undefined && {
       network: runWithCredentials(() => checkExistingVpcInAws(loaded, record)),
     }),
+    ...(config.access.singleSignOn && { "sign-on": checkIdentityProvider(config.access.singleSignOn) }),
     boundaries: runWithCredentials(async () => {
       // If the state backend can't be inspected, the boundaries are checked without the statements for its KMS
       // keys. The error is ignored here, because `doctor`'s "backend" check reports it.

@@ -129,6 +129,7 @@ export async function runFailoverCommand(environment: string, options: FailoverO
             ...addCommandSkips("failover", [
               "pending-creations",
               "old-pulumi",
+              "sign-on-issuer",
               ...(options.ignoreUnready ? (["role"] as const) : []),
             ]),
             ...(adopts && ADOPTION_VARIABLES),
