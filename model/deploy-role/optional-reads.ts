@@ -1,6 +1,7 @@
 /**
  * Defines the deploy role's read permissions that no deployment is known to need: wildcards for the additional reads of
  * a newer AWS provider, and the reads of the checks before a deployment. A role or a boundary without them still works.
+ * The same holds for passing on a source identity, which only some callers have.
  */
 import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
@@ -137,6 +138,8 @@ export function omitOptionalReads<
     .filter(({ Sid }) => !Sid?.startsWith(PREFLIGHT_SID_PREFIX))
     .map((statement) => ({
       ...statement,
-      Action: [statement.Action ?? []].flat().filter((action) => !METADATA_WILDCARDS.includes(action)),
+      Action: [statement.Action ?? []]
+        .flat()
+        .filter((action) => !METADATA_WILDCARDS.includes(action) && action !== "sts:SetSourceIdentity"),
     }));
 }

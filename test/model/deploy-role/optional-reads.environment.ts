@@ -28,6 +28,15 @@ it("tells a role without the optional reads from one with other differences", ()
     expect(lacksOnlyOptionalReads(role, statements)).toBe(false);
 });
 
+it("accepts a role of 0.10.0, which can't pass on a source identity", () => {
+  const released = statements.map((statement) => ({
+    ...statement,
+    Action: [statement.Action].flat().filter((action) => action !== "sts:SetSourceIdentity"),
+  }));
+  expect(JSON.stringify(statements)).toContain("sts:SetSourceIdentity");
+  expect(lacksOnlyOptionalReads(released, statements)).toBe(true);
+});
+
 it("accepts a role of 0.7.0, which passes the roles of flow logs and volume snapshots only to their services", () => {
   const passing = statements.filter(
     ({ Action, Resource }) =>
