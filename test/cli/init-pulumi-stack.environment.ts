@@ -39,6 +39,7 @@ it.each([
   ["nothing", ""],
   ["an empty map", "{}\n"],
   ["an empty config", `config:\n${SALT}`],
+  ["only a comment in its config", "config:\n  # Later\n"],
   ["a config in flow style", `config: { "aws:region": eu-west-1 }\n${SALT}`],
   ["a KMS key", "secretsprovider: awskms://alias/ours?region=eu-west-1\nencryptedkey: bWFkZSB1cA==\n"],
   ["secrets", `${SALT}config:\n  palisade:alarmWebhook:\n    secure: ${SECRET}\n  shop:key:\n    secure: ${SECRET}\n`],
@@ -91,6 +92,11 @@ it("asks for the backend of a passphrase that it can't find, instead of letting 
   put("Pulumi.dev.yaml", "secretsprovider: awskms://alias/ours?region=eu-west-1&context_stack=dev\n");
   await init();
   expect(load().config.account.backend).toBeUndefined();
+});
+
+it("asks for the backend of secrets that Pulumi Cloud has encrypted", async () => {
+  put("Pulumi.dev.yaml", `config:\n  shop:key:\n    secure: ${SECRET}\n`);
+  await expect(init()).rejects.toThrow(/has secrets.*add --backend/);
 });
 
 it("doesn't send a standby to plain init", async () => {

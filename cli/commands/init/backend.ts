@@ -55,7 +55,10 @@ export function chooseBackend(
     );
   }
   const omitted = url === given ? "" : " Its credentials were left out.";
-  const alternative = usesLogin ? ` For a bucket of Palisade's own, remove that key. Also ${REMOVE_PROVIDER}.` : "";
+  const local = url.startsWith("file:") ? " Only this machine has that folder." : "";
+  const alternative = usesLogin
+    ? `${local} For a bucket of Palisade's own, remove that key. Also ${REMOVE_PROVIDER}.`
+    : "";
   // `shell` exports a relative file:// URL as an absolute one, which must not get into a stack file.
   const written = known?.url.startsWith("file:") ? known.url : url;
   return {
@@ -77,11 +80,13 @@ function findImpliedUrl(folder: string, others: readonly StackConfig[]): readonl
 function requireLoginUrl(options: InitOptions, folder: string, others: readonly StackConfig[]): string {
   // Pulumi opens the backend, which may be in AWS.
   const url = options.lookUp === true ? readPulumiLoginUrl(folder) : undefined;
-  if (url !== undefined && isShareable(url, others)) return url;
+  // Nobody may find out by losing a laptop that production's state was only there.
+  const isTooLocal = options.production === true && url?.startsWith("file:");
+  if (url !== undefined && !isTooLocal && isShareable(url, others)) return url;
   throw new ExpectedError(
-    `init: Pulumi.${options.environment}.yaml has a secrets provider that works only with a backend of your own, so nothing was written`,
+    `init: Pulumi.${options.environment}.yaml has secrets or a secrets provider that work only with a backend of your own, so nothing was written`,
     {
-      next: `add --backend with the URL that pulumi whoami --verbose prints. For a bucket of Palisade's own, ${REMOVE_PROVIDER} instead`,
+      next: `add --backend with the URL that pulumi whoami --verbose prints${isTooLocal ? `, if production's state may be only in ${url}` : ""}. For a bucket of Palisade's own, ${REMOVE_PROVIDER} instead`,
     },
   );
 }

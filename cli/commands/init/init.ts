@@ -106,7 +106,7 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
   const check = () => validateAndPlanEnvironment(parseStackFile(name, environment, text, project));
   const { inherited = [] } = parseStackFile(name, environment, text, project);
   const backend = chooseBackend(
-    options,
+    { ...options, production },
     folder,
     inherited.some((key) => /:account\.(?:backend|stateBucket)/.test(key)),
     unconfigured?.needsBackend,

@@ -1,6 +1,6 @@
 /** Completes a stack file that has none of Palisade's settings, as `pulumi stack init` and `pulumi config` write it. */
 import { join } from "node:path";
-import { type Document, isMap, parseDocument, YAMLMap } from "yaml";
+import { type Document, isMap, isNode, parseDocument, YAMLMap } from "yaml";
 import { readFileText } from "../../../config/read/file-text";
 import { isSettingKey } from "../../../config/read/no-settings";
 import { qualifyConfigKey, readProjectFile } from "../../../config/read/project-file";
@@ -14,7 +14,7 @@ export interface UnconfiguredStackFile {
   readonly file: StackFileText;
   /** The value of `aws:region`. */
   readonly region: string | undefined;
-  /** Whether the file has a secrets provider that `bootstrap` accepts only with `account.backend`. */
+  /** Whether the file has secrets or a secrets provider that work only with `account.backend`. */
   readonly needsBackend: boolean;
 }
 
@@ -30,10 +30,12 @@ export function findUnconfiguredStackFile(folder: string, environment: string): 
   if (Object.keys(config).some((key) => isSettingKey(qualifyConfigKey(key, project)))) return undefined;
   const file = new StackFileText(environment, join(folder, name));
   const region = getAtDottedPath(config, "aws:region");
+  // Pulumi Cloud encrypts secrets without a secrets provider in the file, and only it has ESC.
+  const usesCloud = JSON.stringify(config).includes('{"secure":') || "environment" in root;
   return {
     file,
     region: typeof region === "string" ? region : undefined,
-    needsBackend: file.provider !== undefined && file.kmsProvider?.context["stack"] !== environment,
+    needsBackend: file.provider === undefined ? usesCloud : file.kmsProvider?.context["stack"] !== environment,
   };
 }
 
@@ -46,7 +48,11 @@ export function mergeStackFiles(existing: string, created: string): string {
   // The failsafe schema reads every value as text, so that 007 and 1.10 stay as they are written.
   const document: Document = parseDocument(existing.replaceAll("\r\n", "\n"), { schema: "failsafe" });
   if (!isMap(document.contents)) document.contents = new YAMLMap();
-  if (!isMap(document.get("config"))) document.set("config", new YAMLMap());
+  const config = document.get("config", true);
+  if (!isMap(config)) {
+    const comments = isNode(config) ? [config.commentBefore, config.comment].filter(Boolean) : [];
+    document.set("config", Object.assign(new YAMLMap(), { commentBefore: comments.join("\n") || null }));
+  }
   for (const node of [document.contents, document.get("config")]) if (isMap(node)) node.flow = false;
   document.setIn(["config", SECTIONS_KEY], "here");
   const text = document.toString({ lineWidth: 0 });

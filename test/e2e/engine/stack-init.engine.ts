@@ -57,4 +57,8 @@ it("keeps the passphrase, the secrets and the backend of pulumi login", async ()
   expect(account.backend).toEqual({ url: `file://${folder}` });
   expect(pulumi("config", "get", "shop:word")).toBe("made-up");
   expect(pulumi("config", "get", "--path", "palisade:account.id")).toBe(options.account);
+
+  pulumi("stack", "init", "prod");
+  const production = runInitCommand({ ...options, environment: "prod" }, folder);
+  await expect(production).rejects.toThrow(`if production's state may be only in file://${folder}`);
 });
