@@ -7,7 +7,7 @@ import { rejectUnlessAccepted } from "./accidents";
 
 /**
  * Returns the reasons to reject the run, and logs the problems that aren't certain. The issuer that is deployed already
- * isn't requested, so that no state of the identity provider can stop a repair.
+ * isn't requested, so that no state of the identity provider can stop the repair of a deployed stack.
  */
 export async function listSignOnIssuerErrors(plan: Plan, deployed: DeployedEnvironment): Promise<readonly string[]> {
   const signOn = plan.machines.cluster.singleSignOn;

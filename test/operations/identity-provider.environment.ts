@@ -24,7 +24,10 @@ import { createMinimalConfig, planMachinesForConfig, TALOS_MINOR_VERSIONS } from
 jest.mock("@pulumi/pulumi/log");
 jest.mock("../../components/run/commands");
 jest.mock("../../components/run/esc-settings", () => ({ listSettingsFromEsc: () => [] }));
-jest.mock("../../components/run/policy-pack-check", () => ({ listUncheckedRunErrors: async () => [] }));
+jest.mock("../../components/run/policy-pack-check", () => ({
+  ...jest.requireActual("../../components/run/policy-pack-check"),
+  listUncheckedRunErrors: async () => [],
+}));
 jest.mock("../../components/run/sample-recipients");
 jest.mock("../../components/warnings");
 jest.mock("../../config/read/active-standbys");

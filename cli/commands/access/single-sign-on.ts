@@ -87,7 +87,7 @@ export function describeMissingTunnelTools(plan: Plan): readonly string[] {
  * Assumes the tunnel's IAM role, and returns the cluster's CA certificates. Afterwards this process, and the tunnel
  * that it opens, have the role's credentials.
  */
-async function signInForTunnel(config: StackConfig): Promise<string> {
+export async function signInForTunnel(config: StackConfig): Promise<string> {
   const { account, environment } = config;
   const caller = await requireCallerInAccount(account);
   const RoleArn = getRoleArn(config, "sso-tunnel");
