@@ -1,7 +1,9 @@
 /** The AWS SDK against a loopback Auto Scaling and Lambda. test/operations/rollout-stop.environment.ts has whole rollouts. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { type RolloutOptions, waitForWorkerRollout } from "../../cli/commands/up/workers";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { getRefreshWarmupSeconds } from "../../model/nodes";
 import { buildPlan } from "../../model/plan";
 import { AwsApi, awsVariables, nest, reject } from "../rigs/aws-api/aws-api";
 import { readTestStackFile } from "../support/stack/test-environments";
@@ -188,6 +190,14 @@ test("kubelets get two minutes to return", async () => {
 test("an isolated worker may be outdated", async () => {
   [instances, reports] = [[CURRENT, OUTDATED, ["Terminating:Wait", "1"]], [{ isolated: ["i-1", "i-2"] }]];
   expect([await wait(), printed]).toEqual([0, ""]);
+});
+
+test.each([undefined, 25])("the printed command restarts a refresh at the pace of surge %s", async (surge) => {
+  [statuses, instances, reports] = [["Failed"], [OUTDATED], [{}]];
+  expect(await wait({}, { ...plan, workers: plan.workers.map((one) => ({ ...one, surge })) })).toBe(1);
+  expect(printed).toContain(
+    `${COMMAND}MaxHealthyPercentage=${100 + (surge ?? 0)},InstanceWarmup=${getRefreshWarmupSeconds(surge)},`,
+  );
 });
 
 describe.each([{ waits: false }, { isTargeted: true }, { isStep: true }])("with %j", (options) => {

@@ -67,9 +67,14 @@ function listChangedNodes(changes: readonly JournalEntry[]): readonly string[] {
   return [...new Set(names)].sort();
 }
 
+/** The policy of the backups key gains the deploy role, as the changelog says. */
+const CHANGED_KEYS = ["update keys-backups"];
+
 /** Lists the changes of keys and certificates, and of the secrets that store them. */
-function listChangedKeys(changes: readonly JournalEntry[]): readonly JournalEntry[] {
-  return changes.filter(({ urn }) => /:(?:Key|PrivateKey|SelfSignedCert|RandomBytes|SecretVersion)::/.test(urn));
+function listChangedKeys(changes: readonly JournalEntry[]): readonly string[] {
+  return changes
+    .filter(({ urn }) => /:(?:Key|PrivateKey|SelfSignedCert|RandomBytes|SecretVersion)::/.test(urn))
+    .map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`);
 }
 
 describe("from the tarball", () => {
@@ -122,10 +127,10 @@ describe("from the tarball", () => {
     expectNodesKeptWithoutBootstrap(await enter(COMMENT));
   });
 
-  it("up replaces no node, changes no key, and keeps the gateway's load balancer", async () => {
+  it("up replaces no node or key, and keeps the gateway's load balancer", async () => {
     const changes = await deploy();
     expect(listChangedNodes(changes)).toEqual([]);
-    expect(listChangedKeys(changes)).toEqual([]);
+    expect(listChangedKeys(changes)).toEqual(CHANGED_KEYS);
     expect(changes.filter(({ urn }) => /web-.*load-balancer/.test(urn))).toEqual([]);
     const releases = changes.flatMap(({ operation, urn }) => (/:Release::/.test(urn) ? `${operation} ${urn}` : []));
     const announced = /^update .*::add-ons-(?:cilium|metrics-server|aws-cloud-controller-manager|cluster-autoscaler)$/;
@@ -239,7 +244,7 @@ describe("from a checkout that has deployed the sample staging", () => {
     git(clone.project, "commit", "--all", "--message", "Deploy staging");
   });
 
-  it("the pull keeps its stack file, and up replaces no node and changes no key", async () => {
+  it("the pull keeps its stack file, and up replaces no node or key", async () => {
     const [stackFile, { length }] = [clone.read("Pulumi.staging.yaml"), readJournal()];
     const [pull = "", ...others] = PULL;
     expect((await terminal.enter(pull)).text).toMatch(/CONFLICT|stopped before committing/);
@@ -248,7 +253,7 @@ describe("from a checkout that has deployed the sample staging", () => {
     expect(clone.read("Pulumi.staging.yaml")).toBe(stackFile);
     const changes = readJournal().slice(length);
     expect(changes).not.toEqual([]);
-    expect([listChangedNodes(changes), listChangedKeys(changes)]).toEqual([[], []]);
+    expect([listChangedNodes(changes), listChangedKeys(changes)]).toEqual([[], CHANGED_KEYS]);
   });
 });
 

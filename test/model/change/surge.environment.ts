@@ -1,6 +1,3 @@
-import { execFileSync } from "node:child_process";
-import { getRefreshWarmupSeconds } from "../../../model/nodes";
-import { readBlocks } from "../../docs/pages";
 import { listEffectsOfEdits, planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 
 const createPool = (size: number, max: number, surge?: number, name = "general") => ({
@@ -23,17 +20,6 @@ test("the function learns only of pools with surge", () => {
 
 test.each([0, 26, 2.5, "25%"])("a surge of %j is rejected", (surge) => {
   expect(() => planEditedSample({ "workers.0.surge": surge })).toThrow(/workers\[0\]\.surge/);
-});
-
-test.each([undefined, 25])("the manual's command restarts a refresh at the pace of surge %s", (surge) => {
-  const { account, workers } = planEditedSample({ workers: [createPool(3, 3, surge)] }).plan;
-  const block = readBlocks("docs/guides/troubleshooting.md", "sh").find((text) => text.includes("instance-refresh"));
-  // The shell functions replace the AWS CLI, and the file that the preview writes.
-  const stubs = `aws() { echo "$@"; }; jq() { case "$*" in *plan.json) echo "$JSON" | command jq "$1" "$2";; *) command jq "$@";; esac; }`;
-  const env = { PATH: process.env["PATH"], JSON: JSON.stringify({ account, workers }) };
-  expect(execFileSync("bash", ["--norc", "-c", `${stubs}\n${block}`], { env, encoding: "utf8" })).toContain(
-    `-worker-general-a --preferences MinHealthyPercentage=100,MaxHealthyPercentage=${100 + (surge ?? 0)},InstanceWarmup=${getRefreshWarmupSeconds(surge)},`,
-  );
 });
 
 const SET = "(set workers[].surge to replace them in batches)";

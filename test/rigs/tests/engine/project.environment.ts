@@ -26,7 +26,7 @@ it("has everything that the program needs", () => {
   copyProgram(copy());
   const said = loaded();
   expect(said).not.toMatch(/Cannot find module|MODULE_NOT_FOUND/);
-  expect(said).toContain("palisade:");
+  expect(said).toContain("has no Palisade settings");
 });
 
 it("does not share files with the original", () => {
