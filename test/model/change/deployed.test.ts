@@ -31,6 +31,7 @@ it("knows nothing of an empty state, or of a team's own resources", () => {
       instanceIds: [],
       kmsKeys: [],
       logRetentions: {},
+      names: [],
       pendingCreations: [],
       standby: { ownsDnsRecords: false },
       awsResources: [],
