@@ -27,7 +27,7 @@ export const CONFIG_PAGE_LAYOUT: Readonly<Record<keyof ConfigSections, ConfigSec
     topics: [
       {
         title: "Deploy role",
-        keys: ["deployRoleArns", "deployPermissions", "deployBoundaryArn"],
+        keys: ["deployRoleArns", "deployers", "deployPermissions", "deployBoundaryArn"],
         example: `
   deployPermissions:
     - actions: ["sqs:*"]

@@ -3,6 +3,7 @@
  * keys are those of docs/design/threat-model.md.
  */
 import { escapeControlCharacters } from "../../config/read/visible-text";
+import { isIamPrincipal } from "../../config/schema/deployers-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { listDeployRoleArns } from "../../model/arns";
 import { groupByKey } from "../../model/grouping";
@@ -24,8 +25,8 @@ export interface AccessAnswer {
 }
 
 export interface AccessEntry {
-  readonly kind: "deploy" | "talos" | "sign-on" | "binding" | "service-account" | "network" | "function";
-  /** An ARN, which may have wildcards, or a Kubernetes subject such as "Group sso:platform". */
+  readonly kind: "deploy" | "deployer" | "talos" | "sign-on" | "binding" | "service-account" | "network" | "function";
+  /** An ARN, which may have wildcards, a pipeline, or a Kubernetes subject such as "Group sso:platform". */
   readonly principal: string;
   readonly role: string;
   readonly needsMfa: AccessAnswer;
@@ -57,10 +58,16 @@ export function listAccess({ config, plan }: Environment, stack: StackView): rea
         kind: "deploy",
         principal,
         role: `deploy role, which also holds every Talos role${config.backups ? `, and ${DECRYPTS_SNAPSHOTS}` : ""}`,
-        needsMfa: { value: "unknown", reason: "its trust policy is outside the stack" },
+        needsMfa: {
+          value: "unknown",
+          reason: config.account.deployers
+            ? "depends on who assumes it"
+            : "its trust policy is outside the stack, and account.deployers isn't set",
+        },
         getsCaKeys: { value: "yes", reason: "reads the secrets and the state" },
       }),
     ),
+    ...(config.account.deployers ?? []).map(describeDeployer),
     ...listTalosAccess(config, stack, grantsBySubject),
     ...[...grantsBySubject]
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -88,6 +95,17 @@ export function describeMissingAccess(environment: Environment, stack: StackView
   if (kinds.has("talos") || (hasGroups && reachesApi)) return [];
   const key = hasGroups ? "access.singleSignOn.tunnel, so that the groups reach the API" : "access.talos.admin";
   return [`no person has access: list an IAM role or user in ${key}`];
+}
+
+function describeDeployer(principal: string): AccessEntry {
+  const withoutMfa = isIamPrincipal(principal) ? { ...NO, reason: "unless the role's own sign-in requires it" } : NO;
+  return {
+    kind: "deployer",
+    principal,
+    role: "may assume the deploy role",
+    needsMfa: isIamPrincipal(principal) && principal.includes(":user/") ? { value: "yes" } : withoutMfa,
+    getsCaKeys: { value: "yes", reason: "as the deploy role" },
+  };
 }
 
 function listTalosAccess(

@@ -42,7 +42,11 @@ export function createAccessJudge(
   // A list in the stack file names who or what has access. A planned role binding lists roles, under its holder.
   const judgeKey = ({ key, before: old, after: current }: SettingChange): readonly ChangeRisk[] => {
     if (!Array.isArray(old) || !Array.isArray(current)) return ["changes-access"];
-    const listParties = (entry: unknown): readonly string[] => (key.includes(" ") ? [key] : listTexts(entry));
+    const listParties = (entry: unknown): readonly string[] => {
+      // The deploy role reaches everything, so even a principal that is new, or named like something new, counts.
+      if (key === "account.deployers") return [];
+      return key.includes(" ") ? [key] : listTexts(entry);
+    };
     const gains = listAddedEntries(old, current).some((entry) => !isNew(listParties(entry)));
     const loses = listAddedEntries(current, old).some((entry) => !isGone(listParties(entry)));
     return [...listIf(gains, "widens-access"), ...listIf(loses, "cuts-off-users")];

@@ -1,32 +1,30 @@
 /** Plans the `bootstrap` steps in IAM: the deploy role, its policies and the permissions boundaries. */
 
-import { IAM, paginateListAttachedRolePolicies } from "@aws-sdk/client-iam";
+import { IAM, paginateListAttachedRolePolicies, type Role } from "@aws-sdk/client-iam";
 import { formatRedactedValue } from "../../config/read/redacted-text";
+import { findDeployerFault, isIamPrincipal, isIdentityCenterRole } from "../../config/schema/deployers-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { listDeployRoleArns } from "../../model/arns";
 import { MANAGED_POLICY_LIMITS } from "../../model/deploy-role/policies";
 import { buildDeployRoleInlinePolicy, getDeployRoleInlinePolicyName } from "../../model/deploy-role/team-permissions";
-import { IAM_LIMITS } from "../../model/iam/iam-document";
 import { getPhysicalName } from "../../model/names";
-import { ignoreMissingOrDenied, ignoreMissingResource } from "../../operations/aws-error";
+import { ignoreMissingResource } from "../../operations/aws-error";
 import type { CallerIdentity } from "../../operations/aws-identity";
-import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { formatDocsPath } from "../../policy/spelling";
 import { collectPageItems, createRetryingAwsClient } from "../lib/aws/client";
 import { ExpectedError } from "../lib/exit";
-import { PROJECT_FOLDER } from "../lib/root";
 import {
-  buildTrustStatement,
   dropDeletedPrincipals,
   type IamPolicyJson,
   type IamStatementJson,
   isEquivalentIamJson,
   type ManagedIamPolicy,
   parseIamPolicyJson,
-  toIamPolicyJson,
 } from "./iam-documents";
-import { addPipelineTrust, describeRefProblem, type Pipeline, parsePipeline, planOidcProviderSteps } from "./pipelines";
+import { readIamQuota } from "./iam-quota";
+import { describeRefProblem, parsePipeline, planOidcProviderSteps } from "./pipelines";
+import { explainRejection, planRoleTrust, type TrustPlan, type TrustRequest } from "./role-trust";
 import { type BootstrapStep, planBootstrapStepIfNeeded } from "./step";
-import { formatTrustProblem, listPipelineTrustProblems } from "./trust-problems";
 
 /** The number of versions that IAM allows a managed policy to have. */
 const MAX_POLICY_VERSIONS = 5;
@@ -36,17 +34,22 @@ const MAX_POLICY_VERSIONS = 5;
  */
 const MAX_SESSION_SECONDS = 4 * 3600;
 
-/** The IAM users, roles and pipelines that may assume the deploy role. */
-export interface TrustedPrincipals {
-  /**
-   * The ARNs from `--trust`. They are added to the trust policy, also if the role exists already. `bootstrap` removes a
-   * principal from a trust policy only if the principal has been deleted.
-   */
-  readonly named: readonly string[];
-  /** The pipelines from `--trust`, which are added in the same way. Their refs replace the trusted ones. */
-  readonly pipelines?: readonly Pipeline[];
-  /** Returns the ARNs that a new role trusts if `named` is empty. */
-  readonly findDefault: () => Promise<readonly string[]>;
+/** What `bootstrap` has to do in IAM. */
+export interface IamPlan {
+  readonly steps: readonly BootstrapStep[];
+  /** The value that `account.deployers` should have. It is undefined if the stack file stays without the list. */
+  readonly deployers: readonly string[] | undefined;
+  /** True if `bootstrap` has created every deploy role. A team's own role needs no list. */
+  readonly hasCreatedRoles: boolean;
+  /** What still differs between `account.deployers` and IAM after the steps. */
+  readonly differences: readonly string[];
+}
+
+interface DeployRole {
+  readonly arn: string;
+  readonly name: string;
+  /** The role, unless it has yet to be created. */
+  readonly role: Role | undefined;
 }
 
 /** Sorts the values of `--trust` into ARNs and pipelines, without duplicates. Throws `ExpectedError` for any other. */
@@ -54,26 +57,26 @@ export function parseTrustOption(
   config: StackConfig,
   values: readonly string[],
   folder?: string,
-): Required<Omit<TrustedPrincipals, "findDefault">> {
+): Pick<TrustRequest, "named" | "pipelines"> {
   const unique = [...new Set(values)];
-  const named = unique.filter((value) => /^arn:aws(?:-us-gov)?:iam::\d{12}:(?:user|role)\/[\w+=,.@/-]+$/.test(value));
-  const problems = unique
-    .filter((value) => !named.includes(value))
-    .flatMap((value) => {
-      const pipeline = parsePipeline(config, value);
-      if (pipeline === undefined)
-        return `--trust: must be the ARN of an IAM user or role, or a pipeline, got ${formatRedactedValue(value)}; use the ARN from aws iam get-role, github:OWNER@ID/REPOSITORY@ID[:ENVIRONMENT][:REF] or gitlab:[https://HOST/]GROUP/PROJECT:BRANCH`;
-      const problem = describeRefProblem(pipeline);
-      return problem === undefined
-        ? []
-        : `--trust: cannot use the ref ${formatRedactedValue(pipeline.ref)}; ${problem}`;
-    });
+  const named = unique.filter(isIamPrincipal);
+  const problems = unique.flatMap((value) => {
+    if (named.includes(value)) {
+      const fault = findDeployerFault(value, config.account);
+      return fault === undefined ? [] : `--trust: ${fault.wrong}, got ${formatRedactedValue(value)}; ${fault.fix}`;
+    }
+    const pipeline = parsePipeline(config, value);
+    if (pipeline === undefined)
+      return `--trust: must be the ARN of an IAM user or role, or a pipeline, got ${formatRedactedValue(value)}; use the ARN from aws iam get-role, github:OWNER@ID/REPOSITORY@ID[:ENVIRONMENT][:REF] or gitlab:[https://HOST/]GROUP/PROJECT:BRANCH`;
+    const problem = describeRefProblem(pipeline);
+    return problem === undefined ? [] : `--trust: cannot use the ref ${formatRedactedValue(pipeline.ref)}; ${problem}`;
+  });
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
   return { named, pipelines: unique.flatMap((value) => parsePipeline(config, value, folder) ?? []) };
 }
 
 /**
- * Returns the steps that create or update the managed IAM policies and the deploy roles. Throws `ExpectedError` if the
+ * Plans the steps that create or update the managed IAM policies and the deploy roles. Throws `ExpectedError` if the
  * stack file names an external permissions boundary that doesn't exist.
  *
  * @param render Returns the managed policies. It is called again when a step runs, because the ARNs of new KMS keys are
@@ -82,24 +85,37 @@ export function parseTrustOption(
 export async function planIamSteps(
   config: StackConfig,
   render: () => readonly ManagedIamPolicy[],
-  trust: TrustedPrincipals,
-): Promise<readonly BootstrapStep[]> {
+  request: TrustRequest,
+): Promise<IamPlan> {
   const iam = createRetryingAwsClient(IAM, config.account);
   const policies = render();
   const attached = policies.filter(({ isBoundary }) => !isBoundary).map(({ arn }) => arn);
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn } = config.account;
-  const issuers = [...new Set(trust.pipelines?.map(({ issuer }) => issuer))];
-  if (issuers.length > 0 && listDeployRoleArns(config).every(isIdentityCenterRole)) {
+  if (request.named.length + request.pipelines.length > 0 && listDeployRoleArns(config).every(isIdentityCenterRole)) {
     throw new ExpectedError(
-      "--trust: every deploy role belongs to IAM Identity Center, and a CI pipeline cannot assume such a role",
+      "--trust: every deploy role belongs to IAM Identity Center, so bootstrap cannot change whom it trusts",
       {
         next: "add an ordinary IAM role to account.deployRoleArns",
       },
     );
   }
-  if (trust.pipelines?.some(({ environment }) => environment === `${config.environment}-patches`)) {
+  const roles = await Promise.all(listDeployRoleArns(config).map((arn) => readDeployRole(iam, arn)));
+  const isCreated = ({ role }: DeployRole): boolean => role?.Description === describeDeployRole(config);
+  const { deployers, deployRoleArns } = config.account;
+  const isListed =
+    deployers !== undefined ||
+    deployRoleArns === undefined ||
+    roles.every((one) => one.role === undefined || isCreated(one));
+  const trusts = await Promise.all(
+    roles.map((one) =>
+      isIdentityCenterRole(one.arn) ? undefined : planRoleTrust(iam, config, { ...one, isListed }, request),
+    ),
+  );
+  const pipelines = trusts.flatMap((trust) => trust?.pipelines ?? []);
+  const issuers = [...new Set(pipelines.map(({ issuer }) => issuer))];
+  if (pipelines.some(({ environment }) => environment === `${config.environment}-patches`)) {
     throw new ExpectedError(
-      `--trust: the GitHub environment ${config.environment}-patches must not get the deploy role, because that environment has no rules, and only looks up AMIs`,
+      `the GitHub environment ${config.environment}-patches must not get the deploy role, because that environment has no rules, and only looks up AMIs`,
       {
         next: `create a separate role for the workflow that proposes patch upgrades (${formatDocsPath("docs/guides/pull-requests.md#patches")})`,
       },
@@ -110,7 +126,7 @@ export async function planIamSteps(
     ...policies.map((policy, index) =>
       planManagedPolicySteps(iam, policy, () => JSON.stringify(render()[index]?.document)),
     ),
-    ...listDeployRoleArns(config).map((role) => planDeployRoleSteps(iam, config, role, attached, trust)),
+    ...roles.map((role, index) => planDeployRoleSteps(iam, config, role, attached, trusts[index])),
     ...[permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn].map(async (PolicyArn) => {
       if (PolicyArn === undefined || policies.some(({ arn }) => arn === PolicyArn)) return [];
       if (await iam.getPolicy({ PolicyArn }).catch(ignoreMissingResource)) return [];
@@ -119,7 +135,39 @@ export async function planIamSteps(
       });
     }),
   ]);
-  return steps.flat();
+  const lists = trusts.flatMap((trust) => (trust === undefined ? [] : [trust.deployers]));
+  const [list = []] = lists;
+  // One list for roles that trust different principals would give some of them a further role.
+  const fitsAllRoles = deployers !== undefined || lists.every((other) => isEquivalentIamJson(other, list));
+  return {
+    steps: steps.flat(),
+    deployers: isListed && fitsAllRoles && list.length > 0 ? list : undefined,
+    hasCreatedRoles: roles.every(isCreated),
+    differences: [
+      ...trusts.flatMap((trust) => trust?.differences ?? []),
+      ...(isListed && !fitsAllRoles
+        ? ["account.deployers is not written, because the deploy roles trust different principals; write it yourself"]
+        : []),
+    ],
+  };
+}
+
+function describeDeployRole(config: StackConfig): string {
+  return `Runs Pulumi for ${getPhysicalName(config)}`;
+}
+
+async function readDeployRole(iam: IAM, arn: string): Promise<DeployRole> {
+  const name = arn.replace(/.*\//, "");
+  const role = (await iam.getRole({ RoleName: name }).catch(ignoreMissingResource))?.Role;
+  // IAM looks up a role by its name alone, so the role is found even if its ARN in the stack file has the wrong path.
+  // That mistake is rejected here. The KMS key policy lets only the ARNs from the stack file decrypt, so with a wrong
+  // path nobody could decrypt the stack's secrets.
+  if (role !== undefined && role.Arn !== arn) {
+    throw new ExpectedError(`account.deployRoleArns: must include the role's IAM path, got ${arn}`, {
+      next: `write ${role.Arn}`,
+    });
+  }
+  return { arn, name, role };
 }
 
 /**
@@ -205,64 +253,20 @@ function listAllowedActions(document: IamPolicyJson): ReadonlySet<string> {
 async function planDeployRoleSteps(
   iam: IAM,
   config: StackConfig,
-  arn: string,
+  { arn, name: RoleName, role }: DeployRole,
   policies: readonly string[],
-  trust: TrustedPrincipals,
+  trust: TrustPlan | undefined,
 ): Promise<readonly BootstrapStep[]> {
-  const [, Path = "/", RoleName = ""] = /:role(.*\/)(.+)$/.exec(arn) ?? [];
-  const role = (await iam.getRole({ RoleName }).catch(ignoreMissingResource))?.Role;
-  // IAM looks up a role by its name alone, so the role is found even if its ARN in the stack file has the wrong path.
-  // That mistake is rejected here. The KMS key policy lets only the ARNs from the stack file decrypt, so with a wrong
-  // path nobody could decrypt the stack's secrets.
-  if (role !== undefined && role.Arn !== arn) {
-    throw new ExpectedError(`account.deployRoleArns: must include the role's IAM path, got ${arn}`, {
-      next: `write ${role.Arn}`,
-    });
-  }
+  const [, Path = "/"] = /:role(.*\/)/.exec(arn) ?? [];
   const attached = role === undefined ? [] : await listAttachedPolicyArns(iam, RoleName);
   const missing = policies.filter((policy) => !attached.includes(policy));
   const quotaWarnings = await checkAttachmentQuota(iam, RoleName, attached.length, missing.length);
-  const { kept: current, deleted } = dropDeletedPrincipals(
-    parseIamPolicyJson(role?.AssumeRolePolicyDocument).Statement,
-  );
-  const wanted = role === undefined && trust.named.length === 0 ? await trust.findDefault() : trust.named;
-  const pipelines = isIdentityCenterRole(arn) ? [] : (trust.pipelines ?? []);
-  const principals = wanted
-    .map((principal) => ({
-      name: principal.includes(":user/") ? `${principal} (with MFA)` : principal,
-      advice: [],
-      statement: buildTrustStatement(config, principal),
-    }))
-    .filter(({ statement }) => !current.some(({ Sid: _, ...other }) => isEquivalentIamJson(other, statement)));
-  // A new statement replaces one that differs only by lacking sts:SetSourceIdentity.
-  const isReplaced = ({ Sid: _, ...other }: IamStatementJson): boolean =>
-    principals.some(({ statement }) => isEquivalentIamJson(other, { ...statement, Action: "sts:AssumeRole" }));
-  const { statements, changes } = addPipelineTrust(
-    config,
-    [...current.filter((statement) => !isReplaced(statement)), ...principals.map(({ statement }) => statement)],
-    pipelines,
-  );
-  const added = [...principals, ...changes];
-  if (deleted.length > 0 && added.length === 0 && !current.some(({ Effect }) => Effect === "Allow")) {
-    throw new ExpectedError(
-      `the deploy role ${RoleName} trusts only principals that no longer exist (${deleted.join(", ")})`,
-      {
-        next: `trust another user or role with ${formatCliCommand("bootstrap", config.environment, "--trust")} ARN`,
-      },
-    );
-  }
-  const document = JSON.stringify(toIamPolicyJson(statements));
-  const sizeWarnings = added.length > 0 ? await checkTrustPolicyQuota(iam, RoleName, document) : [];
-  const addedPrincipalsText = added.map(({ name }) => name).join(", ");
-  const refWarnings = listPipelineTrustProblems(statements)
-    .filter(({ lacksRef }) => lacksRef)
-    .map((problem) => `Warning: ${formatTrustProblem(config, RoleName, problem, PROJECT_FOLDER)}`);
-  const details = [...new Set(added.flatMap(({ advice }) => advice)), ...refWarnings, ...sizeWarnings];
+  const { document, addedText = "", details = [], steps: trustSteps = [] } = trust ?? {};
+  const current = dropDeletedPrincipals(parseIamPolicyJson(role?.AssumeRolePolicyDocument).Statement).kept;
   const trustedPrincipalsText = current.map(describeTrustedPrincipals).join(", ");
   const PermissionsBoundary = config.account.deployBoundaryArn;
   const boundary = role?.PermissionsBoundary?.PermissionsBoundaryArn;
   const boundaryText = PermissionsBoundary === undefined ? "" : `, with the boundary ${PermissionsBoundary}`;
-  const writeTrust = () => iam.updateAssumeRolePolicy({ RoleName, PolicyDocument: document });
   const rejectReserved = (fix: string): void => {
     if (isIdentityCenterRole(arn))
       throw new ExpectedError(
@@ -275,16 +279,18 @@ async function planDeployRoleSteps(
   return [
     ...planBootstrapStepIfNeeded(
       role === undefined,
-      `Create the role ${RoleName}${addedPrincipalsText && ` for ${addedPrincipalsText}`}${boundaryText}`,
+      `Create the role ${RoleName}${addedText && ` for ${addedText}`}${boundaryText}`,
       () =>
-        iam.createRole({
-          RoleName,
-          Path,
-          Description: `Runs Pulumi for ${getPhysicalName(config)}`,
-          AssumeRolePolicyDocument: document,
-          MaxSessionDuration: MAX_SESSION_SECONDS,
-          PermissionsBoundary,
-        }),
+        iam
+          .createRole({
+            RoleName,
+            Path,
+            Description: describeDeployRole(config),
+            AssumeRolePolicyDocument: document,
+            MaxSessionDuration: MAX_SESSION_SECONDS,
+            PermissionsBoundary,
+          })
+          .catch(explainRejection),
     ).map((step) => ({ ...step, details })),
     // The boundary is set before the policies are attached, because an organization may allow attaching policies only
     // to a role that has its boundary.
@@ -296,16 +302,7 @@ async function planDeployRoleSteps(
         await iam.putRolePermissionsBoundary({ RoleName, PermissionsBoundary });
       },
     ),
-    ...planBootstrapStepIfNeeded(
-      role !== undefined && added.length > 0,
-      `Let ${addedPrincipalsText} assume ${RoleName}`,
-      writeTrust,
-    ).map((step) => ({ ...step, details })),
-    ...planBootstrapStepIfNeeded(
-      deleted.length > 0,
-      `Remove principals that no longer exist from the trust policy of ${RoleName}: ${deleted.join(", ")}`,
-      writeTrust,
-    ).map((step) => ({ ...step, isOptional: true })),
+    ...trustSteps,
     ...planBootstrapStepIfNeeded(
       missing.length > 0,
       `Attach ${missing.length} of its policies to ${RoleName}${trustedPrincipalsText && `, which trusts ${trustedPrincipalsText}`}`,
@@ -330,7 +327,7 @@ async function checkAttachmentQuota(
 ): Promise<readonly string[]> {
   const total = attached + missing;
   if (missing === 0 || total <= MANAGED_POLICY_LIMITS.perRole) return [];
-  const quota = await readQuota(iam, "AttachedPoliciesPerRoleQuota");
+  const quota = await readIamQuota(iam, "AttachedPoliciesPerRoleQuota");
   if (quota === undefined) return [`Warning: this fails unless the account allows ${total} managed policies per role.`];
   if (total <= quota) return [];
   throw new ExpectedError(
@@ -339,33 +336,6 @@ async function checkAttachmentQuota(
       next: `detach ${total - quota}, name another role in account.deployRoleArns, or raise IAM's quota L-0DA4ABF3 in Service Quotas`,
     },
   );
-}
-
-/** Throws `ExpectedError` if a trust policy is too long. Returns a warning if the caller may not read the quota. */
-async function checkTrustPolicyQuota(iam: IAM, role: string, document: string): Promise<readonly string[]> {
-  const size = document.replace(/\s/g, "").length;
-  if (size <= IAM_LIMITS.trust) return [];
-  const quota = await readQuota(iam, "AssumeRolePolicySizeQuota");
-  if (quota === undefined)
-    return [`Warning: this fails unless the account allows ${size} characters in a trust policy.`];
-  if (size <= quota) return [];
-  throw new ExpectedError(
-    `--trust: the trust policy of ${role} would have ${size} characters, but the account allows ${quota}`,
-    { next: `delete an unused statement in IAM, or raise IAM's quota "Role trust policy length" in Service Quotas` },
-  );
-}
-
-/** Returns one of the account's IAM quotas, or undefined if the caller may not read it. */
-async function readQuota(iam: IAM, name: string): Promise<number | undefined> {
-  // IAM returns these quotas, although the SDK's type of the map lacks them.
-  const summary: Readonly<Record<string, number>> | undefined = (
-    await iam.getAccountSummary().catch(ignoreMissingOrDenied)
-  )?.SummaryMap;
-  return summary?.[name];
-}
-
-function isIdentityCenterRole(arn: string): boolean {
-  return arn.includes(":role/aws-reserved/");
 }
 
 function listAttachedPolicyArns(iam: IAM, RoleName: string): Promise<readonly string[]> {

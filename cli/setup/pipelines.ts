@@ -4,6 +4,7 @@ import { join, posix } from "node:path";
 import type { IAM } from "@aws-sdk/client-iam";
 import { parse } from "yaml";
 import { getAtDottedPath } from "../../config/read/schema-walk";
+import { GITHUB_PATTERN, GITLAB_PATTERN, GOVCLOUD_REF_ADVICE, REF_PATTERN } from "../../config/schema/deployers-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { buildArn } from "../../model/names";
 import { ignoreMissingResource } from "../../operations/aws-error";
@@ -17,10 +18,6 @@ const DEPLOY_WORKFLOW = ".github/workflows/palisade-deploy.yml";
 const AUDIENCE = "sts.amazonaws.com";
 export const GITHUB_ISSUER = "token.actions.githubusercontent.com";
 export const GITHUB_REF_KEY = `${GITHUB_ISSUER}:ref`;
-const GITHUB_PATTERN = /^github:([\w-]+)(?:@(\d+))?\/([\w.-]+)(?<!\.git)(?:@(\d+))?(?::([\w.-]+))?(?::(.+))?$/;
-const GITLAB_PATTERN = /^gitlab:(?:https:\/\/([a-z\d.-]+)\/|(?![^/]*\.))([\w.-]+(?:\/[\w.-]+)+)(?<!\.git):([\w./-]+)$/;
-/** Matches a tag or a branch, in which `*` is a wildcard, unless it stands for every branch. */
-export const REF_PATTERN = /^refs\/(?:tags\/|heads\/(?![*/]*$))(?!\/|.*(?:\.\.|\/\/))[^\s~^:?[\\$,]+(?<![./])$/;
 
 type Conditions = Readonly<Record<string, Readonly<Record<string, string | readonly string[]>>>>;
 
@@ -43,8 +40,8 @@ export interface Pipeline {
 }
 
 /**
- * Parses a value of `--trust`. Returns undefined unless it names exactly one pipeline. The default refs come from the
- * repository of the project in `folder`, and are `main` without one.
+ * Parses a value of `--trust` or `account.deployers`. Returns undefined unless it names exactly one pipeline. The
+ * default refs come from the repository of the project in `folder`, and are `main` without one.
  */
 export function parsePipeline(config: StackConfig, value: string, folder?: string): Pipeline | undefined {
   return parseGitHubPipeline(config, value, folder) ?? parseGitLabPipeline(value);
@@ -53,8 +50,7 @@ export function parsePipeline(config: StackConfig, value: string, folder?: strin
 /** Says why a pipeline's ref can't be used. Returns undefined if it can, or if none was given. */
 export function describeRefProblem({ ref, defaultRefs }: Pipeline): string | undefined {
   if (ref === undefined) return undefined;
-  if (defaultRefs === undefined)
-    return "AWS documents GitHub's ref only for its commercial regions, so leave it out, and limit the branches of the GitHub environment";
+  if (defaultRefs === undefined) return GOVCLOUD_REF_ADVICE;
   if (REF_PATTERN.test(ref)) return undefined;
   return "name one branch or tag pattern, such as refs/heads/main or refs/tags/v*, and repeat --trust for more. Pull requests and all branches are not accepted, because nobody has reviewed their code";
 }
@@ -68,7 +64,7 @@ export function describeRefProblem({ ref, defaultRefs }: Pipeline): string | und
  */
 function parseGitHubPipeline(config: StackConfig, value: string, folder?: string): Pipeline | undefined {
   const [, owner, ownerId, repository, id, environment = config.environment, ref] = GITHUB_PATTERN.exec(value) ?? [];
-  if (owner === undefined || (ownerId === undefined) !== (id === undefined)) return undefined;
+  if (owner === undefined) return undefined;
   const isCommercial = getProviderArn(config, GITHUB_ISSUER).startsWith("arn:aws:");
   const pipeline = {
     name: `the GitHub environment ${environment} of ${owner}/${repository}`,
@@ -129,7 +125,11 @@ function getProviderArn(config: StackConfig, issuer: string): string {
 }
 
 /** Returns the trust policy statement that lets a pipeline assume a role from the refs, or from any if there are none. */
-function buildStatement(config: StackConfig, { issuer, claims }: Pipeline, refs: readonly string[]): IamStatementJson {
+export function buildPipelineStatement(
+  config: StackConfig,
+  { issuer, claims }: Pipeline,
+  refs: readonly string[],
+): IamStatementJson {
   const entries = Object.entries({ aud: AUDIENCE, ...claims }).map(([claim, value]) => [`${issuer}:${claim}`, value]);
   const statement = {
     Effect: "Allow",
@@ -192,7 +192,7 @@ export function addPipelineTrust(
     const before = statements;
     statements = [
       ...before.map((one) => (given.length > 0 && own.includes(one) ? replaceRefs(one, given) : one)),
-      ...(isTrusted ? [] : [buildStatement(config, pipeline, refs)]),
+      ...(isTrusted ? [] : [buildPipelineStatement(config, pipeline, refs)]),
     ];
     if (isEquivalentIamJson(before, statements)) return [];
     const notes = [

@@ -1,4 +1,5 @@
 /** Finds the statements of a trust policy with which a CI job could get a role before a review. */
+import { REF_PATTERN } from "../../config/schema/deployers-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import {
   type ParsedIamCondition,
@@ -8,14 +9,7 @@ import {
 import { formatCliCommand, formatDocsPath, quoteShellWord } from "../../policy/spelling";
 import { matchesIamAction } from "../../policy/stack/wildcard";
 import type { IamStatementJson } from "./iam-documents";
-import {
-  areSubjectsOf,
-  GITHUB_ISSUER,
-  GITHUB_REF_KEY,
-  listAllowedValues,
-  parsePipeline,
-  REF_PATTERN,
-} from "./pipelines";
+import { areSubjectsOf, GITHUB_ISSUER, GITHUB_REF_KEY, listAllowedValues, parsePipeline } from "./pipelines";
 
 /** For each CI system, the claims of which a statement must fix one: for the repository, and for its reviewed jobs. */
 const GITHUB_CLAIMS = { repository: ["repo", "repository", "repository_id"], jobs: ["environment"] };

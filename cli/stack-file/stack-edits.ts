@@ -1,5 +1,15 @@
 /** Sets and removes values in the YAML text of a stack file, and preserves the formatting and comments around them. */
-import { isAlias, isMap, isScalar, isSeq, type ParsedNode, parseDocument, stringify, type YAMLMap } from "yaml";
+import {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  type ParsedNode,
+  parseDocument,
+  stringify,
+  type YAMLMap,
+  type YAMLSeq,
+} from "yaml";
 import { CONFIG_NAMESPACE } from "../../config/read/namespace";
 import { qualifyConfigKey } from "../../config/read/project-file";
 import { formatNestedConfigKeyPath } from "../../config/read/redacted-text";
@@ -95,8 +105,21 @@ function setValue(
     return appendEntry(text, node, entry);
   }
   if (typeof value === "string") return replaceScalar(text, node, value);
+  const extended = appendItems(text, node, value);
+  if (extended !== undefined) return extended;
   const rest = removeEntry(text, followPath(text, steps.slice(0, -1), project).node, String(steps.at(-1)));
   return rest === text ? text : setValue(rest, steps, value, project);
+}
+
+/**
+ * Extends a block list to `value`, so that its items keep their comments. Returns undefined unless `value` starts with
+ * those items. A list with an anchor isn't extended, because the keys with its aliases would get the items too.
+ */
+function appendItems(text: string, list: unknown, value: unknown): string | undefined {
+  if (!isSeq(list) || list.flow || list.anchor !== undefined || !Array.isArray(value)) return undefined;
+  const { length } = list.items;
+  if (!list.items.every((item, index) => isScalar(item) && item.value === value[index])) return undefined;
+  return value.length === length ? text : appendEntry(text, list, value.slice(length));
 }
 
 /**
@@ -179,9 +202,9 @@ function replaceScalar(text: string, node: unknown, value: string): string {
 
 /**
  * Adds an entry to a YAML map: at the end of a block map, or at the start of a flow map. `entry` is an object with one
- * key.
+ * key. For a block list, it is a list of further items.
  */
-function appendEntry(text: string, map: YAMLMap, entry: unknown): string {
+function appendEntry(text: string, map: YAMLMap | YAMLSeq, entry: unknown): string {
   const start = map.range?.[0] ?? 0;
   if (map.flow) {
     const pair = JSON.stringify(entry).slice(1, -1) + (map.items.length === 0 ? "" : ", ");
@@ -193,7 +216,7 @@ function appendEntry(text: string, map: YAMLMap, entry: unknown): string {
 }
 
 /** Formats an entry as indented lines of a block map, with a line break before each line. */
-function formatEntry(text: string, map: YAMLMap, entry: unknown): string {
+function formatEntry(text: string, map: YAMLMap | YAMLSeq, entry: unknown): string {
   const start = map.range?.[0] ?? 0;
   const newline = /\r\n|\r|\n/.exec(text)?.[0] ?? "\n";
   const indent = " ".repeat(start - Math.max(text.lastIndexOf("\n", start), text.lastIndexOf("\r", start)) - 1);

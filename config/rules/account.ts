@@ -2,6 +2,7 @@
 
 import { isPulumiCloudUrl, parseBucketUrl } from "../schema/backend-schema";
 import { BOUNDARY_KEYS, NO_BOUNDARY } from "../schema/boundaries";
+import { findDeployerFault, isIdentityCenterRole } from "../schema/deployers-schema";
 import { getArnPartition, isKnownRegion, listRegionZones, suggestRegion } from "../schema/regions";
 import { type RuleViolation, type ValidationRule, type ValidConfigSections, violationIf } from "./validation-rule";
 
@@ -146,6 +147,23 @@ const checkArns: ValidationRule = ({ access, account, logs }) => {
   ];
 };
 
+const checkDeployers: ValidationRule = ({ account }) => {
+  const { id, region, deployers, deployRoleArns } = account ?? {};
+  if (id === undefined || region === undefined || deployers === undefined) return [];
+  return [
+    ...deployers.flatMap((entry, index) => {
+      const fault = entry === undefined ? undefined : findDeployerFault(entry, { id, region });
+      return fault === undefined ? [] : [{ path: ["account", "deployers", index], ...fault }];
+    }),
+    ...violationIf(
+      deployRoleArns?.every((arn) => arn !== undefined && isIdentityCenterRole(arn)) === true,
+      ["account", "deployers"],
+      "has no effect, because every deploy role belongs to IAM Identity Center",
+      "remove it, and assign the permission set instead",
+    ),
+  ];
+};
+
 const checkBackend: ValidationRule = ({ account }) => {
   const { url, organization, keyArn } = account?.backend ?? {};
   if (url === undefined) return [];
@@ -183,5 +201,6 @@ export const ACCOUNT_VALIDATION_RULES: readonly ValidationRule[] = [
   checkBackupRegions,
   checkSecondAccount,
   checkArns,
+  checkDeployers,
   checkBackend,
 ];

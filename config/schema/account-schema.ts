@@ -14,6 +14,7 @@ import {
   IF_SET_BEFORE_CHANGE,
   ifChangedTo,
 } from "./change-conditions";
+import { deployersSchema } from "./deployers-schema";
 import {
   defineAccessChangeEffect,
   defineCapacityLossEffect,
@@ -198,6 +199,7 @@ export const accountSchema = z.strictObject({
       ],
     },
   ),
+  deployers: deployersSchema,
   deployPermissions: defineStackFileKey(z.array(iamPermissionSchema).optional(), {
     meaning:
       "More IAM permissions of the deploy role, for [your own AWS resources](../guides/iam.md#your-own-aws-resources). After a change, an administrator runs `bootstrap`.",

@@ -57,6 +57,8 @@ export interface EffectDescription {
   readonly hasUnseenObjects?: true;
   /** True if the gate's headline leaves out this effect on access or capacity. The JSON report leaves this field out. */
   readonly isRoutine?: true;
+  /** The words for the effect in the gate's headline, in place of the general ones for its kind. */
+  readonly headline?: string;
 }
 
 /** The text of an effect, or a function that returns it for a change and the settings of the new configuration. */
@@ -114,6 +116,8 @@ export const mayMakeUpFail = (effect: StackFileKeyChangeEffect): StackFileKeyCha
   markEffect(effect, { isWarning: true });
 export const appliesUnseenObjects = (effect: StackFileKeyChangeEffect): StackFileKeyChangeEffect =>
   markEffect(effect, { hasUnseenObjects: true });
+export const setHeadline = (effect: StackFileKeyChangeEffect, headline: string): StackFileKeyChangeEffect =>
+  markEffect(effect, { headline });
 export const markAsRoutine = (effect: StackFileKeyChangeEffect): StackFileKeyChangeEffect =>
   markEffect(effect, { isRoutine: true });
 /** Marks an effect as routine if the change only sets the key or extends its list, as for a new application. */

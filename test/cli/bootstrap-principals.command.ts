@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { checkPipelineTrust } from "../../cli/commands/doctor/pipeline-trust";
 import { checkDeployRoleIsCurrent } from "../../cli/commands/doctor/setup";
 import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { applyDeployers, listDeployers } from "../../cli/setup/deployers";
 import { parseTrustOption, planIamSteps } from "../../cli/setup/iam";
 import {
   dropDeletedPrincipals,
@@ -13,6 +14,7 @@ import {
   parseIamPolicyJson,
   toIamPolicyJson,
 } from "../../cli/setup/iam-documents";
+import type { StackConfig } from "../../config/schema/schema";
 import { AwsApi, nest, reject } from "../rigs/aws-api/aws-api";
 import { changeStackFileSection } from "../support/stack/changed-settings";
 import { readTestStackFile } from "../support/stack/test-environments";
@@ -56,6 +58,8 @@ let aws: AwsApi;
 /** The audiences of the OIDC provider, if it exists. */
 let audiences: readonly string[] | undefined;
 let trust: readonly IamStatementJson[];
+/** The description of the deploy role, or undefined if the role doesn't exist. */
+let description: string | undefined;
 /** The longest trust policy that the account allows, if the caller may read that. */
 let quota: number | undefined;
 
@@ -64,11 +68,20 @@ beforeAll(async () => {
   aws = await AwsApi.start({
     "iam:GetRole": ({ action, parameters }) => {
       const name = parameters.get("RoleName");
+      if (description === undefined) return reject(404, "NoSuchEntity");
       if (name === "successor") return reject(403, "AccessDenied");
       const Statement =
         { ci: [ANY_PIPELINE, allow({ AWS: `${IAM}:role/ci` })], hub: [allowAnyRef("staging")] }[name ?? ""] ?? trust;
       const document = nest("AssumeRolePolicyDocument", encodeURIComponent(JSON.stringify(toIamPolicyJson(Statement))));
-      return answer(action, nest("Role", nest("Arn", `${IAM}:role/${name}`) + document));
+      return answer(
+        action,
+        nest("Role", nest("Arn", `${IAM}:role/${name}`) + nest("Description", description) + document),
+      );
+    },
+    "iam:CreateRole": ({ action, parameters }) => {
+      trust = parseIamPolicyJson(parameters.get("AssumeRolePolicyDocument") ?? "").Statement;
+      description = parameters.get("Description") ?? "";
+      return answer(action);
     },
     "iam:ListAttachedRolePolicies": ({ action }) => answer(action, nest("IsTruncated", "false")),
     "iam:GetOpenIDConnectProvider": ({ action }) =>
@@ -96,6 +109,8 @@ beforeAll(async () => {
     "iam:UpdateAssumeRolePolicy": ({ action, parameters }) => {
       const text = parameters.get("PolicyDocument") ?? "";
       if (text.includes("EXAMPLE")) return reject(400, "MalformedPolicyDocument");
+      if (text.includes("user/gone"))
+        return reject(400, "MalformedPolicyDocument", `Invalid principal in policy: "AWS":"${IAM}:user/gone"`);
       trust = parseIamPolicyJson(text).Statement;
       return answer(action);
     },
@@ -103,13 +118,27 @@ beforeAll(async () => {
   Object.assign(process.env, aws.variables);
 });
 
+beforeEach(() => {
+  description = "";
+});
+
 afterAll(async () => {
   process.env = saved;
   await aws.stop();
 });
 
-const plan = (...values: string[]) =>
-  planIamSteps(config, () => [], { ...parseTrustOption(config, values), findDefault: async () => [] });
+const CALLER = `${IAM}:role/caller`;
+const withAccount = (settings: Partial<StackConfig["account"]>): StackConfig => ({
+  ...config,
+  account: { ...config.account, ...settings },
+});
+const planWith = (settings: Partial<StackConfig["account"]>, asks: boolean, ...values: string[]) =>
+  planIamSteps(withAccount(settings), () => [], {
+    ...parseTrustOption(config, values),
+    findDefault: async () => [CALLER],
+    asks,
+  });
+const plan = async (...values: string[]) => (await planWith({}, false, ...values)).steps;
 
 it("adds the successor of a deleted user, and says whom it drops", async () => {
   trust = [allow({ AWS: USER })];
@@ -120,12 +149,17 @@ it("adds the successor of a deleted user, and says whom it drops", async () => {
   expect(await plan(SUCCESSOR)).toEqual([]);
 });
 
-it("completes the statement of a named principal that lacks sts:SetSourceIdentity, and no other", async () => {
+it("on a team's role, adds sts:SetSourceIdentity for a named principal and no other, and writes no list", async () => {
   const lacking = (AWS: string): IamStatementJson => ({ ...allow({ AWS }), Action: "sts:AssumeRole" });
-  trust = [lacking(SUCCESSOR), lacking(`${IAM}:role/other`)];
-  expect(await plan()).toEqual([]);
-  for (const { run } of await plan(SUCCESSOR)) await run();
-  expect(trust).toEqual([lacking(`${IAM}:role/other`), allow({ AWS: SUCCESSOR })]);
+  const own = { deployRoleArns: [`${IAM}:role/team`] };
+  trust = [lacking(SUCCESSOR), lacking(`${IAM}:role/other`), allow("*")];
+  expect(await planWith(own, true)).toMatchObject({ steps: [], deployers: undefined, differences: [] });
+  const { steps, deployers } = await planWith(own, false, SUCCESSOR);
+  for (const { run } of steps) await run();
+  expect([trust, deployers]).toEqual([
+    [allow({ AWS: SUCCESSOR }), lacking(`${IAM}:role/other`), allow("*")],
+    undefined,
+  ]);
 });
 
 it("asks for a successor if nobody is left", async () => {
@@ -252,4 +286,120 @@ it("compares a long trust policy with the account's quota before it changes anyt
   expect((await plan(...values))[0]?.details?.join()).not.toContain("Warning");
   quota = undefined;
   expect((await plan(...values))[0]?.details?.at(-1)).toMatch(/^Warning: this fails unless/);
+});
+
+describe("account.deployers", () => {
+  const [ALICE, BOB, STAFF] = [`${IAM}:user/alice`, `${IAM}:user/bob`, `${IAM}:role/staff`];
+  const [MAIN, TAGS] = ["github:acme@1/infra@2:staging:refs/heads/main", "github:acme@1/infra@2:staging:refs/tags/v*"];
+  const build = (...entries: string[]) => applyDeployers(config, [], entries);
+  const toOlderForm = (statement: IamStatementJson) => ({ ...statement, Action: "sts:AssumeRole" });
+  const runDoctor = async (deployers?: string[]) =>
+    (await checkDeployRoleIsCurrent(withAccount({ deployers }), { getAccess: () => ({}) }, () => [])).map(
+      ({ status, message }) => `${status} ${message}`,
+    );
+  async function bootstrap(deployers: string[] | undefined, asks: boolean, ...values: string[]) {
+    const planned = await planWith({ deployers }, asks, ...values);
+    for (const { run } of planned.steps) await run();
+    return { ...planned, texts: planned.steps.map(({ text }) => text), trusted: listDeployers(config, trust) };
+  }
+  const PASS = "pass its policies are current";
+
+  beforeEach(() => {
+    [description, audiences, quota] = ["Runs Pulumi for palisade-staging", ["sts.amazonaws.com"], 2048];
+  });
+
+  it("is written from IAM, which brings older statements up to date and keeps the others", async () => {
+    const own = { Sid: "Audit", ...allow({ AWS: "999988887777" }) };
+    trust = [...build(ALICE, STAFF).map(toOlderForm), ...build(MAIN), own, allow({ AWS: USER })];
+    expect((await runDoctor()).filter((row) => !row.startsWith("warn"))).toEqual([PASS]);
+    expect((await runDoctor()).at(-1)).toMatch(/bootstrap staging writes account.deployers$/);
+    const { deployers = [], differences } = await bootstrap(undefined, false);
+    expect([deployers, trust]).toEqual([
+      [ALICE, STAFF, MAIN],
+      [...build(ALICE, STAFF, MAIN), own],
+    ]);
+    expect(differences).toEqual([expect.stringMatching(/can't express: Audit: Allow 999988887777$/)]);
+    expect(await runDoctor([...deployers])).toEqual([PASS, `warn ${differences[0]}`]);
+    expect((await bootstrap([...deployers], true)).texts).toEqual([]);
+  });
+
+  it("doesn't add sts:SetSourceIdentity if the trust policy would get too long", async () => {
+    const roles = Array.from({ length: 17 }, (_, index) => `${IAM}:role/team-${index}`);
+    trust = build(...roles).map(toOlderForm);
+    expect(await bootstrap(undefined, false)).toMatchObject({ texts: [], deployers: roles });
+    quota = 4096;
+    expect((await bootstrap(roles, false)).texts).toEqual([expect.stringMatching(/^Allow a source identity/)]);
+  });
+
+  it("is applied after a prompt that names each principal", async () => {
+    [trust, audiences] = [build(ALICE, STAFF), undefined];
+    expect(await bootstrap([STAFF, BOB, MAIN], true)).toMatchObject({
+      texts: [
+        `Create the OIDC provider ${GITHUB}`,
+        `Let ${BOB} (with MFA), ${MAIN} assume palisade-staging-deploy`,
+        `Stop ${ALICE} from assuming palisade-staging-deploy`,
+      ],
+      trusted: [STAFF, BOB, MAIN],
+      differences: [],
+    });
+    expect(await runDoctor([STAFF, BOB, MAIN])).toEqual([PASS]);
+  });
+
+  it("only loses deleted principals with --yes, and doctor names the same differences", async () => {
+    trust = [...build(ALICE, MAIN), allow({ AWS: USER })];
+    const { differences } = await bootstrap([BOB, TAGS], false);
+    expect(trust).toEqual(build(ALICE, MAIN));
+    expect(differences).toEqual(
+      [`lists ${TAGS}, but`, `lists ${BOB}, but`, `trusts ${ALICE}, but`, `trusts ${MAIN}, but`].map((text) =>
+        expect.stringContaining(text),
+      ),
+    );
+    expect(await runDoctor([BOB, TAGS])).toEqual([PASS, ...differences.map((text) => `warn ${text}`)]);
+  });
+
+  it("gains the principal of --trust, and --yes then trusts no other entry", async () => {
+    trust = build(ALICE);
+    expect(await bootstrap([BOB, MAIN], false, STAFF)).toMatchObject({
+      trusted: [ALICE, STAFF],
+      deployers: [BOB, MAIN, STAFF],
+    });
+  });
+
+  it("keeps its refs if --trust names none, and otherwise takes those of --trust", async () => {
+    trust = build(ALICE);
+    const listed = [ALICE, "github:acme@1/infra@2:refs/tags/v*"];
+    expect(await bootstrap(listed, false, "github:acme@1/infra@2")).toMatchObject({
+      trusted: [ALICE, TAGS],
+      deployers: listed,
+    });
+    expect(await bootstrap(listed, false, MAIN)).toMatchObject({ trusted: [ALICE, MAIN], deployers: [ALICE, MAIN] });
+  });
+
+  it.each([
+    [undefined, [], [CALLER]],
+    [undefined, [MAIN], [CALLER, MAIN]],
+    [undefined, [ALICE], [ALICE]],
+    [[ALICE, MAIN], [], [ALICE, MAIN]],
+    [[ALICE], [BOB], [ALICE, BOB]],
+  ])("%j with --trust %j gives a new role %j, also with --yes", async (listed, values, expected) => {
+    description = undefined;
+    expect(await bootstrap(listed, false, ...values)).toMatchObject({ trusted: expected, deployers: expected });
+  });
+
+  it("is not written for roles that trust different principals", async () => {
+    trust = build(ALICE);
+    const { deployers, differences } = await planWith({ deployRoleArns: [`${IAM}:role/a`, `${IAM}:role/ci`] }, true);
+    expect([deployers, differences.at(-1)]).toEqual([undefined, expect.stringContaining("trust different principals")]);
+  });
+
+  it("cannot give the role to the patch workflow", async () => {
+    trust = build(ALICE);
+    await expect(bootstrap([MAIN.replace("staging", "staging-patches")], true)).rejects.toThrow(/must not get/);
+  });
+
+  it("is named if IAM rejects a principal that doesn't exist", async () => {
+    trust = build(ALICE);
+    await expect(bootstrap([`${IAM}:user/gone`], true)).rejects.toThrow(/user\/gone.*that one in account.deployers/);
+    expect(trust).toEqual(build(ALICE));
+  });
 });

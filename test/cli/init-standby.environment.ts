@@ -179,6 +179,35 @@ it("names no number of vCPUs if an instance type doesn't reveal it", async () =>
   expect(prose()).toContain("It needs an EC2 quota for the vCPUs of its instances in eu-west-1.");
 });
 
+describe("account.deployers", () => {
+  const CENTER =
+    "arn:aws:iam::111122223333:role/aws-reserved/sso.amazonaws.com/eu-central-1/AWSReservedSSO_A_0123456789abcdef";
+  const PIPELINE = "github:acme@1/infra@2:prod:refs/heads/main";
+  const OWN = "gitlab:acme/infra:standby";
+  beforeEach(() => writePrimary(PRODUCTION, { "account.deployers": [CENTER, PIPELINE] }));
+
+  it("has only the primary's people, and an update keeps the standby's own entries", async () => {
+    expect((await derive()).config.account.deployers).toEqual([CENTER]);
+    expect(prose()).toContain(`account.deployers leaves out ${PIPELINE}`);
+    put("Pulumi.prod2.yaml", read().replace(CENTER, OWN));
+    writePrimary(PRODUCTION, { "account.deployers": [CENTER], "backups.everyHours": 2 });
+    const { account, backups } = (await derive()).config;
+    expect([account.deployers, backups?.everyHours]).toEqual([[OWN], 2]);
+  });
+
+  it.each<Partial<InitStandbyOptions>>([{ newIdentities: true }, { account: "999988887777" }])(
+    "has nobody with %j, also after an update",
+    async (options) => {
+      writePrimary("test/support/stack/files/Pulumi.staging.yaml", {
+        "account.deployers": [CENTER],
+        "account.backupRegions": ["eu-west-1"],
+      });
+      expect((await derive({ ...options, set: [] })).config.account.deployers).toBeUndefined();
+      expect((await derive({ set: [] })).config.account.deployers).toBeUndefined();
+    },
+  );
+});
+
 it("leaves out the primary's keys, state and incidents", async () => {
   writePrimary(PRODUCTION, {
     secretsBundle: SECRET,

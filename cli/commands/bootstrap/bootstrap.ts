@@ -26,13 +26,13 @@ import { cleanUpOnSignal } from "../../lib/run-command";
 import { formatJson, printNotice, showProgressLine, withProgress } from "../../lib/terminal";
 import { inspectStateBackend, type StateBackendStatus } from "../../setup/backend-status";
 import { describeExternalBoundaries } from "../../setup/boundaries";
-import { findCallerPrincipalArn, parseTrustOption, planIamSteps } from "../../setup/iam";
+import { applyDeployers } from "../../setup/deployers";
+import { findCallerPrincipalArn, type IamPlan, parseTrustOption, planIamSteps } from "../../setup/iam";
 import {
   buildDenyDecryptStatement,
   buildOwnerStatements,
   buildStateBucketStatements,
   buildStateWritersStatement,
-  buildTrustStatement,
   createManagedPolicyRenderer,
   type IamStatementJson,
   type ManagedIamPolicy,
@@ -46,6 +46,7 @@ import { applyStackFileEdits } from "../../stack-file/stack-edits";
 import { StackFileText } from "../../stack-file/stack-text";
 import { applyVerifiedValues } from "../../stack-file/standby/fallbacks";
 import { formatYamlValue } from "../../stack-file/unverified-values";
+import { recordDeployers } from "./record-deployers";
 import { completeSample, type SampleOptions } from "./sample";
 
 export interface BootstrapOptions extends SampleOptions {
@@ -97,7 +98,7 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
   // If the administrator can't read the state, `up` still rejects the change.
   const state = await withProgress(backend.readState()).catch(() => undefined);
   rejectChangedIssuer(state?.resources ?? [], issuer.url);
-  const iamSteps: BootstrapStep[] = [];
+  let iamPlan: IamPlan | undefined;
   if (!options.skipIam) {
     showProgressLine("Deriving the IAM policies from the program");
     const renderPolicies = await createManagedPolicyRenderer(loaded);
@@ -111,22 +112,29 @@ export async function runBootstrapCommand(environment: string, options: Bootstra
           ? "Nothing was changed."
           : "Some IDs are placeholders. Run bootstrap with --skip-iam, then print again.",
       );
-      printDocuments(config, survey, listPolicies(), [
-        ...(named.length > 0 ? named : await findDefault()).map((arn) => buildTrustStatement(config, arn)),
-        ...addPipelineTrust(config, [], pipelines).statements,
-      ]);
+      // With `--trust`, the list is left out, so that the command can print the trust policy of another role.
+      const listed = options.trust === undefined ? config.account.deployers : undefined;
+      const entries = listed ?? (named.length > 0 ? named : await findDefault());
+      const { statements } = addPipelineTrust(config, applyDeployers(config, [], entries), pipelines);
+      printDocuments(config, survey, listPolicies(), statements);
       return ExitCode.passed;
     }
-    iamSteps.push(...(await withProgress(planIamSteps(config, listPolicies, { named, pipelines, findDefault }))));
+    const request = { named, pipelines, findDefault, asks: !options.yes };
+    iamPlan = await withProgress(planIamSteps(config, listPolicies, request));
   }
+  const { steps: iamSteps = [], deployers, differences = [] } = iamPlan ?? {};
+  const recorded = recordDeployers(file.name, loaded, text, deployers);
+  for (const warning of [...differences, ...recorded.warnings]) printNotice(`Warning: ${warning}`);
   if (!survey.hasStack) await requirePulumiCli();
   const edits = [
     ...[...values, ...sample.values].map(([key, value]) => `${key}: ${formatYamlValue(value)}`),
     ...(issuer.isNew ? [ISSUER_KEY_PATH.join(".")] : []),
     ...(survey.newSecretsProvider === undefined ? [] : ["secretsprovider"]),
+    ...recorded.details,
   ];
   const save = async (): Promise<void> => {
-    file.save(issuer.isNew ? writeIssuerUrl(file.name, loaded, text, issuer.url) : text, survey.newSecretsProvider);
+    const edited = issuer.isNew ? writeIssuerUrl(file.name, loaded, recorded.text, issuer.url) : recorded.text;
+    file.save(edited, survey.newSecretsProvider);
     // The notes can't wait for the last step, because a run that continues after a failure no longer sees a sample.
     for (const note of sample.notes) printNotice(note);
   };

@@ -11,7 +11,7 @@ export function addBootstrapCommand(program: Command): void {
     .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .option(
       "--trust <principal>",
-      "IAM user, role or pipeline that may assume the deploy role; repeatable (without an ARN, a new role trusts you)",
+      "IAM user, role or pipeline that may assume the deploy role, added to account.deployers; repeatable",
       collectRepeatedOption,
     )
     .option("--alarm-email <address>", "who gets alarms, if init did not know")
@@ -27,6 +27,11 @@ Needs an administrator's credentials. Shows its plan, and asks once. Run it
 again after an interruption, after an upgrade of Palisade, and before a change
 that needs new IAM permissions. With account.backend, it creates no bucket, and
 an existing stack keeps its secrets provider.
+
+Applies account.deployers to the deploy role's trust policy. Without that list,
+it writes whom the role trusts, and a new role trusts you unless --trust has an
+ARN. With --yes, an existing role gains only those in --trust, and loses only
+deleted principals.
 
 A new GitHub pipeline is trusted on its workflow's refs, except in GovCloud.
 Refs that you name replace those that its GitHub environment had.

@@ -20,7 +20,7 @@ import {
   requireCallerCanAssumeRoles,
 } from "../../session/role-session";
 import type { StateBackendStatus } from "../../setup/backend-status";
-import { planIamSteps } from "../../setup/iam";
+import { type IamPlan, planIamSteps } from "../../setup/iam";
 import type { ManagedPolicyRenderer } from "../../setup/iam-documents";
 import type { BootstrapStep } from "../../setup/step";
 import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
@@ -65,10 +65,20 @@ export async function checkDeployRoleIsCurrent(
   { getAccess }: Pick<StateBackendStatus, "getAccess">,
   render: ManagedPolicyRenderer,
 ): Promise<DoctorResults> {
-  const steps = await planIamSteps(config, () => render(getAccess()), {
-    named: [],
-    findDefault: async () => [],
-  });
+  const request = { named: [], pipelines: [], findDefault: async () => [], asks: false };
+  const plan = await planIamSteps(config, () => render(getAccess()), request);
+  return [...reportIamSteps(config, plan.steps), ...reportDeployers(config, plan)];
+}
+
+/** Warns of each difference between `account.deployers` and IAM. It is no failure, because `up` works with it. */
+function reportDeployers(config: StackConfig, { deployers, differences, hasCreatedRoles }: IamPlan): DoctorResults {
+  if (config.account.deployers !== undefined) return differences.flatMap((text) => toDoctorResults("warn", text));
+  if (deployers === undefined || !hasCreatedRoles) return [];
+  const command = formatCliCommand("bootstrap", config.environment);
+  return toDoctorResults("warn", `the stack file doesn't list who may assume it; ${command} writes account.deployers`);
+}
+
+function reportIamSteps(config: StackConfig, steps: readonly BootstrapStep[]): DoctorResults {
   // The policies are compared together, because statements move between them when one gets too long.
   const collect = (side: "current" | "wanted") => steps.flatMap(({ rolePolicy }) => rolePolicy?.[side].Statement ?? []);
   const others = steps.filter(({ rolePolicy }) => rolePolicy === undefined);

@@ -19,6 +19,7 @@ import { ACCESS_DISCLAIMER, type ReportSection, renderHtmlTable } from "./sectio
 
 const ACCESS_HEADINGS: Readonly<Record<AccessEntry["kind"], string>> = {
   deploy: "Deployments",
+  deployer: "Who may deploy, as the stack file lists them (doctor compares the list with IAM)",
   talos: "Talos roles",
   "sign-on": "Single sign-on",
   binding: "Other subjects of the program's bindings",

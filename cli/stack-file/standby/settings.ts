@@ -5,6 +5,7 @@
 
 import { formatNestedConfigKeyPath } from "../../../config/read/redacted-text";
 import { isClusterSpecificSecret } from "../../../config/read/standby-secrets";
+import { isIamPrincipal } from "../../../config/schema/deployers-schema";
 import { NEW_CLOUDFRONT_ISSUER } from "../../../config/schema/issuer-schema";
 import { locateBackend } from "../../../model/backend";
 import { getPhysicalName } from "../../../model/names";
@@ -49,6 +50,7 @@ export function deriveStandbySettings(draft: StandbySettingsDraft): readonly str
     draft.remove("protection.disposable", "protection.deletionProtection");
   deriveStandbyRegistries(draft);
   deriveAccount(draft);
+  deriveDeployers(draft);
   deriveBackend(draft);
   deriveBackups(draft);
   deriveIssuer(draft);
@@ -137,6 +139,21 @@ function deriveAccount(draft: StandbySettingsDraft): void {
   ]) {
     draft.rewrite(key, move);
   }
+}
+
+/**
+ * Gives a new standby the primary's IAM users and roles, unless it is meant to be out of their reach. Their ARNs aren't
+ * moved, because the region in a role's path is that of IAM Identity Center. A pipeline is trusted for one environment.
+ */
+function deriveDeployers(draft: StandbySettingsDraft): void {
+  const key = "account.deployers";
+  const { deployers = [] } = draft.primary.account;
+  const inherited = draft.isInOtherAccount || draft.target.hasNewIdentities ? [] : deployers.filter(isIamPrincipal);
+  draft.remove(key);
+  if (inherited.length > 0) draft.set(key, inherited);
+  const others = deployers.filter((entry) => !inherited.includes(entry));
+  if (others.length === 0 || draft.target.existing !== undefined || draft.isGiven(key)) return;
+  draft.notes.push(`${key} leaves out ${others.join(", ")}. Name everybody who may fail over with bootstrap --trust.`);
 }
 
 function deriveIssuer(draft: StandbySettingsDraft): void {

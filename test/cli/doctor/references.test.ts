@@ -11,6 +11,7 @@ const CHECKED_ELSEWHERE: Readonly<Record<string, string>> = {
   "account.backend": "backend",
   "account.stateBucket": "backend",
   "account.deployRoleArns": "deploy role",
+  "account.deployers": "deploy role",
   "account.permissionsBoundaryArn": "boundaries",
   "account.podBoundaryArn": "boundaries",
   "account.deployBoundaryArn": "boundaries",

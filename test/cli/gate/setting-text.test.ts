@@ -47,6 +47,8 @@ it.each<[string, SettingValue, SettingValue, RegExp]>([
   [`${BLOG}.reachable`, true, ["internal", "public"], / true → internal, public: lets clients/],
   ["access.talos.admin", ["a"], ["a", "b"], /\(adds b\): gives os:admin to those added, who can control the nodes/],
   ["access.talos.admin", ["a", "b"], ["a"], /\(drops b\): takes os:admin from those dropped/],
+  ["account.deployers", ["a", "b"], ["a"], /\(drops b\): takes the deploy role from those dropped, once an admin/],
+  ["account.deployers", ["a"], null, /: takes the deploy role from nobody/],
   ["account.podPermissions", permit("sqs:A"), permit("sqs:A", "sqs:B"), /\(adds sqs:B on arn:aws:sqs:::jobs\)/],
   ["applications.allowList", { cidrs: ["a", "b"] }, { cidrs: ["a"] }, /\(drops cidrs: b\): closes the public gateway/],
   ["applications.images", ["a/"], ["a/", "b/"], /\(adds b\/\): admits every image from the added sources$/],

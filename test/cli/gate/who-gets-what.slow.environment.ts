@@ -125,3 +125,24 @@ it("a pinned image restarts its add-on", async () => {
   });
   expect(shown).toContain("restart the pods of cilium (on each node)");
 });
+
+describe("account.deployers", () => {
+  const [STAFF, PIPELINE] = ["arn:aws:iam::444455556666:role/staff", "gitlab:acme/shop:main"];
+  const list = (...deployers: string[]): Commit => ({ keys: { "account.deployers": deployers } });
+
+  it("doesn't claim that a first list widens access, and shows its entries", async () => {
+    const { section, shown } = await openPullRequest(list(STAFF, PIPELINE));
+    expect(shown).toContain("the stack file now lists who may deploy");
+    expect(shown).not.toMatch(/up (?:widens|changes) access/);
+    for (const entry of [STAFF, PIPELINE]) expect(section("Access")).toContain(entry);
+  });
+
+  it("widens access with an added entry, even if it is named like something new", async () => {
+    const program = ({ cluster, palisade }: Program): void => {
+      new palisade.ApplicationNamespace("shop", { cluster });
+    };
+    const { section, shown } = await openPullRequest({ ...list(STAFF, PIPELINE), program }, list(STAFF));
+    expect(shown).toContain("up widens access");
+    expect(section("Access")).toContain(`(adds \`${PIPELINE}\`): lets those added deploy`);
+  });
+});

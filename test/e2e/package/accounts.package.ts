@@ -224,10 +224,11 @@ describe("bootstrap", () => {
     ]);
     const { Role } = await iam.getRole({ RoleName: "palisade-old-deploy" });
     expect(parseIamPolicyJson(Role?.AssumeRolePolicyDocument).Statement).toMatchObject([
-      pipeline,
+      { ...pipeline, Action: ["sts:AssumeRole", "sts:SetSourceIdentity"] },
       { Condition: { Bool: { "aws:MultiFactorAuthPresent": "true" } } },
     ]);
     expect(account.read("Pulumi.old.yaml")).toContain(encryptedKey);
+    expect(account.read("Pulumi.old.yaml")).toMatch(/deployers:\s+- \S+role\/pipeline\s+- \S+user\/bob\n/);
 
     await kms.scheduleKeyDeletion({ KeyId: KMSMasterKeyID?.split("/")[1], PendingWindowInDays: 7 });
     expectEnd(await palisade("bootstrap old --yes"), 2, "cancel-key-deletion");
@@ -396,6 +397,13 @@ it("bootstrap trusts pipelines once, and doctor warns of a wildcard", async () =
     "Federated",
     "Federated",
   ]);
+  const listed = account.read("Pulumi.piped.yaml");
+  expect(listed).toMatch(/deployers:\s+- arn:\S+\s+- github:acme@1\/infra@2:piped:refs\/heads\/main\s+- gitlab:/);
+  account.edit("Pulumi.piped.yaml", (text) => text.replace("gitlab:acme/infra:main", "gitlab:acme/web:main"));
+  expectEnd(await palisade("bootstrap piped"), 2, "Let gitlab:acme/web:main assume", "Stop gitlab:acme/infra:main");
+  expectEnd(await palisade("bootstrap piped --yes"), 0, "lists gitlab:acme/web:main, but", "Nothing to change");
+  expect(account.listWrites()).toEqual([]);
+  account.edit("Pulumi.piped.yaml", () => listed);
   const before = await palisade("doctor piped --json");
   expect(before.stdout).not.toContain(`${RoleName} trusts`);
   const PolicyDocument = JSON.stringify(trust)

@@ -1,0 +1,220 @@
+/** Plans the trust policy of one deploy role from what IAM has, `account.deployers` and `--trust`. */
+import type { IAM, Role } from "@aws-sdk/client-iam";
+import { isIamPrincipal } from "../../config/schema/deployers-schema";
+import type { StackConfig } from "../../config/schema/schema";
+import { IAM_LIMITS } from "../../model/iam/iam-document";
+import { AwsError } from "../../operations/aws-error";
+import { formatCliCommand } from "../../policy/spelling";
+import { ExpectedError } from "../lib/exit";
+import { PROJECT_FOLDER } from "../lib/root";
+import { allowSourceIdentity, applyDeployers, listDeployers, normalizeDeployer, readDeployers } from "./deployers";
+import {
+  dropDeletedPrincipals,
+  type IamStatementJson,
+  isEquivalentIamJson,
+  parseIamPolicyJson,
+  toIamPolicyJson,
+} from "./iam-documents";
+import { readIamQuota } from "./iam-quota";
+import { addPipelineTrust, areSubjectsOf, type Pipeline, parsePipeline } from "./pipelines";
+import { type BootstrapStep, planBootstrapStepIfNeeded } from "./step";
+import { formatTrustProblem, listPipelineTrustProblems } from "./trust-problems";
+
+/** What a run of `bootstrap` knows about the deploy role's principals, besides the stack file. */
+export interface TrustRequest {
+  /** The ARNs from `--trust`. */
+  readonly named: readonly string[];
+  /** The pipelines from `--trust`. Their refs replace the trusted ones. */
+  readonly pipelines: readonly Pipeline[];
+  /** Returns the ARNs that a new role trusts if there is no list, and `named` is empty. */
+  readonly findDefault: () => Promise<readonly string[]>;
+  /**
+   * True if an administrator reads the plan before it runs. Otherwise, the list changes an existing role only for the
+   * principals that `--trust` names, because anybody who can edit the stack file can edit the list.
+   */
+  readonly asks: boolean;
+}
+
+export interface DeployRoleTarget {
+  readonly name: string;
+  /** The role, unless it has yet to be created. */
+  readonly role: Role | undefined;
+  /** Whether the stack file lists the role's principals, or is about to. */
+  readonly isListed: boolean;
+}
+
+export interface TrustPlan {
+  /** The trust policy after the steps. */
+  readonly document: string;
+  /** The description of those whom the role trusts from now on. */
+  readonly addedText: string;
+  readonly details: readonly string[];
+  /** The pipelines that are added or named, and so need their OIDC provider. */
+  readonly pipelines: readonly Pipeline[];
+  /** The steps that update an existing role. */
+  readonly steps: readonly BootstrapStep[];
+  /** What the list has once it includes `--trust`, or would have if it were written now. */
+  readonly deployers: readonly string[];
+  /** What still differs between the list and IAM after the steps. */
+  readonly differences: readonly string[];
+}
+
+const KEY = "account.deployers";
+
+export async function planRoleTrust(
+  iam: IAM,
+  config: StackConfig,
+  { name, role, isListed }: DeployRoleTarget,
+  request: TrustRequest,
+): Promise<TrustPlan> {
+  const { kept: current, deleted } = dropDeletedPrincipals(
+    parseIamPolicyJson(role?.AssumeRolePolicyDocument).Statement,
+  );
+  const trusted = listDeployers(config, current);
+  const needsDefault = role === undefined && config.account.deployers === undefined && request.named.length === 0;
+  const named = needsDefault ? await request.findDefault() : request.named;
+  const listed = config.account.deployers ?? trusted;
+  const isConfirmed = (entry: string): boolean => request.asks || role === undefined || isNamed(config, request, entry);
+  const confirmed = [...trusted.filter((entry) => !isConfirmed(entry)), ...listed.filter(isConfirmed)];
+  const apply = (entries: readonly string[]): ReturnType<typeof addPipelineTrust> =>
+    addPipelineTrust(config, applyDeployers(config, current, [...entries, ...named]), request.pipelines);
+  const { statements: applied, changes } = apply(confirmed);
+  const wanted = listDeployers(config, apply(listed).statements);
+  const result = listDeployers(config, applied);
+  // An entry keeps the spelling that the user gave it.
+  const spell = (entry: string): string =>
+    [...listed, ...named].find((other) => normalizeDeployer(config, other) === entry) ?? entry;
+
+  const gained = subtract(result, trusted).map(spell);
+  const added = [
+    ...gained.filter((entry) => [...listed, ...named].includes(entry)).map((entry) => describeEntry(config, entry)),
+    ...changes,
+  ];
+  const removed = subtract(trusted, result);
+  if (deleted.length > 0 && !applied.some(({ Effect }) => Effect === "Allow")) {
+    throw new ExpectedError(
+      `the deploy role ${name} trusts only principals that no longer exist (${deleted.join(", ")})`,
+      { next: `trust another user or role with ${formatCliCommand("bootstrap", config.environment, "--trust")} ARN` },
+    );
+  }
+
+  const required = allowSourceIdentity(config, applied, named);
+  const complete = isListed ? allowSourceIdentity(config, required, wanted) : required;
+  const isLong = measure(complete) > IAM_LIMITS.trust;
+  const quota = isLong ? await readIamQuota(iam, "AssumeRolePolicySizeQuota") : undefined;
+  // An update that nobody has asked for must not stop `bootstrap`.
+  const statements = measure(complete) > (quota ?? IAM_LIMITS.trust) ? required : complete;
+  const updated = statements.flatMap((statement, index) =>
+    isEquivalentIamJson(statement, applied[index]) ? [] : readDeployers(config, statement),
+  );
+  const details = [
+    ...new Set(added.flatMap(({ advice }) => advice)),
+    ...listPipelineTrustProblems(statements)
+      .filter(({ lacksRef }) => lacksRef)
+      .map((problem) => `Warning: ${formatTrustProblem(config, name, problem, PROJECT_FOLDER)}`),
+    ...(added.length + updated.length > 0 ? checkSize(name, measure(statements), quota) : []),
+  ];
+  const document = JSON.stringify(toIamPolicyJson(statements));
+  const addedText = added.map((one) => one.name).join(", ");
+  const write = () => iam.updateAssumeRolePolicy({ RoleName: name, PolicyDocument: document }).catch(explainRejection);
+  const steps = [
+    ...planBootstrapStepIfNeeded(added.length > 0, `Let ${addedText} assume ${name}`, write).map((step) => ({
+      ...step,
+      details,
+    })),
+    ...planBootstrapStepIfNeeded(removed.length > 0, `Stop ${removed.join(", ")} from assuming ${name}`, write),
+    ...[
+      ...planBootstrapStepIfNeeded(
+        updated.length > 0,
+        `Allow a source identity in the trust policy of ${name} for ${updated.join(", ")}`,
+        write,
+      ),
+      ...planBootstrapStepIfNeeded(
+        deleted.length > 0,
+        `Remove principals that no longer exist from the trust policy of ${name}: ${deleted.join(", ")}`,
+        write,
+      ),
+    ].map((step) => ({ ...step, isOptional: true })),
+  ];
+  const command = `${formatCliCommand("bootstrap", config.environment)} without --yes`;
+  const differences = [
+    ...subtract(wanted, result).map(
+      (entry) => `${KEY} lists ${spell(entry)}, but ${name} doesn't trust it; run ${command}, or remove the entry`,
+    ),
+    ...subtract(result, wanted).map(
+      (entry) => `${name} trusts ${entry}, but ${KEY} doesn't list it; run ${command}, or add the entry`,
+    ),
+    ...statements
+      .filter((statement) => isListed && readDeployers(config, statement).length === 0)
+      .map((statement) => `${name} keeps a statement that ${KEY} can't express: ${describeStatement(statement)}`),
+  ];
+  return {
+    document,
+    addedText,
+    details,
+    pipelines: [...request.pipelines, ...gained.flatMap((entry) => parsePipeline(config, entry) ?? [])],
+    steps: role === undefined ? [] : steps,
+    deployers: [
+      ...new Set([
+        ...listed.filter((entry) => wanted.includes(normalizeDeployer(config, entry))),
+        ...wanted.map(spell),
+      ]),
+    ],
+    differences,
+  };
+}
+
+/** Rethrows an error of IAM. If IAM has rejected a principal, the error says what to do. */
+export function explainRejection(error: unknown): never {
+  if (!(error instanceof AwsError && /Invalid principal/i.test(error.message))) throw error;
+  throw new ExpectedError(error.message, {
+    next: `IAM accepts only users and roles that exist, so correct or remove that one in ${KEY} and --trust`,
+  });
+}
+
+function subtract(entries: readonly string[], others: readonly string[]): readonly string[] {
+  return entries.filter((entry) => !others.includes(entry));
+}
+
+/** Returns whether `--trust` names an entry's principal, or its pipeline with any ref. */
+function isNamed(config: StackConfig, { named, pipelines }: TrustRequest, entry: string): boolean {
+  if (isIamPrincipal(entry))
+    return named.some((arn) => normalizeDeployer(config, arn) === normalizeDeployer(config, entry));
+  const own = parsePipeline(config, entry);
+  return pipelines.some((other) => other.issuer === own?.issuer && areSubjectsOf(other, [own.claims.sub].flat()));
+}
+
+function describeEntry(config: StackConfig, entry: string): Pick<Pipeline, "name" | "advice"> {
+  const pipeline = parsePipeline(config, entry);
+  if (pipeline === undefined) return { name: entry.includes(":user/") ? `${entry} (with MFA)` : entry, advice: [] };
+  // The entry itself is shown, because the repository's IDs decide whom it trusts.
+  return { name: entry, advice: pipeline.advice };
+}
+
+function describeStatement({ Sid, Effect, Principal, Condition }: IamStatementJson): string {
+  const principals =
+    typeof Principal === "string"
+      ? Principal
+      : Object.values(Principal ?? {})
+          .flat()
+          .join(", ");
+  return `${Sid ? `${Sid}: ` : ""}${Effect} ${principals}${Condition ? ` if ${JSON.stringify(Condition)}` : ""}`;
+}
+
+/** Returns the size of a trust policy as IAM counts it, which is without white space. */
+function measure(statements: readonly IamStatementJson[]): number {
+  return JSON.stringify(toIamPolicyJson(statements)).replace(/\s/g, "").length;
+}
+
+/** Throws `ExpectedError` if a trust policy is too long. Returns a warning if the caller may not read the quota. */
+function checkSize(role: string, size: number, quota: number | undefined): readonly string[] {
+  if (size <= (quota ?? IAM_LIMITS.trust)) return [];
+  if (quota === undefined)
+    return [`Warning: this fails unless the account allows ${size} characters in a trust policy.`];
+  throw new ExpectedError(
+    `the trust policy of ${role} would have ${size} characters, but the account allows ${quota}`,
+    {
+      next: `remove an entry of ${KEY} or an unused statement in IAM, or raise IAM's quota "Role trust policy length" in Service Quotas`,
+    },
+  );
+}
