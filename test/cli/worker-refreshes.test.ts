@@ -194,7 +194,12 @@ test("an isolated worker may be outdated", async () => {
 
 test.each([undefined, 25])("the printed command restarts a refresh at the pace of surge %s", async (surge) => {
   [statuses, instances, reports] = [["Failed"], [OUTDATED], [{}]];
-  expect(await wait({}, { ...plan, workers: plan.workers.map((one) => ({ ...one, surge })) })).toBe(1);
+  expect(
+    await wait(
+      {},
+      { ...plan, workers: plan.workers.map(({ surge: _, ...one }) => ({ ...one, ...(surge && { surge }) })) },
+    ),
+  ).toBe(1);
   expect(printed).toContain(
     `${COMMAND}MaxHealthyPercentage=${100 + (surge ?? 0)},InstanceWarmup=${getRefreshWarmupSeconds(surge)},`,
   );
