@@ -86,12 +86,12 @@ it("refuses a machine without kubectl before it starts anything", async () => {
   expect(["record", "p"].filter((name) => existsSync(join(folder, name)))).toEqual([]);
 });
 
-it("runs every step, and prints the removal script for its own environment", async () => {
+it("runs every step, and prints the removal command for its own environment", async () => {
   const { code, output, ran } = await runSuite(ID);
   expect([code, ran]).toEqual([0, "init preview bootstrap up kubeconfig shell shell shell up destroy"]);
   const [, environment] = /^Testing (sandbox[0-9a-f]{5}) /m.exec(output) ?? [];
-  expect(output.match(/ENVIRONMENT=.*/g)).toEqual(Array(3).fill(`ENVIRONMENT=${environment}`));
-  expect(output).toMatch(/--region eu-west-1\b.*^ +aws iam delete-role /ms);
+  expect(output).toContain("aws ec2 delete-volume --region eu-west-1.");
+  expect(output).toContain(`npx palisade destroy ${environment} --remove-bootstrap`);
 });
 
 it("diagnoses both attempts of a failed up, destroys, and names nobody in the report", async () => {
@@ -110,7 +110,7 @@ it("doesn't show how to delete the state after a failed destroy", async () => {
   const { code, output } = await runSuite(ID, { FAILING: "destroy" });
   expect(code).toBe(1);
   expect(output).toContain("STILL COSTS MONEY");
-  expect(output).not.toContain("delete-bucket");
+  expect(output).not.toContain("--remove-bootstrap");
 });
 
 it("starts no npx after a failed install, because npx would look for the name in the registry", async () => {

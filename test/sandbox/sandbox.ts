@@ -5,7 +5,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ExitCode, ExpectedError } from "../../cli/lib/exit";
 import { PALISADE_ROOT, toAbsolutePathFromUserCwd } from "../../cli/lib/root";
@@ -137,14 +137,10 @@ function describeRemoval({ environment, region }: Target, folder: string, result
       formatDestroyCommand(folder, environment),
     ].join("\n");
   }
-  const guide = readFileSync(join(PALISADE_ROOT, "docs/guides/removal.md"), "utf8");
-  const section = guide.split(/^(?=## )/m).find((text) => text.startsWith("## Remove what bootstrap created")) ?? "";
   return [
     "The rest is yours to remove. Delete any EBS volume that destroy has listed with",
-    `aws ec2 delete-volume --region ${region}. Then follow this section of`,
-    `docs/guides/removal.md in ${folder}:`,
-    "",
-    section.replaceAll(/ENVIRONMENT=.*/g, `ENVIRONMENT=${environment}`).trim(),
+    `aws ec2 delete-volume --region ${region}. Then remove what bootstrap created:`,
+    `${formatDestroyCommand(folder, environment)} --remove-bootstrap`,
   ].join("\n");
 }
 

@@ -1,6 +1,7 @@
 /**
  * The `destroy` command deletes a disposable environment. It first looks for obstacles such as protected resources,
- * because `pulumi destroy` could stop at one after it has already deleted other resources.
+ * because `pulumi destroy` could stop at one after it has already deleted other resources. With `--remove-bootstrap`,
+ * it then removes what `bootstrap` created.
  */
 import { isDeepStrictEqual } from "node:util";
 import { EC2, paginateDescribeSnapshots, paginateDescribeVolumes } from "@aws-sdk/client-ec2";
@@ -12,6 +13,7 @@ import { getClusterTags } from "../../../model/names";
 import { REPLACED_PRIMARY_RUNBOOK } from "../../../model/replaced-primary";
 import { type ExportedState, getResourceNameFromUrn, type StateResource } from "../../../model/state";
 import { hasCloudFrontIssuer } from "../../../model/token-issuer";
+import type { TemporaryCredentials } from "../../../operations/aws-client";
 import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
 import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import { addCommandSkips } from "../../../operations/skipped-checks";
@@ -30,13 +32,15 @@ import { confirmByEnvironmentName } from "../../lib/prompt";
 import { printRemovalAdvice } from "../../lib/removal-advice";
 import { formatTruncatedNameList } from "../../lib/render/findings";
 import { PROJECT_FOLDER } from "../../lib/root";
+import { cleanUpOnSignal } from "../../lib/run-command";
 import { printNotice, withProgress } from "../../lib/terminal";
 import { runAsDeployRole } from "../../session/role-process";
 import { assumeDeployRole, type MfaOptions } from "../../session/role-session";
+import { planBootstrapRemoval, printRemovalPlan, removeBootstrap, reportRemoval } from "./bootstrap-removal/removal";
 import { type DestroyRunner, destroyInPasses } from "./passes";
 import { type DestroyObstacle, findResourcesToKeep, inspectReplacedPrimary } from "./replaced-primary";
 
-export type DestroyOptions = MfaOptions & Readonly<Partial<Record<"yes" | "dryRun" | "runProgram", true>>>;
+export type DestroyOptions = MfaOptions & Readonly<Partial<Record<"yes" | "dryRun" | "runProgram" | "removeBootstrap", true>>>;
 
 const REMOVAL_GUIDE = formatDocsPath("docs/guides/removal.md");
 const DELETION_PROTECTION_PROPERTY =
@@ -51,14 +55,27 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
   rejectConflictingBackend(config);
   const { id, region } = config.account;
   const regions = listHomeAndBackupRegions(config);
+  const command = formatCliCommand("destroy", environment);
+  const removalCommand = `${command} --remove-bootstrap`;
   // Pulumi reads any option from a `PULUMI_OPTION_*` variable. These variables are removed, because Pulumi could
   // otherwise check or delete something other than what the user confirmed.
   for (const name of Object.keys(process.env)) if (name.startsWith("PULUMI_OPTION_")) delete process.env[name];
   // This variable would let the first pass continue after a guard has failed.
   delete process.env["PULUMI_CONTINUE_ON_ERROR"];
   const caller = await withProgress(requireCallerInAccount(config.account));
+  const isDeployRole = isCallerDeployRole(config, caller);
+  if (options.removeBootstrap && isDeployRole) {
+    return reportObstacles([
+      `--remove-bootstrap: needs an administrator, got the deploy role ${caller.name}; run it with your own credentials, outside ${formatCliCommand("shell", environment)}`,
+    ]);
+  }
   await requirePulumiCli();
-  const session = isCallerDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
+  // An earlier removal may have taken away the deploy role or its policies, so the administrator reads the state, and
+  // assumes the role only if there is something to destroy.
+  const needsRole = options.removeBootstrap
+    ? Boolean((await withProgress(new StateBackend(config).readState()))?.resources?.length)
+    : !isDeployRole;
+  const session = needsRole ? await assumeDeployRole(config, caller, options) : undefined;
   const backend = new StateBackend(config, session?.first);
   const { kind, name: backendName } = backend.location;
   const [deployment, isLocked] = await withProgress(Promise.all([backend.readState(), backend.isLocked()]));
@@ -70,17 +87,17 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
   // An interrupted creation can explain a role that the state lacks. It is an obstacle below, with its own advice.
   if (!deployment?.pending_operations?.some(({ type }) => type === "creating"))
     await rejectMissingState(loaded, backend, deployment?.resources);
-  if (deployment === undefined)
+  if (deployment === undefined && !options.removeBootstrap)
     return reportObstacles([`${backendName} has no stack ${backend.stack}; check account.backend`]);
   const renew = async () => await session?.renew().catch(() => session.first);
   const readState = async () => (await withProgress(new StateBackend(config, await renew()).exportState())).deployment;
-  const { resources = [] } = deployment;
+  const { resources = [] } = deployment ?? {};
   const hasGuard = resources.some(({ type }) => type === "palisade:aws:VolumeGuard");
   const pvcs = hasGuard
     ? await listPvcs(config, createRetryingAwsClient(EC2, { region, credentials: session?.first }))
     : [];
   const replacement = inspectReplacedPrimary(config, resources);
-  const obstacles = listObstacles(config, deployment, pvcs, replacement.obstacles);
+  const obstacles = listObstacles(config, deployment ?? {}, pvcs, replacement.obstacles);
   if (obstacles.length > 0) {
     const code = reportObstacles(obstacles);
     printRemovalAdvice(environment, resources);
@@ -88,6 +105,15 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
   }
   const { standbys, kept } = findResourcesToKeep(config, resources);
   const leftovers = resources.filter((resource) => !kept.includes(resource)).flatMap(describeRetained);
+  const removal = options.removeBootstrap && (await withProgress(planBootstrapRemoval(config, resources)));
+  // Pulumi removes retained resources from its state, so the next run could no longer list them.
+  const reportUnfinished = (): void => {
+    for (const leftover of leftovers) printNotice(leftover, "Not deleted by a destroy: ");
+    reportResourcesToKeep(standbys, kept);
+    printNotice(
+      `The destroy is unfinished, so ${environment} still costs money. To continue: ${removal ? removalCommand : command}`,
+    );
+  };
 
   if (resources.length > 0) {
     const resourceSummary = `${resources.length} resources in account ${id}, ${region}`;
@@ -101,7 +127,12 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
       ...(isLocked === undefined ? [`${UNKNOWN_LOCK_WARNING}.`] : []),
     ];
     for (const risk of risks) printNotice(risk, "Warning: ");
-    if (!options.yes && !options.dryRun) await confirmByEnvironmentName(environment);
+  }
+  if (removal) printRemovalPlan(removal);
+  if ((resources.length > 0 || removal?.steps.length) && !options.yes && !options.dryRun)
+    await confirmByEnvironmentName(environment);
+
+  if (resources.length > 0) {
     if (!isDeepStrictEqual(await readState(), deployment))
       return reportObstacles(["the stack's state changed while this command checked it; try again"]);
     const run: DestroyRunner = async (flags, { variables, ...rest }) =>
@@ -132,39 +163,60 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
     // The state is read again, because after Ctrl-C Pulumi 3.259 can exit with 0 and report that the resources have
     // been deleted.
     if (code !== 0 || (await readState()).resources?.length) {
-      // List the resources that a destroy leaves in AWS, although this destroy is unfinished. Pulumi may already have
-      // removed some of them from its state, so the next run of `destroy` could no longer list them.
-      for (const leftover of leftovers) printNotice(leftover, "Not deleted by a destroy: ");
-      reportResourcesToKeep(standbys, kept);
-      printNotice(
-        `The destroy is unfinished, so ${environment} still costs money. To continue: ${formatCliCommand("destroy", environment)}`,
-      );
+      reportUnfinished();
       return code || ExitCode.failed;
     }
   }
-  printNotice(`${environment} has no resources left in its stack. These still cost money:`);
-  const credentials = await renew();
-  const lookups = regions.map((storageRegion) =>
-    describeRemainingStorage(
-      config,
-      createRetryingAwsClient(EC2, { region: storageRegion, credentials }),
-      storageRegion,
-    ).catch((error: unknown) => [
-      `EBS volumes and snapshots in ${storageRegion}, if any. They cannot be listed: ${formatErrorMessage(error)}`,
-    ]),
-  );
-  const lines = [
-    kind === "default"
-      ? `the state bucket ${backendName} and its two KMS keys`
-      : "the KMS keys that bootstrap has created, if any",
-    ...(hasCloudFrontIssuer(config) ? ["the OIDC issuer's CloudFront distribution, if it gets requests"] : []),
-    ...(await withProgress(Promise.all(lookups))).flat(),
-    ...leftovers,
-  ];
-  for (const line of lines) printNotice(line, "- ");
-  printNotice(`To delete them, see ${REMOVAL_GUIDE}.`);
+  if (removal) {
+    if (options.dryRun) {
+      printNotice(removal.steps.length > 0 ? "Nothing was deleted." : "Nothing to delete.");
+      return ExitCode.passed;
+    }
+    const cancel = cleanUpOnSignal(async () => reportUnfinished());
+    try {
+      const done = await removeBootstrap(loaded, resources, removal);
+      const storage = await describeStorageInRegions(config, regions);
+      reportRemoval(config, done, [
+        ...storage.map((line) => `${line}: EBS storage, by size`),
+        ...leftovers.map((line) => `${line}: its usual price`),
+      ]);
+    } catch (error) {
+      printNotice(formatErrorMessage(error));
+      reportUnfinished();
+      return ExitCode.failed;
+    } finally {
+      cancel();
+    }
+  } else {
+    printNotice(`${environment} has no resources left in its stack. These still cost money:`);
+    const lines = [
+      kind === "default"
+        ? `the state bucket ${backendName} and its two KMS keys`
+        : "the KMS keys that bootstrap has created, if any",
+      ...(hasCloudFrontIssuer(config) ? ["the OIDC issuer's CloudFront distribution, if it gets requests"] : []),
+      ...(await describeStorageInRegions(config, regions, await renew())),
+      ...leftovers,
+    ];
+    for (const line of lines) printNotice(line, "- ");
+    printNotice(`To delete what bootstrap created, run ${removalCommand} as an administrator. For the rest, see ${REMOVAL_GUIDE}.`);
+  }
   reportResourcesToKeep(standbys, kept);
   return ExitCode.passed;
+}
+
+async function describeStorageInRegions(
+  config: StackConfig,
+  regions: readonly string[],
+  credentials?: TemporaryCredentials,
+): Promise<readonly string[]> {
+  const lookups = regions.map((region) =>
+    describeRemainingStorage(config, createRetryingAwsClient(EC2, { region, credentials }), region).catch(
+      (error: unknown) => [
+        `EBS volumes and snapshots in ${region}, if any. They cannot be listed: ${formatErrorMessage(error)}`,
+      ],
+    ),
+  );
+  return (await withProgress(Promise.all(lookups))).flat();
 }
 
 function reportResourcesToKeep(standbys: readonly string[], kept: readonly StateResource[]): void {

@@ -49,7 +49,7 @@ describe("an account that works", () => {
   });
 
   it("passes, and the report names the steps that have not run", async () => {
-    expectEnd(await runSuite(ID), 0, "no resources left", "ENVIRONMENT=sandbox");
+    expectEnd(await runSuite(ID), 0, "no resources left", "Then remove what bootstrap created");
     expect(account.listViolations()).toEqual([]);
     await expectNoVpcLeft();
     const report = readReport();
@@ -70,7 +70,7 @@ describe("an account in which up fails", () => {
     const ended = await runSuite(ID, (output) => {
       isInUp ||= output.includes("== up:");
     });
-    expectEnd(ended, 1, "no resources left", "ENVIRONMENT=sandbox");
+    expectEnd(ended, 1, "no resources left", "Then remove what bootstrap created");
     await expectNoVpcLeft();
     const report = readReport();
     expect(report).toMatch(
