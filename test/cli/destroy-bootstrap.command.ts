@@ -36,8 +36,12 @@ jest.mock("../../operations/state", () => ({
   exportPulumiStackState: jest.fn(),
 }));
 // The program's resource types only decide the policies' statements.
+jest.mock("../../cli/evaluate/deployment-warnings", () => ({ describeMissingDeployPermissions: () => [] }));
 jest.mock("../../cli/evaluate/program", () => ({
-  previewProgramWithUnknownIds: async () => ({ deployment: { deployment: { resources: [] } } }),
+  previewProgramWithUnknownIds: async () => {
+    const types = Object.keys(require("../../model/deploy-role/type-actions").IAM_ACTIONS_BY_RESOURCE_TYPE);
+    return { deployment: { deployment: { resources: types.map((type) => ({ type, custom: true })) } } };
+  },
 }));
 jest.mock("../../cli/session/role-session", () => ({
   ...jest.requireActual("../../cli/session/role-session"),
@@ -101,7 +105,7 @@ function editStackFile(environment: string, change: (text: string) => string): v
 }
 
 function writeStackFile(environment: string, { account = "", root = "" } = {}): void {
-  const text = SAMPLE.replace(/ +\w+BoundaryArn.*\n/g, "")
+  const text = SAMPLE.replaceAll("policy/palisade-dev-", `policy/palisade-${environment}-`)
     .replace("palisade:account:", `$&\n    ${account}`)
     .replace("palisade:access:", "$&\n    serviceAccountIssuer: cloudfront")
     .replace("namedWriters: false", "namedWriters: true");
