@@ -20,8 +20,8 @@ import { runAsDeployRole } from "../../cli/session/role-process";
 import { locateBackend } from "../../model/backend";
 import type { StateResource } from "../../model/state";
 import { exportPulumiStackState } from "../../operations/state";
-import { awsVariables } from "../rigs/aws-api/aws-api";
-import { type AwsCall, askMoto, type Interceptor, type Moto, type Reply, startMoto } from "../rigs/drills/moto";
+import { awsVariables, nest } from "../rigs/aws-api/aws-api";
+import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "../rigs/drills/moto";
 import { listAccountContents } from "../support/cli/account-contents";
 import { DeletionRules } from "../support/cli/deletion-rules";
 
@@ -89,12 +89,16 @@ function locateState(environment: string): { readonly Bucket: string; readonly K
 async function writeState(environment: string, resources: readonly StateResource[]): Promise<void> {
   const { Bucket, Key } = locateState(environment);
   const Body = gzipSync(JSON.stringify({ version: 3, deployment: { resources } }));
-  const copies = ["history", "backups"].map((name) => Key.replace(/stacks(.*)\.json/, `${name}$1/${environment}.1.json`));
+  const copies = ["history", "backups"].map((name) =>
+    Key.replace(/stacks(.*)\.json/, `${name}$1/${environment}.1.json`),
+  );
   for (const key of [Key, `${Key}.bak`, ...copies, Key.replace(/stacks.*/, "meta.yaml")])
     await s3.putObject({ Bucket, Key: key, Body });
 }
 
-async function readState(environment: string): Promise<{ version: number; deployment: { resources: StateResource[] } }> {
+async function readState(
+  environment: string,
+): Promise<{ version: number; deployment: { resources: StateResource[] } }> {
   const bytes = await (await s3.getObject(locateState(environment))).Body?.transformToByteArray();
   return JSON.parse(String(gunzipSync(bytes ?? "")));
 }
@@ -158,7 +162,8 @@ async function expectNoDeletion(code: number, reason: RegExp, options?: DestroyO
 
 function deny({ action }: AwsCall): Reply {
   const message = "explicit deny in a service control policy";
-  if (action.startsWith("kms:")) return { status: 400, text: JSON.stringify({ __type: "AccessDeniedException", message }) };
+  if (action.startsWith("kms:"))
+    return { status: 400, text: JSON.stringify({ __type: "AccessDeniedException", message }) };
   const error = `<Error><Code>AccessDenied</Code><Message>${message}</Message></Error>`;
   return { status: 403, text: action.startsWith("s3:") ? error : `<ErrorResponse>${error}</ErrorResponse>` };
 }
@@ -177,7 +182,8 @@ beforeAll(async () => {
 });
 beforeEach(async () => {
   await fetch(`${moto.settings.endpoint}/moto-api/reset`, { method: "POST" });
-  for (const name of readdirSync(PROJECT_FOLDER)) if (/^Pulumi\..+\.yaml$/.test(name)) rmSync(join(PROJECT_FOLDER, name));
+  for (const name of readdirSync(PROJECT_FOLDER))
+    if (/^Pulumi\..+\.yaml$/.test(name)) rmSync(join(PROJECT_FOLDER, name));
   [rules, intercept, writes, said] = [new DeletionRules(moto.settings, ADMINISTRATOR), undefined, [], ""];
   jest.replaceProperty(process, "env", { ...awsVariables(moto.address), PATH: BIN + delimiter + process.env["PATH"] });
   process.stdin.isTTY = true;
@@ -189,16 +195,19 @@ beforeEach(async () => {
   }
   jest.mocked(pulumi.createPulumiStack).mockImplementation(({ stack }) => writeState(stack, []));
   jest.mocked(exportPulumiStackState).mockImplementation(({ stack = "" }) => readState(stack));
-  jest.mocked(runAsDeployRole).mockReset().mockImplementation(async ({ command, session }) => {
-    const environment = command[3] ?? "";
-    expect(session?.role).toMatch(/deploy$/);
-    writeFileSync(command.includes("--event-log") ? (command.at(-1) ?? "") : join(BIN, "preview"), "");
-    if (command.includes("--preview-only")) return 0;
-    for (const { id, type, retainOnDelete } of (await readState(environment)).deployment.resources)
-      if (type === "aws:iam/role:Role" && !retainOnDelete) await iam.deleteRole({ RoleName: id });
-    await writeState(environment, []);
-    return 0;
-  });
+  jest
+    .mocked(runAsDeployRole)
+    .mockReset()
+    .mockImplementation(async ({ command, session }) => {
+      const environment = command[3] ?? "";
+      expect(session?.role).toMatch(/deploy$/);
+      writeFileSync(command.includes("--event-log") ? (command.at(-1) ?? "") : join(BIN, "preview"), "");
+      if (command.includes("--preview-only")) return 0;
+      for (const { id, type, retainOnDelete } of (await readState(environment)).deployment.resources)
+        if (type === "aws:iam/role:Role" && !retainOnDelete) await iam.deleteRole({ RoleName: id });
+      await writeState(environment, []);
+      return 0;
+    });
   await iam.createRole({ RoleName: "administrator", AssumeRolePolicyDocument: NO_TRUST });
   await signIn(ADMINISTRATOR);
 });
@@ -228,7 +237,9 @@ describe("an environment that shares nothing", () => {
       code: 0,
       said: expect.stringContaining("dev is removed. Nothing that is left costs money."),
     });
-    const names = before.filter((item) => !/^object |administrator|control-plane/.test(item)).map((item) => item.split(" ")[1] ?? "");
+    const names = before
+      .filter((item) => !/^object |administrator|control-plane/.test(item))
+      .map((item) => item.split(" ")[1] ?? "");
     expect([names.length, lists.length, names.filter((name) => !lists[0]?.includes(name))]).toEqual([20, 1, []]);
     expect(await listContents()).toEqual(EMPTY_ACCOUNT);
     expect(writes.at(-1)?.action).toBe("iam:DeleteRole");
@@ -243,7 +254,9 @@ describe("an environment that shares nothing", () => {
     const before = await listContents();
     await deploy();
     const ec2 = new EC2(moto.settings);
-    const TagSpecifications = [{ ResourceType: "volume" as const, Tags: [{ Key: "palisade:environment", Value: "dev" }] }];
+    const TagSpecifications = [
+      { ResourceType: "volume" as const, Tags: [{ Key: "palisade:environment", Value: "dev" }] },
+    ];
     const { VolumeId } = await ec2.createVolume({ AvailabilityZone: `${REGION}a`, Size: 1, TagSpecifications });
     await expectNoDeletion(0, /run npx palisade destroy dev --remove-bootstrap/, { yes: true });
     expect(await listContents()).toEqual(before);
@@ -281,7 +294,11 @@ describe("an environment that shares nothing", () => {
   it("deletes nothing for a dry run, another answer, the deploy role, a lock or a protected stack file", async () => {
     for (const prepare of [async () => {}, deploy]) {
       await prepare();
-      await expectNoDeletion(0, /Delete the role palisade-dev-deploy/, { removeBootstrap: true, dryRun: true, yes: true });
+      await expectNoDeletion(0, /Delete the role palisade-dev-deploy/, {
+        removeBootstrap: true,
+        dryRun: true,
+        yes: true,
+      });
       answer = () => "yes";
       await expectNoDeletion(2, /Nothing was changed/, { removeBootstrap: true });
     }
@@ -297,7 +314,9 @@ describe("an environment that shares nothing", () => {
 
   it("deletes nothing of an environment that is deployed as protected", async () => {
     const type = "palisade:index:Environment";
-    await deploy("dev", [{ type, urn: `urn:pulumi:dev::palisade::${type}::environment`, outputs: { disposable: false } }]);
+    await deploy("dev", [
+      { type, urn: `urn:pulumi:dev::palisade::${type}::environment`, outputs: { disposable: false } },
+    ]);
     await expectNoDeletion(2, /deployed as protected/);
   });
 
@@ -310,7 +329,11 @@ describe("an environment that shares nothing", () => {
   it.each<[string, number, () => Promise<unknown>]>([
     ["empty", 2, () => writeState("dev", [])],
     ["missing", 2, () => s3.deleteObject({ Bucket: BUCKET, Key: STATE })],
-    ["incomplete", 1, () => writeState("dev", [{ type: "aws:ec2/vpc:Vpc", urn: "urn:pulumi:dev::palisade::aws:ec2/vpc:Vpc::a" }])],
+    [
+      "incomplete",
+      1,
+      () => writeState("dev", [{ type: "aws:ec2/vpc:Vpc", urn: "urn:pulumi:dev::palisade::aws:ec2/vpc:Vpc::a" }]),
+    ],
   ])("deletes nothing if the state of a deployed environment is %s", async (_, code, lose) => {
     await deploy();
     await lose();
@@ -332,9 +355,21 @@ describe("an environment that shares nothing", () => {
   });
 
   it.each<[string, () => Promise<unknown>, RegExp]>([
-    ["a deployment", () => writeState("dev", [{ type: "a:b:C", urn: "urn:pulumi:dev::palisade::a:b:C::d" }]), /state changed/],
-    ["a lock", () => s3.putObject({ Bucket: BUCKET, Key: ".pulumi/locks/organization/palisade/dev/1.json" }), /state changed/],
-    ["a step that it has not listed", () => iam.createPolicy({ PolicyName: "palisade-dev-pod-boundary", PolicyDocument: ANY_POLICY }), /lacks a step/],
+    [
+      "a deployment",
+      () => writeState("dev", [{ type: "a:b:C", urn: "urn:pulumi:dev::palisade::a:b:C::d" }]),
+      /state changed/,
+    ],
+    [
+      "a lock",
+      () => s3.putObject({ Bucket: BUCKET, Key: ".pulumi/locks/organization/palisade/dev/1.json" }),
+      /state changed/,
+    ],
+    [
+      "a step that it has not listed",
+      () => iam.createPolicy({ PolicyName: "palisade-dev-pod-boundary", PolicyDocument: ANY_POLICY }),
+      /lacks a step/,
+    ],
   ])("deletes nothing after %s during the question", async (_, change, reason) => {
     await iam.deletePolicy({ PolicyArn: BOUNDARY.replace("dev", "dev-pod") });
     answer = () => change().then(() => "dev");
@@ -351,7 +386,8 @@ describe("an environment that shares nothing", () => {
 describe("what others use", () => {
   const SHARED = { account: `stateBucket: ${BUCKET}` };
   const KEPT_BUCKET = [`bucket ${BUCKET}`, "alias alias/palisade-dev-state"];
-  const putState = (name: string, text: string) => s3.putObject({ Bucket: BUCKET, Key: `.pulumi/stacks/${name}`, Body: text });
+  const putState = (name: string, text: string) =>
+    s3.putObject({ Bucket: BUCKET, Key: `.pulumi/stacks/${name}`, Body: text });
 
   it.each([
     ["this", () => {}],
@@ -383,11 +419,18 @@ describe("what others use", () => {
     ["a team's file", () => s3.putObject({ Bucket: BUCKET, Key: "notes.txt", Body: "" }), /has notes.txt/],
     [
       "only old versions of a lost state",
-      () => putState("shop/prod.json", "{}").then(() => s3.deleteObject({ Bucket: BUCKET, Key: ".pulumi/stacks/shop/prod.json" })),
+      () =>
+        putState("shop/prod.json", "{}").then(() =>
+          s3.deleteObject({ Bucket: BUCKET, Key: ".pulumi/stacks/shop/prod.json" }),
+        ),
       /an old version of .*shop\/prod.json/,
     ],
     ["a stack file that names it", async () => writeStackFile("next", SHARED), /Pulumi.next.yaml may use/],
-    ["a stack file that has moved on", async () => editStackFile("dev", (text) => text.replace("palisade:account:", "$&\n    stateBucket: example-new")), /doesn't name as its backend/],
+    [
+      "a stack file that has moved on",
+      async () => editStackFile("dev", (text) => text.replace("palisade:account:", "$&\n    stateBucket: example-new")),
+      /doesn't name as its backend/,
+    ],
   ])("keeps the bucket and its key with %s", async (_, use, reason) => {
     await bootstrap();
     await use();
@@ -405,15 +448,37 @@ describe("what others use", () => {
   });
 
   const ALIAS = "alias/palisade-dev-config";
-  const provider = (stack: string) => ({ root: `secretsprovider: awskms://${ALIAS}?region=${REGION}&context_stack=${stack}` });
+  const provider = (stack: string) => ({
+    root: `secretsprovider: awskms://${ALIAS}?region=${REGION}&context_stack=${stack}`,
+  });
   it.each<[string, (keyId: string) => Promise<unknown>, RegExp]>([
     ["another stack file", async () => writeStackFile("dev2", provider("dev2")), /Pulumi.dev2.yaml may use/],
-    ["an environment in another bucket", () => bootstrap("dev2", provider("dev2")).then(() => moveToOtherProject("dev2")), /the environment dev2 may use/],
-    ["another stack's state", (keyId) => putState("shop/prod.json", `{"url":"awskms://${keyId}"}`), /the stack shop\/prod may use/],
+    [
+      "an environment in another bucket",
+      () => bootstrap("dev2", provider("dev2")).then(() => moveToOtherProject("dev2")),
+      /the environment dev2 may use/,
+    ],
+    [
+      "another stack's state",
+      (keyId) => putState("shop/prod.json", `{"url":"awskms://${keyId}"}`),
+      /the stack shop\/prod may use/,
+    ],
     ["a state that can't be read", () => putState("shop/prod.json.zst", "?"), /the stack shop\/prod may use/],
-    ["another alias", (TargetKeyId) => kms.createAlias({ AliasName: "alias/shop", TargetKeyId }), /alias\/shop may use/],
-    ["a grant", (KeyId) => kms.createGrant({ KeyId, GranteePrincipal: ADMINISTRATOR, Operations: ["Decrypt"] }), /the grantee/],
-    ["its own description", (KeyId) => kms.updateKeyDescription({ KeyId, Description: "Ours" }), /bootstrap has not created/],
+    [
+      "another alias",
+      (TargetKeyId) => kms.createAlias({ AliasName: "alias/shop", TargetKeyId }),
+      /alias\/shop may use/,
+    ],
+    [
+      "a grant",
+      (KeyId) => kms.createGrant({ KeyId, GranteePrincipal: ADMINISTRATOR, Operations: ["Decrypt"] }),
+      /the grantee/,
+    ],
+    [
+      "its own description",
+      (KeyId) => kms.updateKeyDescription({ KeyId, Description: "Ours" }),
+      /bootstrap has not created/,
+    ],
   ])("keeps the key of the secrets with %s", async (_, use, reason) => {
     await bootstrap();
     await use((await getKey(ALIAS)).KeyId ?? "");
@@ -460,6 +525,10 @@ describe("what others use", () => {
 
   it("keeps the deploy role with the policies of another environment that uses it", async () => {
     await bootstrap();
+    // One role can take the policies of two environments only with a raised quota.
+    const quota = nest("key", "AttachedPoliciesPerRoleQuota") + nest("value", 20);
+    const text = nest("GetAccountSummaryResponse GetAccountSummaryResult SummaryMap entry", quota);
+    intercept = ({ action }) => (action === "iam:GetAccountSummary" ? { text } : undefined);
     await bootstrap("dev2", { account: `deployRoleArns: ["arn:aws:iam::${ID}:role/${ROLE}"]` });
     moveToOtherProject("dev2");
     await expectRemoval(/the role palisade-dev-deploy, which palisade-dev2 may use/);
@@ -499,8 +568,10 @@ describe("what others use", () => {
     const Id = (await new CloudFront(moto.settings).listDistributions({})).DistributionList?.Items?.[0]?.Id;
     intercept = async (call) => {
       if (call.action !== "cloudfront:GET" || !/\/distribution\/?(?:\?|$)/.test(call.url)) return undefined;
-      const { text } = await askMoto(moto.settings, call);
-      return { text: text.replace("</Origin>", "$&<Origin><Id>shop</Id><DomainName>example.com</DomainName></Origin>") };
+      const text = String((await rules.answer(call))?.text);
+      return {
+        text: text.replace("</Origin>", "$&<Origin><Id>shop</Id><DomainName>example.com</DomainName></Origin>"),
+      };
     };
     await expectRemoval(new RegExp(`${Id}, which has other origins.*origin access control .* ${Id} may use`));
     expect(writes.filter(({ action }) => action.startsWith("cloudfront:"))).toEqual([]);

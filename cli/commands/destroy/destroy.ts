@@ -13,8 +13,8 @@ import { getClusterTags } from "../../../model/names";
 import { REPLACED_PRIMARY_RUNBOOK } from "../../../model/replaced-primary";
 import { type ExportedState, getResourceNameFromUrn, type StateResource } from "../../../model/state";
 import { hasCloudFrontIssuer } from "../../../model/token-issuer";
-import type { TemporaryCredentials } from "../../../operations/aws-client";
 import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
+import type { TemporaryCredentials } from "../../../operations/aws-client";
 import { isCallerDeployRole, requireCallerInAccount } from "../../../operations/aws-identity";
 import { addCommandSkips } from "../../../operations/skipped-checks";
 import { formatErrorMessage } from "../../../operations/step-error";
@@ -40,7 +40,8 @@ import { planBootstrapRemoval, printRemovalPlan, removeBootstrap, reportRemoval 
 import { type DestroyRunner, destroyInPasses } from "./passes";
 import { type DestroyObstacle, findResourcesToKeep, inspectReplacedPrimary } from "./replaced-primary";
 
-export type DestroyOptions = MfaOptions & Readonly<Partial<Record<"yes" | "dryRun" | "runProgram" | "removeBootstrap", true>>>;
+export type DestroyOptions = MfaOptions &
+  Readonly<Partial<Record<"yes" | "dryRun" | "runProgram" | "removeBootstrap", true>>>;
 
 const REMOVAL_GUIDE = formatDocsPath("docs/guides/removal.md");
 const DELETION_PROTECTION_PROPERTY =
@@ -198,7 +199,9 @@ export async function runDestroyCommand(environment: string, options: DestroyOpt
       ...leftovers,
     ];
     for (const line of lines) printNotice(line, "- ");
-    printNotice(`To delete what bootstrap created, run ${removalCommand} as an administrator. For the rest, see ${REMOVAL_GUIDE}.`);
+    printNotice(
+      `To delete what bootstrap created, run ${removalCommand} as an administrator. For the rest, see ${REMOVAL_GUIDE}.`,
+    );
   }
   reportResourcesToKeep(standbys, kept);
   return ExitCode.passed;

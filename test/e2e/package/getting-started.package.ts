@@ -77,8 +77,14 @@ describe("a second environment with its state in the bucket of dev", () => {
   });
 
   it("the removal of dev leaves only the bucket and its key, and names them", async () => {
-    await succeed("destroy dev --remove-bootstrap --yes", `the bucket ${bucket}, which`, "alias/palisade-dev-state, which");
-    const left = (await takeInventory(account.moto.settings)).filter((item) => /\bdev\b/.test(item.replace(`${bucket}/`, "")));
+    await succeed(
+      "destroy dev --remove-bootstrap --yes",
+      `the bucket ${bucket}, which`,
+      "alias/palisade-dev-state, which",
+    );
+    const left = (await takeInventory(account.moto.settings)).filter((item) =>
+      /\bdev\b/.test(item.replace(`${bucket}/`, "")),
+    );
     expect(left).toEqual(["alias alias/palisade-dev-state", `bucket ${bucket}`]);
   });
 

@@ -1,6 +1,7 @@
 /** Lists what an account on moto has in its region, in the services that an environment uses. */
-import { listAccountContents } from "../../support/cli/account-contents";
+
 import type { Moto } from "../../rigs/drills/moto";
+import { listAccountContents } from "../../support/cli/account-contents";
 
 type Query = readonly [service: string, version: string, action: string, idElement: string, parameters?: string];
 
@@ -42,9 +43,17 @@ const PATHS = [
 
 /** Returns sorted lines such as "ec2 vpc-1". */
 export async function takeInventory(settings: Moto["settings"]): Promise<readonly string[]> {
-  async function list(service: string, id: string, path: string, request: RequestInit = {}): Promise<readonly string[]> {
+  async function list(
+    service: string,
+    id: string,
+    path: string,
+    request: RequestInit = {},
+  ): Promise<readonly string[]> {
     const authorization = `AWS4-HMAC-SHA256 Credential=stand-in/20270101/${settings.region}/${service}/aws4_request`;
-    const response = await fetch(settings.endpoint + path, { ...request, headers: { ...request.headers, authorization } });
+    const response = await fetch(settings.endpoint + path, {
+      ...request,
+      headers: { ...request.headers, authorization },
+    });
     if (!response.ok) throw new Error(`moto cannot list each ${id} of ${service}: status ${response.status}`);
     const ids = (await response.text()).match(new RegExp(`(?<=<${id}>|"${id}": ?")[^<"]+`, "g")) ?? [];
     return ids.map((one) => `${service} ${one}`);
@@ -52,7 +61,10 @@ export async function takeInventory(settings: Moto["settings"]): Promise<readonl
   const lists = await Promise.all([
     listAccountContents(settings),
     ...QUERIES.map(([service, version, action, id, parameters = ""]) =>
-      list(service, id, "/", { method: "POST", body: new URLSearchParams(`Action=${action}&Version=${version}${parameters}`) }),
+      list(service, id, "/", {
+        method: "POST",
+        body: new URLSearchParams(`Action=${action}&Version=${version}${parameters}`),
+      }),
     ),
     ...TARGETS.map(([service, target, id]) =>
       list(service, id, "/", {

@@ -14,6 +14,8 @@ export class DeletionRules {
   readonly #administrator: string;
   /** By bucket. moto would apply their denial of plain HTTP to the tests' requests. */
   readonly #policies = new Map<string, string>();
+  /** By origin. moto forgets an origin's access control. */
+  readonly #accessControls = new Map<string, string>();
 
   constructor(settings: Moto["settings"], administrator: string) {
     this.#settings = settings;
@@ -27,7 +29,7 @@ export class DeletionRules {
   /** Returns undefined for a call that goes to moto. */
   async answer(call: AwsCall): Promise<Reply | undefined> {
     if (call.action.startsWith("s3:")) return await this.#answerS3(call);
-    if (call.action === "cloudfront:DELETE") return await this.#answerCloudFront(call);
+    if (call.action.startsWith("cloudfront:")) return await this.#answerCloudFront(call);
     return /^iam:(?:ListEntitiesForPolicy|DeletePolicy)$/.test(call.action) ? await this.#answerIam(call) : undefined;
   }
 
@@ -64,14 +66,27 @@ export class DeletionRules {
     const accountId = principal.split(":")[4] ?? "";
     const decision = simulatePolicySet(
       { principal, action, resource: `arn:aws:s3:::${bucket}${path}`, accountId, context },
-      { identity: { Statement: [{ Effect: "Allow", Action: "*", Resource: "*" }] }, resource: policy && JSON.parse(policy) },
+      {
+        identity: { Statement: [{ Effect: "Allow", Action: "*", Resource: "*" }] },
+        resource: policy && JSON.parse(policy),
+      },
     );
     return decision === "allowed";
   }
 
-  async #answerCloudFront({ url, headers }: AwsCall): Promise<Reply | undefined> {
+  async #answerCloudFront(call: AwsCall): Promise<Reply | undefined> {
+    const { method, url, headers, body } = call;
+    const [, origin, control] =
+      /(<DomainName>.*?<\/DomainName>).*(<OriginAccessControlId>.*?<\/OriginAccessControlId>)/.exec(String(body)) ?? [];
+    if (origin !== undefined && control !== undefined) this.#accessControls.set(origin, control);
+    if (method === "GET" && /\/distribution\/?(?:\?|$)/.test(url)) {
+      const { text } = await askMoto(this.#settings, call);
+      return {
+        text: text.replace(/<DomainName>.*?<\/DomainName>/g, (name) => name + (this.#accessControls.get(name) ?? "")),
+      };
+    }
     const [kind, Id] = url.split("/").slice(-2);
-    if (kind !== "distribution") return undefined;
+    if (method !== "DELETE" || kind !== "distribution") return undefined;
     const { Distribution, ETag } = await new CloudFront(this.#settings).getDistribution({ Id });
     if (Distribution?.DistributionConfig?.Enabled) return buildConflict("DistributionNotDisabled");
     return headers["if-match"] === ETag ? undefined : buildConflict("PreconditionFailed");
@@ -82,8 +97,12 @@ export class DeletionRules {
     const iam = new IAM(this.#settings);
     const PolicyArn = new URLSearchParams(String(call.body)).get("PolicyArn") ?? "";
     const { Roles = [] } = await iam.listRoles({});
+    const roles = await Promise.all(Roles.map(async ({ RoleName }) => (await iam.getRole({ RoleName })).Role ?? []));
     const { PolicyRoles = [] } = await iam.listEntitiesForPolicy({ PolicyArn });
-    const users = [...PolicyRoles, ...Roles.filter((role) => role.PermissionsBoundary?.PermissionsBoundaryArn === PolicyArn)];
+    const users = [
+      ...PolicyRoles,
+      ...roles.flat().filter((role) => role.PermissionsBoundary?.PermissionsBoundaryArn === PolicyArn),
+    ];
     if (call.action === "iam:DeletePolicy") {
       const { Versions = [] } = await iam.listPolicyVersions({ PolicyArn });
       return users.length > 0 || Versions.length > 1 ? buildConflict("DeleteConflict") : undefined;

@@ -15,7 +15,9 @@ import { describeUsers, type OtherStacks } from "./other-stacks";
 import { joinPlans, type RemovalPlan } from "./plan";
 
 /** Matches the name of a policy that `bootstrap` attaches to the deploy roles of any environment. */
-const DEPLOY_POLICY_NAME = new RegExp(`^(${PROJECT_NAME}-.+)-deploy-(?:${DEPLOY_ROLE_POLICY_NAME_SUFFIXES.join("|")})$`);
+const DEPLOY_POLICY_NAME = new RegExp(
+  `^(${PROJECT_NAME}-.+)-deploy-(?:${DEPLOY_ROLE_POLICY_NAME_SUFFIXES.join("|")})$`,
+);
 
 /** @param resources The stack's resources. The roles among them are gone before a step runs. */
 export async function planIamRemoval(
@@ -28,7 +30,9 @@ export async function planIamRemoval(
   const iam = createRetryingAwsClient(IAM, config.account);
   // The default role may remain from before `account.deployRoleArns` was set.
   const roleNames = new Set([...listDeployRoleArns(config).map(getName), getPhysicalName(config, "deploy")]);
-  const found = await Promise.all([...roleNames].map((RoleName) => iam.getRole({ RoleName }).catch(ignoreMissingResource)));
+  const found = await Promise.all(
+    [...roleNames].map((RoleName) => iam.getRole({ RoleName }).catch(ignoreMissingResource)),
+  );
   const roles = found.flatMap((response) => response?.Role ?? []);
   const policies = DEPLOY_ROLE_POLICY_NAME_SUFFIXES.map((suffix) =>
     buildArn(config, "iam", `policy/${getPhysicalName(config, "deploy", suffix)}`, ""),
@@ -38,14 +42,18 @@ export async function planIamRemoval(
     .filter(({ type, external, retainOnDelete }) => type === "aws:iam/role:Role" && !external && !retainOnDelete)
     .flatMap(({ id }) => id ?? []);
   // Only IAM Identity Center can change its roles.
-  const detachable = roles.filter(({ Path }) => !Path?.startsWith("/aws-reserved/")).flatMap(({ RoleName }) => RoleName ?? []);
+  const detachable = roles
+    .filter(({ Path }) => !Path?.startsWith("/aws-reserved/"))
+    .flatMap(({ RoleName }) => RoleName ?? []);
   const plans = await Promise.all([
     ...boundaries.map((arn) => planPolicyRemoval(iam, arn, { destroyed, detachable: [] }, others)),
     ...policies.map((arn) => planPolicyRemoval(iam, arn, { destroyed, detachable }, others)),
     ...roles.map((role) => planRoleRemoval(iam, config, role, others)),
   ]);
   const providers = [...new Set(roles.flatMap(listTrustedProviders))];
-  return joinPlans(...plans, { free: providers.map((name) => `the OIDC provider ${name}, which other pipelines may use`) });
+  return joinPlans(...plans, {
+    free: providers.map((name) => `the OIDC provider ${name}, which other pipelines may use`),
+  });
 }
 
 function getName(arn: string): string {
@@ -54,7 +62,9 @@ function getName(arn: string): string {
 
 function listTrustedProviders({ AssumeRolePolicyDocument }: Role): readonly string[] {
   return parseIamPolicyJson(AssumeRolePolicyDocument)
-    .Statement.flatMap((statement) => (statement?.Principal as { readonly Federated?: string | string[] } | undefined)?.Federated ?? [])
+    .Statement.flatMap(
+      (statement) => (statement?.Principal as { readonly Federated?: string | string[] } | undefined)?.Federated ?? [],
+    )
     .flatMap((arn) => arn.split(":oidc-provider/")[1] ?? []);
 }
 
@@ -110,7 +120,8 @@ async function planRoleRemoval(
           ...InstanceProfiles.map(({ InstanceProfileName }) => `the instance profile ${InstanceProfileName}`),
         ])
       : "which bootstrap has not created for this environment";
-  const deleteInline = (PolicyName: string) => iam.deleteRolePolicy({ RoleName, PolicyName }).catch(ignoreMissingResource);
+  const deleteInline = (PolicyName: string) =>
+    iam.deleteRolePolicy({ RoleName, PolicyName }).catch(ignoreMissingResource);
   const ownInline = getDeployRoleInlinePolicyName(config);
   if (reason !== undefined) {
     const text = `Delete the inline policy ${ownInline} of ${RoleName}`;

@@ -62,14 +62,21 @@ export async function planIssuerRemoval(config: StackConfig, others: OtherStacks
 async function deleteDistribution(client: CloudFront, Id: string | undefined): Promise<void> {
   const { DistributionConfig, ETag } = await client.getDistributionConfig({ Id });
   if (DistributionConfig?.Enabled)
-    await client.updateDistribution({ Id, IfMatch: ETag, DistributionConfig: { ...DistributionConfig, Enabled: false } });
+    await client.updateDistribution({
+      Id,
+      IfMatch: ETag,
+      DistributionConfig: { ...DistributionConfig, Enabled: false },
+    });
   const end = Date.now() + DEPLOYMENT_MINUTES * 60_000;
   let current = await client.getDistribution({ Id });
   while (current.Distribution?.Status !== "Deployed") {
     if (Date.now() > end) {
-      throw new ExpectedError(`the CloudFront distribution ${Id} is still not disabled after ${DEPLOYMENT_MINUTES} minutes`, {
-        next: "wait until CloudFront shows it as disabled",
-      });
+      throw new ExpectedError(
+        `the CloudFront distribution ${Id} is still not disabled after ${DEPLOYMENT_MINUTES} minutes`,
+        {
+          next: "wait until CloudFront shows it as disabled",
+        },
+      );
     }
     await sleep(10_000);
     current = await client.getDistribution({ Id });

@@ -4,6 +4,7 @@
  */
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
+import { paginateListObjectsV2 } from "@aws-sdk/client-s3";
 import { listEnvironmentsInFolder } from "../../../../config/read/stack-file";
 import type { StackConfig } from "../../../../config/schema/schema";
 import { getPhysicalName } from "../../../../model/names";
@@ -15,7 +16,6 @@ import { readTextFile } from "../../../lib/input-text";
 import { readProjectName } from "../../../lib/project";
 import { formatTruncatedNameList } from "../../../lib/render/findings";
 import { PROJECT_FOLDER } from "../../../lib/root";
-import { paginateListObjectsV2 } from "@aws-sdk/client-s3";
 
 export interface OtherStacks {
   /** Lists the stack files and the stacks that have one of the names. */

@@ -1,11 +1,7 @@
 /** Removes what `bootstrap` created, with the administrator's own credentials, once the stack has no resources. */
 import type { StackConfig } from "../../../../config/schema/schema";
 import type { StateResource } from "../../../../model/state";
-import {
-  AwsError,
-  isAwsErrorOfKind,
-  retryUntilConsistent,
-} from "../../../../operations/aws-error";
+import { AwsError, isAwsErrorOfKind, retryUntilConsistent } from "../../../../operations/aws-error";
 import { formatDocsPath } from "../../../../policy/spelling";
 import { StateBackend } from "../../../backend/backend";
 import { rejectMissingState } from "../../../backend/missing-state";
@@ -101,7 +97,11 @@ function isPropagationDelay(error: unknown): boolean {
  *
  * @param leftovers What the destroy has left, such as EBS snapshots.
  */
-export function reportRemoval({ environment }: StackConfig, { billed, free }: RemovalPlan, leftovers: readonly string[]): void {
+export function reportRemoval(
+  { environment }: StackConfig,
+  { billed, free }: RemovalPlan,
+  leftovers: readonly string[],
+): void {
   const paid = [...billed, ...leftovers];
   const costs = paid.length === 0 ? "Nothing that is left costs money." : "These still cost money:";
   printNotice(`${environment} is removed. ${costs}`);

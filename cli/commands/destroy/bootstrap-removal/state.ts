@@ -9,7 +9,12 @@ import type { StateBackend } from "../../../backend/backend";
 import { StateBucket } from "../../../backend/bucket";
 import { readProjectName } from "../../../lib/project";
 import { PROJECT_FOLDER } from "../../../lib/root";
-import { buildStateWritersStatement, dropDeletedPrincipals, type IamPolicyJson, parseIamPolicyJson } from "../../../setup/iam-documents";
+import {
+  buildStateWritersStatement,
+  dropDeletedPrincipals,
+  type IamPolicyJson,
+  parseIamPolicyJson,
+} from "../../../setup/iam-documents";
 import { planBootstrapStepIfNeeded } from "../../../setup/step";
 import { describeUsers, type OtherStacks } from "./other-stacks";
 import { joinPlans, type RemovalPlan } from "./plan";
@@ -59,8 +64,10 @@ async function planTeamStackRemoval(backend: StateBackend): Promise<StateRemoval
   // Without --force, Pulumi refuses to remove a stack that has resources.
   const args = ["stack", "rm", "--stack", stack, "--yes", "--preserve-config", "--non-interactive"];
   return {
-    steps: planBootstrapStepIfNeeded(await backend.hasStack(), `Remove the stack ${stack} from ${location.name}`, async () =>
-      promisify(execFile)("pulumi", args, { cwd: PROJECT_FOLDER, env: await backend.buildEnv() }),
+    steps: planBootstrapStepIfNeeded(
+      await backend.hasStack(),
+      `Remove the stack ${stack} from ${location.name}`,
+      async () => promisify(execFile)("pulumi", args, { cwd: PROJECT_FOLDER, env: await backend.buildEnv() }),
     ),
     billed: [`your backend ${location.name}, with any copies of the state that it keeps: its own price`],
     free: [],
@@ -81,7 +88,8 @@ async function planBucketRemoval(
   if (versions === undefined) return { ...joinPlans(), keptBuckets: [] };
   const isOfStack = createStackMatcher(config);
   const isDeletable = (version: ObjectVersion): boolean => isOfStack(version) || version.Key === LAYOUT_FILE;
-  const isLive = (version: ObjectVersion): boolean => isOfStack(version) && version.isCurrent && !version.isDeleteMarker;
+  const isLive = (version: ObjectVersion): boolean =>
+    isOfStack(version) && version.isCurrent && !version.isDeleteMarker;
 
   const { Sid } = buildStateWritersStatement(config, Bucket, readProjectName());
   const hasStatement = (await readPolicy(client)).Statement.some((statement) => statement.Sid === Sid);
@@ -92,7 +100,10 @@ async function planBucketRemoval(
     `Delete the stack ${config.environment}, with its history and copies, in ${Bucket}`,
     async () => {
       await removeStatement(client, Sid);
-      await deleteObjects(client, (await list()).filter(isLive).map(({ Key }) => ({ Key })));
+      await deleteObjects(
+        client,
+        (await list()).filter(isLive).map(({ Key }) => ({ Key })),
+      );
     },
   );
 
@@ -132,9 +143,12 @@ function createStackMatcher({ environment }: StackConfig): (version: ObjectVersi
 /** Reads all pages itself, because this list has two markers, which neither the SDK nor `readAllPages` follows. */
 async function listVersions({ s3, bucket }: StateBucket, Prefix: string): Promise<readonly ObjectVersion[]> {
   const versions: ObjectVersion[] = [];
-  for (let markers = {}; ; ) {
+  for (let markers = {}; ;) {
     const page = await s3.listObjectVersions({ ...bucket, Prefix, ...markers });
-    for (const [isDeleteMarker, items = []] of [[false, page.Versions], [true, page.DeleteMarkers]] as const) {
+    for (const [isDeleteMarker, items = []] of [
+      [false, page.Versions],
+      [true, page.DeleteMarkers],
+    ] as const) {
       for (const { Key = "", VersionId, IsLatest = false } of items)
         versions.push({ Key, VersionId, isCurrent: IsLatest, isDeleteMarker });
     }
