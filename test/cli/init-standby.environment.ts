@@ -227,6 +227,14 @@ it("leaves out the primary's keys, state and incidents", async () => {
   expect(printed).not.toContain("--secret");
 });
 
+it("keeps the region in the ARN of an Identity Center role", async () => {
+  const role =
+    "arn:aws:iam::111122223333:role/aws-reserved/sso.amazonaws.com/eu-central-1/AWSReservedSSO_A_0123456789abcdef";
+  writePrimary(PRODUCTION, { "access.talos.reader": [role] });
+  const { account, access } = (await derive()).config;
+  expect([account.region === "eu-central-1", access.talos.reader]).toEqual([false, [role]]);
+});
+
 it("keeps the primary's advice", async () => {
   writePrimary(PRODUCTION, { "requirements.advice": ["secret-variables"] });
   expect((await derive()).config.requirements.advice).toEqual(["secret-variables"]);

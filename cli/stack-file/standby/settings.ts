@@ -10,6 +10,7 @@ import { NEW_CLOUDFRONT_ISSUER } from "../../../config/schema/issuer-schema";
 import { locateBackend } from "../../../model/backend";
 import { getPhysicalName } from "../../../model/names";
 import { listPrimaries } from "../../../model/standby";
+import { IDENTITY_CENTER_ROLE_PATH } from "../../../model/talos-access";
 import { hasCloudFrontIssuer } from "../../../model/token-issuer";
 import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { isInProductionStack } from "../../../policy/stack/production";
@@ -115,8 +116,10 @@ function deriveAccount(draft: StandbySettingsDraft): void {
   const { primary, target } = draft;
   const oldPrefix = getPhysicalName(primary, "");
   const newPrefix = getPhysicalName(target, "");
-  const move = (text: string): string =>
-    replaceWholeWord(replaceWholeWord(text, primary.account.region, target.region), primary.account.id, target.account);
+  // The region in the path of such a role is that of IAM Identity Center, which the standby shares.
+  const moveRegion = (text: string): string =>
+    text.includes(IDENTITY_CENTER_ROLE_PATH) ? text : replaceWholeWord(text, primary.account.region, target.region);
+  const move = (text: string): string => replaceWholeWord(moveRegion(text), primary.account.id, target.account);
   // Derive the standby's deploy roles from the primary's `account.deployRoleArns`. If a role is named after the
   // primary, the standby gets a role that is named after the standby instead. Any other role is left out if the standby
   // is in the same account. Two environments can't share a deploy role, because `bootstrap` writes a role's IAM
