@@ -493,9 +493,12 @@ describe("what others use", () => {
     expect(await listContents()).not.toContain(`alias ${ALIAS}`);
   });
 
-  it("keeps everything but the stack if another project has an environment of the same name", async () => {
+  it.each([
+    ["shop/dev.json", `{"url":"awskms://${ALIAS}?context_stack=dev"}`],
+    ["shop/dev.json.zst", "?"],
+  ])("keeps everything but the stack if another project has %s, an environment of the same name", async (key, text) => {
     await bootstrap();
-    await putState("shop/dev.json", `{"url":"awskms://${ALIAS}?context_stack=dev"}`);
+    await putState(key, text);
     const others = (await listContents()).filter((item) => !item.includes("/palisade/dev"));
     await expectRemoval(/the deploy role, .* the stack shop\/dev may use/);
     expect(await listContents()).toEqual(others);
@@ -521,6 +524,14 @@ describe("what others use", () => {
     expect(writes.filter(({ action }) => /^(?:s3|kms):/.test(action))).toEqual([]);
     expect((await listContents()).filter((item) => !item.startsWith("object "))).toEqual(before);
     expect((await iam.listRolePolicies({ RoleName })).PolicyNames).toEqual(["ours"]);
+  });
+
+  it("keeps the key of a shared bucket that the stack has left for a team's backend", async () => {
+    await bootstrap("dev", { account: "stateBucket: example-shared" });
+    await s3.createBucket({ Bucket: "example-state", CreateBucketConfiguration: { LocationConstraint: REGION } });
+    await bootstrap("dev", { account: 'backend: { url: "s3://example-state" }' });
+    await expectRemoval(/palisade-dev-state, which the bucket of an earlier backend may use/);
+    expect(await getKey("alias/palisade-dev-state")).toMatchObject({ KeyState: "Enabled" });
   });
 
   it("keeps the deploy role with the policies of another environment that uses it", async () => {

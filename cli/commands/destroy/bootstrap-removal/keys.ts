@@ -12,7 +12,7 @@ import type { RemovalPlan } from "./plan";
 /** The longest waiting period that KMS offers. Until it ends, an administrator can cancel the deletion. */
 export const KEY_DELETION_DAYS = 30;
 
-/** @param buckets The buckets that stay, and that the key may encrypt. */
+/** @param buckets Describes the buckets that stay, and that the key may encrypt. */
 export async function planKeyRemoval(
   config: StackConfig,
   purpose: "state" | "config",
@@ -30,7 +30,7 @@ export async function planKeyRemoval(
   const reason =
     key.Description === description
       ? describeUsers([
-          ...buckets.map((bucket) => `the bucket ${bucket}`),
+          ...buckets,
           ...others.findUsers(alias, KeyId),
           ...others.unreadable,
           ...(await listUsersInKms(kms, config, KeyId, alias)),

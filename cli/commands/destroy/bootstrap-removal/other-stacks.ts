@@ -42,11 +42,9 @@ export async function readOtherStacks(config: StackConfig, backend: StateBackend
     const pattern = new RegExp(`(?<![\\w-])(?:${escaped.join("|")})(?![\\w-])`);
     return [...files, ...states].filter(({ text = "" }) => pattern.test(text)).map(({ name }) => name);
   };
-  return {
-    findUsers,
-    unreadable: states.filter(({ text }) => text === undefined).map(({ name }) => name),
-    namesakes: findUsers(getPhysicalName(config, "config")).filter((name) => name.endsWith(`/${config.environment}`)),
-  };
+  const unreadable = states.filter(({ text }) => text === undefined).map(({ name }) => name);
+  const candidates = [...findUsers(getPhysicalName(config, "config")), ...unreadable];
+  return { findUsers, unreadable, namesakes: candidates.filter((name) => name.endsWith(`/${config.environment}`)) };
 }
 
 /** Reads the states from S3 itself, because the Pulumi CLI would need each stack's project. It decrypts no secrets. */

@@ -20,7 +20,7 @@ import { describeUsers, type OtherStacks } from "./other-stacks";
 import { joinPlans, type RemovalPlan } from "./plan";
 
 export interface StateRemovalPlan extends RemovalPlan {
-  /** The buckets that stay, and that the environment's state key may encrypt. */
+  /** Describes the buckets that stay, and that the environment's state key may encrypt. */
   readonly keptBuckets: readonly string[];
 }
 
@@ -56,7 +56,7 @@ export async function planStateRemoval(
   const former = new StateBucket(config, { name, region: account.region, prefix: "" });
   if ((await former.list("").catch(ignoreMissingOrDenied)) === undefined) return plan;
   const billed = [`the bucket ${name}, which the stack file doesn't name as its backend: ${S3_PRICE}`];
-  return { ...joinPlans(plan, { billed }), keptBuckets: [...plan.keptBuckets, name] };
+  return { ...joinPlans(plan, { billed }), keptBuckets: [...plan.keptBuckets, `the bucket ${name}`] };
 }
 
 async function planTeamStackRemoval(backend: StateBackend): Promise<StateRemovalPlan> {
@@ -71,7 +71,8 @@ async function planTeamStackRemoval(backend: StateBackend): Promise<StateRemoval
     ),
     billed: [`your backend ${location.name}, with any copies of the state that it keeps: its own price`],
     free: [],
-    keptBuckets: location.bucket === undefined ? [] : [location.bucket.name],
+    // `bootstrap` creates no such key for this backend, so one that exists is for a bucket that the stack has left.
+    keptBuckets: ["the bucket of an earlier backend"],
   };
 }
 
@@ -115,7 +116,7 @@ async function planBucketRemoval(
     : "which account.stateBucket names";
   if (reason !== undefined) {
     const billed = [`the bucket ${Bucket}, ${reason}, with this stack's old versions until they expire: ${S3_PRICE}`];
-    return { steps, billed, free: [], keptBuckets: [Bucket] };
+    return { steps, billed, free: [], keptBuckets: [`the bucket ${Bucket}`] };
   }
   const run = async (): Promise<void> => {
     await client.s3.deleteBucketPolicy(client.bucket);
