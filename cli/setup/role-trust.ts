@@ -1,9 +1,8 @@
 /** Plans the trust policy of one deploy role from what IAM has, `account.deployers` and `--trust`. */
 import type { IAM, Role } from "@aws-sdk/client-iam";
-import { isIamPrincipal } from "../../config/schema/deployers-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { IAM_LIMITS } from "../../model/iam/iam-document";
-import { AwsError } from "../../operations/aws-error";
+import { AwsError, isAwsErrorOfKind } from "../../operations/aws-error";
 import { formatCliCommand } from "../../policy/spelling";
 import { ExpectedError } from "../lib/exit";
 import { PROJECT_FOLDER } from "../lib/root";
@@ -16,7 +15,7 @@ import {
   toIamPolicyJson,
 } from "./iam-documents";
 import { readIamQuota } from "./iam-quota";
-import { addPipelineTrust, areSubjectsOf, type Pipeline, parsePipeline } from "./pipelines";
+import { addPipelineTrust, type Pipeline, parsePipeline } from "./pipelines";
 import { type BootstrapStep, planBootstrapStepIfNeeded } from "./step";
 import { formatTrustProblem, listPipelineTrustProblems } from "./trust-problems";
 
@@ -29,8 +28,8 @@ export interface TrustRequest {
   /** Returns the ARNs that a new role trusts if there is no list, and `named` is empty. */
   readonly findDefault: () => Promise<readonly string[]>;
   /**
-   * True if an administrator reads the plan before it runs. Otherwise, the list changes an existing role only for the
-   * principals that `--trust` names, because anybody who can edit the stack file can edit the list.
+   * True if an administrator reads the plan before it runs. Otherwise, the list doesn't change an existing role,
+   * because anybody who can edit the stack file can edit the list.
    */
   readonly asks: boolean;
 }
@@ -74,8 +73,12 @@ export async function planRoleTrust(
   const needsDefault = role === undefined && config.account.deployers === undefined && request.named.length === 0;
   const named = needsDefault ? await request.findDefault() : request.named;
   const listed = config.account.deployers ?? trusted;
-  const isConfirmed = (entry: string): boolean => request.asks || role === undefined || isNamed(config, request, entry);
-  const confirmed = [...trusted.filter((entry) => !isConfirmed(entry)), ...listed.filter(isConfirmed)];
+  const isConfirmed = request.asks || role === undefined;
+  const untrusted = listed.filter((entry) => !trusted.includes(normalizeDeployer(config, entry)));
+  const missing = await listMissingPrincipals(iam, config, untrusted);
+  const confirmed = isConfirmed
+    ? subtract(listed, missing)
+    : [...trusted, ...listRefsOfNewPipelines(config, request, listed, trusted)];
   const apply = (entries: readonly string[]): ReturnType<typeof addPipelineTrust> =>
     addPipelineTrust(config, applyDeployers(config, current, [...entries, ...named]), request.pipelines);
   const { statements: applied, changes } = apply(confirmed);
@@ -91,9 +94,10 @@ export async function planRoleTrust(
     ...changes,
   ];
   const removed = subtract(trusted, result);
-  if (deleted.length > 0 && !applied.some(({ Effect }) => Effect === "Allow")) {
+  const gone = [...deleted, ...missing];
+  if (gone.length > 0 && !applied.some(({ Effect }) => Effect === "Allow")) {
     throw new ExpectedError(
-      `the deploy role ${name} trusts only principals that no longer exist (${deleted.join(", ")})`,
+      `the deploy role ${name} trusts only principals that no longer exist (${gone.join(", ")})`,
       { next: `trust another user or role with ${formatCliCommand("bootstrap", config.environment, "--trust")} ARN` },
     );
   }
@@ -138,7 +142,8 @@ export async function planRoleTrust(
   ];
   const command = `${formatCliCommand("bootstrap", config.environment)} without --yes`;
   const differences = [
-    ...subtract(wanted, result).map(
+    ...missing.map((entry) => `${KEY} lists ${entry}, which doesn't exist in IAM; remove the entry`),
+    ...subtract(wanted, [...result, ...missing]).map(
       (entry) => `${KEY} lists ${spell(entry)}, but ${name} doesn't trust it; run ${command}, or remove the entry`,
     ),
     ...subtract(result, wanted).map(
@@ -176,12 +181,40 @@ function subtract(entries: readonly string[], others: readonly string[]): readon
   return entries.filter((entry) => !others.includes(entry));
 }
 
-/** Returns whether `--trust` names an entry's principal, or its pipeline with any ref. */
-function isNamed(config: StackConfig, { named, pipelines }: TrustRequest, entry: string): boolean {
-  if (isIamPrincipal(entry))
-    return named.some((arn) => normalizeDeployer(config, arn) === normalizeDeployer(config, entry));
-  const own = parsePipeline(config, entry);
-  return pipelines.some((other) => other.issuer === own?.issuer && areSubjectsOf(other, [own.claims.sub].flat()));
+/**
+ * Returns the entries that name a user or role of this account that IAM doesn't have. IAM rejects a whole trust policy
+ * with one of them, so a colleague who has left would keep everybody else from being trusted.
+ */
+async function listMissingPrincipals(
+  iam: IAM,
+  config: StackConfig,
+  entries: readonly string[],
+): Promise<readonly string[]> {
+  const found = entries.map(async (entry) => {
+    const [, id, kind, name] = /^arn:[\w-]+:iam::(\d+):(user|role)\/(?!aws-reserved\/)(?:.*\/)?(.+)$/.exec(entry) ?? [];
+    if (id !== config.account.id) return [];
+    const request = kind === "user" ? iam.getUser({ UserName: name }) : iam.getRole({ RoleName: name });
+    return await request.then(
+      () => [],
+      (error: unknown) => (isAwsErrorOfKind(error, "missing") ? [entry] : []),
+    );
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** Returns the entries of the pipelines that `--trust` adds, so that they get the listed refs instead of the default. */
+function listRefsOfNewPipelines(
+  config: StackConfig,
+  { pipelines }: TrustRequest,
+  listed: readonly string[],
+  trusted: readonly string[],
+): readonly string[] {
+  const isOf = ({ issuer, claims }: Pipeline, entry: string): boolean => {
+    const own = parsePipeline(config, entry);
+    return own?.issuer === issuer && isEquivalentIamJson(own.claims, claims);
+  };
+  const added = pipelines.filter((pipeline) => !trusted.some((entry) => isOf(pipeline, entry)));
+  return listed.filter((entry) => added.some((pipeline) => isOf(pipeline, entry)));
 }
 
 function describeEntry(config: StackConfig, entry: string): Pick<Pipeline, "name" | "advice"> {

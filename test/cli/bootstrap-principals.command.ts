@@ -68,16 +68,18 @@ beforeAll(async () => {
   aws = await AwsApi.start({
     "iam:GetRole": ({ action, parameters }) => {
       const name = parameters.get("RoleName");
-      if (description === undefined) return reject(404, "NoSuchEntity");
+      if (description === undefined && name?.endsWith("-deploy")) return reject(404, "NoSuchEntity");
       if (name === "successor") return reject(403, "AccessDenied");
       const Statement =
         { ci: [ANY_PIPELINE, allow({ AWS: `${IAM}:role/ci` })], hub: [allowAnyRef("staging")] }[name ?? ""] ?? trust;
       const document = nest("AssumeRolePolicyDocument", encodeURIComponent(JSON.stringify(toIamPolicyJson(Statement))));
       return answer(
         action,
-        nest("Role", nest("Arn", `${IAM}:role/${name}`) + nest("Description", description) + document),
+        nest("Role", nest("Arn", `${IAM}:role/${name}`) + nest("Description", description ?? "") + document),
       );
     },
+    "iam:GetUser": ({ action, parameters }) =>
+      parameters.get("UserName") === "gone" ? reject(404, "NoSuchEntity") : answer(action, nest("User")),
     "iam:CreateRole": ({ action, parameters }) => {
       trust = parseIamPolicyJson(parameters.get("AssumeRolePolicyDocument") ?? "").Statement;
       description = parameters.get("Description") ?? "";
@@ -397,9 +399,27 @@ describe("account.deployers", () => {
     await expect(bootstrap([MAIN.replace("staging", "staging-patches")], true)).rejects.toThrow(/must not get/);
   });
 
-  it("is named if IAM rejects a principal that doesn't exist", async () => {
+  it("doesn't keep the others from being trusted if one has been deleted", async () => {
+    const gone = `${IAM}:user/gone`;
+    trust = [...build(ALICE), allow({ AWS: USER })];
+    const { steps, differences } = await planWith({ deployers: [ALICE, gone] }, true, SUCCESSOR);
+    for (const { run } of steps) await run();
+    expect(listDeployers(config, trust)).toEqual([ALICE, SUCCESSOR]);
+    expect(differences).toEqual([expect.stringContaining(`${gone}, which doesn't exist in IAM; remove`)]);
+    await expect(planWith({ deployers: [gone] }, true)).rejects.toThrow(/no longer exist.*user\/gone.*--trust ARN/);
+  });
+
+  it("changes no ref of a pipeline that --trust names without one, unless it asks", async () => {
+    trust = build(MAIN, MAIN.replace("heads/main", "tags/v*"));
+    const deployers = [MAIN, MAIN.replace("main", "f*")];
+    expect((await planWith({ deployers }, false, MAIN.replace(/:refs.*/, ""))).steps).toEqual([]);
+  });
+
+  it("is named if IAM rejects a principal of --trust that doesn't exist", async () => {
     trust = build(ALICE);
-    await expect(bootstrap([`${IAM}:user/gone`], true)).rejects.toThrow(/user\/gone.*that one in account.deployers/);
+    await expect(bootstrap([ALICE], true, `${IAM}:user/gone`)).rejects.toThrow(
+      /user\/gone.*that one in account.deployers/,
+    );
     expect(trust).toEqual(build(ALICE));
   });
 });

@@ -25,7 +25,7 @@ export function recordDeployers(
   const edited = applyStackFileEdits(text, [edit], stackFile, readProjectName()).text;
   const written = tryOrUndefined(() => loadEnvironmentFromText(name, stackFile.environment, edited).config);
   if (isDeepStrictEqual(written?.account.deployers, deployers))
-    return { text: edited, details: ["account.deployers:", ...deployers.map((entry) => `- ${entry}`)], warnings: [] };
+    return { text: edited, details: ["account.deployers:", ...deployers], warnings: [] };
   const warning = `${name}: account.deployers cannot be edited; set it to ${JSON.stringify(deployers)} yourself`;
   return { text, details: [], warnings: [warning] };
 }
