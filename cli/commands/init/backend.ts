@@ -57,7 +57,7 @@ export function chooseBackend(
   const omitted = url === given ? "" : " Its credentials were left out.";
   const local = url.startsWith("file:") ? " Only this machine has that folder." : "";
   const alternative = usesLogin
-    ? `${local} For a bucket of Palisade's own, remove that key. Also ${REMOVE_PROVIDER}.`
+    ? `${local} To use a bucket of Palisade's own instead, remove account.backend, and ${REMOVE_PROVIDER}.`
     : "";
   // `shell` exports a relative file:// URL as an absolute one, which must not get into a stack file.
   const written = known?.url.startsWith("file:") ? known.url : url;

@@ -137,7 +137,7 @@ export async function runInitCommand(options: InitOptions, folder: string): Prom
   const notes = [
     ...(hoisted === undefined ? [] : [hoisted]),
     `${environment}: account ${answers.account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countPlannedVcpus(plan)} vCPUs; a new account may have only 5.`,
-    ...(unconfigured === undefined ? [] : [`${name} keeps the keys that it had.`]),
+    ...(unconfigured === undefined ? [] : [`${name} keeps the settings and secrets that it had.`]),
     describeKind(options, production),
     ...describeShortName(environment),
     ...warnOfUnknownRegionsAndTypes(config).map((problem) => `Warning: ${formatProblem(problem)}`),
