@@ -10,6 +10,7 @@ from moto import settings
 from moto.autoscaling.models import FakeAutoScalingGroup
 from moto.autoscaling.responses import AutoScalingResponse
 from moto.awslambda.models import LambdaFunction
+from moto.cloudtrail.models import CloudTrailBackend
 from moto.cloudtrail.responses import CloudTrailResponse
 from moto.core.responses import ActionResult
 from moto.ec2.models.elastic_block_store import Volume
@@ -48,6 +49,10 @@ def describe_named_trails(self):
 
 
 CloudTrailResponse.describe_trails = describe_named_trails
+
+# moto ignores the deletion of a trail by its ARN, which the AWS provider sends.
+delete_named_trail = CloudTrailBackend.delete_trail
+CloudTrailBackend.delete_trail = lambda self, name: delete_named_trail(self, name.split(":trail/")[-1])
 
 create_any_load_balancer = ELBV2Response.create_load_balancer
 make_application_arn = elbv2.make_arn_for_load_balancer
