@@ -79,7 +79,7 @@ beforeAll(async () => {
       );
     },
     "iam:GetUser": ({ action, parameters }) =>
-      parameters.get("UserName") === "gone" ? reject(404, "NoSuchEntity") : answer(action, nest("User")),
+      parameters.get("UserName") === "gone" ? reject(404, "NoSuchEntity") : answer(action, nest("User", "")),
     "iam:CreateRole": ({ action, parameters }) => {
       trust = parseIamPolicyJson(parameters.get("AssumeRolePolicyDocument") ?? "").Statement;
       description = parameters.get("Description") ?? "";

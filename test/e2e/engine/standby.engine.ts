@@ -114,6 +114,7 @@ describe("up --refresh, after the stack file has dropped parts", () => {
     const after = new Set(stack.cloud().resources.map(({ urn }) => urn));
     const gone = before.filter(({ urn }) => !after.has(urn)).map(({ urn }) => getResourceNameFromUrn(urn));
     expect(gone.sort()).toEqual([
+      "add-ons-team-isolation-other-namespaces-reach-no-destination",
       "network-acls-public-egress-tcp-198-51-100-0-24-8883",
       "network-acls-worker-egress-tcp-198-51-100-0-24-8883",
       "roles-sso-tunnel",
