@@ -69,6 +69,8 @@ export function describeShop(project: string, enter: (line: string) => Promise<E
   it("the pull request comment names a PVC that the chart loses", async () => {
     expectEnd(await enter("npx palisade gate dev --format json --out baseline.json"), 0);
     rmSync(join(project, PVC));
+    const metadata = join(project, "chart/Chart.yaml");
+    writeFileSync(metadata, readFileSync(metadata, "utf8").replace("1.0.0", "1.0.1"));
     const comment = await enter("npx palisade gate dev --baseline baseline.json --format markdown");
     expectEnd(comment, 0, "PersistentVolumeClaim", "orders");
     expect(comment.text).not.toMatch(/no data is deleted/i);
