@@ -152,7 +152,7 @@ export async function planIamSteps(
   };
 }
 
-function describeDeployRole(config: StackConfig): string {
+export function describeDeployRole(config: StackConfig): string {
   return `Runs Pulumi for ${getPhysicalName(config)}`;
 }
 

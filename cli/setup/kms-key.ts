@@ -28,7 +28,8 @@ export class BootstrapKmsKey {
   readonly placeholderArn: string;
   readonly #config: StackConfig;
   readonly #kms: KMS;
-  readonly #description: string;
+  /** Marks the key as one that `bootstrap` has created. */
+  readonly description: string;
   /** Whether somebody else has created the key, so that other projects may use it too. */
   #isAdopted = false;
 
@@ -37,7 +38,7 @@ export class BootstrapKmsKey {
     this.placeholderArn = buildArn(config, "kms", `key/${`${purpose.toUpperCase()}-KEY-`.padEnd(36, "X")}`);
     this.#config = config;
     this.#kms = createRetryingAwsClient(KMS, config.account);
-    this.#description = `Pulumi ${purpose === "state" ? "state" : "secrets"} of ${config.environment}`;
+    this.description = `Pulumi ${purpose === "state" ? "state" : "secrets"} of ${config.environment}`;
   }
 
   /**
@@ -69,7 +70,7 @@ export class BootstrapKmsKey {
     if (key === undefined) return [{ text: `Create the KMS key ${this.alias}`, run: () => this.#create() }];
     if (named === undefined)
       return [{ text: `Name the KMS key ${key.KeyId} ${this.alias}`, run: () => this.#create() }];
-    this.#isAdopted = key.Description !== this.#description;
+    this.#isAdopted = key.Description !== this.description;
     const needsRotation = !this.#isAdopted && !(await kms.getKeyRotationStatus({ KeyId: key.Arn })).KeyRotationEnabled;
     return planBootstrapStepIfNeeded(needsRotation, `Enable rotation of ${KeyId}`, () =>
       kms.enableKeyRotation({ KeyId: key.Arn }),
@@ -107,7 +108,7 @@ export class BootstrapKmsKey {
     // Omitting the tag would not be enough, because a deploy role may add the tag to a key that lacks it.
     const tags = { ...getBaseTags(this.#config), [ENVIRONMENT_TAG]: `${this.#config.environment}:bootstrap` };
     const Tags = Object.entries(tags).map(([TagKey, TagValue]) => ({ TagKey, TagValue }));
-    this.arn ??= (await this.#kms.createKey({ Description: this.#description, Tags })).KeyMetadata?.Arn;
+    this.arn ??= (await this.#kms.createKey({ Description: this.description, Tags })).KeyMetadata?.Arn;
     await this.#kms.enableKeyRotation({ KeyId: this.arn });
     await this.#kms.createAlias({ AliasName: this.alias, TargetKeyId: this.arn });
   }
@@ -125,7 +126,7 @@ export class BootstrapKmsKey {
     for (const { KeyId } of keysWithoutAlias) {
       // Keys that can't be described are skipped, because the policy of an unrelated key may deny even administrators.
       const key = (await client.describeKey({ KeyId }).catch(ignoreMissingOrDenied))?.KeyMetadata;
-      if (key?.Description === this.#description && key.KeyState === "Enabled") return key;
+      if (key?.Description === this.description && key.KeyState === "Enabled") return key;
     }
     return undefined;
   }

@@ -28,8 +28,8 @@ export interface TrustRequest {
   /** Returns the ARNs that a new role trusts if there is no list, and `named` is empty. */
   readonly findDefault: () => Promise<readonly string[]>;
   /**
-   * True if an administrator reads the plan before it runs. Otherwise, the list doesn't change an existing role,
-   * because anybody who can edit the stack file can edit the list.
+   * True if an administrator reads the plan before it runs. Otherwise, the list gives an existing role only the
+   * refs of a pipeline that `--trust` adds, because anybody who can edit the stack file can edit the list.
    */
   readonly asks: boolean;
 }

@@ -1,3 +1,4 @@
+import { printNotice } from "../lib/terminal";
 import type { IamPolicyJson } from "./iam-documents";
 
 /**
@@ -37,4 +38,11 @@ export function planBootstrapStepIfNeeded(
   run: BootstrapStep["run"],
 ): readonly BootstrapStep[] {
   return isNeeded ? [{ text, run }] : [];
+}
+
+export function printNumberedSteps(steps: readonly BootstrapStep[]): void {
+  for (const [index, { text, details = [] }] of steps.entries()) {
+    printNotice(text, `${index + 1}. `.padStart(6));
+    for (const detail of details) printNotice(detail, " ".repeat(8));
+  }
 }

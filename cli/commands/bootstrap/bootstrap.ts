@@ -40,7 +40,7 @@ import {
 } from "../../setup/iam-documents";
 import { ISSUER_KEY_PATH, IssuerDistribution, rejectChangedIssuer } from "../../setup/issuer";
 import { addPipelineTrust } from "../../setup/pipelines";
-import type { BootstrapStep } from "../../setup/step";
+import { type BootstrapStep, printNumberedSteps } from "../../setup/step";
 import { verifyStackFileValuesInAws } from "../../stack-file/lookups";
 import { applyStackFileEdits } from "../../stack-file/stack-edits";
 import { StackFileText } from "../../stack-file/stack-text";
@@ -206,10 +206,7 @@ function printDocuments(
 
 function printSteps(steps: readonly BootstrapStep[]): void {
   for (const line of ["", "This will:"]) printNotice(line);
-  for (const [index, { text, details = [] }] of steps.entries()) {
-    printNotice(text, `${index + 1}. `.padStart(6));
-    for (const detail of details) printNotice(detail, " ".repeat(8));
-  }
+  printNumberedSteps(steps);
   printNotice("");
 }
 

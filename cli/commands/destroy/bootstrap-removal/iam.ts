@@ -9,6 +9,7 @@ import { buildArn, getPhysicalName, PROJECT_NAME } from "../../../../model/names
 import type { StateResource } from "../../../../model/state";
 import { ignoreMissingResource } from "../../../../operations/aws-error";
 import { createRetryingAwsClient } from "../../../lib/aws/client";
+import { describeDeployRole } from "../../../setup/iam";
 import { parseIamPolicyJson } from "../../../setup/iam-documents";
 import { planBootstrapStepIfNeeded } from "../../../setup/step";
 import { describeUsers, type OtherStacks } from "./other-stacks";
@@ -113,7 +114,7 @@ async function planRoleRemoval(
     owner: DEPLOY_POLICY_NAME.exec(PolicyName)?.[1],
   }));
   const reason =
-    Description === `Runs Pulumi for ${prefix}`
+    Description === describeDeployRole(config)
       ? describeUsers([
           ...others.findUsers(RoleName),
           ...attached.flatMap(({ owner }) => (owner === undefined || owner === prefix ? [] : owner)),

@@ -26,9 +26,8 @@ export async function planKeyRemoval(
   const key = named ?? (await findKeyWithoutAlias(wanted, config.account.region));
   if (key?.KeyId === undefined) return {};
   const { KeyId } = key;
-  const description = `Pulumi ${purpose === "state" ? "state" : "secrets"} of ${config.environment}`;
   const reason =
-    key.Description === description
+    key.Description === wanted.description
       ? describeUsers([
           ...buckets,
           ...others.findUsers(alias, KeyId),

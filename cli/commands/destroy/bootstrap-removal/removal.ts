@@ -1,4 +1,5 @@
 /** Removes what `bootstrap` created, with the administrator's own credentials, once the stack has no resources. */
+
 import type { StackConfig } from "../../../../config/schema/schema";
 import type { StateResource } from "../../../../model/state";
 import { AwsError, isAwsErrorOfKind, retryUntilConsistent } from "../../../../operations/aws-error";
@@ -9,6 +10,7 @@ import type { LoadedEnvironment } from "../../../lib/environment";
 import { ExpectedError } from "../../../lib/exit";
 import { printNotice, withProgress } from "../../../lib/terminal";
 import { IAM_PROPAGATION_SECONDS } from "../../../session/role-session";
+import { printNumberedSteps } from "../../../setup/step";
 import { planIamRemoval } from "./iam";
 import { planIssuerRemoval } from "./issuer";
 import { KEY_DELETION_DAYS, planKeyRemoval } from "./keys";
@@ -41,10 +43,7 @@ export async function planBootstrapRemoval(
 export function printRemovalPlan({ steps, billed, free }: RemovalPlan): void {
   if (steps.length === 0) return;
   printNotice("To remove what bootstrap created, this will:");
-  for (const [index, { text, details = [] }] of steps.entries()) {
-    printNotice(text, `${index + 1}. `.padStart(6));
-    for (const detail of details) printNotice(detail, " ".repeat(8));
-  }
+  printNumberedSteps(steps);
   if (billed.length + free.length > 0) printNotice("It keeps:");
   for (const line of [...billed, ...free]) printNotice(line, "- ");
 }
